@@ -12,7 +12,8 @@ use anyhow::{Context as _, Result};
 
 use crate::shell::{is_there, run_quietly, run_shown};
 
-/// Packages ask this program before they start a service. Exit code 101 forbids it.
+/// The path of the script that Debian packages run before starting a service. Exit code 101
+/// prevents the start.
 const POLICY: &str = "/usr/sbin/policy-rc.d";
 
 /// Prints the package names, and installs them with `apt-get` if running as root. Returns whether
@@ -52,7 +53,8 @@ fn enabled_units() -> Option<BTreeSet<String>> {
     )
 }
 
-/// A policy that forbids packages to start services, until it is dropped.
+/// A guard that keeps Debian packages from starting their services on installation, until it is
+/// dropped.
 struct NoServices {
     path: PathBuf,
     /// The path to which the machine's original `policy-rc.d` was moved, to be restored on drop.

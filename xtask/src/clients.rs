@@ -10,7 +10,8 @@ use anyhow::Result;
 use crate::apt;
 use crate::shell::{is_there, root, run_shown};
 
-/// Programs that tests run, the argument that shows whether each exists, and its packages.
+/// The external programs that tests need, each with an argument for probing whether it is
+/// installed, and its Debian packages.
 const PROGRAMS: [(&str, &str, &[&str]); 21] = [
     ("chromium", "--version", &["chromium"]),
     ("openssl", "version", &["openssl"]),
@@ -34,7 +35,8 @@ const PROGRAMS: [(&str, &str, &[&str]); 21] = [
     ("script", "--version", &["bsdutils"]),
     ("shellcheck", "--version", &["shellcheck"]),
 ];
-/// A file of each package that has no program, or whose programs fail when asked for their version.
+/// The files whose presence shows that a Debian package is installed, for packages that cannot be
+/// probed by running a program.
 const FILES: [(&str, &str); 3] = [
     ("/usr/share/java/postgresql.jar", "libpostgresql-jdbc-java"),
     ("/usr/sbin/mosquitto", "mosquitto"),
@@ -70,7 +72,8 @@ fn install_missing(missing: impl Fn() -> Vec<&'static str>) -> Result<Vec<&'stat
     Ok(missing())
 }
 
-/// The packages of those programs that are wanted and can't be run.
+/// Returns the Debian packages that provide the missing programs among those that `is_wanted`
+/// selects.
 fn missing(is_wanted: impl Fn(&str) -> bool) -> Vec<&'static str> {
     let wanted = PROGRAMS.into_iter().filter(|(program, ..)| is_wanted(program));
     let absent = wanted.filter(|(program, word, _)| !is_there(program, word));
@@ -83,8 +86,8 @@ pub(crate) fn installed() -> Option<PathBuf> {
     Some(root().join("target/clients")).filter(|folder| folder.join("node/node_modules").exists())
 }
 
-/// Installs Python's clients in an environment of their own in cargo's target folder. `None` if
-/// this fails; the output shows why.
+/// Installs the Python client libraries for tests into a virtual environment in cargo's target
+/// folder. Returns `None` on failure; the output shows why.
 ///
 /// # Errors
 /// A program that exists can't be run.
@@ -111,7 +114,8 @@ pub(crate) fn python() -> Result<Option<PathBuf>> {
     Ok((is_there("npm", "--version") && node(&environment)?).then_some(environment))
 }
 
-/// Installs the programs that Debian lacks, if there is micromamba. Their tests report it if not.
+/// Installs `traefik` and `coredns`, which Debian lacks, if micromamba is available. Otherwise
+/// their tests report them as missing.
 fn conda(folder: &Path) -> Result<()> {
     if !folder.join("bin/traefik").exists() && is_there("micromamba", "--version") {
         let words = ["create", "-y", "-q", "-c", "conda-forge", "traefik=2.11", "coredns", "-p"];

@@ -15,12 +15,12 @@ use crate::clients;
 use crate::count::Count;
 use crate::shell::{Finished, is_there, root, run_quietly, run_shown};
 
-/// The checks of the sources that npm runs, the quickest first.
+/// The npm scripts that check the web console's sources, fastest first.
 const CHECKS: [(&str, &[&str]); 2] = [
     ("the console's built files match its sources", &["run", "build", "--", "--check"]),
     ("the console's types, lints and format", &["run", "check"]),
 ];
-/// Where docs/guides/console.md has its pictures.
+/// The folder with the screenshots for docs/guides/console.md.
 const PICTURES: &str = "docs/console";
 
 /// Runs `cargo xtask console`: builds the web console, checks it, or takes its screenshots. Returns
@@ -47,7 +47,8 @@ pub(crate) fn console(options: &[&str]) -> Result<bool> {
     }
 }
 
-/// Installs a browser, and what drives it. Returns the folder with Python's clients.
+/// Installs a browser and its automation library for the web console's tests. Returns the path of
+/// the Python environment.
 ///
 /// # Errors
 /// They can't be installed.
@@ -88,8 +89,8 @@ pub(crate) fn test(clients: &Path, count: &mut Count) -> Result<()> {
     Ok(())
 }
 
-/// Runs the files of browser tests side by side, since each waits for half of its time. Prints the
-/// output of each file at its end. Returns whether all tests passed.
+/// Runs the browser test files in parallel, since each is idle half of the time, and prints each
+/// file's output when it finishes. Returns whether all tests passed.
 fn test_at_once(clients: &Path) -> Result<bool> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder().join("tests"))? {
@@ -122,8 +123,8 @@ fn test_at_once(clients: &Path) -> Result<bool> {
     })
 }
 
-/// Runs all browser tests with a simulated agent, one after the other. The output contains their
-/// figures.
+/// Runs all browser tests sequentially against a simulated agent. The output contains their
+/// measurements.
 ///
 /// # Errors
 /// The packages can't be installed.
@@ -132,7 +133,7 @@ pub(crate) fn test_in_browser(clients: &Path) -> Result<Finished> {
     run_shown(&mut browser_tests(clients, "test_*.py"))
 }
 
-/// Python's test runner, for the files that the pattern matches.
+/// Builds the command that runs the Python test files matching a pattern.
 fn browser_tests(clients: &Path, pattern: &str) -> Command {
     println!("xtask: console: python -m unittest discover -s tests -p {pattern}");
     let mut python = Command::new(clients.join("bin/python"));
@@ -151,7 +152,8 @@ fn npm(words: &[&str]) -> Result<bool> {
     Ok(run_shown(npm.args(words).current_dir(folder()).stdin(Stdio::null()))?.success)
 }
 
-/// Installs Node.js and the locked packages, unless they are there.
+/// Installs Node.js and the npm packages in the web console's lock file, unless they are already
+/// installed.
 fn prepare() -> Result<()> {
     let missing = clients::install_only(&["npm"])?;
     ensure!(missing.is_empty(), "Node.js is missing: apt-get install {}", missing.join(" "));

@@ -12,7 +12,7 @@ pub(crate) struct Count {
     pub(crate) passed: u64,
     failed: u64,
     skipped: u64,
-    /// The names of what failed.
+    /// The names of the tests and checks that failed.
     failures: Vec<String>,
     /// The tests and checks that lacked a requirement, each with that requirement.
     skips: Vec<String>,
@@ -40,7 +40,8 @@ impl Count {
         }
     }
 
-    /// Counts tests as skipped that their runner has counted as passed.
+    /// Moves tests that skipped themselves from the passed count, where their runner put them, to
+    /// the skipped count.
     pub(crate) fn reclassify(&mut self, skips: Vec<String>) {
         self.passed = self.passed.saturating_sub(skips.len() as u64);
         self.skipped += skips.len() as u64;
@@ -55,7 +56,8 @@ impl Count {
         self.skips.extend(other.skips);
     }
 
-    /// Adds the results of a test runner. One that fails without any counts as one failure.
+    /// Adds the counts from a test runner's output to the totals. A runner that fails without
+    /// reporting a failed test counts as one failure.
     pub(crate) fn add_run(&mut self, name: &str, finished: &Finished) {
         let (before, failures) = (self.failed, self.failures.len());
         for line in finished.stdout.iter().chain(&finished.stderr) {
@@ -108,7 +110,7 @@ fn closing_line(line: &str) -> Option<Count> {
     })
 }
 
-/// Runs a stage, and prints how long it took.
+/// Runs one stage of the tests or checks, and prints how long it took.
 pub(crate) fn timed<T>(name: &str, stage: impl FnOnce() -> T) -> T {
     let start = Instant::now();
     let result = stage();

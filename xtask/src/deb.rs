@@ -12,8 +12,8 @@ use crate::shell::{cargo, is_there, root, run_shown};
 const COMPLETIONS: [(&str, &str); 3] =
     [("bash", "spinglass"), ("zsh", "_spinglass"), ("fish", "spinglass.fish")];
 
-/// Builds the programs, lets them write their manual pages and completions, and packs everything.
-/// `profile` is cargo's build profile. Returns the package's path.
+/// Builds the Debian package with the programs, their manual pages and shell completions, and
+/// returns its path. `profile` is cargo's build profile.
 ///
 /// # Errors
 /// `cargo deb` is not installed, a file can't be written, or a command fails.
@@ -37,8 +37,9 @@ pub(crate) fn deb(profile: &str) -> Result<PathBuf> {
     packed.stdout.last().map(PathBuf::from).context("cargo-deb does not say what it made")
 }
 
-/// Lets a program write its manual pages into `man` and its shell completions into `completions`,
-/// both in `folder`. The laboratory's program must be beside it, or its options are left out.
+/// Runs `program` to generate its manual pages in `folder/man` and its shell completions in
+/// `folder/completions`. `spinglass-lab` must be in the same directory as `program`, or its options
+/// are omitted.
 ///
 /// # Errors
 /// A file can't be written, or the program fails.

@@ -39,7 +39,8 @@ pub(crate) fn faults(files: &[Source]) -> Result<Vec<String>> {
     Ok(faults)
 }
 
-/// The public types of a formatted file that programs can match exhaustively, with their lines.
+/// Returns the public types in a formatted source file that downstream code can match exhaustively,
+/// with their line numbers.
 fn exhaustive_types(text: &str) -> Vec<(usize, &str)> {
     let lines: Vec<&str> = text.lines().collect();
     let mut found = Vec::new();

@@ -11,7 +11,7 @@ use crate::shell::{at_low_priority, cargo, is_there, root, run_quietly, run_show
 use crate::upgrade::programs::target;
 
 const TARGET: &str = "aarch64-apple-darwin";
-/// A version of Rust for which conda-forge has both the compiler and the target.
+/// A Rust version for which conda-forge has both the compiler and the macOS standard library.
 const CONDA_RUST: &str = "1.96.0";
 /// Packages whose build scripts compile C code or depend on it, with the `cfg`s that they set.
 const NATIVE: [(&str, &[&str]); 3] =
@@ -58,7 +58,7 @@ fn has_target(rustc: &Path) -> bool {
     run_quietly(&mut command).is_ok_and(|it| it.stdout.iter().any(|dir| Path::new(dir).is_dir()))
 }
 
-/// Installs a compiler with the target from conda-forge. Returns whether that succeeded.
+/// Installs a Rust compiler with the macOS target from conda-forge. Returns whether that succeeded.
 fn install(prefix: &Path) -> Result<bool> {
     if !is_there("micromamba", "--version") {
         return Ok(false);

@@ -41,14 +41,14 @@ pub(crate) fn faults() -> Result<Vec<String>> {
     Ok(faults)
 }
 
-/// The pages in a folder, without those in its sub-folders.
+/// Lists the Markdown files directly in a folder, without recursing.
 fn pages_in(folder: &Path) -> Result<Vec<PathBuf>> {
     let mut pages = entries(folder)?;
     pages.retain(|path| path.extension().is_some_and(|extension| extension == "md"));
     Ok(pages)
 }
 
-/// The pages in a folder and in all folders below it.
+/// Lists the Markdown files in a folder, recursively.
 fn pages_below(folder: &Path) -> Result<Vec<PathBuf>> {
     let mut pages = pages_in(folder)?;
     for path in entries(folder)? {
@@ -92,7 +92,7 @@ fn headings(text: &str) -> impl Iterator<Item = String> {
     })
 }
 
-/// The files of this project to which a page links, and the headings there.
+/// Returns a Markdown page's links to files in this repository, with their heading anchors.
 fn links(text: &str) -> impl Iterator<Item = (&str, &str)> {
     let targets = text.split("](").skip(1).filter_map(|rest| rest.split(')').next());
     let ours = targets.filter(|target| !target.is_empty() && !target.contains("://"));

@@ -57,7 +57,7 @@ impl Bug {
         self.files.iter().any(|file| folders.iter().any(|folder| file.starts_with(folder)))
     }
 
-    /// Fills `folder` with the files that the bug changes, as they are with the bug.
+    /// Copies the files that this bug patch changes into `folder`, and applies the patch there.
     fn apply(&self, folder: &Path) -> Result<()> {
         if folder.exists() {
             fs::remove_dir_all(folder)?;
@@ -78,7 +78,7 @@ impl Bug {
     }
 }
 
-/// A tree that cargo builds: the working tree, or its copy with a bug.
+/// A source tree to build: the working tree, or a copy of it with a deliberate bug injected.
 #[derive(Debug)]
 pub(crate) struct Tree {
     folder: PathBuf,
@@ -112,7 +112,7 @@ impl Tree {
         Ok(Self { folder, target: home.join("build"), lock: Some(lock) })
     }
 
-    /// A command for cargo in this tree.
+    /// Builds a cargo command that runs in this source tree.
     pub(crate) fn cargo(&self, words: &[&str]) -> Command {
         let mut command = cargo(words);
         command.current_dir(&self.folder);

@@ -12,7 +12,7 @@ use crate::count::Count;
 use crate::shell::{build_tool, cargo, is_there, root, run_shown};
 use crate::upgrade::programs::target;
 
-/// The static checks, as arguments of `python -m`.
+/// The lint, format and type checks of Python code, as arguments of `python -m`.
 pub(crate) const CHECKS: [(&str, &[&str]); 5] = [
     ("lints of the Python package", &["ruff", "check", "--no-cache"]),
     ("formatting of the Python package", &["ruff", "format", "--check", "--no-cache"]),
@@ -50,7 +50,7 @@ impl Tools {
         Ok(is_ready.then_some(tools))
     }
 
-    /// `python -m`, with the package's sources on the path.
+    /// Builds a `python -m` command with the Python package's sources on its import path.
     pub(crate) fn module(&self, arguments: &[&str]) -> Command {
         let mut command = build_tool(self.0.join("bin/python"));
         command.arg("-m").args(arguments).current_dir(folder());

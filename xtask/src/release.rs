@@ -19,10 +19,10 @@ use anyhow::{Context as _, Result, bail, ensure};
 
 use crate::shell::{Finished, cargo, root, run_quietly, run_within};
 
-/// The time limit for a program that is run as a trial.
+/// The timeout for a program that the release check runs as a smoke test.
 const TRY_TIME: Duration = Duration::from_secs(120);
 
-/// A step of the check: its name, and the function that runs it and returns a summary.
+/// A step of the release check: its name, and the function that runs it and returns a summary.
 type Step = (&'static str, fn(&Release) -> Result<String>);
 
 /// The release check steps that `--quick` runs. Cheap steps come first, and later ones may need
@@ -57,7 +57,8 @@ pub(crate) struct Release {
     /// A temporary folder outside the workspace, to test packages as a user would; removed at the
     /// end.
     scratch: Scratch,
-    /// Builds programs without optimisation, which takes a fifth of the time.
+    /// Whether the release check builds programs without optimisation, which takes a fifth of the
+    /// time.
     unoptimised: bool,
 }
 
@@ -111,7 +112,7 @@ pub(crate) fn release(words: &[&str]) -> Result<bool> {
 }
 
 impl Release {
-    /// The build profile, by cargo's name.
+    /// Returns the name of the cargo profile with which the release check builds.
     const fn profile(&self) -> &'static str {
         if self.unoptimised { "dev" } else { "dist" }
     }
@@ -121,8 +122,8 @@ impl Release {
         if self.unoptimised { "debug" } else { "dist" }
     }
 
-    /// A cargo command for builds that are only tried. It builds dependencies as the tests do, so
-    /// that cargo can reuse them.
+    /// Builds a cargo command for the release check's smoke-test builds. It compiles dependencies
+    /// with the same settings as the tests, so that cargo can reuse them.
     fn cargo(&self, arguments: &[&str], folder: &Path) -> Result<Command> {
         let settings = self.scratch.0.join("profile.toml");
         if !settings.exists() {

@@ -15,7 +15,7 @@ pub(crate) fn root() -> PathBuf {
     here.parent().unwrap_or(here).to_path_buf()
 }
 
-/// A command for the cargo that runs this program, in the root folder.
+/// Builds a command that runs, in the workspace root, the same cargo that started this program.
 pub(crate) fn cargo(arguments: &[&str]) -> Command {
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     let mut command = build_tool(cargo);
@@ -23,7 +23,7 @@ pub(crate) fn cargo(arguments: &[&str]) -> Command {
     command
 }
 
-/// A command for cargo, or for a program that runs it, in the root folder.
+/// Builds a command that runs cargo, or a wrapper of it, in the workspace root.
 pub(crate) fn build_tool(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new(program);
     command.current_dir(root()).stdin(Stdio::null());
@@ -55,7 +55,8 @@ pub(crate) fn at_low_priority(command: &Command) -> Command {
     nice
 }
 
-/// Whether a program can be run. `question` is a harmless argument.
+/// Whether a program is installed, tested by running it with the harmless argument `question`, such
+/// as `--version`.
 pub(crate) fn is_there(program: &str, question: &str) -> bool {
     let quiet = Stdio::null;
     let mut command = Command::new(program);
@@ -74,7 +75,7 @@ pub(crate) struct Finished {
     pub(crate) success: bool,
 }
 
-/// Runs a program to its end, and shows its output at once.
+/// Runs a program to completion, printing its output as it arrives.
 pub(crate) fn run_shown(command: &mut Command) -> Result<Finished> {
     let mut child = command
         .stdout(Stdio::piped())
@@ -94,7 +95,7 @@ fn show_lines(from: impl Read, show: impl Fn(&str)) -> Vec<String> {
     lines.inspect(|line| show(line)).collect()
 }
 
-/// Runs a program to its end, and shows nothing.
+/// Runs a program to completion, capturing its output without printing it.
 pub(crate) fn run_quietly(command: &mut Command) -> Result<Finished> {
     let output = command
         .stdin(Stdio::null())

@@ -10,7 +10,8 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result};
 
-/// Whether a missing requirement is a failure, as under `.ci/run`.
+/// Whether a test with a missing prerequisite fails instead of being skipped, as it does under
+/// `.ci/run`.
 pub(crate) fn are_failures() -> bool {
     std::env::var_os("TESTS_REQUIRE_ALL").is_some_and(|value| value == "1")
 }
@@ -21,7 +22,8 @@ pub(crate) fn are_failures() -> bool {
 pub(crate) struct SkipLog(PathBuf);
 
 impl SkipLog {
-    /// Creates an empty log, and passes it to the tests that this command runs.
+    /// Creates an empty file for recording skipped tests, and passes its path to the tests that
+    /// this command runs.
     pub(crate) fn attach(command: &mut Command) -> Result<Self> {
         let path = std::env::temp_dir().join(format!("spinglass-skips-{}", std::process::id()));
         fs::write(&path, "").with_context(|| format!("cannot create {}", path.display()))?;

@@ -34,7 +34,8 @@ pub(crate) fn all() -> Result<bool> {
     Ok(count.conclude())
 }
 
-/// Runs the Rust tests of one crate. It installs nothing, and skips tests that lack something.
+/// Runs the Rust tests of one crate. It installs nothing, and skips tests whose prerequisites are
+/// missing.
 pub(crate) fn one_crate(name: &str) -> Result<bool> {
     let folder = if name == "xtask" { root() } else { root().join("crates") }.join(name);
     ensure!(
@@ -62,7 +63,8 @@ pub(crate) fn update_reference() -> Result<bool> {
     Ok(run_shown(command.env("UPDATE_REFERENCE", "1"))?.success)
 }
 
-/// Installs programs and clients, and tests the console. Returns the folder with the clients.
+/// Installs the external programs and client libraries that tests need, and tests the web console.
+/// Returns the client libraries' folder.
 fn install_and_test_console(count: &mut Count) -> Result<Option<PathBuf>> {
     let missing = timed("programs", clients::install)?;
     let name = format!("programs that tests run: apt-get install {}", missing.join(" "));
@@ -83,7 +85,8 @@ fn build(count: &mut Count) -> Result<()> {
     Ok(())
 }
 
-/// Runs the tests of these packages. No test runs an example as a program.
+/// Runs the Rust tests and doctests of these packages. Examples are not built as programs, since no
+/// test runs them.
 fn run_rust(count: &mut Count, packages: &[&str], clients: Option<&Path>) -> Result<()> {
     // Enough for all groups of `.config/nextest.toml`, which set the real limits.
     let at_once = (thread::available_parallelism().map_or(1, usize::from) + 7).to_string();

@@ -14,7 +14,7 @@ use crate::patches::Tree;
 use crate::shell::root;
 use crate::shell::run_quietly;
 
-/// An attacker, and the defence against it.
+/// An entry of the threat model: an attacker, and the defence against it.
 #[derive(Debug)]
 pub(crate) struct Threat {
     /// The threat's id in `SECURITY.md`, such as `T-01`.
@@ -33,7 +33,8 @@ pub(crate) struct Threat {
 #[derive(Debug)]
 struct Test {
     package: &'static str,
-    /// A file in the package's folder `tests`; empty for the package's unit tests.
+    /// The name of the integration test file in the package's `tests` folder; empty for a unit
+    /// test.
     file: &'static str,
     name: &'static str,
 }
@@ -331,11 +332,12 @@ pub(crate) const THREATS: [Threat; 26] = [
 /// The result of a threat's test.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Outcome {
-    /// The test passes, and fails without the defence.
+    /// The security test passes normally, and fails as it should when the defence is removed.
     Holds,
-    /// The test fails with the normal code.
+    /// The security test fails even with the defence in place.
     Fails,
-    /// The test also passes without the defence.
+    /// The security test still passes when the defence is removed, so it does not verify the
+    /// defence.
     ProvesNothing,
 }
 
@@ -349,7 +351,8 @@ impl fmt::Display for Outcome {
     }
 }
 
-/// Tests the threats whose numbers are given, or all, and prints the table.
+/// Runs the security tests of the given threat ids, or of all threats, and prints a table of
+/// results.
 pub(crate) fn threats(words: &[&str]) -> Result<bool> {
     let (options, ids): (Vec<&str>, Vec<&str>) =
         words.iter().partition(|word| word.starts_with('-'));
@@ -378,7 +381,8 @@ pub(crate) fn threats(words: &[&str]) -> Result<bool> {
 }
 
 impl Threat {
-    /// Runs the test with the defence and without it.
+    /// Runs a threat's security test twice: with its defence in place, and with the defence patched
+    /// out.
     pub(crate) fn outcome(&self) -> Result<Outcome> {
         if !self.test.passes(&Tree::working()?)? {
             return Ok(Outcome::Fails);
@@ -386,7 +390,7 @@ impl Threat {
         Ok(if self.is_caught()? { Outcome::Holds } else { Outcome::ProvesNothing })
     }
 
-    /// Whether the test fails without the defence.
+    /// Whether a threat's security test fails when its defence is patched out.
     pub(crate) fn is_caught(&self) -> Result<bool> {
         Ok(!self.test.passes(&Tree::with_bug(self.bug)?)?)
     }

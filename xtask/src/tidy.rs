@@ -11,10 +11,11 @@ use serde_json::Value;
 use crate::shell::{cargo, root};
 use crate::{exhaustive, pages, supply};
 
-/// The name of a check, and the faults that it found.
+/// The name of a source tidiness check, and the violations that it found.
 pub(crate) type Checked = (&'static str, Vec<String>);
 
-/// The crates of the project that each one may use. Tests may use more: see [`TEST_EDGES`].
+/// For each workspace crate, the workspace crates that it may depend on. Tests may use more: see
+/// [`TEST_EDGES`].
 const EDGES: &[(&str, &[&str])] = &[
     ("spinglass-summary", &[]),
     ("spinglass-order", &[]),
@@ -66,7 +67,8 @@ const EDGES: &[(&str, &[&str])] = &[
 /// The crate of fixtures, which the tests of every crate may use.
 const TESTBED: &str = "spinglass-testbed";
 
-/// Dependencies for tests only. The replay of a recording needs both sides.
+/// The dependencies between workspace crates that only tests may have. Replaying a recording needs
+/// both the library and the simulator.
 const TEST_EDGES: &[(&str, &str)] = &[
     ("spinglass", "spinglass-sim"),
     ("spinglass-sim", "spinglass"),
@@ -101,8 +103,8 @@ const FORBIDDEN: [&str; 5] = [
 const RIDDLES: [&str; 8] =
     ["What", "Who", "Whom", "Whose", "Whoever", "Whatever", "Somebody", "Nobody"];
 
-/// Words dropped from the project's vocabulary, which only names in released APIs may keep: use
-/// send, report or `*Info`.
+/// Words banned from the sources, except in API names that are already published. Use "send",
+/// "report" or `*Info` instead.
 const RETIRED: [&str; 2] = ["tell", "told"];
 const RETIRED_MAX: usize = 130;
 
@@ -122,7 +124,8 @@ const FORBIDDEN_IN_CORE: [&str; 5] = ["::now()", "random()", "thread::", "std::t
 const LAYERS: [&str; 8] =
     ["connection", "gateway", "items", "node", "ordered", "rpc", "services", "store"];
 
-/// Words by which code would bypass `spinglass::env`, and so the simulation.
+/// The task and time APIs that simulated code must not use directly, since they bypass
+/// `spinglass::env` and so the deterministic simulation.
 const FORBIDDEN_IN_SIMULATED: [&str; 6] = [
     "tokio::spawn",
     "tokio::time",
@@ -181,7 +184,7 @@ impl Source {
         format!("{}:{}: {what}", self.path.display(), line + 1)
     }
 
-    /// The lines before the tests at the end of the file.
+    /// Returns a source file's lines, excluding the test module at its end.
     fn production_lines(&self) -> impl Iterator<Item = (usize, &str)> {
         self.text.lines().take_while(|line| *line != "#[cfg(test)]").enumerate()
     }
@@ -264,7 +267,8 @@ fn retired_words(files: &[Source]) -> Vec<String> {
     (count > RETIRED_MAX).then_some(fault).into_iter().collect()
 }
 
-/// The test programs of a crate. Tests that count allocations have one of their own.
+/// The names of a crate's integration test binaries. Tests that count allocations have a binary of
+/// their own.
 const TEST_PROGRAMS: [&str; 4] = ["all", "allocations", "api", "fleet"];
 
 /// Finds test files that no test program of their crate contains: cargo would ignore them.

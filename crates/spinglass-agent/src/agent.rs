@@ -12,7 +12,8 @@ use crate::history::Recorder;
 use crate::services::Registry;
 use crate::{Error, ErrorKind, Result};
 
-/// A node with its store, service registry and history. Clones share them.
+/// A handle to a running agent: its gossip node, key-value store, service registry and event
+/// history. Clones share them.
 ///
 /// It does not keep the node alive: once the node is gone, operations fail with
 /// [`ErrorKind::Closed`].
@@ -80,7 +81,8 @@ impl Agent {
         self.node.upgrade().ok_or_else(|| Error::new(ErrorKind::Closed, "the agent is leaving"))
     }
 
-    /// The store, for watches and status. Front ends write through the methods of `Agent`.
+    /// Returns the key-value store, for watches and status queries. API front ends write to it
+    /// through the methods of `Agent` instead.
     ///
     /// # Errors
     /// The agent has none.

@@ -18,7 +18,8 @@ const SERVES: &str = "&serves";
 
 type Observer = Arc<dyn Fn(&str) + Send + Sync>;
 
-/// The attributes that users have set.
+/// Tracks which attributes of the agent's table row were set by users, so that the agent does not
+/// overwrite them.
 #[derive(Clone, Default)]
 pub(crate) struct UserAttributes {
     /// The names of user-set attributes. Locked during each write, so that the agent cannot
@@ -57,7 +58,8 @@ impl Agent {
         self
     }
 
-    /// Sets attributes of the agent's row, all or none. A null value removes one.
+    /// Atomically sets attributes in the agent's membership table row. A null value removes its
+    /// attribute.
     ///
     /// # Errors
     /// The write is denied, a name is invalid, or the row would be too large.

@@ -12,7 +12,8 @@ use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 /// The maximum number of address bans that the agent accepts from the guard process.
 pub const BANS_MAX: usize = 50_000;
 
-/// A ban of one address under one rule.
+/// A ban of one client IP address under one rule of the guard, the process that blocks password
+/// guessing.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct BanInfo {
@@ -24,9 +25,10 @@ pub struct BanInfo {
     pub until: f64,
     /// The number of failed attempts from the address that led to the ban.
     pub failures: u32,
-    /// The number of machines that reported the failures.
+    /// The number of machines that reported failed attempts from the banned address.
     pub machines: u32,
-    /// Whether this machine's firewall has the ban. Otherwise it is only reported.
+    /// Whether this machine's firewall enforces the address ban. Otherwise the ban is only
+    /// reported.
     pub enforced: bool,
     /// Whether the ban comes from `spinglass guard ban`.
     pub manual: bool,
@@ -45,7 +47,7 @@ pub struct GuardCounters {
     pub bans: u64,
     /// The number of failure reports and bans that the guard dropped because a limit was reached.
     pub dropped: u64,
-    /// Failed updates of the firewall.
+    /// The number of firewall updates that have failed.
     pub firewall_errors: u64,
 }
 
@@ -103,7 +105,8 @@ impl Drop for GuardHandle {
 }
 
 impl Agent {
-    /// The bans of this machine's guard, by rule and address. Empty if no guard is connected.
+    /// Lists the active address bans of this machine's guard process, sorted by rule and address.
+    /// Empty if no guard is connected.
     ///
     /// # Errors
     /// The agent is shutting down.
@@ -114,7 +117,8 @@ impl Agent {
         Ok(bans.filter(|ban| ban.until > now.as_secs_f64()).cloned().collect())
     }
 
-    /// The counters of this machine's guard, or `None` if no guard is connected.
+    /// Returns the counters of the guard, the process that bans password-guessing clients, or
+    /// `None` if it is not connected.
     #[must_use]
     pub fn guard_counters(&self) -> Option<GuardCounters> {
         self.guard.lock().as_ref().map(|report| report.counters)

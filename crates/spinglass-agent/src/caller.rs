@@ -8,7 +8,7 @@ use crate::{Error, ErrorKind, Result};
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Permission {
-    /// Read and subscribe.
+    /// Permission to read data and subscribe to topics.
     Read,
     /// Publish, request, serve, take locks, and change attributes, summaries, keys and services.
     Write,
@@ -32,7 +32,8 @@ impl Caller {
         Self { name: name.into(), permission }
     }
 
-    /// The user who runs the agent: only that user can open its socket or edit its settings.
+    /// Returns the caller identity of the OS user who runs the agent. It has admin permission,
+    /// since only that user can open the agent's socket or edit its settings.
     #[must_use]
     pub fn owner() -> Self {
         Self { name: "the agent's owner".into(), permission: Permission::Admin }

@@ -25,7 +25,8 @@ const PIPE_BYTES_MAX: usize = 1 << 20;
 /// Limits how many pipes, left open by the background jobs of exited children, are drained at a
 /// time. Further ones are closed.
 static BACKGROUND_PIPES: Semaphore = Semaphore::const_new(256);
-/// The time that a [supervisor](Cleanup::Supervisor) gets to end its command.
+/// The grace period that a [supervisor](Cleanup::Supervisor) child process gets to terminate the
+/// command that it runs.
 const SUPERVISOR_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The policy for terminating the descendant processes that a child has started.
@@ -50,7 +51,8 @@ pub struct Output {
     pub stdout: Vec<u8>,
     /// Whether standard output exceeded the capture limit, so that `stdout` is incomplete.
     pub is_truncated: bool,
-    /// The start or [the end](Child::keep_stderr_end) of standard error, if it is piped.
+    /// The first or [last](Child::keep_stderr_end) bytes that the child process wrote to standard
+    /// error, if that is piped.
     pub stderr: Vec<u8>,
 }
 
@@ -62,7 +64,7 @@ impl Output {
     }
 }
 
-/// A command that runs a script by `sh`, without standard input.
+/// Builds a command that runs `script` with `sh -c`, without standard input.
 #[must_use]
 pub fn shell(script: &str) -> Command {
     let mut command = Command::new("sh");
@@ -89,7 +91,7 @@ impl Child {
         Ok(Self { group: ProcessGroup::of(&process), process, cleanup, stderr_end: None })
     }
 
-    /// Keeps this many of the last bytes of standard error, instead of its start.
+    /// Captures the last `bytes` bytes of the child's standard error, instead of the first ones.
     #[must_use]
     pub const fn keep_stderr_end(mut self, bytes: usize) -> Self {
         self.stderr_end = Some(bytes);

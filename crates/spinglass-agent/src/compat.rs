@@ -21,9 +21,10 @@ pub struct Check {
     pub every: Option<Span>,
     /// The time limit for one probe.
     pub timeout: Option<Span>,
-    /// Probes that must fail before the service counts as failing.
+    /// The number of consecutive failed health probes after which the service counts as failing.
     pub fall: Option<u8>,
-    /// Probes that must succeed before the check passes again.
+    /// The number of consecutive successful health probes after which a failing service counts as
+    /// healthy again.
     pub rise: Option<u8>,
 }
 

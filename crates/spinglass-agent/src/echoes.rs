@@ -7,7 +7,8 @@ use std::time::Duration;
 use spinglass::Group;
 use spinglass::env::sleep;
 
-/// Maximum number of different messages that have not been sent yet. Beyond it, the client waits.
+/// The maximum number of distinct payloads that one client has published but the agent has not yet
+/// sent. At this limit, publishing waits.
 const UNSENT_MAX: usize = 16_384;
 const POLL_INTERVAL: Duration = Duration::from_millis(2);
 

@@ -9,8 +9,8 @@ use spinglass::{DownReason, Event, Node, Subscription, Table};
 use crate::machines;
 use crate::types::iso_8601;
 
-/// A topic without publishers, subscribed to only for membership events. The store's RPC topic is
-/// named so that both take the same slot in a member's table row.
+/// A topic without publishers, subscribed to only for membership events. One of the store's topics
+/// is named to share its id prefix, so that advertising both does not enlarge a member's table row.
 const TOPIC: &str = "&events";
 /// The `tracing` target of membership log lines. It stays as in earlier releases, because operators
 /// filter by it.
@@ -39,7 +39,7 @@ pub fn subscribe(node: &Node) -> Subscription {
     node.group(TOPIC).subscribe()
 }
 
-/// Logs events about members, until the node is gone.
+/// Logs membership events until the node is dropped.
 pub async fn keep_logging(subscription: Subscription) {
     log(subscription, None).await;
 }

@@ -15,7 +15,7 @@ use crate::{Agent, Caller, Error, Permission, Result};
 
 /// How long an item query waits by default to fetch a topic that the agent does not replicate yet.
 pub const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
-/// The longest time that a query may wait.
+/// The upper limit on how long a query for replicated items may wait for them to be fetched.
 pub const QUERY_TIMEOUT_MAX: Duration = Duration::from_secs(60);
 /// The warning shown with the result of an item query that may be missing items.
 pub const INCOMPLETE: &str = "items may be missing: the agent is still fetching them, is cut off \
@@ -82,8 +82,8 @@ impl Agent {
         Ok(self.items()?.delete(topic, key).await?)
     }
 
-    /// The items of a topic or a pattern that match a condition. Fetching a new topic takes at most
-    /// `timeout`, which is capped at [`QUERY_TIMEOUT_MAX`].
+    /// Returns the replicated items on `topics` that match `condition`. If a topic must first be
+    /// fetched, waits up to `timeout`, capped at [`QUERY_TIMEOUT_MAX`].
     ///
     /// # Errors
     /// The rules deny it, an argument is invalid, or the agent follows too many topics.
@@ -170,7 +170,7 @@ pub struct Listing {
     /// Whether the agent had received all items announced by reachable members, so that none of
     /// theirs is missing from the result.
     pub complete: bool,
-    /// The time of the answer, by the clock that expires items.
+    /// The time at which the query was answered, on the same clock as the items' expiry times.
     pub now: SystemTime,
 }
 
@@ -238,7 +238,8 @@ pub enum ItemUpdate {
     Changed(ItemInfo),
     /// An item was deleted, has expired or no longer matches. This is its last reported version.
     Left(ItemInfo),
-    /// All present matches have been reported. It comes again whenever `complete` changes.
+    /// Marks that the watch has reported all currently matching items. It is sent again whenever
+    /// its `complete` flag changes.
     Synced {
         /// Whether the agent has received all items announced by reachable members; see
         /// [`Listing::complete`].

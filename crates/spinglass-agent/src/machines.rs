@@ -80,7 +80,8 @@ pub(crate) async fn near(table: &Table) -> Vec<Machine> {
     region.filter(|row| row.kind() == RowKind::Agent).map(|row| Machine::from(&**row)).collect()
 }
 
-/// The live machines of all regions that answer in time, and whether all did.
+/// Lists the live machines of every region that responds within `limit`. Also returns whether the
+/// list is complete.
 async fn everywhere(table: &Table, limit: Duration) -> (Vec<Machine>, bool) {
     let (deadline, own) = (Instant::now() + limit, table.region().await.ok());
     let (mut machines, mut is_complete) = (near(table).await, true);
@@ -123,8 +124,8 @@ pub async fn names(node: &Node) -> BTreeMap<String, String> {
 }
 
 impl Agent {
-    /// The live machines of the agent's region; with a timeout, also failed ones and those of other
-    /// regions. Returns whether all regions answered, too.
+    /// Lists the live machines of the agent's region. If `timeout` is given, adds failed machines
+    /// and queries the other regions. Also returns whether all queried regions responded.
     ///
     /// # Errors
     /// The agent is shutting down.

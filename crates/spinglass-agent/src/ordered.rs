@@ -27,7 +27,7 @@ pub enum OrderedEventInfo {
     },
     /// The group's membership has changed, and it now has this many members.
     Members(usize),
-    /// Nothing new is ordered, since too few members can reach each other.
+    /// The group has lost its quorum, and cannot order new messages.
     Paused,
     /// The group has a quorum again.
     Resumed,
@@ -43,7 +43,8 @@ pub enum OrderedEventInfo {
 pub struct GroupInfo {
     /// The group's topic; `&store` is the group that holds the fleet's store.
     pub topic: String,
-    /// The number of the present view, which rises whenever a member comes or goes.
+    /// The number of the group's current membership view, which increases whenever a member joins
+    /// or leaves.
     pub view: u64,
     /// The ids of the group's members, longest-standing first.
     pub members: Vec<String>,
@@ -51,11 +52,11 @@ pub struct GroupInfo {
     pub keepers: Vec<String>,
     /// The leader, which orders messages.
     pub sequencer: String,
-    /// The position of the last message that this member has.
+    /// The position in the group's total order of the last message that this member has.
     pub position: u64,
     /// Entries of the log that this member has not delivered yet.
     pub lag: usize,
-    /// Whether nothing new is ordered, since too few members can reach each other.
+    /// Whether the group has lost its quorum, and so cannot order new messages.
     pub paused: bool,
     /// Whether this agent is a full member, a learner or a witness in the group.
     #[serde(default)]
@@ -155,7 +156,7 @@ impl Agent {
         kv::write(store, async { Ok(store.ordered(topic).await?.publish(message).await?) }).await
     }
 
-    /// Joins an ordered topic in order to read it, within [`kv::TIMEOUT`].
+    /// Joins a totally ordered topic as a reader, waiting at most [`kv::TIMEOUT`].
     ///
     /// # Errors
     /// The name is a pattern, or the store is unavailable.
@@ -165,7 +166,8 @@ impl Agent {
         kv::read(store, store.ordered(topic)).await
     }
 
-    /// Joins an ordered topic in order to read and write it. Waits for the store without a timeout.
+    /// Joins a totally ordered topic as a reader and writer. Waits without a timeout for the store
+    /// to be available.
     ///
     /// # Errors
     /// The call is denied or refused.

@@ -123,7 +123,7 @@ impl Agent {
         Ok(if waits { topic.wait_for_jobs().await? } else { topic.job_counts() })
     }
 
-    /// The counters of requests and queue groups.
+    /// Returns the node's statistics on request-reply calls and queue-group messages.
     ///
     /// # Errors
     /// The agent is shutting down.
@@ -197,7 +197,8 @@ impl MissingInfo {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct RepliesInfo {
-    /// Whether the workers of all regions were known, and all have replied.
+    /// Whether the set of replies is complete: the request's recipients were known in every region,
+    /// and all of them have replied.
     pub complete: bool,
     /// The replies received, sorted by the name of the replying member.
     pub replies: Vec<ReplyInfo>,

@@ -108,7 +108,8 @@ pub async fn zones(node: &Node, zone: Option<&str>) -> Result<Vec<ZoneInfo>, Req
     Ok(zones)
 }
 
-/// Whether a row is that of the agent with this address and region, or of a zone that contains it.
+/// Whether a table row describes the agent at address `own` in `region`, or a zone that contains
+/// that agent.
 pub fn is_own(row: &TableRow, region: &ZonePath, own: SocketAddr) -> bool {
     match row.kind() {
         RowKind::Agent => row.contacts().first() == Some(&own),
@@ -119,8 +120,8 @@ pub fn is_own(row: &TableRow, region: &ZonePath, own: SocketAddr) -> bool {
     }
 }
 
-/// Converts a zone to its API form. The agent's own row shows `own`, which includes attributes set
-/// since that row was last published.
+/// Converts a zone's table rows to their API form. The local agent's attributes are taken from
+/// `own`, so that they include changes not yet published.
 fn describe_zone(zone: &Zone, (region, own): (&ZonePath, &Row), node: &Node) -> ZoneInfo {
     let address = node.local_addr();
     let rows = zone.rows.iter().map(|ZoneRow { row, age }| {

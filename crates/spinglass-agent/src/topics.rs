@@ -94,8 +94,8 @@ impl Publisher {
         self
     }
 
-    /// If `for_all` is set, every message also reaches subscribers that asked for only a fraction
-    /// of the topic's messages.
+    /// Sets whether this publisher's messages bypass sampling, and so always reach subscribers that
+    /// asked for only a fraction of the topic's messages.
     #[must_use]
     pub fn for_all(self, for_all: bool) -> Self {
         if for_all { Self { topic: self.topic.for_all(), ..self } } else { self }

@@ -16,13 +16,13 @@ static ALLOCATOR: MiMalloc = MiMalloc;
 
 /// The interval at which free memory goes back to the kernel.
 const INTERVAL: Duration = Duration::from_secs(5);
-/// A process is idle if it uses less than this share of a processor. An idle agent uses 0.3 %,
-/// and one that receives 200 messages a second 2 %.
+/// The CPU usage, as a fraction of one core, below which the process counts as idle. An idle agent
+/// uses 0.3 %, and one that receives 200 messages a second uses 2 %.
 const QUIET: f64 = 0.01;
 
-/// Returns free memory to the kernel at intervals: a tenth of an idle agent's memory, and more
-/// after many clients. While the process is idle, also unmaps the program's code that nothing
-/// executes: an idle agent then holds 9.9 MB instead of 20.6 (`spinglass lab doors`).
+/// Periodically returns free heap memory to the kernel, which saves a tenth of an idle agent's
+/// memory, and more after serving many clients. While the process is idle, also unmaps unused code
+/// pages, which cuts resident memory from 20.6 MB to 9.9 MB (measured by `spinglass lab doors`).
 pub async fn keep_giving_back() {
     let mut ticks = tokio::time::interval(INTERVAL);
     let mut used = processor_seconds();
@@ -54,10 +54,9 @@ fn collect() {
     unsafe { libmimalloc_sys::mi_collect(false) }
 }
 
-/// Unmaps the program's own code and constants. If the program executes one again, the kernel
-/// maps it from the cached file within microseconds. Half of the pages are never executed after the
-/// start (the command line's description alone is half a megabyte), but the kernel maps sixteen for
-/// each that is touched.
+/// Unmaps the executable's code and read-only data to reduce resident memory; pages that are needed
+/// again fault back in from the page cache within microseconds. Half are unused after startup (the
+/// CLI definition alone is half a megabyte), but the kernel maps sixteen pages per fault.
 #[cfg(target_os = "linux")]
 fn unmap_program() {
     // Without this file the pages stay mapped.
@@ -65,9 +64,9 @@ fn unmap_program() {
     own_pages(&maps, (unmap_program as *const ()).addr()).into_iter().for_each(unmap);
 }
 
-/// Returns the ranges in `maps` of the mapping that contains the address `code`, and of the same
-/// file's constants below it. Libraries are excluded: a small one may have relocated data in its
-/// first page.
+/// Finds the address ranges of this executable's code and read-only data in `maps`, the text of
+/// `/proc/self/maps`, given one address `code` inside it. Libraries are excluded, since a small one
+/// may have relocated data in its first page.
 #[cfg(target_os = "linux")]
 fn own_pages(maps: &str, code: usize) -> Vec<std::ops::Range<usize>> {
     let inode = |line| str::split_ascii_whitespace(line).nth(4);
@@ -80,8 +79,9 @@ fn own_pages(maps: &str, code: usize) -> Vec<std::ops::Range<usize>> {
 #[cfg(not(target_os = "linux"))]
 const fn unmap_program() {}
 
-/// The address range of a mapping, if it holds a program file's code, or the constants before it.
-/// The pages after the code are written while the program is loaded.
+/// Parses a line of `/proc/self/maps`, and returns its address range if it maps a file's code or
+/// the read-only data before it. Mappings after the code are excluded, since the loader modifies
+/// them.
 #[cfg(target_os = "linux")]
 fn program_pages(line: &str) -> Option<std::ops::Range<usize>> {
     let mut fields = line.split_ascii_whitespace();

@@ -94,7 +94,7 @@ pub fn unwritten(error: io::Error) -> anyhow::Error {
 pub enum Verdict {
     /// The command succeeded: exit code 0.
     Good,
-    /// The command ran, but what it checks does not hold: exit code 1.
+    /// The command ran, but the check that it performs failed: exit code 1.
     Bad,
     /// The command was asked to stop, and ended cleanly: exit code 130.
     Interrupted,

@@ -63,8 +63,9 @@ pub fn run_with(
     code
 }
 
-/// Ends the process after any panic. tokio would go on without the task, and the profile that sets
-/// `panic = "abort"` is lost when the program is installed from a registry.
+/// Installs a panic hook that aborts the process, since tokio would otherwise continue without the
+/// panicked task. The profile's `panic = "abort"` does not apply when the program is installed from
+/// a registry.
 fn abort_on_panic() {
     let report = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {

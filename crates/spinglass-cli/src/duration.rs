@@ -29,7 +29,8 @@ pub(crate) fn shown(time: Duration) -> String {
     if parts.is_empty() { "less than 1s".into() } else { parts.join(" ") }
 }
 
-/// Parses the interval at which a member rotates the key: at least ten seconds.
+/// Parses the interval between automatic rotations of the fleet's encryption key, which must be at
+/// least ten seconds.
 pub(crate) fn parse_rotation(text: &str) -> Result<Duration> {
     let time = parse(text)?;
     if time < Duration::from_secs(10) {

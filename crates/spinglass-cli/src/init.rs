@@ -8,7 +8,7 @@ use std::process::{Command, ExitCode};
 use rustix::process::{Pid, Signal, WaitOptions, getpid, kill_process, wait};
 use signal_hook::iterator::Signals;
 
-/// Added to a signal's number in an exit code, as shells do.
+/// The offset added to a signal's number to form the exit code of a killed process, as in shells.
 const SIGNALLED: i32 = 128;
 
 /// As process 1, runs this command line in a child, forwards signals to it, and returns its exit

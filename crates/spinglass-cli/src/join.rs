@@ -62,8 +62,8 @@ pub(crate) struct Join {
     /// the member keeps its id across restarts [default: on for agents with --state or --data-dir]
     #[arg(long, requires = "state", help_heading = heading::STORAGE)]
     keep_identity: bool,
-    /// Whether the member is an agent. It then keeps its identity as by `keep_identity`, but an
-    /// unusable key file does not prevent the start.
+    /// Whether the member runs as an agent (daemon). An agent persists its identity key as with
+    /// `keep_identity`, but starts even if the key file is unusable.
     #[arg(skip)]
     is_agent: bool,
     /// This member's certificate chain, from `spinglass ca issue`; members without a certificate
@@ -170,7 +170,7 @@ pub(crate) struct Join {
     record: Option<PathBuf>,
 }
 
-/// The path by which others reach a member that has a relay.
+/// Selects whether peers reach this member directly or through its relay.
 #[derive(Debug, Clone, Copy, Default, ValueEnum)]
 enum PathMode {
     /// Through the relay until a direct path is found, perhaps through NAT
@@ -182,7 +182,7 @@ enum PathMode {
     Relay,
 }
 
-/// When to receive answers at extra ports.
+/// Selects when to open extra ports for replies, which protect them from a flood on the main port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum ReplyPortsMode {
     /// Never
@@ -203,8 +203,8 @@ impl From<ReplyPortsMode> for ReplyPorts {
     }
 }
 
-/// The divisor that turns the `--pace` rate into a burst size: 1 / `BURST_PER_SECOND` of a second's
-/// data, much more than one clock tick's.
+/// The divisor that derives the burst size from the send rate limit (`--pace`). The resulting burst
+/// is much more than one clock tick's data.
 const BURST_PER_SECOND: u64 = 50;
 /// The minimum burst size of the send rate limit in bytes, enough for the largest datagram.
 const BURST_MIN: u64 = 65_536;

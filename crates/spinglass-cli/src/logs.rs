@@ -21,7 +21,7 @@ use crate::help::heading;
 /// The log target prefix to enable, which covers the library, the listeners, the relay and the
 /// agent.
 const SOURCE: &str = "spinglass";
-/// The module that is not logged, since commands report its errors themselves.
+/// The module excluded from logging, since CLI commands report its errors themselves.
 const REPORTED_BY_COMMANDS: &str = "spinglass::builder";
 
 /// The format of log lines.
@@ -60,7 +60,7 @@ impl LogLevel {
     }
 }
 
-/// Log options of a command that keeps running.
+/// The logging options of long-running commands.
 #[derive(Debug, Clone, Args)]
 pub(crate) struct Logging {
     /// The format of the log, on standard error
@@ -101,7 +101,7 @@ impl Logging {
         }
     }
 
-    /// Sets the level of the running log.
+    /// Changes the log level of the running process.
     pub(crate) fn apply_level(&self) {
         if let Some(handle) = LEVEL.get() {
             // This fails only if the log has ended, which is when the process ends.

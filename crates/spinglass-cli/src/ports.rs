@@ -15,7 +15,8 @@ const TRIES: usize = 8;
 pub(crate) struct Port {
     option: &'static str,
     port: u16,
-    /// The advice on serving other machines that ends the error for a non-loopback address.
+    /// A hint on how to enable remote access, appended to the error that rejects a non-loopback
+    /// listen address.
     remote_advice: &'static str,
 }
 

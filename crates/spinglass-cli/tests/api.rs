@@ -13,8 +13,8 @@
 #![expect(clippy::all, reason = "the lines have the signatures of the release")]
 #![expect(deprecated, reason = "an item of the release may be deprecated, and still works")]
 
-/// A dummy deprecated item, so that this file's `expect(deprecated)` lint attribute holds even if
-/// no released item is deprecated.
+/// A dummy deprecated constant, which satisfies this file's `expect(deprecated)` attribute even if
+/// nothing in the public API is deprecated.
 #[deprecated]
 const DEPRECATED: () = ();
 const _: () = DEPRECATED;

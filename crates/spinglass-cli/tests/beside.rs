@@ -35,7 +35,7 @@ fn agent(socket: &Path, more: &[&str]) -> Agent {
     Agent::start(command.args(["--sql", "127.0.0.1:0", "--no-facts"]).args(more))
 }
 
-/// The lines that a client prints or receives.
+/// A channel of the text lines that a client under test prints or receives.
 struct Lines(Receiver<String>);
 
 impl Lines {
@@ -54,7 +54,7 @@ impl Lines {
         Self(lines)
     }
 
-    /// The next line that contains any of these words.
+    /// Waits for the next output line that contains any of `words`, and panics on timeout.
     fn next_of(&self, words: &[&str]) -> String {
         let until = Instant::now() + PATIENCE;
         loop {
@@ -113,8 +113,9 @@ fn psql(port: &str) -> (Process, ChildStdin, Lines) {
     (process.into(), input, lines)
 }
 
-/// Clients receive by server-sent events, a WebSocket, LISTEN and `recv`. Each gets the messages
-/// sent by POST, the WebSocket, NOTIFY and `send`, in one order and once.
+/// Checks that subscribers using server-sent events, WebSocket, SQL `LISTEN` and `spinglass recv`
+/// all get each message once and in the same order, whether it is sent by POST, WebSocket, `NOTIFY`
+/// or `spinglass send`.
 #[test]
 fn clients_of_one_agent_receive_each_others_messages() {
     let socket = file("clients.sock");
@@ -192,8 +193,8 @@ fn payloads_and_headers_pass_through_an_agent_unchanged() {
     assert!(hex.starts_with("000000") && hex.len() == 2 * message.len());
 }
 
-/// An agent keeps messages that have no subscriber yet. Without an agent, `send` says that they are
-/// lost.
+/// Checks that the agent retains messages from `spinglass send --keep` for later subscribers, and
+/// that without an agent the command warns that they are lost.
 #[test]
 fn send_keep_retains_messages_or_warns_without_an_agent() {
     let socket = file("kept.sock");
@@ -206,8 +207,8 @@ fn send_keep_retains_messages_or_warns_without_an_agent() {
     assert!(said.contains("nobody keeps"), "{said}");
 }
 
-/// `recv` switches to an agent that starts later, waits if the agent is gone, and goes on when it
-/// is back.
+/// Checks that `spinglass recv` switches to an agent that starts later, waits while the agent is
+/// down, and resumes when it restarts.
 #[test]
 fn recv_switches_to_a_new_agent_and_survives_its_restart() {
     let script = r#"
@@ -250,8 +251,8 @@ fn program() {
     });
 }
 
-/// A program's node joins the group of this machine's agent, in any region. If the agent has a
-/// group key of its own, the error says so.
+/// Checks that an embedded node joins the local agent's group in any region, and gets an
+/// explanatory error if the agent uses a custom group key.
 #[test]
 fn an_embedded_node_joins_the_local_agent_or_reports_a_missing_group_key() {
     let socket = file("program.sock");

@@ -185,7 +185,7 @@ fn children(of: &Child) -> Vec<String> {
     pids.split_whitespace().map(str::to_owned).collect()
 }
 
-/// Whether a process is gone, or only waits for its parent to collect it.
+/// Whether a process has exited or is a zombie.
 fn has_ended(pid: &str) -> bool {
     let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_default();
     stat.rsplit_once(") ").is_none_or(|(_, rest)| rest.starts_with(['Z', 'X']))
@@ -222,8 +222,8 @@ fn lines_from_send_reach_recv_and_its_recording_replays_them() {
     std::fs::remove_file(recording).unwrap();
 }
 
-/// If one member's region lies around or within another's, the two cannot communicate, and both
-/// report it.
+/// Checks that two members whose regions are nested cannot communicate, and that both report the
+/// conflict.
 #[test]
 fn members_in_nested_regions_both_report_the_conflict() {
     let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
@@ -359,8 +359,8 @@ fn shell_completions_and_man_pages_cover_the_commands() {
     std::fs::remove_dir_all(&folder).unwrap();
 }
 
-/// Also covers the transparent delegation of `lab` commands from `spinglass` to the `spinglass-lab`
-/// executable.
+/// Checks that a benchmark rejects a missing `--against` program before measuring. This also covers
+/// the delegation of `lab` commands to `spinglass-lab`.
 #[test]
 fn a_missing_baseline_program_is_reported_before_measuring() {
     let folder = env!("CARGO_MANIFEST_DIR");

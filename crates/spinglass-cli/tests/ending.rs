@@ -10,7 +10,7 @@ use spinglass_testbed::Agent;
 
 /// Exit code of an agent that was interrupted.
 const INTERRUPTED: i32 = 130;
-/// Bytes that fit into a pipe without a reader.
+/// The capacity of a pipe's buffer, in bytes.
 const PIPE_BYTES: usize = 64 << 10;
 /// The startup message of a PostgreSQL client: version 3.0, user `me`.
 const LOGIN: &[u8] = b"\0\0\0\x11\0\x03\0\0user\0me\0\0";
@@ -23,7 +23,8 @@ fn start(name: &str, log: impl Into<Stdio>, more: &[&str]) -> Agent {
     Agent::start(command.args(more).stderr(log))
 }
 
-/// Connects a client that sends this statement. Returns the connection and the answer.
+/// Opens an SQL connection to the agent and runs one statement. Returns the connection and the
+/// response.
 fn ask(agent: &Agent, sql: &str) -> (TcpStream, String) {
     let mut client = TcpStream::connect(agent.at("sql")).expect("connect succeeds");
     client.write_all(LOGIN).expect("the request is sent");
@@ -49,8 +50,8 @@ fn say(client: &mut TcpStream, sql: &str) {
     client.write_all(&message).expect("the request is sent");
 }
 
-/// The agent's log goes to a full pipe without a reader: as soon as the agent logs something, that
-/// thread waits for ever.
+/// Checks that an agent exits on SIGTERM even while a thread is blocked writing its log to a full
+/// pipe.
 #[test]
 fn an_agent_exits_even_if_its_log_pipe_is_full() {
     let key = std::env::temp_dir().join(format!("sg-end-{}.key", std::process::id()));
@@ -91,7 +92,7 @@ fn an_agent_leaves_gracefully_under_client_load() {
     drop(clients);
 }
 
-/// Repeats a statement until its answer contains this text. Returns the answer.
+/// Retries an SQL statement until the response contains the given text, and returns that response.
 fn wait_for(agent: &Agent, sql: &str, expected: &str) -> String {
     let mut last = String::new();
     for _ in 0..600 {

@@ -13,7 +13,8 @@ use spinglass_testbed::Signal;
 use crate::released::running::{HttpAgent, wait_for};
 use crate::released::{Folder, spinglass};
 
-/// Connects by MQTT 3.1.1 with the password `secret`. Returns the code of CONNACK, too.
+/// Connects with MQTT 3.1.1 and the password `secret`. Returns the connection and the CONNACK
+/// return code.
 fn connect(agent: &HttpAgent, name: &str) -> (TcpStream, u8) {
     let mut body = b"\0\x04MQTT\x04\xc2\0\0".to_vec();
     for text in [name, name, "secret"] {

@@ -33,7 +33,7 @@ fn error(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).trim().into()
 }
 
-/// Runs a command under a lock.
+/// Runs a command while holding a fleet-wide lock.
 fn lock(agent: &Agent, name: &str, arguments: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
     command.args(["lock", name]).args(arguments).env("SPINGLASS_SOCKET", &agent.socket);

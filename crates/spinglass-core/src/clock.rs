@@ -26,14 +26,14 @@ use crate::id::MemberId;
 use crate::table::SKEW_MAX_MS;
 use crate::time::{Instant, Now};
 
-/// The difference between clocks, in milliseconds, from which a member corrects its own.
+/// The clock skew relative to its peers, in milliseconds, at which a member starts to correct its
+/// own clock.
 ///
 /// Members accept rows from up to a minute ahead, so two members that are this far off to either
 /// side still accept each other's rows.
 const FAR_MS: u64 = 10_000;
-/// The correction threshold for a clock that is corrected already, and the smallest change of a
-/// correction. It is lower than [`FAR_MS`], so that a clock at the limit does not go back and
-/// forth.
+/// The clock skew threshold, in milliseconds, while a correction is active, and the smallest change
+/// of a correction. It is lower than [`FAR_MS`] to provide hysteresis.
 const NEAR_MS: u64 = 5_000;
 /// The longest expected gossip delay of a table row's update, from its publisher to a member that
 /// holds the previous version.
@@ -43,14 +43,14 @@ const ROW_DELAY_MS: i64 = 15_000;
 const ALIKE_MS: u64 = ROW_DELAY_MS as u64 + NEAR_MS;
 /// How long most neighbours' clocks must support a clock correction before it is applied.
 const SURE_AFTER: Duration = Duration::from_secs(3);
-/// How long a correction waits if only half of the clocks support it, and are ahead. Those members
-/// correct their own clocks, unless their version can't.
+/// The delay before correcting the local clock in a tie, where half of the clocks are ahead. It
+/// lets those members correct their own clocks first, if their version supports that.
 const PATIENCE: Duration = Duration::from_secs(30);
 /// How long a sample of a neighbour's clock stays valid: several refresh intervals of its table
 /// row.
 const COUNTS_FOR: Duration = Duration::from_secs(300);
-/// How long a clock sample stays valid if its member is not in the table. Such a member has left,
-/// unless its rows keep being rejected.
+/// How long a clock sample stays valid if its member is missing from the membership table, either
+/// because it has left or because its rows are being rejected.
 const ABSENT_COUNTS_FOR: Duration = Duration::from_secs(30);
 /// Maximum number of neighbours with differing clocks that are tracked: the table's default row
 /// limit. Further ones are ignored.
@@ -61,7 +61,7 @@ const EARLY_PER_ROUND: u32 = 16;
 /// milliseconds.
 const STEP_MS: u64 = 1_000;
 
-/// How a neighbour's time was learned.
+/// The source of a sample of a neighbour's clock.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Source {
     /// The neighbour reported the time in answer to a probe.
@@ -86,12 +86,13 @@ struct Other {
     last_heard: Instant,
 }
 
-/// The correction of this host's clock, and the clocks of its neighbours.
+/// Estimates the neighbours' clock offsets, and from them a correction for this host's wall clock.
 #[derive(Debug, Default)]
 pub(crate) struct Clock {
-    /// The correction: added to the host's time, in milliseconds.
+    /// The offset added to the host's wall clock to correct its skew, in milliseconds.
     correction_ms: i64,
-    /// The host's time in the last round.
+    /// The host's uncorrected clock reading in the previous gossip round, for detecting clock
+    /// steps.
     last: Now,
     /// The estimated offsets of the neighbours' clocks, sorted by member.
     others: Vec<Other>,
@@ -100,7 +101,8 @@ pub(crate) struct Clock {
     /// The ids of the last two probes sent. Only answers to these count as clock samples.
     asked: [u64; 2],
     early_left: u32,
-    /// Whether clocks differ by more than members accept, and too few agree to correct them.
+    /// Whether the clock skew between members exceeds the tolerated limit, while too few clocks
+    /// agree to determine a correction.
     is_disputed: bool,
     /// The uncorrected wall time at the last send, which is reported to peers. Reporting corrected
     /// times would keep members at a wrong time after their clocks are fixed.
@@ -108,8 +110,8 @@ pub(crate) struct Clock {
 }
 
 impl Clock {
-    /// The correction: added to the host's time, in milliseconds; 0 while it agrees with most
-    /// others.
+    /// Returns the offset added to the host's wall clock, in milliseconds; 0 while that clock
+    /// agrees with most peers' clocks.
     pub(crate) const fn correction_ms(&self) -> i64 {
         self.correction_ms
     }
@@ -123,12 +125,12 @@ impl Clock {
         Now { wall_ms: host.wall_ms.saturating_add_signed(self.correction_ms), ..host }
     }
 
-    /// The host's time, without the correction.
+    /// Converts a skew-corrected time back to the host's own clock.
     pub(crate) const fn host(&self, now: Now) -> Now {
         Now { wall_ms: now.wall_ms.saturating_add_signed(-self.correction_ms), ..now }
     }
 
-    /// How far a time is ahead of the host's, in milliseconds.
+    /// Returns how far a timestamp is ahead of the host's wall clock, in milliseconds.
     fn ahead_ms(&self, reported_ms: u64, now: Now) -> i64 {
         let difference = i128::from(reported_ms) - i128::from(self.host(now).wall_ms);
         let highest = i128::from(i64::MAX / 4);
@@ -152,13 +154,15 @@ impl Clock {
         crate::budget::take_one(&mut self.early_left)
     }
 
-    /// Notes the number of a probe to a neighbour, whose answer contains the neighbour's time.
+    /// Records the id of an outgoing probe, so that the timestamp in its reply is accepted as a
+    /// clock sample.
     pub(crate) const fn ask(&mut self, number: u64) {
         let [last, _] = self.asked;
         self.asked = [number, last];
     }
 
-    /// Notes the time in a neighbour's answer, if it answers one of the last probes.
+    /// Records the timestamp in a neighbour's probe reply as a clock sample, if it answers a recent
+    /// probe.
     pub(crate) fn on_answer(&mut self, member: MemberId, number: u64, reported_ms: u64, now: Now) {
         if let Some(asked) = self.asked.iter_mut().find(|asked| **asked == number && number != 0) {
             *asked = 0;
@@ -205,9 +209,9 @@ impl Clock {
         }
     }
 
-    /// Begins a round: corrects the clock if most neighbours support that. `neighbours` gives them
-    /// all, in any order, and may name one several times. Returns the new time if the correction
-    /// has changed.
+    /// Updates the clock correction once per round to follow the majority of `neighbours`, which
+    /// may be unordered and contain duplicates. Returns the corrected time if the correction
+    /// changed.
     pub(crate) fn on_round(
         &mut self,
         now: Now,
@@ -262,7 +266,8 @@ impl Clock {
         }
     }
 
-    /// The correction that most clocks support, and how long they must do so.
+    /// Returns the clock correction that the majority of clocks supports, and how long that
+    /// majority must persist before it is applied.
     fn vote(&self, neighbours: &[MemberId]) -> Option<(i64, Duration)> {
         let of = |member: &MemberId| self.others.binary_search_by_key(member, |it| it.member);
         let agreeing = neighbours.iter().filter(|it| of(it).is_err()).count();
@@ -316,7 +321,8 @@ mod tests {
 
     const START_MS: u64 = 1_800_000_000_000;
 
-    /// A clock that is `off_ms` ahead of the true time, in second `second`.
+    /// Returns the reading, at `second` seconds into a test, of a clock that is `off_ms` ahead of
+    /// the true time.
     fn host(second: u64, off_ms: i64) -> Now {
         let monotonic = Instant::from_nanos(second * 1_000_000_000);
         Now { monotonic, wall_ms: (START_MS + second * 1_000).saturating_add_signed(off_ms) }
@@ -326,7 +332,7 @@ mod tests {
         MemberId(u128::to_le_bytes(number as u128 + 1))
     }
 
-    /// Clocks that exchange their times once a second.
+    /// A simulated group of members that exchange clock readings once a second.
     struct Group {
         clocks: Vec<Clock>,
         off_ms: Vec<i64>,

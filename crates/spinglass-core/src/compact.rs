@@ -8,7 +8,7 @@ use alloc::vec::Vec;
 const GROWTH_PART: usize = 8;
 const GROWTH_MIN: usize = 4;
 
-/// Makes room for one more item and a few others.
+/// Grows `list` by a small fraction if it is full, instead of letting its capacity double.
 pub(crate) fn make_room<T>(list: &mut Vec<T>) {
     if list.len() == list.capacity() {
         list.reserve_exact(list.len() / GROWTH_PART + GROWTH_MIN);
@@ -18,8 +18,8 @@ pub(crate) fn make_room<T>(list: &mut Vec<T>) {
 /// Number of items in each fixed-size chunk of a `Pieces` list.
 const PIECE_ITEMS: usize = 8;
 
-/// A list in pieces that never move in memory, so that a million lists can grow side by side
-/// without fragmenting the heap.
+/// A list stored in fixed-size chunks that are never reallocated, so that a million lists can grow
+/// concurrently without fragmenting the heap.
 #[derive(Debug)]
 pub(crate) struct Pieces<T> {
     pieces: Vec<Box<[Option<T>; PIECE_ITEMS]>>,
@@ -82,14 +82,16 @@ impl<T> Pieces<T> {
 /// have the same bits, so the caller compares the keys.
 #[derive(Debug, Default)]
 pub(crate) struct Index {
-    /// Sorted. Each entry has a few bits of the key in front, then the position.
+    /// The sorted index entries, each with key hash bits in its high bits and a list position in
+    /// its low bits.
     entries: Vec<u32>,
 }
 
-/// Bits of a position in an entry; the others are bits of the key.
+/// The number of bits of an index entry that hold the list position; the others hold the key's
+/// hash.
 const POSITION_BITS: u32 = 20;
 const POSITION_MASK: u32 = (1 << POSITION_BITS) - 1;
-/// The fewest entries by which a full index grows: they fill a cache line.
+/// The minimum number of entries by which a full index grows: one cache line.
 const ENTRIES_MORE: usize = 16;
 
 impl Index {
@@ -117,7 +119,8 @@ impl Index {
         }
     }
 
-    /// Removes a position; the item at `last` moves there.
+    /// Updates the index after a swap-remove on its list: drops `position`, and points the entry
+    /// for `last` at it.
     pub(crate) fn swap_remove(&mut self, position: usize, last: usize) {
         let [position, last] = [position, last].map(narrow);
         self.entries.retain(|entry| entry & POSITION_MASK != position);

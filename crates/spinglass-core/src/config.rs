@@ -51,8 +51,8 @@ pub struct Config {
     pub fixed_pace: bool,
 }
 
-/// Settings of a member in certified mode. Only its [`Crypto`](crate::security::crypto::Crypto)
-/// knows the roots that it trusts.
+/// The settings of a member that authenticates with certificates. The trusted root certificates are
+/// held separately, by its [`Crypto`](crate::security::crypto::Crypto).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Security {
     /// This member's own certificates.
@@ -64,7 +64,8 @@ pub struct Security {
 /// Settings of the link layer: datagram size and the group's encryption key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LinkConfig {
-    /// The largest UDP payload that this member sends, proof and tag included.
+    /// The maximum UDP payload that this member sends, in bytes, including the signature proof and
+    /// the authentication tag.
     ///
     /// Every member must be able to receive it, since a repair resends a packet unchanged. Default:
     /// 1,200, which every path carries. Loopback takes up to 65,507.
@@ -72,8 +73,9 @@ pub struct LinkConfig {
     /// The generation (epoch) of the group key with which this member starts to encrypt.
     /// Default: 0.
     pub epoch: Epoch,
-    /// In certified mode: the age at which a member that may rotate the link key replaces it.
-    /// Default: zero, never. At least 10 s: a group moves one epoch at a time.
+    /// The interval at which an authorized member rotates the group's encryption key, when
+    /// certificates are in use. Default: zero, never. It must be at least 10 s, since rotations
+    /// cannot overlap.
     pub rotate_every: Duration,
     /// In certified mode: whether this member starts with a random key, and so requests the group
     /// key at once. Default: no; it asks only after decrypting nothing for a while.
@@ -95,21 +97,23 @@ pub const OBSERVERS_MAX: u32 = 10;
 /// Settings of the failure detector.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DetectorConfig {
-    /// How long an answer to a probe may take, and half the time between two regular probes.
-    /// Default: 500 ms, as in SWIM's and Lifeguard's measurements; zero: no detector.
+    /// The timeout of a liveness probe; regular probes are sent at twice this interval. Zero
+    /// disables failure detection. Default: 500 ms, as in the SWIM and Lifeguard measurements.
     pub probe_timeout: Duration,
     /// How many agents probe each agent for failure. Default: 10, of which 7 must agree to remove
     /// it (Rapid, section 4.1).
     pub observers: u32,
-    /// Extra probe rounds before an agent rejoins that was removed while its own probes failed: it
-    /// must be healthy for as long as they failed, plus this. Default: 10.
+    /// The extra rejoin delay, in probe rounds, for an agent that was removed while its own probes
+    /// were failing. It must stay healthy for the length of that outage plus this delay.
+    /// Default: 10.
     pub return_rounds: u32,
 }
 
 /// Settings of the announcements by which agents on one network find each other.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct DiscoveryConfig {
-    /// Time between an agent's chances to announce itself.
+    /// The interval (turn) at which an agent decides at random whether to announce itself for
+    /// discovery.
     ///
     /// In a system of any size, one agent does so about every ten turns, and all others receive it.
     /// Default: zero, no announcements; hosts with IP multicast use 1 s, as in van Renesse et al.,
@@ -120,7 +124,8 @@ pub struct DiscoveryConfig {
 /// Settings of the hierarchical table.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct TableConfig {
-    /// The table's gossip round. Default: 1 s, as Astrolabe's measurements had at the lowest level.
+    /// The gossip interval of the membership table. Default: 1 s, as at the lowest level in the
+    /// Astrolabe measurements.
     pub round: Duration,
     /// Rounds after which an unchanged table row is republished: a zone's by its representatives,
     /// an agent's by itself. With a failure detector, agents wait six times as long. Default: 10.
@@ -145,19 +150,21 @@ pub struct ObjectsConfig {
     /// The interval for which object transfers are budgeted; rounds begin at whole multiples of it
     /// on the host's clock. Default: 100 ms, as for multicast.
     pub round: Duration,
-    /// Bytes that all fetches together request per round, at most half of them from one source.
-    /// Default: 16 MiB. Congestion control finds the rate below this limit.
+    /// The maximum bytes of object downloads requested per round, at most half of them from one
+    /// source. Default: 16 MiB. Congestion control sets the actual rate below this limit.
     pub fetch_bytes_per_round: usize,
-    /// Bytes served per round, at most half of them to one receiver. Default: 16 MiB. More than
-    /// 64 KiB are served only while neither this member nor the path is overloaded.
+    /// The maximum bytes of objects uploaded to peers per round, at most half of them to one peer.
+    /// Default: 16 MiB. The limit drops to 64 KiB while this member or the network path is
+    /// overloaded.
     pub serve_bytes_per_round: usize,
-    /// Maximum bytes of objects held, hashes included. When full, the oldest fetched objects are
-    /// dropped, but none that this agent's row or an active function names. Default: 64 MiB, four
-    /// objects of the largest size less their hashes; a guess.
+    /// The memory limit for objects (large values) and their hashes, in bytes. At the limit, the
+    /// oldest fetched objects are evicted, unless this agent's row or an active summary function
+    /// refers to them. Default: 64 MiB, an untuned value that fits four maximum-size objects, not
+    /// counting their hashes.
     pub store_bytes_max: usize,
 }
 
-/// How new packets are spread before repair begins.
+/// The method by which new packets are first broadcast, before gossip repairs any losses.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub enum Dissemination {
     /// Per-sender trees over unicast, computed from the membership.
@@ -178,7 +185,7 @@ pub enum Start {
     /// Delivery starts at the next message sent.
     #[default]
     Live,
-    /// At the oldest message that this member or its gossip partners still buffer.
+    /// Delivery starts at the oldest message that this member or its gossip partners still buffer.
     Buffered,
 }
 
@@ -187,8 +194,9 @@ pub enum Start {
 pub enum Keep {
     /// Retains this many of the most recent messages.
     Last(usize),
-    /// The latest message of each key, and all messages sent since the oldest of these. A message's
-    /// key is the part before the first occurrence of this byte, or the whole message.
+    /// Retains the latest message of each key, and all messages sent since the oldest of these. A
+    /// message's key is the part before the first occurrence of this separator byte, or the whole
+    /// message.
     Latest(u8),
 }
 
@@ -202,46 +210,53 @@ pub struct Reliability {
 /// Settings of Bimodal Multicast.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MulticastConfig {
-    /// The gossip round. Default: 100 ms, Ensemble's PBCAST (`sweep`).
+    /// The interval between multicast gossip rounds. Default: 100 ms, like `sweep` in Ensemble's
+    /// PBCAST protocol.
     pub round: Duration,
-    /// Whether rounds begin at whole multiples of `round` on the host's clock, as in the papers'
-    /// synchronous analysis. Default: no; each member's rounds have a phase of their own.
+    /// Whether gossip rounds are aligned to multiples of `round` on the host's clock, as the
+    /// published analyses of synchronous gossip assume. Default: no; each member has its own phase.
     pub rounds_aligned: bool,
-    /// Digests sent per round. Default: 1, Ensemble's PBCAST (`fanout`).
+    /// The gossip fan-out: the number of digests sent per round. Default: 1, like `fanout` in
+    /// Ensemble's PBCAST protocol.
     pub digest_fanout: u8,
-    /// The reliability that rounds and buffer time are computed from. Default: nine nines.
+    /// The target delivery probability, from which the number of repair rounds and the buffering
+    /// time are derived. Default: nine nines.
     pub reliability: Reliability,
-    /// The fewest rounds before a missing packet is given up. Default: 20, PBCAST's `stale`.
+    /// The minimum number of gossip rounds before a missing packet is declared lost. Default: 20,
+    /// like `stale` in the PBCAST protocol.
     pub give_up_rounds_min: u16,
-    /// The most rounds before a missing packet is given up, whatever the loss. Default: 100.
+    /// The maximum number of gossip rounds before a missing packet is declared lost, regardless of
+    /// the loss rate. Default: 100.
     pub give_up_rounds_max: u16,
-    /// Rounds without a repair request after which a packet that all members seem to hold stays
-    /// only with those chosen to buffer it long-term. Default: 5, a guess between one round trip
-    /// (RRMP) and 20 rounds (ZBCAST's `idle`).
+    /// The number of rounds without a repair request after which a packet that all members seem to
+    /// have is freed, except by the members chosen to buffer it long-term. Default: 5, an untuned
+    /// value between the RRMP protocol's one round trip and ZBCAST's 20 rounds (`idle`).
     pub idle_rounds: u16,
-    /// How many members keep a packet for the long term. Default: 6, so that 0.25 % of packets
-    /// would have none if each member drew alone [Ozkasap et al. 1999]; 0 keeps every packet
-    /// everywhere. Each region has its own bufferers: this many in a group of one region, and half
-    /// a member fewer for each doubling of the group's size, but at least two.
+    /// The number of members per region that buffer each packet for late repairs; 0 means all
+    /// members. With several regions, it falls by 0.5 for each doubling of the group's size, to a
+    /// minimum of two. Default: 6, which would leave 0.25 % of packets unbuffered if members chose
+    /// independently [Ozkasap et al. 1999].
     pub long_term_bufferers: u16,
-    /// The most bytes of packets buffered; when full, the oldest is released. Default: 32 MiB.
-    /// Unless it is lowered, buffers may grow to 128 MiB while a member catches up, or to hold
-    /// two rounds of a fast stream.
+    /// The size limit of the packet buffers in bytes, at which the oldest packet is evicted.
+    /// Default: 32 MiB. Unless it is lowered, buffers may grow to 128 MiB while a member catches
+    /// up, or to hold two rounds of a fast stream.
     pub buffer_bytes_max: usize,
-    /// The most bytes of repairs that this member sends per round. Default: 256 KiB, which carries
-    /// 20 % loss of 1,000 messages/s of 1 KB ten times over. At the default, members of a small
-    /// group with a fast stream send more: up to 16 MiB together.
+    /// The maximum bytes that this member retransmits per round. Default: 256 KiB, ten times what
+    /// 20 % loss requires at 1,000 messages/s of 1 KB. With the default, members of a small group
+    /// may exceed it for a fast stream, up to 16 MiB in total.
     pub repair_bytes_per_round: usize,
-    /// Bytes of packets that this member asks for per round. Default: 256 KiB. It asks for up to 32
-    /// times as many while others answer, to catch up after a sleep.
+    /// The maximum bytes of missing packets that this member requests per round. Default: 256 KiB.
+    /// To catch up after a process pause, the limit grows up to 32-fold as long as peers answer.
     pub solicit_bytes_per_round: usize,
-    /// Whether missing packets are requested as soon as a later one arrives, not only when a digest
-    /// lists them. Default: yes. Off in the paper's model, which the analysis uses.
+    /// Whether missing packets are requested as soon as a later one arrives, not only when a gossip
+    /// digest lists them. Default: yes. The Bimodal Multicast paper's model, on which the
+    /// reliability analysis rests, has this off.
     pub solicit_on_arrival: bool,
-    /// Whether old packets that a digest lacks are pushed to its sender. Default: yes.
+    /// Whether old packets are retransmitted unasked to a peer whose gossip digest shows that it
+    /// lacks them. Default: yes.
     pub push_old: bool,
-    /// Whether packets that a digest offers are requested. Default: yes. Off only in experiments
-    /// that measure the effect.
+    /// Whether missing packets are requested from a peer whose gossip digest lists them. Default:
+    /// yes. Turn it off only to measure its effect.
     #[doc(hidden)]
     pub pull_offered: bool,
     /// How long to wait for a reordered packet before requesting its retransmission; this initial
@@ -252,20 +267,20 @@ pub struct MulticastConfig {
     /// How long a stream must be quiet before its newest packets are announced to a random member,
     /// so that a lost last packet is found before the next round. Default: 10 ms; zero: never.
     pub tail_wait: Duration,
-    /// How new packets are spread. Default: trees.
+    /// The method by which new packets are first broadcast. Default: unicast trees.
     pub dissemination: Dissemination,
-    /// Children per member in the trees. Default: 8: two levels for 64 members.
+    /// The fan-out of the multicast trees. Default: 8, which reaches 64 members in two levels.
     pub tree_arity: u8,
-    /// Whether a second representative of every zone, its spare head, gets packets by a separate
-    /// tree and passes them to the top of its region's tree, so that one lost packet or stalled
-    /// member does not delay a region. Without regions it has no effect. It costs about one more
-    /// copy per eight members. Default: no (LAN), yes (WAN), where a repair takes a round trip of
-    /// tens of milliseconds.
+    /// Whether each zone also receives packets through a backup representative, over a separate
+    /// tree, so that one lost packet or stalled member does not delay a region. The backup forwards
+    /// them to the top of its region's tree. This costs about one more copy per eight members, and
+    /// has no effect without regions. Default: off for LAN; on for WAN, where a repair takes tens
+    /// of milliseconds.
     pub tree_spares: bool,
     /// Maximum publishing rate in bytes per second, including packet overhead. Default: 1 GiB/s,
     /// capped at 64 MiB/s without flow control or until receivers report that they can take more.
     pub send_rate: u64,
-    /// Bytes that this member may publish at once after a quiet time. Default: 1 MiB.
+    /// The burst size of the publishing rate limit, in bytes. Default: 1 MiB.
     pub send_burst_bytes: usize,
     /// Bytes of messages that may wait to be sent; when full, publishing is refused. Default: 20
     /// MiB, more than one message of the largest size.
@@ -273,8 +288,8 @@ pub struct MulticastConfig {
     /// Maximum rate at which this member is sent packets, in bytes per second. If others publish
     /// more, it gets an even sample, and gaps for the rest. Default: zero, no limit.
     pub receive_rate_max: u64,
-    /// The most streams of other members that are in use at once. Beyond it the quietest ones
-    /// become idle early, and their missing packets become gaps. Default: 65,536.
+    /// The maximum number of active incoming streams. Above it, the least active are made idle
+    /// early, and their missing packets are reported as lost. Default: 65,536.
     pub streams_max: usize,
 }
 
@@ -297,7 +312,8 @@ impl Default for DetectorConfig {
 }
 
 impl DetectorConfig {
-    /// No detector: agents are dropped only when their rows are no longer refreshed.
+    /// Returns settings that disable the failure detector, so that agents are removed only when
+    /// their membership table rows expire.
     #[must_use]
     pub fn off() -> Self {
         Self { probe_timeout: Duration::ZERO, ..Self::default() }
@@ -364,20 +380,22 @@ pub(crate) const STREAMS_MAX: usize = 65_536;
 const BUFFER_BYTES: usize = 32 << 20;
 
 impl MulticastConfig {
-    /// The most bytes of packets buffered while this member or another one catches up.
+    /// Returns the raised size limit of the packet buffers, in bytes, that applies while any member
+    /// catches up on missed packets.
     #[must_use]
     pub fn catch_up_bytes_max(&self) -> usize {
         let is_lowered = self.buffer_bytes_max < BUFFER_BYTES;
         if is_lowered { self.buffer_bytes_max } else { self.buffer_bytes_max.max(4 * BUFFER_BYTES) }
     }
 
-    /// The send rate in bytes per second without receiver feedback: the configured one, or by
-    /// default the rate that the buffers of version 0.1.0 are sized for.
+    /// Returns the send rate limit, in bytes per second, that applies without flow control
+    /// feedback. It is the configured rate or, by default, one that receivers running version 0.1.0
+    /// can buffer.
     pub(crate) const fn unguided_rate(&self) -> u64 {
         if self.send_rate == SEND_RATE { UNGUIDED_RATE } else { self.send_rate }
     }
 
-    /// Settings for members a millisecond apart.
+    /// Returns multicast settings for a LAN, with latencies of about a millisecond.
     #[must_use]
     pub const fn lan() -> Self {
         Self {
@@ -409,7 +427,7 @@ impl MulticastConfig {
         }
     }
 
-    /// Settings for members tens of milliseconds apart.
+    /// Returns multicast settings for a WAN, with latencies of tens of milliseconds.
     #[must_use]
     pub const fn wan() -> Self {
         Self {
@@ -431,7 +449,7 @@ impl MulticastConfig {
 /// The fan-out and redundancy of the per-sender multicast trees.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct TreeShape {
-    /// Children per member.
+    /// The maximum number of children per member in a multicast tree.
     pub(crate) arity: usize,
     /// Whether a second representative of each zone also forwards packets, for redundancy.
     pub(crate) has_spares: bool,
@@ -442,13 +460,13 @@ pub(crate) struct TreeShape {
 pub struct Checked(Arc<Config>);
 
 impl Config {
-    /// Settings for members a millisecond apart.
+    /// Returns node settings for a LAN, with latencies of about a millisecond.
     #[must_use]
     pub fn lan() -> Self {
         Self::default()
     }
 
-    /// Settings for members tens of milliseconds apart.
+    /// Returns node settings for a WAN, with latencies of tens of milliseconds.
     #[must_use]
     pub fn wan() -> Self {
         Self { multicast: MulticastConfig::wan(), ..Self::default() }

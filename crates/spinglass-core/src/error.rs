@@ -9,7 +9,7 @@ use crate::security::identity::Refusal;
 use crate::security::trust::Denied;
 use crate::table::ZonePath;
 
-/// Why a node can't be made.
+/// An error that prevents a node from being created.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NodeError {
@@ -17,13 +17,13 @@ pub enum NodeError {
     Config(ConfigError),
     /// The node's own certificates are not valid.
     Certificate(Refusal),
-    /// The roots to trust are not valid.
+    /// The trusted root certificates are invalid.
     Roots(Refusal),
     /// The node's certificates are too large to send to others.
     ChainTooLarge {
-        /// Bytes that a chain may take.
+        /// The maximum size of a certificate chain, in bytes.
         limit: usize,
-        /// Bytes that the chain takes.
+        /// The actual size of the certificate chain, in bytes.
         got: usize,
     },
     /// The node's certificate is for another key.
@@ -33,12 +33,12 @@ pub enum NodeError {
         /// The region in the certificate.
         certified: ZonePath,
     },
-    /// The node's certificate gives it another name.
+    /// The name in the node's certificate differs from the node's own name.
     OtherName {
         /// The name in the certificate.
         certified: String,
     },
-    /// The node is not in certified mode.
+    /// The node is not configured to use certificates.
     NotCertified,
     /// The access rules do not let the node join its region.
     Denied(Denied),

@@ -13,15 +13,15 @@ use crate::id::{Incarnation, MemberId, Sequence, StreamId};
 /// An event for the application.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
-    /// A whole message, in its sender's order.
+    /// A complete message, delivered in the order in which its sender published it.
     Message(Message),
-    /// Packets of a stream that were given up, in their place in the stream. Every message that
-    /// lies wholly or partly in them is lost; nothing of it is delivered later.
+    /// A notice, delivered in stream order, that packets are permanently lost. No message that lies
+    /// wholly or partly in them will be delivered.
     Gap(Gap),
-    /// The stream's next messages are replayed from retained or buffered packets, as a subscriber
-    /// requested ([`Start::Buffered`](crate::Start::Buffered)), perhaps after others subscribed.
-    /// Messages that end before the packet `until` are only for such subscribers: live ones already
-    /// have them, or did not ask for them.
+    /// Marks the start of a replay of a stream's earlier messages, for subscribers that asked for
+    /// it with [`Start::Buffered`](crate::Start::Buffered). Messages that end before the packet
+    /// `until` are only for them: other subscribers already have those messages, or did not ask for
+    /// them.
     Kept {
         /// The stream whose earlier messages are replayed.
         stream: StreamId,
@@ -39,9 +39,9 @@ pub enum Event {
         /// Why the member is gone.
         reason: DownReason,
     },
-    /// A member was proven to lie: its earlier messages are dropped, and new ones refused. If it is
-    /// this member itself, another machine signs with its key, or its disk and clock were both set
-    /// back: others refuse it, and it needs a new key.
+    /// A member was quarantined for signing conflicting data: its earlier messages are dropped, and
+    /// new ones refused. If it is the local member, peers refuse it and it needs a new key: either
+    /// another machine uses its key, or its disk and clock were both rolled back.
     Quarantined {
         /// The member that was proven to equivocate.
         id: MemberId,
@@ -71,7 +71,7 @@ pub enum Offence {
 /// A delivered message.
 #[derive(Clone, PartialEq, Eq)]
 pub struct Message {
-    /// The stream the message came by.
+    /// The stream on which the message was published.
     pub stream: StreamId,
     /// The packet in which the message starts.
     pub first: Sequence,
@@ -84,7 +84,7 @@ pub struct Message {
     pub payload: Bytes,
 }
 
-/// A run of packets that this member will never deliver.
+/// A range of consecutive packets that are lost and will never be delivered to this member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Gap {
     /// The stream from which the packets are missing.
@@ -122,15 +122,15 @@ pub enum DownReason {
 /// The destinations of a batch of outgoing datagrams.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Destinations {
-    /// To each of these addresses, the same bytes. At most [`DESTINATIONS_MAX`].
+    /// Send the same datagrams by unicast to each of these addresses, at most [`DESTINATIONS_MAX`].
     Members(Vec<SocketAddr>),
-    /// To the group's IP multicast address.
+    /// Send the datagrams to the group's IP multicast address.
     Multicast,
-    /// To this address, from the host's own socket, even if the host sends by a relay otherwise:
-    /// the receiver reports the address that it sees.
+    /// Send to this address directly from the host's own socket, bypassing any relay, so that the
+    /// receiver can report the source address that it sees.
     Own(SocketAddr),
-    /// To this address, from a new port that has received nothing: this tests whether strangers
-    /// reach the receiver.
+    /// Send to this address from a newly opened port, to test whether unsolicited traffic reaches
+    /// the receiver.
     Fresh(SocketAddr),
 }
 
@@ -157,7 +157,8 @@ pub struct Datagram<'a> {
     pub bytes: &'a mut [u8],
 }
 
-/// Why an input from the network was ignored. Nothing changed, nothing was answered.
+/// The reason why an input from the network was rejected. A rejected input changes no state and
+/// gets no reply.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reject {
     /// The datagram is too short for a header and an authentication tag, or exceeds the maximum
@@ -171,33 +172,37 @@ pub enum Reject {
     /// The datagram is from a process start (boot) that this member does not know, so it cannot be
     /// decrypted.
     UnknownBoot,
-    /// Seen before, or older than the replay window.
+    /// The datagram is a duplicate, or is older than the replay window.
     Replayed,
-    /// The tag does not match: damaged, forged, or another group's.
+    /// The datagram's authentication tag is invalid: it is corrupted, forged, or from another
+    /// group.
     Unsealed,
     /// The datagram was encrypted by a group member, but its frames do not parse.
     Malformed,
     /// A signature or a proof does not verify.
     Forged,
-    /// A packet or record of a member that this one has not met.
+    /// The packet or record belongs to an unknown member.
     UnknownSender,
-    /// From an earlier incarnation of a member.
+    /// The input is from an earlier incarnation of a member that has since restarted.
     StaleIncarnation,
     /// This member's own datagram, which IP multicast brought back.
     Own,
-    /// A row that belongs in none of the tables held here, or is dated in the future.
+    /// The membership table row belongs to no zone that this member tracks, or is dated in the
+    /// future.
     Misplaced,
-    /// From a member without a certificate, or whose certificate has not arrived yet.
+    /// The sender has no certificate, or its certificate has not arrived yet.
     Uncertified,
     /// A chain of certificates that is not valid.
     BadCertificate,
-    /// From a member whose certificate names another key, region or node, or a zone elsewhere.
+    /// The sender's certificate does not match the key, region, node name or zone that the sender
+    /// claims.
     Misnamed,
-    /// From a member whose certificate has expired, or is not valid yet.
+    /// The sender's certificate has expired, or is not valid yet.
     Expired,
-    /// An action that the rules deny to the member.
+    /// The access rules do not permit the sender's action.
     Denied,
-    /// From a member whose certificate was revoked, or that a directive bans.
+    /// The sender's certificate was revoked, or a fleet-wide command (directive) has banned the
+    /// sender.
     Revoked,
     /// The input is from a member that is quarantined for signing conflicting data.
     Quarantined,

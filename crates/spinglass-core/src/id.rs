@@ -6,7 +6,8 @@ use core::fmt;
 use crate::security::crypto::{Crypto, Domain, Hash, PublicKey};
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// A member's name: the hash of its public key, so that nobody can take another's.
+/// A member's identifier: the hash of its public key, so that it cannot be claimed by another
+/// member.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MemberId(pub [u8; 16]);
 
@@ -17,8 +18,8 @@ pub struct MemberId(pub [u8; 16]);
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TopicId(pub [u8; 8]);
 
-/// The topic id bit that marks messages which bypass sampling and go to all subscribers. Table rows
-/// identify topics by other bits, so they never contain it.
+/// The topic id bit that marks messages for all subscribers, even those that receive only a sample
+/// of the topic. Advertised subscriptions identify topics by other bits, so they never contain it.
 const FOR_ALL: u8 = 0x80;
 
 /// Which incarnation of a member this is: `max(persisted, wall-clock seconds) + 1` at each start,

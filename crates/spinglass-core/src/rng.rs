@@ -3,21 +3,22 @@
 //! xoshiro256++ (Blackman and Vigna, 2019), seeded through SplitMix64. It is not for secrets: keys
 //! and salts come from the host.
 
-/// A deterministic generator. Each sub-protocol owns one, forked by label.
+/// A deterministic pseudorandom number generator. Each sub-protocol has its own, derived from a
+/// label.
 #[derive(Debug, Clone)]
 pub struct Prng {
     state: [u64; 4],
 }
 
 impl Prng {
-    /// A generator whose whole sequence follows from `seed`.
+    /// Creates a pseudorandom number generator whose output is determined by `seed`.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         let mut mixer = seed;
         Self { state: core::array::from_fn(|_| split_mix(&mut mixer)) }
     }
 
-    /// An independent generator for the sub-protocol called `label`.
+    /// Derives an independent pseudorandom number generator for the sub-protocol called `label`.
     #[must_use]
     pub fn fork(&self, label: &str) -> Self {
         let mut mixer = label.bytes().fold(self.state[0] ^ self.state[2], |hash, byte| {
@@ -35,14 +36,14 @@ impl Prng {
         result
     }
 
-    /// A number below `bound`, without bias worth measuring (Lemire's multiply-shift); 0 if `bound`
-    /// is 0.
+    /// Returns a random number below `bound`, with negligible bias (Lemire's multiply-shift); 0 if
+    /// `bound` is 0.
     pub fn below(&mut self, bound: u64) -> u64 {
         let wide = u128::from(self.next_u64()) * u128::from(bound);
         u64::try_from(wide >> 64).unwrap_or(0)
     }
 
-    /// An index below `length`; 0 if `length` is 0.
+    /// Returns a random index below `length`; 0 if `length` is 0.
     pub fn index(&mut self, length: usize) -> usize {
         usize::try_from(self.below(length as u64)).unwrap_or(0)
     }
@@ -64,7 +65,8 @@ fn split_mix(state: &mut u64) -> u64 {
 /// The 64-bit FNV-1a hash of no bytes.
 pub(crate) const FNV_BASIS: u64 = 0xcbf2_9ce4_8422_2325;
 
-/// Continues an FNV-1a hash with more bytes. Only for values that an adversary may guess.
+/// Continues an FNV-1a hash with more bytes. It is not cryptographic, so use it only where a
+/// predictable result is harmless.
 pub(crate) fn fnv1a(hash: u64, bytes: impl IntoIterator<Item = u8>) -> u64 {
     let step = |hash: u64, byte| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
     bytes.into_iter().fold(hash, step)

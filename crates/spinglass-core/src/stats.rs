@@ -47,7 +47,7 @@ pub struct Stats {
     pub repair_bytes_sent: u64,
     /// Repairs sent once to the whole region, by IP multicast.
     pub repairs_multicast: u64,
-    /// Repairs received that filled a hole.
+    /// Retransmitted packets that were still missing when they arrived.
     pub repairs_received: u64,
     /// Retransmitted packets that were redundant on arrival: already received, or already declared
     /// lost.
@@ -87,7 +87,7 @@ pub struct Stats {
     pub packets_forwarded: u64,
     /// Trace records of traced messages that were dropped because their buffer was full.
     pub sightings_missed: u64,
-    /// Messages taken from the application.
+    /// Messages accepted from the application for publishing.
     pub messages_published: u64,
     /// Messages delivered to the application.
     pub messages_delivered: u64,
@@ -203,7 +203,8 @@ pub struct Stats {
     pub epochs_entered: u64,
     /// Known members that are now ignored, since they were revoked, banned or proven to equivocate.
     pub members_shunned: u64,
-    /// The share of packets that did not arrive by dissemination, in parts per million, smoothed.
+    /// The smoothed fraction of packets that the initial multicast failed to deliver, in parts per
+    /// million.
     pub loss_ppm: u32,
     /// The number of gossip rounds after which a missing packet is declared lost, as currently
     /// derived from the delivery target.
@@ -233,7 +234,7 @@ pub struct LimitStats {
     /// Streams that ended before their topic's name was known, so that no wildcard subscription
     /// could match them.
     pub topics_unnamed: u64,
-    /// Records of members that were forgotten at `members.records_max`.
+    /// Member records evicted because the limit `members.records_max` was reached.
     pub records_evicted: u64,
     /// Peers' announcements of packets that this node lacks, dropped because too many were held.
     pub claims_dropped: u64,
@@ -252,7 +253,7 @@ impl Stats {
         }
     }
 
-    /// How often `reject` happened.
+    /// Returns the number of inputs rejected for the given reason.
     #[must_use]
     pub fn rejected(&self, reject: Reject) -> u64 {
         self.rejected.get(reject as usize).copied().unwrap_or(0)

@@ -12,7 +12,7 @@ use core::time::Duration;
 pub struct Instant(u64);
 
 impl Instant {
-    /// The clock's start.
+    /// The earliest instant: zero on the monotonic clock.
     pub const START: Self = Self(0);
 
     /// The instant `nanos` nanoseconds after the clock's start.
@@ -34,7 +34,8 @@ impl Instant {
     }
 }
 
-/// Saturates at the end of the clock (584 years), so that no duration can overflow it.
+/// Adds a duration to an instant, saturating at the clock's maximum (584 years) instead of
+/// overflowing.
 impl Add<Duration> for Instant {
     type Output = Self;
 
@@ -43,7 +44,7 @@ impl Add<Duration> for Instant {
     }
 }
 
-/// Saturates at the clock's start.
+/// Subtracts a duration from an instant, saturating at the clock's start.
 impl Sub<Duration> for Instant {
     type Output = Self;
 
@@ -52,7 +53,8 @@ impl Sub<Duration> for Instant {
     }
 }
 
-/// The time that a host hands in with every call.
+/// The current monotonic and wall-clock time, which the caller passes into every call to the
+/// protocol core.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Now {
     /// The monotonic clock. It never goes backwards between two calls.

@@ -2,14 +2,14 @@
 
 use crate::time::Instant;
 
-/// A timer. If several are due, they run in this order.
+/// Identifies one of a node's protocol timers. If several are due, they fire in declaration order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Timer {
-    /// The next gossip round.
+    /// Fires when the next gossip round should start.
     Round,
-    /// The next check for missing packets.
+    /// Fires when the next check for missing packets is due.
     Solicit,
-    /// The next check for streams that have gone quiet.
+    /// Fires when the next check for streams that have gone idle is due.
     Tail,
     /// Fires when rate limiting next allows publishing, or sending on a network path.
     Pace,

@@ -21,7 +21,8 @@ const SIGHTINGS_MAX: usize = 1024;
 /// Maximum number of lost packets per delivery gap that are considered for trace events.
 const LOST_MAX: u64 = 1024;
 
-/// An event of a traced packet at this member.
+/// A trace event, which records that this member created, received, delivered or lost a sampled
+/// packet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sighting {
     /// When the event occurred, on this member's monotonic clock.
@@ -34,10 +35,10 @@ pub struct Sighting {
     pub seen: Seen,
 }
 
-/// The kinds of events of a packet at this member.
+/// The kind of a trace event: this member created, received, delivered or lost the packet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Seen {
-    /// This member made the packet.
+    /// This member created the traced packet as its publisher.
     Made {
         /// How long the first message that starts in this packet was queued before being sent.
         waited: Duration,
@@ -52,12 +53,12 @@ pub enum Seen {
     },
     /// A message that starts in the traced packet was delivered to the application.
     Delivered {
-        /// The packet in which the message ends.
+        /// The sequence number of the packet in which the delivered message ends.
         last: Sequence,
-        /// Bytes of the message.
+        /// The size of the delivered message, in bytes.
         bytes: usize,
     },
-    /// The packet was given up, and reported as a gap.
+    /// This member gave up recovering the traced packet, and reported a gap in the stream.
     Lost,
 }
 
@@ -75,7 +76,7 @@ struct Following {
 }
 
 impl Tracer {
-    /// Traces one in this many packets from now on, or none.
+    /// Sets the trace sampling rate to one packet in `one_in`. `None` disables tracing.
     pub(crate) fn follow(&mut self, one_in: Option<NonZeroU32>) {
         let share = one_in.map_or(0, |one_in| u64::MAX / u64::from(one_in.get()));
         if share > 0 || self.0.is_some() {
@@ -106,7 +107,8 @@ impl Tracer {
         following.waiting.push_back(sighting);
     }
 
-    /// Notes that packets were given up, at most the first [`LOST_MAX`] of a gap.
+    /// Records trace events for a range of permanently lost packets, considering only the first
+    /// [`LOST_MAX`].
     pub(crate) fn note_lost(&mut self, at: Instant, stream: StreamId, from: u64, packets: u64) {
         if self.0.is_some() {
             (from..from.saturating_add(packets.min(LOST_MAX)))

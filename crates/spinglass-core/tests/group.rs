@@ -21,7 +21,8 @@ use spinglass_core::{
     Instant, MemberId, Node, Now, Prng, PublishError, Start, TopicId, Transmit,
 };
 
-/// A checksum in the place of cryptography: enough to tell keys and messages apart.
+/// A test stub that replaces cryptography with a checksum, which suffices to distinguish keys and
+/// messages.
 struct Checksum {
     own: u64,
     keys: BTreeMap<u32, u64>,
@@ -120,9 +121,9 @@ struct Group {
     batch: usize,
     /// The largest datagram that reaches each node.
     mtu: Vec<usize>,
-    /// Bytes that node 0 can still send; the rest is lost.
+    /// The remaining byte budget of node 0's simulated uplink. Datagrams beyond it are lost.
     uplink: usize,
-    /// Bytes that each node can still receive; the rest is lost.
+    /// The remaining byte budget of each node's simulated downlink. Datagrams beyond it are lost.
     downlinks: Vec<usize>,
     /// The queues in front of nodes that have a slow link.
     queues: BTreeMap<usize, queues::Queue>,
@@ -239,7 +240,7 @@ impl Group {
         }
     }
 
-    /// Runs for `span`, in steps of a millisecond.
+    /// Advances the simulated nodes by `span` in 1 ms steps, and then checks their invariants.
     fn run(&mut self, span: Duration) {
         let end = self.now + span;
         while self.now < end {
@@ -353,7 +354,8 @@ fn a_leaving_member_is_removed_within_a_second() {
     }
 }
 
-/// A removed function's row is forgotten after a while, and then any agent could install it anew.
+/// A removed default summary function must stay removed, although its tombstone expires and any
+/// agent could then reinstall it.
 #[test]
 fn a_default_summary_function_does_not_override_a_users_replacement_or_removal() {
     const NAME: &str = "fleet";

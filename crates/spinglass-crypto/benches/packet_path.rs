@@ -19,7 +19,8 @@ use spinglass_crypto::{GroupKeys, RealCrypto, SigningKey};
 
 /// The number of messages published in one benchmark run, enough for several bursts.
 const MESSAGES: usize = 20_000;
-/// Messages published between two drains, as a busy event loop does.
+/// The number of messages published before the node's output is drained, which mimics a busy event
+/// loop.
 const BATCH: usize = 256;
 
 #[derive(Default)]
@@ -67,7 +68,8 @@ fn member(index: u8, datagram_bytes: usize) -> Driver {
     Driver::new(node.expect("epoch 0 has a key"))
 }
 
-/// Publishes [`MESSAGES`] of `size` bytes; returns the sender's and the receiver's time.
+/// Publishes [`MESSAGES`] messages of `size` bytes, and returns the time spent in the sender and in
+/// the receiver.
 fn run(size: usize, datagram_bytes: usize) -> (Duration, Duration) {
     let (mut sender, mut receiver) = (member(1, datagram_bytes), member(2, datagram_bytes));
     receiver.node_mut().adopt_rows(Now::default(), &[]);

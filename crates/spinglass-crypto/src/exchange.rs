@@ -18,7 +18,7 @@ use zeroize::Zeroizing;
 
 /// HPKE's `info`, which binds a sealed key to this purpose.
 const INFO: &[u8] = b"spinglass epoch key v1";
-/// Length of an encapsulated key.
+/// The length of an HPKE encapsulated key, in bytes.
 const ENCAPSULATED_BYTES: usize = 32;
 
 /// The one-time HPKE private key with which a member receives a group key. It is erased when

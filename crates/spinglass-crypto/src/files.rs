@@ -13,7 +13,7 @@ const LINKS_MAX: usize = 40;
 /// How [`write_file`] treats an existing file.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Former {
-    /// The file stays, and the write fails.
+    /// An existing file is kept, and the write fails.
     Stays,
     /// An existing file is replaced by the new one.
     IsReplaced,
@@ -143,7 +143,7 @@ fn follow_links(path: &Path) -> io::Result<PathBuf> {
     Err(io::Error::other("too many levels of symbolic links"))
 }
 
-/// Moves a written file to its final name.
+/// Moves a fully written temporary file to its final path.
 fn install(new: &Path, path: &Path, former: Former) -> io::Result<()> {
     if former == Former::IsReplaced {
         return fs::rename(new, path);

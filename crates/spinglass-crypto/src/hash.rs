@@ -23,7 +23,7 @@ const BLOCK_BYTES: usize = 64;
 /// frame.
 const LANE_BYTES: usize = 2048;
 
-/// The first byte of the padding; zeros follow.
+/// The first byte of the padding added to a message before hashing. Zeros follow it.
 const END: u8 = 0x80;
 
 /// The public BLAKE3 keys that separate the hash domains, one for each `Domain`.
@@ -100,8 +100,8 @@ fn hash_one(key: &[u8; 32], message: &[u8]) -> Hash {
     truncate(hasher.finalize().as_bytes())
 }
 
-/// Hashes messages, and appends the hashes in order. Runs of messages with the same number of
-/// blocks are hashed side by side.
+/// Hashes each message, and appends the results to `hashes` in order. Consecutive messages with the
+/// same number of blocks are hashed in parallel with SIMD.
 pub fn hash_many(domain: Domain, messages: &[&[u8]], hashes: &mut Vec<Hash>) {
     let key = key(domain);
     let one_by_one = |messages: &[&[u8]], hashes: &mut Vec<Hash>| {

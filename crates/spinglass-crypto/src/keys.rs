@@ -25,9 +25,9 @@ use crate::hash;
 use crate::relay_keys::RelayKeys;
 use crate::text::read_text;
 
-/// The start of each line in a group key file.
+/// The format tag that starts each key line in a group key file.
 const GROUP_TAG: &str = "spinglass-group-key v1";
-/// The start of the line in an identity file.
+/// The format tag that precedes a member's private key in its identity file.
 const IDENTITY_TAG: &str = "spinglass-identity-key v1";
 /// Bytes of a group key file's longest line: tag, epoch, 64 digits.
 const FILE_LINE_BYTES: usize = 112;
@@ -107,7 +107,7 @@ pub struct SigningKey {
 }
 
 impl SigningKey {
-    /// A new key from the operating system's randomness.
+    /// Generates an Ed25519 signing key from the operating system's randomness.
     ///
     /// # Panics
     /// If the operating system provides no randomness: no key would be safe without it.
@@ -242,7 +242,7 @@ pub struct GroupKeys {
 }
 
 impl GroupKeys {
-    /// A new key for epoch 0, from the operating system's randomness.
+    /// Generates a group key for epoch 0 from the operating system's randomness.
     ///
     /// # Panics
     /// If the operating system provides no randomness.
@@ -261,7 +261,8 @@ impl GroupKeys {
         Self { keys: BTreeMap::from([(epoch, Zeroizing::new(key))]) }
     }
 
-    /// A publicly known key: it separates groups, but keeps nothing secret. For loopback only.
+    /// Returns the publicly known development group key, which separates groups but provides no
+    /// secrecy. Use it only on loopback.
     #[must_use]
     pub fn development() -> Self {
         Self::from_key(blake3::derive_key("spinglass 2026-11 development group key", &[]))
@@ -291,13 +292,14 @@ impl GroupKeys {
         epoch_keys_text(&self.keys, GROUP_TAG)
     }
 
-    /// The keys by which relays recognise members. They decrypt none of the group's traffic.
+    /// Derives the keys with which relay servers authenticate members. They cannot decrypt the
+    /// group's traffic.
     #[must_use]
     pub fn relay_keys(&self) -> RelayKeys {
         RelayKeys::of(self.keys.iter().map(|(epoch, key)| (*epoch, &**key)))
     }
 
-    /// The latest epoch with a key.
+    /// Returns the newest generation (epoch) for which a group key is held.
     #[must_use]
     pub fn latest(&self) -> Option<Epoch> {
         self.epochs().pop()

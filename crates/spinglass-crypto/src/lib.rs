@@ -50,10 +50,11 @@ pub use session::{KeyShare, SESSION_TAG_BYTES, SessionKey};
 use signers::Signers;
 pub use text::{read_pem, read_text, text_of};
 
-/// HKDF's `info`, which binds a derived key to its use as a link key.
+/// The HKDF `info` string, which binds a derived key to its use for encrypting datagrams.
 const LINK_INFO: &[u8] = b"spinglass link v1";
 
-/// A member's cryptography: its private key and the group's.
+/// The production cryptography provider of a member, which holds its private signing key and the
+/// shared group keys.
 pub struct RealCrypto {
     own: SigningKey,
     group: GroupKeys,

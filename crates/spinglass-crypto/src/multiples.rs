@@ -26,7 +26,8 @@ pub(crate) const STEPS: usize = DIGITS * DIGIT_MAX / STEP;
 /// receivers of a stream would pause at the same message.
 pub(crate) struct Multiples {
     entries: Vec<EdwardsPoint>,
-    /// The point times 256^i, for the position of the next entry.
+    /// The curve point times 256^i, where `i` is the digit position of the next table entry to
+    /// precompute.
     unit: EdwardsPoint,
 }
 
@@ -36,7 +37,7 @@ impl Multiples {
         Self { entries: Vec::new(), unit: point }
     }
 
-    /// Whether the table has all its entries.
+    /// Whether all multiples of the curve point have been precomputed.
     pub(crate) const fn is_whole(&self) -> bool {
         self.entries.len() == DIGITS * DIGIT_MAX
     }

@@ -13,7 +13,7 @@ use crate::keys::{read_private, write_private};
 
 /// The start of each line in a relay key file.
 const RELAY_TAG: &str = "spinglass-relay-key v1";
-/// BLAKE3's context, which binds the derived keys to this use.
+/// The BLAKE3 key derivation context, which binds the derived keys to relay authentication.
 const CONTEXT: &str = "spinglass 2026-11 relay key";
 
 /// The keys with which a relay server authenticates a fleet's members, one derived from each
@@ -37,7 +37,7 @@ impl RelayKeys {
         Some(*blake3::keyed_hash(key, message).as_bytes())
     }
 
-    /// Whether the MAC is right. The comparison takes constant time.
+    /// Checks in constant time whether `mac` is valid for `message` under the relay key of `epoch`.
     #[must_use]
     pub fn proves(&self, epoch: Epoch, message: &[u8], mac: &[u8; 32]) -> bool {
         let key = self.keys.get(&epoch);

@@ -12,8 +12,8 @@ use crate::keys::{GroupKeys, KeyError, random, read_private, write_private};
 const KEYS_MAX: usize = 2;
 
 impl GroupKeys {
-    /// The epochs of the held keys, the oldest first. A member seals under the oldest one until it
-    /// receives datagrams sealed under a newer one.
+    /// Returns the epochs of the held group keys, oldest first. A member encrypts with the oldest
+    /// until it receives datagrams encrypted with a newer one.
     #[must_use]
     pub fn epochs(&self) -> Vec<Epoch> {
         let mut epochs: Vec<Epoch> = self.held().collect();

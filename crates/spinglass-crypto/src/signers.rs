@@ -190,7 +190,7 @@ mod tests {
     use super::*;
     use crate::SigningKey;
 
-    /// The order of the group, little-endian (RFC 8032, section 5.1).
+    /// The order of the Ed25519 base point, little-endian (RFC 8032, section 5.1).
     const ORDER: [u8; 32] = [
         0xed, 0xd3, 0xf5, 0x5c, 0x1a, 0x63, 0x12, 0x58, 0xd6, 0x9c, 0xf7, 0xa2, 0xde, 0xf9, 0xde,
         0x14, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0x10,
@@ -257,7 +257,8 @@ mod tests {
         })
     }
 
-    /// The point's canonical encoding, and those with the other sign or with y + p for y.
+    /// Returns the encodings that decode to this curve point: the canonical one, and any with a
+    /// flipped sign bit or with y + p in place of y.
     fn encodings(point: EdwardsPoint) -> Vec<[u8; 32]> {
         let mut prime = [0xff; 32];
         (prime[0], prime[31]) = (0xed, 0x7f);
@@ -270,14 +271,15 @@ mod tests {
         all.filter(|bytes| CompressedEdwardsY(*bytes).decompress() == Some(point)).collect()
     }
 
-    /// Each encoding of a multiple of the base point plus each point of small order.
+    /// Adds each small-order point to `factor` times the Ed25519 base point, and returns all
+    /// encodings of the results.
     fn variants(factor: Scalar) -> Vec<[u8; 32]> {
         let point = ED25519_BASEPOINT_POINT * factor;
         EIGHT_TORSION.into_iter().flat_map(|small| encodings(point + small)).collect()
     }
 
-    /// Signatures whose equation holds up to a point of small order, with the canonical scalar and
-    /// with each larger one that is congruent to it.
+    /// Builds edge-case Ed25519 signatures that satisfy the verification equation up to a
+    /// small-order point. Each comes with its canonical scalar and with every larger congruent one.
     fn edge_signatures(secret: Scalar, key: &PublicKey, message: &[u8]) -> Vec<Signature> {
         let mut signatures = Vec::new();
         for nonce in [Scalar::ZERO, Scalar::from(0x5eed_u32)] {
@@ -294,8 +296,8 @@ mod tests {
         signatures
     }
 
-    /// A member's verdict must not depend on whether it has a table for the signer, or members
-    /// would disagree about a hostile sender's packets.
+    /// Signature verification must give the same result with and without a precomputed table, or
+    /// members would disagree about a hostile sender's packets.
     #[test]
     fn precomputed_and_library_verification_agree_on_small_order_and_non_canonical_input() {
         let (mut tables, mut accepted, mut refused) = (0, 0, 0);

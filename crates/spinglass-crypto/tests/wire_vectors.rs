@@ -444,7 +444,8 @@ fn the_documented_gossip_vectors_parse_to_the_expected_values() {
     assert_eq!(members, [boot().sender]);
 }
 
-/// Checks the only frame of a vector, which must encode back to the same bytes.
+/// Parses the single frame in the test vector `name`, asserts that it re-encodes to the same bytes,
+/// and passes it to `check`.
 fn the_frame(name: &str, check: impl FnOnce(Frame<'_>)) {
     let written = vector(name);
     let mut reader = Reader::new(&written);

@@ -81,7 +81,7 @@ pub mod stored {
         /// The store refused the operation.
         #[error(transparent)]
         Refused(#[from] StoreError),
-        /// Too few of the agents that hold the store answer.
+        /// The operation timed out because too few of the key-value store's replicas responded.
         #[error(
             "the store does not answer: most of the agents that keep it must run, and reach each \
              other; `spinglass doctor` shows them"
@@ -109,7 +109,7 @@ pub mod stored {
         Ok(entries.map(|(key, entry)| EntryInfo::new(key, &entry)).collect())
     }
 
-    /// All locks that are held.
+    /// Lists the distributed locks that are currently held.
     ///
     /// # Errors
     /// As [`soon`].

@@ -16,5 +16,6 @@ use std::sync::Arc;
 
 pub use compat::*;
 
-/// Called with the name of each attribute that the user sets, so that the agent stops writing it.
+/// A callback that receives the name of each row attribute that a user sets, so that the agent
+/// stops overwriting that attribute.
 pub type Claims = Arc<dyn Fn(&str) + Send + Sync>;

@@ -21,7 +21,8 @@ const KEEPALIVE_PROBES: u32 = 4;
 #[cfg(target_os = "linux")]
 const USER_TIMEOUT_MS: u32 = 120_000;
 
-/// Runs `serve_connection` for each client, until the task ends, which also ends all conversations.
+/// Accepts TCP clients, and runs `serve_connection` for each. Dropping the returned future also
+/// closes all connections.
 pub(crate) async fn accept<F>(
     listener: TcpListener,
     connections_max: usize,

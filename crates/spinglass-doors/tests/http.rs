@@ -139,7 +139,8 @@ async fn the_event_stream_reports_a_member_that_joins() {
     assert_eq!(event["member"], later.id().to_string());
 }
 
-/// A client that does not read for a while gets a notice in place of each gap.
+/// A WebSocket client that pauses reading must get a notice in place of each series of messages
+/// that it missed.
 #[tokio::test]
 async fn a_slow_web_socket_client_is_notified_of_missed_messages() {
     const MESSAGES: u32 = 600;

@@ -13,7 +13,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
-/// Sends a request to a server whose node has left. Returns all that comes back.
+/// Sends `request` to a server whose node has left the fleet, and returns the complete response.
 async fn response(serve: impl AsyncFnOnce(TcpListener, Agent), request: &[u8]) -> String {
     let address = SocketAddr::from(([127, 0, 0, 1], 0));
     let node = Arc::new(Node::builder().bind(address).start().await.unwrap());

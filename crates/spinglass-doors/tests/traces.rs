@@ -24,7 +24,8 @@ use tokio::task::JoinSet;
 const MEMBERS: usize = 5;
 const MESSAGES: usize = 3;
 
-/// The spans that the collector received, each with its member.
+/// The trace spans that the test collector received, each with the id of the member that exported
+/// it.
 type Collected = Arc<Mutex<Vec<(String, Span)>>>;
 
 async fn collect(State(collected): State<Collected>, body: Bytes) -> Vec<u8> {

@@ -19,7 +19,7 @@ use crate::orders::{Order, Orders};
 use crate::protocol::Reporter;
 use crate::verdict::Ban;
 
-/// The tolerated clock skew in milliseconds. A login failure or operator's order dated further in
+/// The tolerated clock skew in milliseconds. A login failure, manual ban or unban dated further in
 /// the future is ignored until its time comes.
 pub(crate) const SKEW_MS: u64 = 2_000;
 /// The memory limit for login failures reported across the fleet. Manual bans and pardons may
@@ -29,8 +29,9 @@ const EVIDENCE_BYTES_MAX: usize = 16 << 20;
 const CLAIM_BYTES: usize = 200;
 /// The delay in milliseconds before retrying a ban that was dropped because `BANS_MAX` was reached.
 const FULL_RETRY_MS: u64 = 60_000;
-/// How long reports missing after a reconnection still count, in milliseconds, so that guards can
-/// republish what restarted agents lost.
+/// The grace period in milliseconds for login failure reports that are missing after a reconnection
+/// to the agent. They still count meanwhile, so that their reporters can republish what a restarted
+/// agent lost.
 pub(crate) const REPUBLISH_MS: u64 = 30_000;
 /// The maximum number of separate login failure reports kept from one member about one address.
 const SERIES_MAX: usize = 16;
@@ -49,7 +50,8 @@ struct Claim {
     /// milliseconds.
     times: Box<[u64]>,
     expires_ms: u64,
-    /// Whether the claim came over an earlier connection, and the agent has not repeated it yet.
+    /// Whether this failure report, ban or unban was received before the last reconnection to the
+    /// agent, which has not yet sent it again.
     is_stale: bool,
 }
 
@@ -64,8 +66,8 @@ impl Claim {
 #[derive(Debug)]
 struct Held {
     ban: Ban,
-    /// The timestamps of the manual bans and pardons known when the clock jumped. Any other one
-    /// cancels the preserved ban.
+    /// The timestamps of the manual bans and unbans already known when the clock jumped. A new
+    /// manual ban or unban cancels the ban that was kept in force across the jump.
     orders: Vec<u64>,
 }
 
@@ -219,8 +221,9 @@ impl Detector {
         }
     }
 
-    /// Marks received reports as stale and queues local ones for republishing after a reconnection,
-    /// since the agent may have restarted without its items or member id.
+    /// Marks received login failure reports as stale, and queues local ones for republishing, after
+    /// reconnecting to the agent. The agent may have restarted and lost its published data or its
+    /// member id.
     pub(crate) fn on_reconnect(&mut self, own: Reporter) {
         for case in self.cases.values_mut() {
             case.due_ms = 0;
@@ -238,8 +241,8 @@ impl Detector {
         self.own = own;
     }
 
-    /// Ends resynchronization: reports that the agent has not resent since the reconnection expire
-    /// within `REPUBLISH_MS`, unless they reappear.
+    /// Ends resynchronization after reconnecting to the agent: login failure reports that it has
+    /// not resent expire within `REPUBLISH_MS`, unless they reappear.
     pub(crate) fn on_complete(&mut self, now: u64) {
         for case in self.cases.values_mut() {
             for claim in case.claims.iter_mut().filter(|claim| claim.is_stale) {

@@ -30,8 +30,8 @@ impl OrderKind {
     }
 }
 
-/// The decoded content of a guard's published item: login failures of an address, or a manual ban
-/// or pardon of it.
+/// A decoded record that a login guard has published: the login failures of an address, or a manual
+/// ban or unban of it.
 #[derive(Debug)]
 #[non_exhaustive]
 pub enum Content<'a> {
@@ -87,8 +87,8 @@ pub(crate) fn evidence(
     ItemWrite::Put { topic: EVIDENCE_TOPIC.into(), key, json, ttl_ms }
 }
 
-/// Builds the item write for a manual ban or pardon, which applies from `given_ms` (or else the
-/// time of the write) until the item expires.
+/// Builds the write that publishes a manual ban or unban of `address`. It applies from `given_ms`
+/// (by default the time of the write) until its TTL expires.
 pub fn order(kind: OrderKind, address: Address, given_ms: Option<u64>, ttl_ms: u64) -> ItemWrite {
     let key = format!("{} {address}", kind.name());
     let json = serde_json::json!({ "given_ms": given_ms }).to_string();

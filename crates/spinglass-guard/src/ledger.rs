@@ -16,10 +16,11 @@ pub(crate) const SHARED_MAX: usize = 5_000;
 
 #[derive(Debug, Default)]
 pub(crate) struct Entry {
-    /// When counting began for this address, in milliseconds. It is part of the published key, so
-    /// that a restarted machine does not overwrite an earlier report that it has not fetched yet.
+    /// When this machine began to count the address's login failures, in milliseconds. It is part
+    /// of the published report's key, so that a restarted machine does not overwrite an earlier
+    /// report before fetching it.
     pub(crate) series: u64,
-    /// Failure times in ascending order, without duplicates.
+    /// The timestamps of the address's login failures, in ascending order and without duplicates.
     pub(crate) times: Vec<u64>,
     pub(crate) expires_ms: u64,
     is_shared: bool,
@@ -53,8 +54,8 @@ impl Ledger {
         is_shared || !is_repeated
     }
 
-    /// Merges in the failure times from a report that this agent has published, possibly for a
-    /// previous guard process.
+    /// Restores login failure timestamps from a report that the local agent has published, possibly
+    /// before the login guard restarted.
     pub(crate) fn adopt(
         &mut self,
         key: Key,
@@ -97,8 +98,8 @@ impl Ledger {
         entry.is_shared
     }
 
-    /// Queues the entry for `key` to be published again, if it is shared with the fleet and not
-    /// already queued.
+    /// Queues the login failures of `key` for republishing, if they are shared with the fleet and
+    /// not already queued.
     pub(crate) fn enqueue(&mut self, key: Key) {
         if let Some(entry) = self.entries.get_mut(&key).filter(|it| it.is_shared && !it.is_queued) {
             entry.is_queued = true;
@@ -118,8 +119,8 @@ impl Ledger {
         Some((key, entry))
     }
 
-    /// If the ledger is full, evicts a tenth of it, choosing the unpublished entries with the
-    /// fewest failures. Returns the evicted keys.
+    /// Evicts a tenth of the tracked addresses if their limit is reached, choosing unpublished ones
+    /// with the fewest login failures. Returns the evicted keys.
     pub(crate) fn make_room(&mut self) -> Vec<Key> {
         if self.entries.len() < ENTRIES_MAX {
             return Vec::new();

@@ -36,7 +36,7 @@ mod verdict;
 /// guard rule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Key {
-    /// The rule's index in the settings.
+    /// The index of the ban rule in the login guard's settings.
     rule: usize,
     address: address::Address,
 }

@@ -77,10 +77,12 @@ pub struct Pattern {
     /// Matches the program names whose log lines count, such as `sshd`. `None` for user-defined
     /// expressions.
     program: Option<Regex>,
-    /// Each expression with greedy and with lazy repetition. Both must find the same address.
+    /// The regular expressions for login failures, each compiled with greedy and with lazy
+    /// repetition. Both forms must extract the same client address.
     expressions: Vec<[Regex; 2]>,
     cut_bytes: usize,
-    /// Whether a user wrote the expressions, perhaps for a log that has no host names.
+    /// Whether the regular expressions are user-defined, in which case the log's lines may have no
+    /// host name.
     is_custom: bool,
     /// Clients with a logged PAM failure whose matching sshd summary line has not been read yet,
     /// oldest first.
@@ -209,7 +211,8 @@ mod tests {
 
     const SAMPLES: &str = include_str!("samples.txt");
 
-    /// The pattern, the expected count and the line of each sample.
+    /// Returns the sample log lines, each with the pattern to apply and the expected number of
+    /// login failures.
     fn samples() -> impl Iterator<Item = (Pattern, usize, &'static str)> {
         SAMPLES.lines().filter(|line| !line.starts_with('#')).map(|line| {
             let parts: Vec<_> = line.splitn(3, ' ').collect();

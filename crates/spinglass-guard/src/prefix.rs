@@ -41,7 +41,8 @@ static HOST: LazyLock<Regex> = LazyLock::new(|| {
     expression(&format!(r"^(?:<{level}> )?(?:([\w.-]+) )?(?:{level} )?"))
 });
 
-/// The header of RFC 5424 after its timestamp: host, program, process, kind and structured data.
+/// Matches the fields of an RFC 5424 syslog header after the timestamp: host, program, process id,
+/// message id and structured data.
 static RFC_5424: LazyLock<Regex> = LazyLock::new(|| {
     expression(r#"^\S+ (\S+) (\d+|-) \S+ (?:-|(?:\[(?:[^\]\\]|\\.)*\])+) +\x{feff}?"#)
 });
@@ -51,7 +52,7 @@ static RFC_5424: LazyLock<Regex> = LazyLock::new(|| {
 static TAG: LazyLock<Regex> =
     LazyLock::new(|| expression(r"^([\w./-]+(?:@[\w.:-]*)?)(\[\d+\])?: "));
 
-/// The level that an application's logger writes after its timestamp, or after its process id.
+/// Matches the log level that an application writes after the timestamp or the process id.
 static LEVEL: LazyLock<Regex> = LazyLock::new(|| {
     let level = "(?i:info|notice|warn|warning|error|critical)";
     expression(&format!(r"^(?:- |\[\d+\] )?(?:\[{level}\]|{level}):? +(?:- )?"))
@@ -81,7 +82,8 @@ pub(crate) struct Program<'a> {
 }
 
 impl Program<'_> {
-    /// Whether the name is a container's id, with which Docker's log drivers tag its lines.
+    /// Whether the program name in a log line is a container id, which Docker's log drivers use as
+    /// the tag.
     pub(crate) fn is_container(self) -> bool {
         let id = self.name.strip_prefix("docker/").unwrap_or(self.name);
         self.has_process && id.len() == 12 && id.bytes().all(|byte| byte.is_ascii_hexdigit())
@@ -101,8 +103,8 @@ pub(crate) fn unwrap_json(line: &str) -> Option<String> {
     Some(format!("{seconds}.{micros} host {program}[0]: {}", text("MESSAGE")?))
 }
 
-/// Whether a line is a record of a container runtime. These split long messages, so the record
-/// after an overlong one may begin in the middle of a client's text.
+/// Whether a log line is in a container runtime's format. Runtimes split long messages, so the line
+/// after an overlong one may begin inside client-controlled text.
 pub(crate) fn is_container_record(line: &[u8]) -> bool {
     let second_word = line.split(|byte| *byte == b' ').nth(1);
     line.starts_with(b"{\"log\":") || matches!(second_word, Some(b"stdout" | b"stderr"))

@@ -5,7 +5,8 @@ use serde::{Deserialize, Serialize};
 use spinglass_agent::bans::{BanInfo, GuardCounters};
 use spinglass_agent::items::{ItemInfo, ItemUpdate, ItemWrite};
 
-/// The topic on which guards publish login failures. Its item keys are `RULE ADDRESS SERIES`.
+/// The topic on which login guards publish failed logins, under keys of the form `RULE ADDRESS
+/// SERIES`.
 pub const EVIDENCE_TOPIC: &str = "guard/evidence";
 /// The topic on which operators' manual bans and pardons are published. Its item keys are `ban
 /// ADDRESS` and `pardon ADDRESS`.

@@ -11,9 +11,9 @@ const AGE_MAX_MS: i64 = 60_000;
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Freshness {
     New,
-    /// The line may have been counted before.
+    /// The log line may be a replay of one whose login failures were already counted.
     Replayed,
-    /// The line's timestamp is far from the present.
+    /// The log line's timestamp is too far from the current time for the line to count.
     Untimely,
 }
 

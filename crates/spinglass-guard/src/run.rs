@@ -61,7 +61,8 @@ struct Guard<Link> {
     clock: Option<(u64, Instant)>,
     problems: BTreeMap<Problem, String>,
     write_at: Instant,
-    /// The counter of dropped entries, and when it last grew.
+    /// The number of failure reports and bans dropped because of capacity limits, and when it last
+    /// grew.
     dropped: (u64, Instant),
 }
 

@@ -4,7 +4,8 @@ use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 const BYTES: usize = 128 << 10;
 
-/// A Bloom filter of lines: it may take a new line for an old one, but never the reverse.
+/// A Bloom filter of the log lines already read. It may mistake a new line for an old one, but
+/// never the reverse.
 #[derive(Debug, Clone)]
 pub(crate) struct SeenLines(Vec<u8>);
 

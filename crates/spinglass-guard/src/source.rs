@@ -22,8 +22,9 @@ const LINE_BYTES_MAX: usize = 8 << 10;
 pub const READ_BYTES: usize = 8 << 10;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const RESTART_DELAY: Duration = Duration::from_secs(2);
-/// How long after a log command starts only lines with a new timestamp count, since `tail -f` and
-/// `journalctl -f` begin with old lines. A rewritten file gets as long to repeat its old lines.
+/// The period after a log command starts in which only lines with a new timestamp count, since
+/// `tail -f` and `journalctl -f` first print old lines. Repeated lines are expected for the same
+/// period after a log file is rewritten.
 const BACKLOG_TIME: Duration = Duration::from_secs(1);
 const UNTIMELY: &str =
     "lines are ignored, since their timestamps are over a minute off: check the log's time zone";

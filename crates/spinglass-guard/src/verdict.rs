@@ -23,13 +23,14 @@ pub(crate) struct Ban {
 }
 
 impl Threshold {
-    /// How long a failure can contribute to a ban.
+    /// Returns how long a login failure can contribute to a ban, in milliseconds: the counting
+    /// window plus the ban duration.
     pub(crate) const fn lifetime_ms(&self) -> u64 {
         self.within_ms + self.ban_ms
     }
 
-    /// Returns the latest ban that `failures`, as pairs of timestamp and reporting machine, justify
-    /// on the machine `own`, if any.
+    /// Returns the latest ban that the local machine `own` should apply, if any, given login
+    /// `failures` as pairs of timestamp and reporting machine.
     ///
     /// A window justifies a ban if it has enough failures from enough machines, or from `own`
     /// alone. A failure that one machine has published under several member ids counts once.

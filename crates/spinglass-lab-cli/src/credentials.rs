@@ -36,7 +36,8 @@ pub(crate) struct Credentials {
 }
 
 impl Credentials {
-    /// Creates an authority, rules, and this many members' certificates, in a new directory.
+    /// Creates a certificate authority, an access policy and certificates for `members` members in
+    /// a new temporary directory.
     ///
     /// # Errors
     /// The directory or a file can't be written.

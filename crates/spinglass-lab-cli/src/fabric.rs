@@ -21,8 +21,8 @@ pub(crate) const MEMBERS_MAX: usize = 256;
 const MTU: usize = 1500;
 /// The largest UDP payload of a frame: the MTU less the headers of IPv4 and UDP.
 pub(crate) const DATAGRAM_BYTES_MAX: usize = MTU - 28;
-/// Where `br_netfilter` is loaded, it passes each frame through the IP firewall, on the sender's
-/// processor time. This script switches that off in the namespace in which it runs.
+/// A shell script that stops `br_netfilter` from passing bridged frames through the IP firewall in
+/// the current network namespace. That filtering would count towards the sender's CPU time.
 const PLAIN_SWITCH: &str =
     "f=/proc/sys/net/bridge/bridge-nf-call-iptables; if [ -w $f ]; then echo 0 > $f; fi";
 /// The factor that converts a loss fraction to the thousandths that the nftables rule uses.

@@ -21,14 +21,15 @@ pub(crate) struct Load {
     pub(crate) count: u64,
     /// The size of each published message, in bytes.
     pub(crate) bytes: usize,
-    /// Messages per second. 0 is an eager sender, which publishes as fast as the group takes them.
+    /// The target publishing rate in messages per second; 0 means as fast as the group accepts
+    /// messages.
     pub(crate) rate: f64,
-    /// Time between the sender's batches; zero sends each message at its own time.
+    /// The interval between the sender's batches of messages; zero disables batching.
     pub(crate) tick: Duration,
     /// How long an eager (full-speed) sender publishes. The number of messages is then a result of
     /// the run.
     pub(crate) time: Duration,
-    /// Whether every member publishes these messages, and not only the first.
+    /// Whether every member publishes the workload, rather than only the first member.
     pub(crate) all_send: bool,
 }
 
@@ -90,8 +91,8 @@ pub(crate) struct Times {
     /// The median time that sampled messages waited in the sender's queue; 0 if unknown.
     pub(crate) queued_p50_ms: f64,
     pub(crate) queued_p99_ms: f64,
-    /// The longest that backpressure delayed one message at the sender: in its own publish call,
-    /// plus the delay from earlier ones.
+    /// The longest backpressure delay of any message at the sender, in milliseconds, including time
+    /// spent waiting behind earlier blocked publish calls.
     pub(crate) held_ms: f64,
 }
 
@@ -108,9 +109,10 @@ pub(crate) struct Measured {
     /// How long sampled messages waited for pacing after the node accepted them. Only members with
     /// default settings report this.
     pub(crate) queued: Histogram,
-    /// Seconds until the slowest watched receiver had its last message.
+    /// Seconds until the last message reached the slowest of the receivers that the benchmark waits
+    /// for.
     pub(crate) delivered_seconds: f64,
-    /// Processor seconds of all members.
+    /// The total CPU time that all member processes used during the measurement, in seconds.
     pub(crate) processor_seconds: f64,
     /// Bytes that all members handed to the network.
     pub(crate) wire_bytes: u64,
@@ -121,7 +123,7 @@ pub(crate) struct Measured {
 }
 
 impl Measured {
-    /// Messages delivered, by all receivers.
+    /// Returns the number of delivered messages, summed over all receivers.
     pub(crate) fn deliveries(&self) -> u64 {
         self.receivers.iter().map(|tally| tally.messages).sum()
     }
@@ -133,7 +135,8 @@ impl Measured {
         })
     }
 
-    /// The number of messages that the worst receiver has, its own included.
+    /// Returns the lowest message count at any receiver, including the messages that it published
+    /// itself.
     fn least_messages(&self) -> u64 {
         let all = self.receivers.iter().zip(&self.own);
         all.map(|(tally, own)| tally.messages + own).min().unwrap_or(0)
@@ -173,7 +176,8 @@ impl Measured {
         self.wire_bytes as f64 / self.deliveries().max(1) as f64
     }
 
-    /// Latency statistics of the step's messages.
+    /// Returns the percentiles of delivery latency and of sender-side queueing delay for this
+    /// benchmark run.
     pub(crate) fn times(&self) -> Times {
         let ages = self.ages();
         Times {
@@ -199,11 +203,11 @@ impl Measured {
 /// The maximum delivery latency, and the maximum sender lag behind schedule, in seconds, for a rate
 /// to count as sustained.
 const LAG_MAX: f64 = 0.25;
-/// How much longer than planned the sender may take before the step fails.
+/// How long the sender may overrun its planned publishing time before the benchmark run fails.
 const SENDER_GRACE: Duration = Duration::from_secs(30);
 
-/// Orders the senders to publish `load`, and waits until the `watched` receivers have all of
-/// it, but for at most `settle` after the sender finished.
+/// Runs one measurement: the senders publish the workload `load`, and the receivers listed in
+/// `watched` then get up to `settle` to receive all of it.
 ///
 /// # Errors
 /// A member ended or does not answer.
@@ -217,8 +221,8 @@ pub(crate) async fn run(
     run_while(processes, load, bin, settle, watched, |_| ()).await
 }
 
-/// Like [`run`], but calls `begin` at the start of the step, and drops the returned guard when the
-/// watched members have everything, before the final tallies.
+/// Runs one measurement like [`run`], calling `begin` at its start. The guard that `begin` returns
+/// is dropped once the awaited receivers have all messages, before results are collected.
 ///
 /// # Errors
 /// A member ended or does not answer.

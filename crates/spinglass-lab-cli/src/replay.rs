@@ -9,7 +9,7 @@ use spinglass_sim::replay::{Report, replay};
 
 use crate::output::{Format, Verdict};
 
-/// Options of `replay`.
+/// Command-line options of `spinglass replay`, which replays a member's recorded inputs.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Example:

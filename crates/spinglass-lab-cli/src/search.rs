@@ -10,7 +10,7 @@ use crate::measure::{self, Load, Measured};
 use crate::output::Format;
 use crate::processes::Processes;
 
-/// The way in which a program publishes.
+/// How a benchmark's sender times its messages: as fast as possible, evenly spaced, or in batches.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Sender {
@@ -48,13 +48,14 @@ const OCTAVES_MAX: usize = 10;
 /// The number of bisections between a sustained rate and its unsustained double. The result is
 /// accurate to a factor of 2^(1/16), or 4 %.
 const BISECTIONS: usize = 4;
-/// Maximum number of tries to confirm a rate, each 5 % lower than the one before.
+/// The maximum number of runs that try to confirm the highest sustainable message rate. Each retry
+/// lowers the rate by 5 %.
 const CONFIRMATIONS_MAX: usize = 6;
 /// The factor by which the rate is lowered after a confirming run fails to sustain it.
 const CONFIRMATION_STEP: f64 = 0.95;
-/// How long members may take after a step to catch up with the sender.
+/// How long receivers may take to catch up after the sender has finished a benchmark trial.
 pub(crate) const SETTLE_TIME: Duration = Duration::from_secs(2);
-/// The pause between steps, so that late packets of one do not disturb the next.
+/// The pause between benchmark trials, so that late packets from one do not disturb the next.
 pub(crate) const REST_TIME: Duration = Duration::from_millis(300);
 /// The pause after a step that overloaded the group, so that it can recover.
 const RECOVERY_TIME: Duration = Duration::from_secs(2);
@@ -76,8 +77,9 @@ impl<'a> Search<'a> {
 }
 
 impl Search<'_> {
-    /// Finds the highest rate that this sender's group sustains, and returns the run that confirms
-    /// it. On a busy machine even the last run may not be sustained.
+    /// Finds the highest message rate that the group sustains with this kind of sender, and returns
+    /// the confirming run's measurements. On a busy machine, the group may fall behind even in that
+    /// run.
     ///
     /// # Errors
     /// A member does not answer.

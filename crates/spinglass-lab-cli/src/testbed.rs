@@ -10,7 +10,7 @@ use crate::fabric::Fabric;
 use crate::network::{Mode, Spread};
 use crate::processes::{Launcher, Program};
 
-/// The kind of network, as an option.
+/// The network on which benchmark members run: loopback, or bridged network namespaces.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Network {

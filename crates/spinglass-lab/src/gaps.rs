@@ -1,6 +1,7 @@
 //! Evenness of a stream.
 
-/// The gaps between a member's deliveries, in the unit of the values given to `add`.
+/// Running statistics of the intervals between a member's deliveries, measured in time or in
+/// sequence numbers.
 #[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Gaps {
     last: Option<u64>,
@@ -21,7 +22,7 @@ impl Gaps {
         }
     }
 
-    /// Standard deviation of the gaps, over their mean.
+    /// Returns the coefficient of variation of the intervals between deliveries.
     pub(crate) fn variation(&self) -> f64 {
         let mean = self.sum / self.count.max(1.0);
         let variance = self.squares / self.count.max(1.0) - mean * mean;

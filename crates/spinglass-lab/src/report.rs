@@ -11,8 +11,8 @@ use crate::experiment::Point;
 
 /// Size of a plot, in pixels.
 const SIZE: (u32, u32) = (760, 460);
-/// A generous estimate of a character's width in a plot's legend, in pixels. The indent and height
-/// of a legend entry follow.
+/// A generous estimate of a character's width in a plot's legend, in pixels. The next constants are
+/// the indent and height of a legend entry.
 const NAME_WIDTH: usize = 8;
 const NAME_INDENT: usize = 60;
 const NAME_HEIGHT: usize = 26;
@@ -82,7 +82,7 @@ pub struct Bar {
     pub value: f64,
     /// The threshold that `value` must meet: a minimum if `at_least` is set, otherwise a maximum.
     pub bound: f64,
-    /// Whether the bound is a minimum; else it is a maximum.
+    /// Whether the benchmark target is a minimum for the measured value, as opposed to a maximum.
     pub at_least: bool,
 }
 
@@ -99,13 +99,13 @@ impl Bar {
         Self { name: name.into(), value, bound, at_least: false }
     }
 
-    /// The goal as text, such as `>= 0.98`.
+    /// Formats the benchmark target as text, such as `>= 0.98`.
     #[must_use]
     pub fn wanted(&self) -> String {
         format!("{} {}", if self.at_least { ">=" } else { "<=" }, self.bound)
     }
 
-    /// Whether the goal was reached.
+    /// Whether the measured value meets the benchmark target.
     #[must_use]
     pub fn holds(&self) -> bool {
         if self.at_least { self.value >= self.bound } else { self.value <= self.bound }

@@ -40,7 +40,7 @@ pub const BUILT_IN: [(&str, &str); 12] = [
     ("troubles", include_str!("../scenarios/troubles.toml")),
 ];
 
-/// The size at which a scenario runs.
+/// Selects between the full version of an experiment and a small, quick one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Extent {
     /// The full experiment, which takes minutes.

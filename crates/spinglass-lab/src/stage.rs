@@ -174,12 +174,12 @@ impl<P: Protocol> Cx<'_, P> {
     }
 }
 
-/// Processing times of hosts.
+/// The time that a simulated host takes to process a datagram.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Costs {
     /// Time to send or receive a datagram.
     pub datagram: Duration,
-    /// Additional time per KiB.
+    /// A host's processing time per KiB of a datagram, in addition to the fixed time per datagram.
     pub kibibyte: Duration,
 }
 

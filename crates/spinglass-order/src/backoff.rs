@@ -10,15 +10,15 @@ use crate::ids::{Index, Reach};
 use crate::message::{Append, Body, Held, To};
 use crate::timeouts::RoundTrips;
 
-/// While a member waits for a commit, the assumed round-trip time is raised to the time waited
-/// divided by this.
+/// The divisor for timeout backoff: while a commit is outstanding, the assumed round-trip time is
+/// at least `time waited / WAIT_PART`.
 const WAIT_PART: u32 = 4;
 /// Backoff raises the assumed round trip to at most this multiple of the measured one, so a local
 /// network keeps its configured timeouts.
 const FACTOR_MAX: u32 = 32;
 const ROUND_TRIP_MAX: Duration = Duration::from_secs(1);
-/// After a wait, the assumed round-trip time decays by the elapsed time divided by this. A faster
-/// decay would make the next leader time out like the last one.
+/// The divisor for undoing timeout backoff: the assumed round-trip time falls by `elapsed time /
+/// DECAY_PART`. With a faster decay, a new leader would time out as its predecessor did.
 const DECAY_PART: u32 = 16;
 
 #[derive(Debug, Default)]

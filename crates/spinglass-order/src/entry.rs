@@ -20,7 +20,8 @@ pub struct Entry {
 /// or a membership change.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Kind {
-    /// The first entry of each term: the proof that its writer is the sequencer.
+    /// The first log entry of each term, with the votes that prove that its author was elected
+    /// leader.
     Opened(ElectionCertificate),
     /// Appends to the total order the messages that end in one sender's next packets, up to but
     /// excluding `until`.
@@ -96,7 +97,7 @@ pub struct Joined {
     pub next: u64,
     /// Whether the member is a witness, which only keeps the log.
     pub is_lent: bool,
-    /// How often the member joined before, in this incarnation.
+    /// The number of times that this incarnation of the member has joined the group before.
     pub attempt: u32,
     /// The incarnation that identifies the member's packet stream.
     pub stream: Incarnation,

@@ -24,8 +24,9 @@ pub enum Input {
     },
     /// A timer is due.
     Timer(Timer),
-    /// This member's process was stopped for longer than [`Settings::silence`](crate::Settings).
-    /// [`Member`](crate::Member) finds that out by itself.
+    /// This member's process has resumed after being suspended for longer than
+    /// [`Settings::silence`](crate::Settings). [`Member`](crate::Member) generates this input
+    /// automatically.
     Woke,
     /// All of a sender's packets below `until` have arrived, except those reported lost, and so
     /// have the messages that end in them. May be reported repeatedly.
@@ -50,7 +51,8 @@ pub enum Input {
         /// The range of fetched packets in the sender's stream.
         packets: Packets,
     },
-    /// No member that the host reaches has the packets that [`Notice::PacketsWanted`] named.
+    /// The packets requested by [`Notice::PacketsWanted`] could not be fetched, because no
+    /// reachable member has them.
     Unfetched {
         /// The member that originally published the unavailable packets.
         sender: Life,
@@ -82,10 +84,11 @@ pub enum Input {
     /// The host first reports all packets that the file has, of every sender, and of those that it
     /// lacks between them: others rely on this member having what it had.
     Resume {
-        /// The first packet of this incarnation that is to be ordered.
+        /// The sequence number from which the restarted member's new packets are included in the
+        /// total order.
         next: u64,
     },
-    /// Records up to this number are on disk.
+    /// The write-ahead log records up to this sequence number have been synced to disk.
     Stored(u64),
     /// The log file has grown long: start a new one from a snapshot of the application's current
     /// state.
@@ -153,8 +156,8 @@ pub enum Delivery {
     /// A new view. If this member is not in it, it is out of the group: messages of its own that
     /// were not delivered never will be.
     View(View),
-    /// The application's state is needed as of this entry: after everything delivered so far, and
-    /// nothing else. The answer is [`Input::StateMade`].
+    /// Asks the application for a snapshot that reflects exactly the deliveries so far. Answer with
+    /// [`Input::StateMade`].
     StateWanted {
         /// The log index at which the snapshot must be taken.
         at: Index,
@@ -230,16 +233,16 @@ pub enum Notice {
         /// The founder count that the other founder expects, or the actual number of founders.
         theirs: u8,
     },
-    /// Another group has the same topic. If the host trusts the sender, and
-    /// [`Generation::yields_to`] says so, this one must [dissolve](Input::Dissolve).
+    /// A rival group exists on the same topic. The caller must [dissolve](Input::Dissolve) the
+    /// local group if it trusts the rival's leader and [`Generation::yields_to`] returns true.
     Rival {
         /// The generation of the rival group.
         generation: Generation,
         /// The sequencer of the rival group.
         from: Life,
     },
-    /// This member can't verify a sequencer or candidate, since no known keeper answers: it was
-    /// away for too long. The host decides whether to [trust](Input::Trust) it.
+    /// This member was away so long that no voter it knows answers, so it cannot verify a leader or
+    /// candidate. The caller decides whether to [trust](Input::Trust) that peer.
     Estranged {
         /// The sequencer or candidate that could not be verified.
         from: Life,
@@ -272,7 +275,7 @@ pub enum Reject {
     Stranger,
     /// The message is from another group of the same topic.
     Rival,
-    /// Entries that contradict committed ones.
+    /// The message carries log entries that conflict with committed ones.
     Contradicts,
     /// An answer to something that was not asked, or is obsolete.
     Unasked,

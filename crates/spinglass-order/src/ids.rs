@@ -61,10 +61,11 @@ pub struct Packets {
 /// the same topic are never confused.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Generation {
-    /// 1 for a new group, one more for each recovery; 0 where there is no group yet.
+    /// The group's generation number: 1 at creation, incremented by each forced recovery, and 0 if
+    /// no group exists yet.
     pub number: u16,
-    /// The leader (sequencer) that created this generation. Its id is altered slightly if it may
-    /// have created other groups before, to keep them distinct.
+    /// The leader that created or recovered the group. If it may have created groups before, its id
+    /// is offset here so that each group has a distinct identity.
     pub founder: Life,
 }
 

@@ -166,14 +166,17 @@ pub(crate) struct Journal {
     stored: u64,
     /// The sequence number of the record that holds the latest term and vote.
     promised: u64,
-    /// The entry up to which the log is on disk with its packets.
+    /// The highest log index up to which all entries, and the packets that they refer to, are on
+    /// disk.
     held: Index,
     /// The records not yet on disk: each one's sequence number, and the log index that becomes
     /// durable with it.
     pending: VecDeque<(u64, Index)>,
-    /// Whether the file has the log's start, or says that the member was in a group.
+    /// Whether the log file's initial record has been written: either the start of the log, or a
+    /// marker that the member has been in a group.
     is_started: bool,
-    /// Whether the member may have been in a group before.
+    /// Whether the member may have belonged to a group before, in which case it must not create a
+    /// new one.
     is_bound: bool,
 }
 
@@ -282,7 +285,7 @@ impl Journal {
         self.pending.push_back((self.given, index));
     }
 
-    /// Writes that the member is out of the group.
+    /// Records in the write-ahead log that the member no longer belongs to the group.
     pub(crate) fn end(&mut self, out: &mut Outbox) {
         if self.keep == Keep::Log && self.is_started {
             self.write(&Note::Out, None, out);
@@ -293,7 +296,7 @@ impl Journal {
         self.is_bound = true;
     }
 
-    /// Notes that records up to a number are on disk.
+    /// Marks the write-ahead log records up to `number` as synced to disk.
     pub(crate) fn on_stored(&mut self, number: u64) {
         self.stored = self.stored.max(number.min(self.given));
         while let Some((number, last)) = self.pending.front().copied()

@@ -20,12 +20,13 @@ pub(crate) struct Log {
 /// The result of Raft's log-matching check of received entries against the local log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fit {
-    /// The log lacks the entry before the slice, or has another one there.
+    /// The received entries cannot be appended, because the entry that precedes them is missing or
+    /// different in the local log.
     Apart,
     /// The log and the slice agree up to index `keep`. The slice's entries from offset `new` on are
     /// missing from the log or conflict with it.
     Joined { keep: Index, new: usize },
-    /// The slice contradicts committed entries.
+    /// The received entries conflict with committed entries of the local log.
     Contradicts,
 }
 

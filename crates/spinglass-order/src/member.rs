@@ -148,9 +148,9 @@ impl Member {
         self.protocol.allow_founding();
     }
 
-    /// Makes all entries deliverable that this member holds, committed or not. This is for a host
-    /// that abandons the group and saves its data: a member may hold commits that it has not
-    /// learned of. Afterwards the host must take only deliveries from it, and acknowledge none.
+    /// Makes every entry in the local log deliverable, since some may have committed without this
+    /// member knowing. Use it to salvage data when abandoning the group. Afterwards, only poll
+    /// deliveries, and acknowledge none of them.
     pub fn salvage(&mut self) {
         self.protocol.salvage();
     }
@@ -161,9 +161,9 @@ impl Member {
         self.protocol.set_durable(member, is_durable);
     }
 
-    /// Describes the members, this one included, for the [choice of keepers](crate::placement).
-    /// From the first call on, a member without a profile gets no vote, and the keepers stay as
-    /// they are while one of them has none.
+    /// Sets the profiles of all members, including this one, by which [voters are
+    /// chosen](crate::placement). From then on, a member without a profile cannot become a voter,
+    /// and the voter set is frozen while any voter lacks one.
     pub fn set_profiles(&mut self, now: Duration, profiles: BTreeMap<MemberId, Profile>) {
         self.protocol.set_profiles(profiles, &mut self.out);
         self.set_timers(now);
@@ -192,9 +192,9 @@ impl Member {
         self.protocol.survey(is_new, &mut self.out)
     }
 
-    /// Sets whether, as leader, this member keeps a failed voter of three until it can be replaced.
-    /// The other two are needed either way, but a retained voter can form a quorum with either on
-    /// its return.
+    /// Sets whether, in a group with three voters, this leader keeps a failed voter until a
+    /// replacement exists. A quorum needs both other voters anyway, and the retained one restores
+    /// fault tolerance as soon as it returns.
     pub const fn retain_keepers(&mut self, retains: bool) {
         self.protocol.retain_keepers(retains);
     }

@@ -51,11 +51,11 @@ pub enum To {
 /// The kinds of control message that the members of an ordered group exchange.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Body {
-    /// The sender wants to join.
+    /// The sender requests to join the ordered group.
     Join(Join),
     /// The sender requests a snapshot of the application's state, without which it cannot continue.
     NeedState,
-    /// The receiver is not in the view: it must join again.
+    /// Notifies the receiver that it is no longer a member of the group and must join again.
     LeftOut,
     /// The sender asks to be removed from the group.
     Leave,
@@ -64,7 +64,8 @@ pub enum Body {
     Resume {
         /// The sender's new incarnation, which identifies its packet stream from now on.
         stream: Incarnation,
-        /// The first packet of the new incarnation to be ordered.
+        /// The sequence number from which the restarted member's new packets are included in the
+        /// total order.
         next: u64,
     },
     /// Entries of the log, from the sequencer.
@@ -116,7 +117,8 @@ pub struct Join {
     /// Whether the member joins as a witness, which stores the log but runs no application. It lets
     /// a group of two survive the loss of one.
     pub is_lent: bool,
-    /// How often the member joined before, in this incarnation. The protocol fills this in.
+    /// The number of times that this incarnation of the member has joined the group before. Set by
+    /// the protocol, not the caller.
     pub attempt: u32,
     /// The incarnation that identifies the joiner's packet stream. The protocol fills this in.
     pub stream: Incarnation,
@@ -134,10 +136,10 @@ pub struct Append {
     pub slice: Slice,
 }
 
-/// Entries that a keeper sends to a member that lacks them.
+/// Log entries that a voting replica sends to help another member catch up.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Segment {
-    /// The last entry that the keeper knows to be committed.
+    /// The commit index of the voting replica that sends these entries.
     pub settled: Index,
     /// The missing entries, with the position that precedes them in the sender's log.
     pub slice: Slice,
@@ -149,7 +151,8 @@ pub struct Held {
     /// The sender's current term: that of the leader it follows, or a later one in which it has
     /// voted.
     pub epoch: Term,
-    /// How often the sender had joined before it joined this time.
+    /// The sender's join attempt number: how many times it had joined the group before its current
+    /// membership.
     pub attempt: u32,
     /// The highest index up to which the sender's log matches the leader's and it has all packets.
     /// 0 if it still needs a snapshot or follows no leader.

@@ -11,17 +11,17 @@ use crate::message::{Body, Message, To};
 /// The timers of the ordering protocol. If several are due at once, they fire in declaration order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Timer {
-    /// The sequencer was silent for too long.
+    /// Fires when no message from the leader has arrived within the election timeout.
     Trust,
-    /// The sequencer made no progress for too long.
+    /// Fires when the leader has made no progress on pending work for too long.
     Progress,
     /// Fires when this member should start or retry an election.
     Claim,
     /// Fires when there has been no leader for so long that the member reports the group as paused.
     Pause,
-    /// The sequencer may send the next log message.
+    /// Fires when the leader's pacing interval ends, so that it may send the next `Append` message.
     Pace,
-    /// The sequencer's next heartbeat.
+    /// Fires when the leader should send its next heartbeat.
     Beat,
     /// Fires for the leader's periodic check for silent or lagging members.
     Sweep,
@@ -29,9 +29,9 @@ pub enum Timer {
     View,
     /// Fires when a follower should send its next heartbeat to the leader.
     Word,
-    /// The next request to join or to leave.
+    /// Fires when the member should repeat its request to join or leave the group.
     Join,
-    /// The next request for missing entries.
+    /// Fires when the member should repeat its request for missing log entries.
     Want,
     /// Fires when the packets of the next log entry are overdue and should be fetched from other
     /// members.
@@ -72,14 +72,15 @@ pub enum Set {
     Never,
 }
 
-/// The outputs of a protocol. The host empties it after each input.
+/// The messages, notices, log records and timer changes that the protocol has produced. The caller
+/// drains them after each input.
 #[derive(Debug, Default)]
 pub struct Outbox {
     /// Messages to send, in order.
     pub messages: VecDeque<(To, Message)>,
     /// Notifications for the host, in order.
     pub notices: VecDeque<Notice>,
-    /// Records that the host has to keep on disk, in order.
+    /// The records that the caller must append to the write-ahead log, in order.
     pub records: VecDeque<Record>,
     /// Timers to set, in order.
     pub timers: VecDeque<(Timer, Set)>,

@@ -22,7 +22,7 @@ const SPREAD_MACHINES: usize = 3;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct Profile {
-    /// Members with equal numbers run on one machine, and fail together.
+    /// The id of the member's machine. Members with the same id fail together.
     pub machine: u64,
     /// Whether the member has a disk.
     pub is_durable: bool,
@@ -30,7 +30,7 @@ pub struct Profile {
     pub is_preferred: bool,
     /// Whether the member should vote only if no other member can.
     pub is_fallback: bool,
-    /// Whether the member must not get a vote.
+    /// Whether the member must never be chosen as a voting replica.
     pub is_excluded: bool,
     /// Whether this member, as a voter, is expected to return from an outage. If so, it keeps its
     /// vote until it is replaced, and for at least [`Settings::absent_beats`] heartbeats.
@@ -88,7 +88,8 @@ pub(crate) struct Eligible {
     /// Whether the member is a failed voter that may return. It is chosen only if no other member
     /// is available.
     pub(crate) is_lost: bool,
-    /// Whether the member is a keeper that must not be replaced yet for its absence or its lag.
+    /// Whether the member is a voter within its grace period, and so is not yet replaced for being
+    /// absent or lagging.
     pub(crate) is_excused: bool,
     /// The member's placement profile. `None` in a group without profiles, where each member counts
     /// as a separate machine.
@@ -109,7 +110,7 @@ impl Eligible {
 #[derive(Debug)]
 pub(crate) struct Target {
     pub(crate) keepers: Vec<Eligible>,
-    /// Whether each machine has one vote at most.
+    /// Whether the voters are spread so that no machine hosts more than one.
     pub(crate) is_spread: bool,
 }
 
@@ -225,7 +226,7 @@ mod tests {
     const SPARE: Eligible = Eligible { is_keeper: false, ..ABLE };
     const SILENT: Eligible = Eligible { is_active: false, ..ABLE };
 
-    /// The indices of the keepers chosen among `members`.
+    /// Returns the indices of the voting replicas chosen among `members`.
     fn chosen(members: &[Eligible], wanted: usize) -> Vec<u32> {
         let seated = members.iter().zip(0..).map(|(it, seat)| Eligible { seat: Seat(seat), ..*it });
         choose(seated.collect(), wanted).iter().map(|keeper| keeper.seat.0).collect()
@@ -288,7 +289,8 @@ mod tests {
         with(|it| it.is_preferred = true, member)
     }
 
-    /// The sorted indices of the target keepers among `members`.
+    /// Returns the sorted indices of the `members` that the placement rules want as voting
+    /// replicas.
     fn placed(members: &[Eligible]) -> Vec<u32> {
         let seated = members.iter().zip(0..).map(|(it, seat)| Eligible { seat: Seat(seat), ..*it });
         let size = members.iter().filter(|it| it.is_keeper).count();

@@ -60,7 +60,7 @@ pub struct Member {
     pub next: u64,
     /// Whether the member is a witness, which only keeps the log.
     pub is_lent: bool,
-    /// How often the member joined before, in this incarnation.
+    /// The number of times that this incarnation of the member has joined the group before.
     pub attempt: u32,
     /// The incarnation that identifies the member's packet stream. It is later than that of `life`
     /// if the member resumed after a restart.

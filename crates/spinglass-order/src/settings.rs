@@ -36,8 +36,7 @@ pub struct Settings {
     ///
     /// Default: 300 ms, a guess between a long pause of a scheduler and what users notice.
     pub silence: Duration,
-    /// The election timeout while nothing waits for the sequencer, so that its absence delays
-    /// nothing.
+    /// The election timeout while the group is idle, when a failed leader delays no messages.
     ///
     /// Default: 4 s, four heartbeats.
     pub idle_silence: Duration,
@@ -59,9 +58,10 @@ pub struct Settings {
     ///
     /// Default: 1 s, in which most replacements are over.
     pub pause_after: Duration,
-    /// The leader's pacing interval, in which it sends at most four `Append` messages, or one under
-    /// load. It grows in groups of more than 8, as each message wakes all members, and under load:
-    /// up to 8 times, or an eighth of `beat`.
+    /// The leader's base pacing interval: it sends at most four `Append` messages per interval, or
+    /// one under load. The interval is longer in groups of more than 8, as each message wakes all
+    /// members. Load stretches it up to eightfold, but not beyond an eighth of the heartbeat
+    /// interval.
     ///
     /// Default: 1 ms.
     pub log_gap: Duration,
@@ -89,7 +89,7 @@ pub struct Settings {
     ///
     /// Default: 5 s.
     pub state_wait: Duration,
-    /// The time after which a member asks the next keeper for the entries that it lacks.
+    /// How long a member waits for requested log entries before it asks another voter.
     ///
     /// Default: 100 ms.
     pub want_every: Duration,
@@ -138,8 +138,8 @@ impl Settings {
         }
     }
 
-    /// How many keepers a group of this size has: an odd number, but two in a group of two, so that
-    /// neither can lose what the other has delivered.
+    /// Returns the number of voters for a group of this size. It is odd, except in a group of two,
+    /// where both vote so that each holds everything that the other has delivered.
     pub(crate) fn keepers_of(&self, members: usize) -> usize {
         let keepers = self.keepers.clamp(1, KEEPERS_MAX).min(members);
         if members <= 2 { keepers } else { keepers - (keepers + 1) % 2 }

@@ -13,7 +13,7 @@ pub const STREAMS_MAX: usize = 2 * MEMBERS_MAX;
 /// packets between them are fetched again or skipped.
 pub const GAPS_MAX: usize = 16;
 
-/// The packets that have arrived, by sender.
+/// Tracks which multicast packets have arrived from each sender.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Streams {
     streams: BTreeMap<Life, Stream>,
@@ -71,9 +71,9 @@ pub(crate) enum Next {
 /// them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Missing {
-    /// The multicast has given up on these packets.
+    /// The multicast layer has stopped trying to recover these packets.
     Lost(Packets),
-    /// These packets may still arrive.
+    /// The packets are missing, but the multicast layer may still deliver them.
     Late(Packets),
 }
 
@@ -136,7 +136,7 @@ impl Streams {
         (!packets.is_empty()).then_some(Missing::Late(packets))
     }
 
-    /// Whether packets from `next` on have arrived.
+    /// Whether `sender`'s stream has advanced past sequence number `next`.
     pub(crate) fn reaches_beyond(&self, sender: Life, next: u64) -> bool {
         self.streams.get(&sender).is_some_and(|stream| stream.until > next)
     }
@@ -152,7 +152,8 @@ impl Streams {
         }
     }
 
-    /// Forgets gaps before `next`, which nothing needs any more.
+    /// Discards the records of `sender`'s lost packets below sequence number `next`, which are no
+    /// longer needed.
     pub(crate) fn release(&mut self, sender: Life, next: u64) {
         if let Some(stream) = self.streams.get_mut(&sender) {
             stream.gaps.retain(|gap| gap.until > next);

@@ -36,8 +36,8 @@ impl RoundTrips {
     }
 }
 
-/// The effective timeouts: each is the setting of the same name or the round trips that it must
-/// cover, whichever is longer. Repairing a lost message takes two round trips.
+/// The protocol's effective timeouts: the configured values, raised where needed to cover the
+/// measured round-trip times. Repairing a lost message takes two round trips.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) struct Timeouts {
     pub(crate) round_trips: RoundTrips,
@@ -46,7 +46,7 @@ pub(crate) struct Timeouts {
     pub(crate) patience: Duration,
     pub(crate) claim_spread: Duration,
     pub(crate) claim_wait: Duration,
-    /// The time between two checks of the members by the leader.
+    /// The interval between the leader's liveness checks of the members.
     pub(crate) sweep: Duration,
     /// The number of consecutive liveness checks at which a voter must be lagging before it is
     /// replaced.

@@ -363,7 +363,7 @@ fn removing_a_voter_during_elections_keeps_one_order_and_one_leader_per_term() {
     check_change(Founding::new(4, 3));
 }
 
-/// A group that has lost a keeper gets a new one while others may start elections.
+/// Models a group that replaces a failed voter while other members may start elections.
 #[test]
 fn adding_a_voter_during_elections_keeps_one_order_and_one_leader_per_term() {
     let mut group = Founding::new(4, 3);

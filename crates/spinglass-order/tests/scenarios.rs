@@ -89,8 +89,8 @@ fn packets_arriving_within_one_pacing_interval_share_a_log_entry() {
     assert!((1..40).contains(&(last(&world) - before)), "{}", last(&world) - before);
 }
 
-/// Fetching packets that are only slightly late would use up the send rate that their sender needs
-/// for new messages.
+/// A member must not fetch packets that are only slightly late, because that would use up bandwidth
+/// that their sender needs for new messages.
 #[test]
 fn a_member_does_not_fetch_packets_that_each_come_a_little_after_their_entry() {
     let mut world = group(5, 3);
@@ -575,8 +575,8 @@ fn run_until(world: &mut World, holds: impl Fn(&World) -> bool) -> bool {
     })
 }
 
-/// If the voter went back to the earlier term after voting, both the old and the new leader could
-/// commit with its acknowledgments.
+/// A member that has voted must not acknowledge the leader of an earlier term. Otherwise both the
+/// old and the new leader could commit with its acknowledgments.
 #[test]
 fn a_vote_stays_binding_for_a_member_that_missed_its_promotion_to_voter() {
     fn protocol(world: &World, node: usize) -> &spinglass_order::Protocol {

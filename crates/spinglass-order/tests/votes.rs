@@ -83,8 +83,9 @@ impl Group {
         self.members[node].latest().is_keeper(self.members[node].own())
     }
 
-    /// `B`, `A` and `C` are elected in this order. `VOTER` votes for `C` as a keeper, and then
-    /// fetches the log of `B`, which lacks its promotion.
+    /// Creates a group in which the log entry that made `VOTER` a voter is overwritten. `B`, `A`
+    /// and `C` are elected in turn; `VOTER` votes for `C`, then fetches `B`'s log, which lacks that
+    /// entry.
     fn with_overwritten_promotion() -> Self {
         let mut it = Self::promoting();
         it.fire(A, Timer::Beat);
@@ -163,8 +164,8 @@ fn a_member_that_returned_to_an_earlier_term_does_not_vote_twice() {
     }
 }
 
-/// Without a leader, no log message prompts the candidate to fetch missing packets again. But the
-/// voting replica that has those packets votes only for a candidate that has them too.
+/// A candidate must retry a failed packet fetch by itself, since there is no leader to prompt it.
+/// Otherwise a voter that has those packets would never vote for it.
 #[test]
 fn a_candidate_asks_again_for_packets_that_it_could_not_fetch() {
     let mut group = Group::promoting();

@@ -43,7 +43,8 @@ impl Call {
 
 #[pymethods]
 impl Call {
-    /// Returns `(result,)`, or `None` if the caller must wait until `wakeups` reports the token.
+    /// Polls the asynchronous call. Returns `(result,)` if it has finished, or `None` if it must be
+    /// polled again once `wakeups` reports `token`.
     #[pyo3(signature = (wakeups=None, token=0))]
     fn poll(
         &self,

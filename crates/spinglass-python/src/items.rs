@@ -13,7 +13,7 @@ use crate::runtime::Tied;
 use crate::stream::{Source, Stream};
 use crate::value::{Content, Fields, Payload, Seconds, filter};
 
-/// The fields of `Item` in `_records.py`.
+/// The tuple of field values from which Python builds an `Item` record (see `_records.py`).
 type ItemFields = (Payload, Fields, String, String, String, f64, f64);
 
 fn fields(item: &Item) -> ItemFields {

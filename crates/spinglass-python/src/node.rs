@@ -127,7 +127,8 @@ impl Node {
         })
     }
 
-    /// Ends all other calls, and leaves the fleet in good order. `stop` must follow.
+    /// Cancels the node's other pending calls, and leaves the fleet gracefully. Call `stop`
+    /// afterwards.
     fn leave(&self, timeout: Seconds) -> Result<Call> {
         let node = self.node.with(|node| Arc::clone(node))?;
         let (uses_store, is_server) = (self.uses_store.load(Ordering::Relaxed), self.is_server);

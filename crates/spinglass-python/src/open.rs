@@ -17,7 +17,8 @@ use crate::value::Seconds;
 /// The default seed address, on loopback, through which programs that name no seeds find each
 /// other.
 const LOCAL_SEED: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), PORT);
-/// How long a node that may be the first one waits for others.
+/// How long a starting node waits to find peers before it assumes that it is the fleet's first
+/// node.
 const FIRST_NODE_WAIT: Duration = Duration::from_secs(1);
 
 /// Returns a call that starts a node and joins its fleet. The arguments are those of

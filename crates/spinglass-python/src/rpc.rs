@@ -21,7 +21,8 @@ pub(crate) fn reply_fields(reply: Reply) -> (Payload, Fields, (String, String)) 
     (Payload(reply.payload), Fields(reply.headers), responder_fields(&reply.worker))
 }
 
-/// The replies, the missing workers with their exceptions, and whether all workers were asked.
+/// Converts the result of a request to all workers into a Python tuple: the replies, the workers
+/// that gave none with their exceptions, and whether every worker was asked.
 pub(crate) fn replies_fields(all: Replies) -> impl Output {
     let failure = |(worker, error)| (responder_fields(&worker), PyErr::from(Failure::from(error)));
     let missing: Vec<_> = all.missing.into_iter().map(failure).collect();

@@ -15,7 +15,7 @@ pub(crate) fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// A flag that is set once, and then ends the calls that depend on it.
+/// A one-shot cancellation flag. Setting it makes all calls that it guards fail as closed.
 #[derive(Clone, Default)]
 pub(crate) struct CloseFlag(watch::Sender<bool>);
 
@@ -28,7 +28,7 @@ impl CloseFlag {
         *self.0.borrow()
     }
 
-    /// Runs `work`, which is not polled again once the flag is set.
+    /// Runs `work` until it completes, or cancels it with an error once this close flag is set.
     pub(crate) async fn guard<T>(
         self,
         subject: &'static str,

@@ -9,7 +9,8 @@ use crate::call::Call;
 use crate::error::{Failure, Result};
 use crate::runtime::Tied;
 
-/// The fields of `Instance` in `_records.py`.
+/// The tuple of field values from which Python builds a service `Instance` record (see
+/// `_records.py`).
 type InstanceFields = (String, String, u16, Vec<String>, u8, &'static str, String, String, String);
 
 fn fields(instance: &Arc<Instance>) -> InstanceFields {

@@ -49,7 +49,7 @@ pub(crate) struct Store(pub(crate) Tied<spinglass::Store>);
 
 #[pymethods]
 impl Store {
-    /// The store's availability in words, to explain a timeout.
+    /// Returns a description of the key-value store's availability, for use in timeout errors.
     fn availability(&self) -> Result<String> {
         self.0.with(|store| store.report().availability.to_string())
     }

@@ -27,12 +27,14 @@ impl<T: Send + 'static> SharedSource<T> {
         })
     }
 
-    /// Reads at once, unless another reader is waiting.
+    /// Runs `read` on the shared event source without blocking. Returns `None` if another reader
+    /// holds the source.
     pub(crate) fn try_read<R>(&self, read: impl FnOnce(&mut T) -> Option<R>) -> Result<Option<R>> {
         self.0.with(|(source, _)| read(&mut *source.try_lock().ok()?))
     }
 
-    /// Ends the waiting calls. The source is dropped with the last of them.
+    /// Closes the event source and cancels its pending reads. The source is dropped when the last
+    /// read ends.
     pub(crate) fn close(&self) {
         let _ = self.0.with(|(_, closed)| closed.set());
         self.0.clear();

@@ -41,7 +41,8 @@ struct Reader {
 }
 
 impl Reader {
-    /// The topic and the sender of a stream.
+    /// Returns the topic name and sender id of a message stream as strings, caching the last
+    /// result.
     fn names(&mut self, stream: StreamId) -> (String, String) {
         self.last.take_if(|(last, _)| *last != stream);
         let (_, names) = self.last.get_or_insert_with(|| {

@@ -65,7 +65,8 @@ impl Topic {
         Ok(self.target.runtime.call(async { Ok(replies_fields(request.await?)) }))
     }
 
-    /// Starts a worker for a queue group, or else for requests.
+    /// Starts a worker on this topic. It consumes messages in the queue group `group` if one is
+    /// given, and serves requests otherwise.
     fn worker(&self, group: Option<&str>, capacity: usize, repeats: u32) -> Result<Call> {
         let topic = self.target.with(|target| match target {
             Target::Single(topic) => Some(topic.clone()),

@@ -42,7 +42,7 @@ impl Wakeups {
         self.0.reader.as_raw_fd()
     }
 
-    /// Takes the tokens of the calls that were woken.
+    /// Drains and returns the tokens of the asynchronous calls that are ready to be polled again.
     fn take(&self) -> Vec<usize> {
         // The socket is read first: the other order could consume the byte of a later token.
         let _ = (&self.0.reader).read(&mut [0; 64]);

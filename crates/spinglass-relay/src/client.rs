@@ -30,10 +30,11 @@ use crate::tls::{ClientTls, binding};
 use crate::url::RelayUrl;
 use crate::web_socket;
 
-/// The most bytes queued for the connection. Then the member's loop waits, as for a full socket.
+/// The capacity of the send queue to the relay, in bytes. When it is full, the member's event loop
+/// waits, as it would for a full socket.
 const OUTGOING_BYTES_MAX: usize = 512 << 10;
-/// The most bytes queued for the member's loop: as many as its UDP socket's buffer holds. Datagrams
-/// beyond them are dropped.
+/// The capacity of the receive queue from the relay, in bytes, equal to that of a member's UDP
+/// socket buffer. Datagrams that do not fit are dropped.
 const INCOMING_BYTES_MAX: usize = 4 << 20;
 /// Time between pings. Pings keep firewalls open; without answers the connection counts as lost.
 const PING_TIME: Duration = Duration::from_secs(15);
@@ -93,7 +94,8 @@ struct Shared {
 struct State {
     /// The address at which others reach the member; `None` without a connection.
     address: Option<SocketAddr>,
-    /// Set when the address changes, until [`Tunnel::take_change`] reads it.
+    /// Whether the member's relayed address has changed since the last call of
+    /// [`Tunnel::take_change`].
     changed: bool,
     looker: Option<Waker>,
 }
@@ -259,7 +261,8 @@ impl Tunnel {
         looker.into_iter().for_each(Waker::wake);
     }
 
-    /// Moves datagrams until the connection is lost, and returns the reason.
+    /// Exchanges datagrams with the relay until the connection is lost, and returns the reason for
+    /// the loss.
     async fn pump(&self, socket: ClientSocket) -> &'static str {
         let (sink, stream) = socket.split();
         tokio::select! {

@@ -10,10 +10,11 @@ use futures_util::stream::FuturesUnordered;
 use tokio::net::{TcpStream, lookup_host};
 use tokio::time::sleep;
 
-/// The delay before the next address is tried, too [RFC 8305 §5].
+/// The delay before a parallel connection attempt to the host's next address starts (Happy
+/// Eyeballs) [RFC 8305 §5].
 const NEXT_AFTER: Duration = Duration::from_millis(250);
-/// The most addresses tried per name. At intervals of [`NEXT_AFTER`] all are tried within the time
-/// for a relay's handshake.
+/// The maximum number of resolved addresses to dial for one host name. With attempts [`NEXT_AFTER`]
+/// apart, all start within the relay handshake timeout.
 const ADDRESSES_MAX: usize = 16;
 
 /// Connects to the address of the host that answers first.
@@ -51,8 +52,8 @@ async fn dial_any(addresses: Vec<SocketAddr>) -> io::Result<TcpStream> {
     }
 }
 
-/// Alternates between IPv6 and IPv4, each in the system's order: often no address of one kind can
-/// be reached.
+/// Interleaves IPv6 and IPv4 addresses, keeping the resolver's order within each family, because a
+/// whole family is often unreachable.
 fn in_turn(addresses: Vec<SocketAddr>) -> Vec<SocketAddr> {
     let is_first_kind =
         |it: &SocketAddr| addresses.first().map(SocketAddr::is_ipv6) == Some(it.is_ipv6());
@@ -90,8 +91,8 @@ mod tests {
         assert_eq!(order(&format!("{four} [::1]:1")), "1.0.0.1:1 [::1]:1 1.0.0.2:1");
     }
 
-    /// The unresponsive address is a listener with a full backlog, which ignores connection
-    /// attempts like a host that is down.
+    /// Checks that dialing moves past an unresponsive address. A listener with a full backlog
+    /// stands in for a host that is down, as it ignores connection attempts.
     #[tokio::test]
     async fn an_unresponsive_address_does_not_block_dialing_the_next_one() {
         let socket = socket2::Socket::new(socket2::Domain::IPV4, socket2::Type::STREAM, None);

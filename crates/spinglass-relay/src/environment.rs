@@ -5,9 +5,9 @@ use std::net::IpAddr;
 
 use crate::url::RelayUrl;
 
-/// Returns the proxy for a relay, as its variable gives it. `None` means a direct connection, as
-/// for every relay on this machine. An empty variable counts as unset. `variable` looks up a
-/// variable.
+/// Returns the proxy for a relay according to the `https_proxy` and `no_proxy` environment
+/// variables, read through `variable`. Empty values count as unset. `None` means a direct
+/// connection, which loopback relays always get.
 #[must_use]
 pub fn proxy_for(url: &RelayUrl, variable: impl Fn(&str) -> Option<String>) -> Option<String> {
     let of = |names: [&str; 2]| {

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 /// Members that a relay serves at once by default: each has a UDP socket, a TLS connection and some
 /// 100 KiB of buffers.
 const MEMBERS_MAX: usize = 1024;
-/// Bytes of datagrams per second, each way and for one member, by default: 128 Mbit/s.
+/// The relay's default bandwidth limit per member and direction, in bytes per second (128 Mbit/s).
 const BYTES_PER_SECOND: u64 = 16 << 20;
 /// The maximum number of concurrent connections that have not authenticated yet.
 const STRANGERS_MAX: usize = 128;
@@ -31,8 +31,8 @@ pub(crate) const WRITE_BUFFER_BYTES_MAX: usize = 256 << 10;
 pub(crate) const RECEIVE_BUFFER_BYTES: usize = 1 << 20;
 /// The part of an IPv6 address that names the network (RFC 4291, section 2.5.4).
 const NETWORK_BITS: u128 = !0 << 64;
-/// Divides the rate limit in bytes per second to give the burst size, which is thus a quarter of a
-/// second's worth.
+/// The ratio of the rate limit, in bytes per second, to the burst size. A burst is thus a quarter
+/// of a second of traffic.
 const BURST_SHARE: u64 = 4;
 
 /// A relay's limits on the number of members and on each member's bandwidth.
@@ -55,7 +55,7 @@ impl Default for Limits {
 #[derive(Debug)]
 pub(crate) struct Pace {
     per_second: u64,
-    /// Bytes that may go now; below zero, the debt of an earlier burst.
+    /// The token bucket's balance in bytes. It is negative after a burst has overdrawn it.
     left: i64,
     since: Instant,
 }
@@ -66,7 +66,8 @@ impl Pace {
         Self { per_second, left: burst(per_second), since: now }
     }
 
-    /// Spends bytes; returns how long to wait before the next may be spent.
+    /// Takes `bytes` from the token bucket, and returns how long the caller must wait before
+    /// sending more.
     pub(crate) fn spend(&mut self, bytes: usize, now: Instant) -> Duration {
         let nanos = now.saturating_duration_since(self.since).as_nanos();
         let gained = u128::from(self.per_second) * nanos / 1_000_000_000;

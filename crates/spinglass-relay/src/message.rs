@@ -68,7 +68,8 @@ pub enum Refusal {
     /// The peer speaks another version of the relay protocol, or a different protocol altogether.
     #[error("it does not speak this version")]
     Version,
-    /// The member proved neither that it has the group's key, nor who it is.
+    /// Authentication failed: the member proved neither knowledge of the group key nor a certified
+    /// identity.
     #[error(
         "it did not believe this member's proof: check that its key or its roots match the group's"
     )]
@@ -95,7 +96,8 @@ pub enum FromRelay {
         /// Random bytes that the proof must cover.
         nonce: Nonce,
     },
-    /// Lets the member in. Others reach it at this address.
+    /// Admits the member to the relay, and gives it the address at which other members can reach
+    /// it.
     Welcome(SocketAddr),
     /// Denies the member access to the relay, for the given reason.
     Refusal(Refusal),
@@ -278,7 +280,8 @@ pub fn incoming(from: SocketAddr, segment_bytes: usize) -> Vec<u8> {
 }
 
 impl Incoming {
-    /// Checks the message. Returns the sender's address, the segments' size, and their offset.
+    /// Validates a relay message that carries incoming datagrams. Returns their source address, the
+    /// size of each, and the offset of the first.
     pub(crate) fn check(message: &[u8]) -> Result<(SocketAddr, usize, usize), Malformed> {
         let mut reader = Reader::new(message);
         if reader.u8()? != INCOMING {

@@ -36,7 +36,7 @@ pub(crate) struct Ports {
 #[derive(Debug, Default)]
 struct Given {
     by_member: BTreeMap<[u8; 32], Entry>,
-    /// The number of the latest connection.
+    /// The id given to the most recent connection that was assigned a port.
     next: u64,
 }
 
@@ -44,8 +44,8 @@ struct Given {
 struct Entry {
     socket: Arc<UdpSocket>,
     address: SocketAddr,
-    /// `Ok` while a connection uses the port: its number, and the signal that ends it on a
-    /// takeover. `Err` otherwise: the time since which the port has been unused.
+    /// The port's usage. `Ok` holds the id of the connection that uses it, and a signal to close
+    /// that connection if another takes over. `Err` holds the time at which the port became unused.
     held: Result<(u64, Arc<Notify>), Instant>,
 }
 

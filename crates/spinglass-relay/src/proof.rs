@@ -64,8 +64,8 @@ impl Credentials {
 }
 
 impl Guard {
-    /// Checks a member's proof for this connection. Returns the end of its validity, in seconds of
-    /// the wall clock.
+    /// Verifies a member's authentication proof for this TLS connection. Returns when the admission
+    /// expires, in Unix seconds.
     pub(crate) fn check(&self, binding: &[u8; 32], proof: &Proof) -> Result<u64, Refusal> {
         let message = message(binding, &proof.public_key.0);
         let until = match self {

@@ -33,7 +33,7 @@ use crate::session;
 use crate::tls::{ServerTls, binding};
 use crate::web_socket;
 
-/// The longest pause of `accept` after a shortage of files or memory.
+/// The longest delay before `accept` is retried after running out of file descriptors or memory.
 const ACCEPT_AGAIN: Duration = Duration::from_millis(100);
 /// The warning that is logged once when `accept` fails for lack of file descriptors or memory.
 const SHORTAGE: &str = "new connections wait until others end: allow the relay more open files \

@@ -21,8 +21,8 @@ use crate::server::{ServerSocket, Shared, Standing};
 
 /// The most datagrams read from a UDP socket before their messages are written.
 const DATAGRAMS_PER_TURN: usize = 256;
-/// The longest connection without a new proof: a month. Proofs by a relay key never expire, but a
-/// timer needs a bound.
+/// The maximum lifetime of a relay connection before the member must authenticate again: 30 days.
+/// Authentication by key never expires, but the timer needs a finite deadline.
 const SESSION_TIME_MAX: Duration = Duration::from_secs(30 * 86_400);
 
 /// Why a connection ended.
@@ -156,8 +156,8 @@ async fn bring(
     }
 }
 
-/// Reads the waiting datagrams into messages. Consecutive ones of the same size and address share a
-/// message. Returns the messages, and the number of bytes of their datagrams.
+/// Reads pending datagrams from the UDP socket and packs them into relay messages, batching
+/// consecutive ones of the same size and source. Returns the messages and the total datagram bytes.
 fn gather(socket: &UdpSocket, buffer: &mut [u8], shared: &Shared) -> (Vec<Vec<u8>>, usize) {
     let mut runs: Vec<Vec<u8>> = Vec::new();
     let mut open: Option<(SocketAddr, usize, usize)> = None;

@@ -17,7 +17,8 @@ use tokio_rustls::rustls::{ClientConfig, ConnectionCommon, RootCertStore, Server
 use crate::error::RelayError;
 use crate::message::Nonce;
 
-/// The exporter's label, which binds the secret to this use (RFC 5705, section 4).
+/// The label for the TLS keying material exporter, which makes the exported secret specific to
+/// relay authentication (RFC 5705, section 4).
 const EXPORTER_LABEL: &[u8] = b"EXPORTER-spinglass-relay-v1";
 /// The protocol inside TLS: WebSockets begin as HTTP/1.1.
 const ALPN: &[u8] = b"http/1.1";

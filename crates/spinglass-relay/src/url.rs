@@ -47,7 +47,7 @@ impl RelayUrl {
         ServerName::try_from(self.host.clone()).ok()
     }
 
-    /// Host and port as HTTP writes them.
+    /// Returns the relay's host and port as an HTTP authority, `HOST:PORT`.
     pub(crate) fn authority(&self) -> String {
         let Self { host, port } = self;
         if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
@@ -60,7 +60,7 @@ impl fmt::Display for RelayUrl {
     }
 }
 
-/// Host and port of `HOST[:PORT][/]`.
+/// Parses `HOST[:PORT][/]` into a host and a port, which defaults to `usual`.
 pub(crate) fn host_and_port(text: &str, usual: u16) -> Option<(String, u16)> {
     let text = text.strip_suffix('/').unwrap_or(text);
     let (host, port) = match text.strip_prefix('[') {

@@ -58,7 +58,8 @@ pub fn payload(member: usize, life: u64, index: u64, bytes: usize) -> Bytes {
     payload.into()
 }
 
-/// Publisher, its incarnation, and the message's index; `None` if nobody published it.
+/// Decodes a test payload into its publisher, the publisher's incarnation and the message index.
+/// Returns `None` if the payload is not genuine.
 #[must_use]
 pub fn read_payload(bytes: &Bytes) -> Option<(usize, u64, u64)> {
     let (member, rest) = bytes.split_first_chunk::<4>()?;
@@ -101,19 +102,20 @@ pub struct Checker {
     pub delivered: BTreeMap<(usize, u64, usize, u64), u64>,
     /// Number of messages delivered.
     pub messages: u64,
-    /// Number of gaps delivered.
+    /// The number of gap notices, which report missing messages, delivered to all members.
     pub gaps: u64,
     contents: BTreeMap<(StreamId, u64), u64>,
     repairs: BTreeMap<usize, Served>,
     /// Whether to parse the frames of sent datagrams. This needs simulated cryptography, which
     /// leaves them unencrypted.
     inspect: bool,
-    /// Members whose datagrams are damaged on purpose: they differ from what the core sent.
+    /// The members whose outgoing datagrams the simulation corrupts on purpose, so that they differ
+    /// from the protocol's output.
     pub tampered: BTreeSet<usize>,
     violations: Vec<Violation>,
 }
 
-/// A member's incarnation and round.
+/// Identifies one gossip round of a member, as (incarnation, round number).
 type Round = (u64, u32);
 
 /// Repairs that a member sent in one round.
@@ -130,14 +132,16 @@ type Repaired = (SocketAddr, StreamId, u64);
 #[derive(Debug, Default)]
 struct Heard {
     index: Option<u64>,
-    /// Packets below this number were delivered or given up.
+    /// The sequence number below which all packets of the stream were delivered or reported as
+    /// lost.
     covered: u64,
-    /// Whether a gap came after the last message.
+    /// Whether a gap notice, which reports missing messages, was delivered after the last message.
     gap: bool,
 }
 
 impl Checker {
-    /// With `inspect`, the checker also parses datagrams, for worlds without real cryptography.
+    /// Creates an invariant checker. If `inspect` is set, it also parses sent datagrams, which
+    /// requires simulated cryptography.
     #[must_use]
     pub fn new(inspect: bool) -> Self {
         Self { inspect, ..Self::default() }
@@ -291,7 +295,8 @@ impl Checker {
         }
     }
 
-    /// Compares all members' counters and buffers with their bounds.
+    /// Checks that every member's traffic counters and buffer sizes are within the protocol's
+    /// limits.
     pub fn check_bounds(&mut self, world: &World) {
         let at = world.now().monotonic;
         for member in 0..world.len() {

@@ -23,7 +23,8 @@ use crate::papers;
 #[derive(Debug, Clone, Default)]
 pub struct Oracle {
     secret: u64,
-    /// Number of (key, counter) pairs that were used twice.
+    /// The number of nonce reuses: times that an encryption key was used again with the same
+    /// counter.
     reused: Arc<AtomicU64>,
 }
 
@@ -40,7 +41,8 @@ impl Oracle {
         mix(self.secret ^ K, &number.to_le_bytes())
     }
 
-    /// Number of (key, counter) pairs that were used twice. It must stay 0.
+    /// Returns the number of nonce reuses: times that an encryption key was used again with the
+    /// same counter. It must stay 0.
     #[must_use]
     pub fn reused(&self) -> u64 {
         self.reused.load(Ordering::Relaxed)
@@ -52,10 +54,11 @@ impl Oracle {
 pub struct SimCrypto {
     oracle: Oracle,
     own: PublicKey,
-    /// Own sealing keys, one per generation, each with the next unused counter.
+    /// This member's encryption keys, one per key generation, each with its next unused nonce
+    /// counter.
     sealed: Vec<(LinkKey, u64)>,
-    /// Share of sealed datagrams, in parts per million, that this member damages after it verified
-    /// their content.
+    /// The fraction of its outgoing datagrams, in parts per million, that this member corrupts
+    /// after verifying their content.
     tamper_ppm: u32,
     trust: Option<Box<Trust>>,
     /// The member's state of group key rotation and revocation. `None` until a key changes, a key
@@ -71,7 +74,7 @@ struct Epochs {
     /// The group keys generated since the simulation began, by epoch. The first epoch's key is
     /// derived from the simulation's secret instead.
     drawn: BTreeMap<Epoch, u64>,
-    /// Epochs whose keys were forgotten.
+    /// The generations (epochs) of the group key that this member has discarded.
     forgotten: BTreeSet<Epoch>,
     /// The private key of the member's last key exchange offer.
     exchange: Option<u64>,
@@ -84,12 +87,13 @@ struct Epochs {
 pub enum Trust {
     /// Certificates issued by the authority with this number.
     Authority(u64),
-    /// Accepts every certificate. Used by a lying member, whose own certificate chain this holds.
+    /// Accepts every certificate, as a malicious member does. Holds that member's own certificate
+    /// chain.
     Everybody(Chain),
 }
 
-/// Length of a frame's type and length and a packet's header. Damage spares them, so that it stays
-/// undetected for longer.
+/// The offset from which simulated corruption may alter a datagram. It skips the frame and packet
+/// headers, so that the damage stays undetected for longer.
 const TAMPER_FROM: usize = 3 + 46;
 
 impl SimCrypto {

@@ -33,7 +33,7 @@ pub(crate) struct Outside {
 pub(crate) struct Work {
     /// The number of send calls: one for each batch of datagrams and destination.
     pub(crate) calls: u64,
-    /// Bytes, counted once per destination.
+    /// The number of bytes sent, counted once per destination.
     pub(crate) bytes: u64,
 }
 
@@ -84,8 +84,8 @@ pub(crate) fn member_at(address: SocketAddr) -> usize {
     }
 }
 
-/// Adds the counters of two incarnations; gauges, which may fall, are taken from the later
-/// incarnation.
+/// Adds the statistics of a member's later incarnation to `sum`. Counters are summed, and gauges
+/// take the later value.
 pub(crate) fn add(sum: &mut Stats, life: &Stats) {
     let earlier = std::mem::replace(sum, life.clone());
     sum.inputs += earlier.inputs;

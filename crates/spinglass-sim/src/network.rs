@@ -16,7 +16,8 @@ use crate::topology::Topology;
 pub struct Network {
     /// The shortest delay, one way.
     pub delay_min: Duration,
-    /// The longest one-way delay. Delays are drawn evenly between the two, so datagrams overtake.
+    /// The maximum one-way delay. Each datagram's delay is uniform between the minimum and this
+    /// value, so datagrams can be reordered.
     pub delay_max: Duration,
     /// The probability, in parts per million, that a datagram is lost, independently at each
     /// receiver.
@@ -25,7 +26,8 @@ pub struct Network {
     pub burst: Option<Burst>,
     /// The probability, in parts per million, that a datagram arrives twice.
     pub duplicate_ppm: u32,
-    /// Datagrams that arrive damaged: bits flipped, cut short, or spliced with another.
+    /// The probability, in parts per million, that a datagram arrives with flipped bits, truncated,
+    /// or spliced with another.
     pub corrupt_ppm: u32,
     /// The probability, in parts per million, that a datagram's arrival triggers the replay of an
     /// earlier datagram between any two members.
@@ -49,9 +51,9 @@ pub struct Network {
 /// A member's bandwidth-limited access link, through which all its traffic passes.
 #[derive(Debug, Clone, Default)]
 pub struct Thin {
-    /// Limits what the member sends.
+    /// The bandwidth limit on the member's outgoing traffic, if any.
     pub from: Option<Pipe>,
-    /// Limits what the member receives.
+    /// The bandwidth limit on the member's incoming traffic, if any.
     pub to: Option<Pipe>,
 }
 
@@ -68,7 +70,8 @@ pub struct Pipe {
 const HEADER_BYTES: u64 = 28;
 
 impl Pipe {
-    /// A pipe of this rate, in bytes per second and at least 1, with an empty queue.
+    /// Creates one direction of a bandwidth-limited link, with an empty queue. A rate of 0 is
+    /// raised to 1 byte per second.
     #[must_use]
     pub const fn new(bytes_per_second: u64, queue_bytes: u64) -> Self {
         let bytes_per_second = if bytes_per_second == 0 { 1 } else { bytes_per_second };
@@ -90,8 +93,8 @@ impl Pipe {
     }
 }
 
-/// A NAT or a firewall in front of a member, perhaps with a relay outside. The member differs from
-/// others only in its port, because simulated members have an IP address each.
+/// A simulated NAT or firewall in front of a member, with an optional relay outside it. Only the
+/// port is translated, because each simulated member has its own IP address.
 #[derive(Debug, Clone, Default)]
 pub struct Door {
     /// The member's port as others see it.
@@ -120,9 +123,9 @@ pub enum LetsIn {
 /// Additional loss at one member, in parts per million.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Lossy {
-    /// Loss of incoming datagrams.
+    /// The probability that an incoming datagram is lost, in parts per million.
     pub in_ppm: u32,
-    /// Loss of outgoing datagrams.
+    /// The probability that an outgoing datagram is lost, in parts per million.
     pub out_ppm: u32,
 }
 
@@ -181,8 +184,8 @@ impl Captured {
 }
 
 impl Network {
-    /// Whether the firewalls let a datagram from `from` reach the member at `address`. `fresh`: it
-    /// comes from a port to which nobody has sent.
+    /// Whether the simulated firewalls let a datagram from member `from` reach `address`. `fresh`
+    /// means that its source port has never been sent to.
     pub(crate) fn opens(&self, from: usize, address: SocketAddr, fresh: bool) -> bool {
         if self.doors.is_empty() {
             return true;

@@ -46,9 +46,11 @@ pub enum Odd {
     Foreign,
     /// The certificate expires at this second of the virtual time.
     EndsAt(u64),
-    /// The certificate's issuer is bound to another zone.
+    /// The certificate was issued by an authority that is restricted to a zone other than the
+    /// member's.
     OutsideZone,
-    /// The certificate is an exact copy of the certificate of its region's first member.
+    /// The member presents a stolen certificate: a copy of the one issued to the first member of
+    /// its region.
     Stolen,
     /// The certificate is valid, but the access rules of all other members deny this member. Its
     /// own rules allow it.
@@ -62,7 +64,7 @@ pub struct Papers {
     pub certificate_bytes: usize,
     /// The access rules that all members enforce, if any.
     pub policy: Option<Policy>,
-    /// Members without a good certificate.
+    /// The members whose certificates are missing or defective, each with its defect.
     pub odd: BTreeMap<usize, Odd>,
     /// Whether each member starts with an encryption key of its own, and must use its certificate
     /// to obtain the shared group key.
@@ -123,7 +125,8 @@ impl Authority {
     }
 }
 
-/// The hashes that a list revokes, if its issuer's checksum is right.
+/// Verifies the checksum of a simulated revocation list, and returns the hashes of the revoked
+/// certificates.
 pub(crate) fn revoked(oracle: &Oracle, list: &[u8]) -> Result<Vec<Hash>, Refusal> {
     let (said, sum) = list.split_last_chunk::<8>().ok_or(Refusal::BadRevocations)?;
     let (number, hashes) = said.split_first_chunk::<8>().ok_or(Refusal::BadRevocations)?;

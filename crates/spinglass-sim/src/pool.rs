@@ -16,7 +16,8 @@ pub(crate) struct SharedRows(Arc<Mutex<Rows>>);
 
 #[derive(Debug, Default)]
 struct Rows {
-    /// Rows by a hash of their bytes; a sweep removes those that nobody holds any more.
+    /// Weak references to the shared table rows, by content hash. Those that no agent holds any
+    /// more are removed periodically.
     rows: BTreeMap<u64, Weak<TableRow>>,
     /// The pool size at which rows that no agent holds are next removed.
     sweep_at: usize,

@@ -9,7 +9,8 @@ use std::time::Duration;
 
 /// The width of a timing wheel slot, as a power of two of nanoseconds: 65.5 us.
 const SLOT_SHIFT: u32 = 16;
-/// Slots in the wheel: 268 ms. Later entries wait in a heap.
+/// The number of slots in the timing wheel, which together span 268 ms. Events due later wait in a
+/// heap.
 const SLOTS: u64 = 4096;
 /// The number of timing wheel slots covered by one word of the occupancy bitmap.
 const WORD_SLOTS: u64 = 64;
@@ -25,7 +26,7 @@ pub fn nanos(duration: Duration) -> u64 {
 #[derive(Debug)]
 pub struct Queue<T> {
     slots: Vec<Vec<Entry<T>>>,
-    /// A bit for each slot that has entries, since most have none.
+    /// A bitmap of the timing wheel's non-empty slots, used to skip the many empty ones.
     occupied: [u64; (SLOTS / WORD_SLOTS) as usize],
     far: BinaryHeap<Entry<T>>,
     /// The entries of the timing wheel's current slot, sorted by time.
@@ -81,7 +82,8 @@ impl<T> Queue<T> {
         entry.map(|entry| (entry.at, entry.what))
     }
 
-    /// The next slot that has entries, in the wheel or in the heap.
+    /// Returns the earliest time slot that has events, in either the timing wheel or the overflow
+    /// heap.
     fn next_slot(&self) -> Option<u64> {
         let far = self.far.peek().map(|entry| entry.at >> SLOT_SHIFT);
         self.next_in_wheel().into_iter().chain(far).min()

@@ -22,10 +22,11 @@ use self::crypto::{Answer, Answers, ReplayCrypto};
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ReplayError {
-    /// The bytes from this entry on are not a recording.
+    /// The entry with this number cannot be decoded: the file is damaged or is not a recording.
     #[error("entry {0} is damaged, or the file is not a recording")]
     Damaged(usize),
-    /// The entry that says how to make the node is missing.
+    /// The recording lacks the entry with the node's initial parameters, so the node cannot be
+    /// recreated.
     #[error("the recording does not say how its member was made")]
     NoBeginnings,
     /// The core's output differs from the recorded one.
@@ -43,7 +44,7 @@ pub enum ReplayError {
 pub struct Report {
     /// Entries in the recording.
     pub entries: usize,
-    /// Inputs given to the core.
+    /// The number of recorded inputs that the replay passed to the protocol core.
     pub inputs: u64,
     /// The number of datagram batches that the protocol core sent during the replay.
     pub transmits: u64,
@@ -65,7 +66,8 @@ pub struct Report {
     pub is_cut_short: bool,
 }
 
-/// A recorded call with its arguments, or an output, with its entry's number.
+/// One step of a replay: the index of a recorded entry, and the input call or expected output that
+/// it holds.
 type Step<'a> = (usize, Entry<'a>);
 
 /// The content of a recording.
@@ -122,7 +124,8 @@ pub fn replay(recording: &[u8]) -> Result<Report, ReplayError> {
 }
 
 impl<'a> Recording<'a> {
-    /// Splits a recording into steps and cryptographic answers; each kind keeps its order.
+    /// Parses a recording into two ordered lists: the inputs and outputs to replay, and the results
+    /// of cryptographic calls.
     fn read(mut bytes: &'a [u8]) -> Result<Self, ReplayError> {
         let mut read = Self::default();
         let mut has_left = false;
@@ -185,7 +188,8 @@ impl Replay {
         Ok(Self { node, crypto, is_exact, now, buffer, transmits: 0, events: 0, messages: 0 })
     }
 
-    /// Repeats one call, or compares one output. Returns the difference, if there is any.
+    /// Replays one recorded input, or checks one recorded output against the node's. Returns a
+    /// description of any mismatch.
     fn step(&mut self, step: Entry<'_>) -> Option<String> {
         if let Some((now, call)) = step.call() {
             self.now = now;
@@ -260,7 +264,8 @@ impl Replay {
         self.messages += u64::from(matches!(event, Event::Message(_)));
     }
 
-    /// Rebuilds the received datagrams: their clear headers, and zeros for the sealed part.
+    /// Rebuilds recorded incoming datagrams for replay from their plaintext headers, with zeros in
+    /// place of the encrypted part.
     fn datagrams(&mut self, now: Now, recorded: &[(SocketAddr, impl AsRef<[u8]>, usize)]) {
         let mut bytes: Vec<Vec<u8>> = recorded
             .iter()

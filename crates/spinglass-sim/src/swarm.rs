@@ -22,10 +22,10 @@ const STEPS: u32 = 40;
 /// may rejoin only once it has been healthy for as long as it was faulty, and corrupting members
 /// keep damaging datagrams.
 const HEAL: Duration = Duration::from_secs(45);
-/// Virtual time for new messages to reach everybody: older missing packets are given up after at
-/// most 100 rounds.
+/// The virtual time allowed for messages published after the faults to reach all members. It covers
+/// the up to 100 rounds that a member waits for older missing packets.
 const LIVENESS: Duration = Duration::from_secs(12);
-/// Messages published by each publisher after healing.
+/// The number of messages that each publisher sends after the faults end, to check liveness.
 const LIVE_MESSAGES: usize = 20;
 
 /// Results of a multicast simulation with randomized parameters and faults (a swarm run).
@@ -239,7 +239,8 @@ fn heal(world: &mut World, topic: TopicId, rng: &mut Prng) {
     revive(world, topic, 1_000_000, rng);
 }
 
-/// Checks after healing that all members know each other and receive all messages.
+/// Checks liveness after the faults end: all members must know each other and receive every new
+/// message.
 fn live(world: &mut World, checker: &mut Checker, topic: TopicId, knobs: &Knobs) {
     let mut missing = Vec::new();
     for member in 0..knobs.members {

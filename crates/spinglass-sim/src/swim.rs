@@ -211,13 +211,13 @@ impl Swim {
         swim
     }
 
-    /// The time since the start.
+    /// Returns the virtual time since the simulation began.
     #[must_use]
     pub const fn now(&self) -> Duration {
         Duration::from_micros(self.now)
     }
 
-    /// Lets an agent neither send nor receive for `span`.
+    /// Blocks an agent from sending and receiving for the duration `span`.
     pub fn block(&mut self, agent: usize, span: Duration) {
         let until = self.now + u64::try_from(span.as_micros()).unwrap_or(u64::MAX);
         self.agents[agent].blocked_until = until;

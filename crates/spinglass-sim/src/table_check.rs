@@ -28,8 +28,9 @@ use spinglass_core::{Event, Incarnation, Instant, Node, Now, Transmit};
 use crate::check::{VIOLATIONS_MAX, Violation};
 use crate::world::Observer;
 
-/// The type of the frame that precedes a page of table rows sent to a joining member. `PAGE_BYTES`
-/// is a page's size, and `LISTING_BUDGETS` limits all pages to that many gossip budgets.
+/// The type byte of the frame that precedes a page of table rows sent to a joining member.
+/// `PAGE_BYTES` is the page size, and `LISTING_BUDGETS` caps page traffic as a multiple of the
+/// gossip byte budget.
 const PAGE: u8 = 51;
 const PAGE_BYTES: usize = 8 << 10;
 const LISTING_BUDGETS: usize = 16;
@@ -48,7 +49,8 @@ pub struct TableChecker {
     /// Whether to parse the frames of sent datagrams. This needs simulated cryptography, which
     /// leaves them unencrypted.
     inspect: bool,
-    /// Members whose datagrams are damaged on purpose: they differ from what the core sent.
+    /// The members whose outgoing datagrams the simulation corrupts on purpose, so that they differ
+    /// from the protocol's output.
     pub tampered: BTreeSet<usize>,
     /// The healthy members. It is a violation if one of them removes another from its table.
     pub well: BTreeSet<usize>,
@@ -76,7 +78,7 @@ pub struct TableChecker {
     violations: Vec<Violation>,
 }
 
-/// A member's table at the last check.
+/// The contents of a member's table when its invariants were last checked.
 #[derive(Debug, Default)]
 struct Seen {
     life: u64,
@@ -114,7 +116,8 @@ struct Site {
 }
 
 impl TableChecker {
-    /// With `inspect`, the checker also parses datagrams, for worlds without real cryptography.
+    /// Creates an invariant checker. If `inspect` is set, it also parses sent datagrams, which
+    /// requires simulated cryptography.
     #[must_use]
     pub fn new(inspect: bool) -> Self {
         Self { inspect, ..Self::default() }

@@ -30,13 +30,15 @@ const ROUNDS_PER_STEP: u32 = 3;
 /// removed agent stays out for as long as it was faulty (30 rounds) plus 10; a row with a future
 /// timestamp is republished after 60; departed agents leave the higher tables after 40 per level.
 const HEAL_ROUNDS: u32 = 180;
-/// Rounds from a crash until all have dropped the agent. A region too small for a quorum drops it
-/// when an observer has accused it for 40 rounds; then the zones above must learn of it.
+/// The gossip rounds allowed for all agents to remove a crashed one. A region too small for a
+/// quorum removes it only after 40 rounds of suspicion, and the removal must then reach the parent
+/// zones.
 const CRASH_ROUNDS: u32 = 80;
 /// The smallest region in which the simulation permanently stops an agent. Smaller regions can't
 /// distinguish a silent agent from a network fault, and remove its row only after 240 rounds.
 const WITNESSES_MIN: usize = 4;
-/// Differences reported per comparison; the first is the most informative.
+/// The maximum number of mismatches reported when tables are compared with their expected content.
+/// The first is the most informative.
 const DIFFERENCES_MAX: usize = 4;
 /// Patterns to which agents subscribe.
 const PATTERNS: [&str; 3] = ["grid/#", "grid/+/hz", "#"];
@@ -64,11 +66,13 @@ pub struct TableSwarmReport {
     /// A hash of all events that the simulation handled, for checking that a seed reproduces the
     /// run.
     pub trace: u64,
-    /// Number of times that an agent held a new row, which was checked.
+    /// The number of table rows checked against the invariants, counted each time that an agent
+    /// stored a new one.
     pub rows: u64,
     /// Agents that a quorum of observers removed, counted at each agent that removed them.
     pub removed: u64,
-    /// Datagrams and rows refused as replayed, as forged, and as misplaced or from the future.
+    /// The numbers of datagrams and table rows rejected, by reason: replayed; forged; and misplaced
+    /// or dated in the future.
     pub refused: [u64; 3],
     /// The invariants of the table and the failure detector that were violated during the run.
     pub violations: Vec<Violation>,
@@ -92,7 +96,7 @@ struct Knobs {
     clocks: bool,
     partitions: bool,
     blocked_paths: usize,
-    /// All agents crash at once when healing begins.
+    /// Whether all agents crash at once at the end of the fault injection phase.
     outage: bool,
     detector: bool,
     bytes_per_round: usize,
@@ -267,7 +271,8 @@ impl Swarm {
         }
     }
 
-    /// Sets an attribute, and installs or removes a function, at random living agents.
+    /// Makes random changes at random running agents: sets an attribute, changes a subscription,
+    /// and may install or remove a summary function.
     fn change(&mut self) {
         let agent = self.any();
         let name = ["load", "most", "note"].get(self.rng.index(3)).copied().unwrap_or("load");

@@ -35,9 +35,11 @@ const BUDGET: Budget =
 /// The expected content of all tables.
 #[derive(Debug, Default)]
 pub struct Truth {
-    /// Rows of the zone's agents or child zones, by zone and name.
+    /// The expected table rows of each zone, one per agent or child zone, by zone path and row
+    /// name.
     zones: BTreeMap<ZonePath, BTreeMap<String, Row>>,
-    /// SQL of the functions in force from a zone downwards, by zone and name.
+    /// The SQL of the installed summary functions, by zone and name. Each applies to its zone and
+    /// all zones below it.
     functions: BTreeMap<(ZonePath, String), String>,
 }
 
@@ -166,7 +168,8 @@ fn living<'a>(
     here.filter_map(|agent| Some((agent, world.node(agent)?)))
 }
 
-/// The newest version of each function that any living agent holds.
+/// Returns the SQL of each installed summary function, in the newest version that any running agent
+/// holds.
 fn functions(world: &World, left: &BTreeSet<usize>) -> BTreeMap<(ZonePath, String), String> {
     let mut newest = BTreeMap::<(ZonePath, String), &TableRow>::new();
     for row in living(world, left).flat_map(|(_, node)| functions_of(node)) {
@@ -215,7 +218,8 @@ fn topics_of(rows: &[(&str, &Row)]) -> Option<Value> {
     (!rows.is_empty()).then(|| Value::bytes(&bytes))
 }
 
-/// A row's bytes without the names of the functions that made it, which only queries need.
+/// Encodes a table row for comparison. Omits the attribute that lists the summary functions that
+/// computed it, which only queries need.
 fn encoded(row: &Row) -> Vec<u8> {
     let mut said = RowBuilder::default();
     let attributes = row.iter().filter(|(name, _)| name.as_str() != PROVED);

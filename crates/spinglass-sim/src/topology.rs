@@ -69,7 +69,7 @@ impl Topology {
         star
     }
 
-    /// Adds a node below `parent`.
+    /// Adds a node to the network tree as a child of `parent`, and returns its index.
     fn grow(&mut self, parent: usize) -> usize {
         let node = self.nodes.len();
         let depth = self.nodes[parent].depth + 1;
@@ -78,13 +78,13 @@ impl Topology {
         node
     }
 
-    /// Places the next member at a node.
+    /// Attaches the next simulated member to `node` of the network tree.
     fn settle(&mut self, node: usize) {
         self.nodes[node].members.push(self.places.len());
         self.places.push(node);
     }
 
-    /// Number of links.
+    /// Returns the number of links in the simulated network topology.
     #[must_use]
     pub const fn links(&self) -> usize {
         self.nodes.len() - 1
@@ -96,7 +96,7 @@ impl Topology {
         self.nodes.iter().map(|node| node.depth).max().unwrap_or(0)
     }
 
-    /// Number of links between two members.
+    /// Returns the number of network links on the path between two members.
     #[must_use]
     pub fn hops(&self, from: usize, to: usize) -> usize {
         let (mut a, mut b) = (self.places[from], self.places[to]);
@@ -111,7 +111,7 @@ impl Topology {
         hops
     }
 
-    /// Delay between two members.
+    /// Returns the one-way network delay between two members.
     #[must_use]
     pub fn delay(&self, from: usize, to: usize) -> Duration {
         self.link.delay * u32::try_from(self.hops(from, to)).unwrap_or(u32::MAX)

@@ -44,7 +44,7 @@ pub use machine::{Costs, Machine};
 /// The length of the time slots for which a simulated member is paused at random [seed paper,
 /// section 2].
 pub const SLEEP_SLOT: Duration = Duration::from_millis(100);
-/// Default buffer of a member's socket.
+/// The default size of a simulated member's socket receive buffer, in bytes.
 const SOCKET_BYTES: usize = 4 << 20;
 const SLOT_NANOS: u64 = 100_000_000;
 const SECOND_NANOS: u64 = 1_000_000_000;
@@ -54,7 +54,8 @@ pub(crate) fn name(index: usize) -> String {
     format!("n{index:07}")
 }
 
-/// Receives the members' events and datagrams.
+/// Callbacks through which a test observes the events that simulated members deliver and the
+/// datagrams that they send.
 pub trait Observer {
     /// Called for each event that a member delivers to its application, such as a message or a gap.
     fn event(&mut self, at: Instant, member: usize, life: u64, event: &Event);
@@ -94,7 +95,8 @@ struct Member {
     life: u64,
     /// The fraction of 100 ms slots during which the member is paused, in parts per million.
     sleep_ppm: u32,
-    /// Nanoseconds that it takes to handle one input.
+    /// The simulated time, in nanoseconds, that the member takes to process one input, such as a
+    /// datagram.
     service: u64,
     busy_until: u64,
     /// The virtual time, in nanoseconds, until which the member's sockets neither send nor receive.
@@ -143,7 +145,8 @@ struct Source {
 pub struct World {
     setup: Setup,
     config: Checked,
-    /// The network's properties; they may change between two runs.
+    /// The simulated network's properties, such as loss and partitions. They may be changed between
+    /// calls of `run`.
     pub network: Network,
     members: Vec<Member>,
     queue: Queue<Entry>,
@@ -163,20 +166,22 @@ pub struct World {
     /// The number of datagrams dropped because a socket buffer or the queue of a bandwidth-limited
     /// link was full.
     overflowed: u64,
-    /// Processors that members share.
+    /// The simulated machines, whose CPU cores are shared by the members on them.
     machines: Machines,
     /// Query results that `take_answer` has not collected yet, by member and query id.
     answers: BTreeMap<(usize, QuestionId), Answer>,
-    /// Limits on the datagrams that members' hosts read, if any.
+    /// The optional limit on datagrams that each simulated host reads per port and round, which
+    /// models a flood attack.
     intake: Option<Box<Intake>>,
-    /// Reply ports of members that do not get answers at their usual port.
+    /// The separate ports on which members receive replies, if they do not use their main port for
+    /// that.
     ports: Ports,
     /// The attackers that rewrite hostile members' outgoing traffic, by member index.
     badboys: BTreeMap<usize, Badboy>,
 }
 
 impl World {
-    /// Makes a group at time 0, with all members awake.
+    /// Creates a simulated group at virtual time 0, with no member paused.
     ///
     /// # Panics
     /// If the settings are invalid, which is a bug of the scenario.
@@ -319,7 +324,7 @@ impl World {
         self.trace
     }
 
-    /// Number of inputs that cores have handled so far.
+    /// Returns the total number of inputs that the members' protocol state machines have processed.
     #[must_use]
     pub const fn handled(&self) -> u64 {
         self.handled
@@ -481,7 +486,8 @@ impl World {
         self.asleep_until(index).is_some()
     }
 
-    /// The time at which a member that sleeps or is busy now can go on.
+    /// Returns the virtual time at which a paused or busy member can process input again; `None` if
+    /// it can now.
     fn asleep_until(&self, index: usize) -> Option<u64> {
         let member = self.members.get(index)?;
         if member.sleep_ppm > 0 {

@@ -7,7 +7,8 @@ use spinglass_sim::adhoc::{Field, Swarm, Trial, islands};
 
 const SECOND: Duration = Duration::from_secs(1);
 
-/// Nodes in a row, each in range of its neighbours only. The last one subscribes.
+/// Creates a simulated ad hoc network whose nodes form a line, each in radio range of its
+/// neighbours only. The last node subscribes.
 fn convoy(nodes: usize, config: &Config, loss: f64, seed: u64) -> Swarm {
     let ways = (0..nodes).map(|node| vec![(0.0, (node as f64 * 40.0, 0.0))]).collect();
     let mut swarm = Swarm::new(Field { ways, range: 50.0 }, config, loss, seed);
@@ -22,7 +23,8 @@ fn send(swarm: &mut Swarm, topic: &str, payload: &[u8]) {
     }
 }
 
-/// The last node's messages as texts, and its gaps as ranges.
+/// Returns the events delivered to the last node as strings: each message's payload, or each gap's
+/// range of lost packets.
 fn heard(swarm: &Swarm) -> Vec<String> {
     let text = |(_, event): &(f64, Event)| match event {
         Event::Message(it) => String::from_utf8_lossy(&it.payload).into(),

@@ -141,9 +141,9 @@ fn a_member_with_a_backlog_larger_than_its_buffers_still_sends_its_own_messages(
     assert_eq!((got.messages[0], got.lost[0]), (own, 0));
 }
 
-/// Streams 70 MB/s to six members while one stalls for 0.4 s. Returns the stalled member's lost
-/// packets, a healthy member's most repairs in one round, and the repairs that it refused as over
-/// budget.
+/// Streams 70 MB/s to six members while one stalls for 0.4 s. Returns three counts: the packets
+/// lost at the stalled member, a healthy member's peak repairs per round, and its repairs refused
+/// as over budget.
 fn stand_still(repair_bytes_per_round: usize) -> (u64, u64, u64) {
     let mut config = Config::lan();
     config.link.datagram_bytes = 60_000;

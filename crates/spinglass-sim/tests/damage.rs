@@ -28,8 +28,8 @@ impl Observer for Heard {
     }
 }
 
-/// Results of a run: messages received, datagrams refused as forged, wrong rows held, and bytes
-/// sent by undamaged members.
+/// The results of a simulation with corrupted datagrams: messages received, datagrams rejected as
+/// forged, incorrect table rows held, and bytes sent by members that corrupt nothing.
 struct Run {
     heard: Heard,
     forged: u64,

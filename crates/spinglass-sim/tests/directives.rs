@@ -50,7 +50,7 @@ fn world(seed: u64, loss_ppm: u32) -> World {
     World::new(setup(seed), Network { loss_ppm, ..Network::default() })
 }
 
-/// A world whose members know each other and have subscribed.
+/// Creates a simulated fleet whose members know each other and subscribe to the returned topic.
 fn listening(seed: u64, loss_ppm: u32) -> (World, TopicId) {
     let mut world = world(seed, loss_ppm);
     let topic = world.topic("news");
@@ -59,7 +59,7 @@ fn listening(seed: u64, loss_ppm: u32) -> (World, TopicId) {
     (world, topic)
 }
 
-/// Messages by receiver and sender, and lost packets by receiver.
+/// Counts of delivered messages by receiver and sender, and of lost packets by receiver.
 #[derive(Default)]
 struct Heard {
     messages: BTreeMap<(usize, u8), u64>,
@@ -85,7 +85,7 @@ impl Heard {
     }
 }
 
-/// Has `senders` publish ten messages a second.
+/// Runs the simulation for `seconds` while each of `senders` publishes ten messages a second.
 fn talk(world: &mut World, topic: TopicId, senders: &[usize], seconds: u64, heard: &mut Heard) {
     for _ in 0..seconds * 10 {
         for sender in senders {
@@ -229,8 +229,9 @@ fn one_governs() -> Policy {
         .unwrap()
 }
 
-/// Returns access rules that deny only that agent 4 publishes news, and that agent 0 changes rules
-/// or rotates keys. With `are_long`, they are padded to be too large for one directive.
+/// Returns access rules that allow everything, except that agent 4 may not publish on `news` and
+/// agent 0 may not change rules or rotate keys. With `are_long`, they are padded to exceed the size
+/// of one signed command (directive).
 fn against_four(are_long: bool) -> Policy {
     let four = "spiffe://sim.example/*/*/n0000004";
     let zero = "spiffe://sim.example/*/*/n0000000";
@@ -322,7 +323,8 @@ fn a_rules_directive_is_refused_in_a_group_without_configured_rules() {
     assert_eq!(given, Err(DirectiveError::NoRules));
 }
 
-/// Number of rows issued up to this time that an agent holds, except directives.
+/// Counts the table rows at `agent` that were issued at or before the time `ms`, excluding rows
+/// that carry signed commands (directives).
 fn held_of_before(world: &World, agent: usize, ms: u64) -> usize {
     let held = world.node(agent).unwrap().table().held();
     held.filter(|row| row.kind() != Kind::Order && row.issued_ms() <= ms).count()
@@ -418,7 +420,8 @@ fn members_that_start_without_a_group_key_agree_on_one() {
     }
 }
 
-/// No member needs the right to rotate: members that were alone adopt the key that others share.
+/// Agreeing on a group key needs no permission to rotate keys: members that were isolated adopt the
+/// key that the others share.
 #[test]
 fn members_without_a_group_key_or_the_right_to_rotate_agree_on_a_key() {
     for seed in 0..24 {
@@ -437,7 +440,7 @@ fn members_without_a_group_key_or_the_right_to_rotate_agree_on_a_key() {
     }
 }
 
-/// Everything is allowed, except rotating the key.
+/// Returns access rules that allow all ordinary actions, but not rotating the group key.
 fn no_rotation() -> Policy {
     let who = vec![NamePattern::parse("spiffe://sim.example/**").unwrap()];
     let allowed = ["join /**", "write * in /**", "publish **", "subscribe **", "install * in /**"];
@@ -520,7 +523,7 @@ fn a_rotation_whose_key_was_lost_is_superseded_by_the_next() {
     }
 }
 
-/// Counts the events that applications get of one topic.
+/// Counts the events on one topic that members deliver to their applications.
 struct Leaks {
     topic: TopicId,
     events: u64,

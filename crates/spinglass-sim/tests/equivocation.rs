@@ -16,8 +16,8 @@ use spinglass_sim::{Blind, Network, Observer, Setup, World};
 const LIAR: usize = 5;
 const ROUND: Duration = Duration::from_millis(100);
 
-/// Deliveries by member, incarnation, stream and packet number, and the liars reported to each
-/// member.
+/// Records deliveries by member, incarnation, stream and packet number, and the equivocating
+/// senders reported to each member.
 #[derive(Default)]
 struct Heard {
     payloads: BTreeMap<(usize, u64, StreamId, u64), Bytes>,
@@ -67,7 +67,7 @@ fn id(world: &World, member: usize) -> MemberId {
     world.node(member).unwrap().id()
 }
 
-/// The number of honest members that hold the liar in quarantine.
+/// Returns the number of honest members that have quarantined the equivocating member `liar`.
 fn convinced(world: &World, liar: usize) -> usize {
     let id = id(world, liar);
     let honest = (0..world.len()).filter(|member| *member != liar);
@@ -78,7 +78,8 @@ fn convinced(world: &World, liar: usize) -> usize {
     honest.filter(holds).count()
 }
 
-/// Rounds until all honest members hold the liar in quarantine.
+/// Runs until all honest members have quarantined the equivocating member `liar`, and returns the
+/// number of rounds, at most 200.
 fn rounds_until_all_know(world: &mut World, liar: usize, heard: &mut Heard) -> u32 {
     let mut rounds = 0;
     while convinced(world, liar) < world.len() - 1 && rounds < 200 {
@@ -180,8 +181,8 @@ fn new_members_receive_the_proof_of_an_equivocation() {
     }
 }
 
-/// Restarts, lost disks, partitions, false accusations, clocks that jump, relays that damage data,
-/// and replayed datagrams: none of these makes an honest member look like a liar.
+/// No honest member is mistaken for an equivocator, despite restarts, lost disks, partitions, false
+/// accusations, clock jumps, relays that corrupt data, and replayed datagrams.
 #[test]
 fn no_honest_member_is_ever_taken_for_an_equivocator() {
     for seed in 0..4 {

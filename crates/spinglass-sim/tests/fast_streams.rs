@@ -6,7 +6,8 @@ use spinglass_core::{Config, Event, Instant, Start, TopicId};
 use spinglass_sim::scenario::pace;
 use spinglass_sim::{Blind, Machine, Network, Observer, Pipe, Setup, Thin, World};
 
-/// The group's size. Two members forward to eight others each.
+/// The number of members in the test group. At this size, the forwarding tree has two forwarders
+/// with eight children each.
 const MEMBERS: usize = 25;
 const SPEED: f64 = 0.05;
 const TICK: Duration = Duration::from_millis(1);
@@ -146,8 +147,8 @@ fn a_fast_stream_keeps_its_rate_when_one_forwarder_becomes_slightly_slower() {
     assert_steady(MEMBERS, 1, |world, member| world.set_speed(member, SPEED * 0.85));
 }
 
-/// The hostile members' requests use up the budgets of repairs, and the forwarders' small sockets
-/// overflow.
+/// Healthy members lose no messages, although hostile members' requests exhaust the retransmission
+/// budgets and the forwarders' small socket buffers overflow.
 #[test]
 fn healthy_members_have_no_gaps_when_30_percent_of_members_feign_overload() {
     for seed in spinglass_testbed::seeds(1..2) {

@@ -11,10 +11,11 @@ use spinglass_sim::{Checker, Network, Setup, World};
 use crate::seeds;
 
 const SEEDS: std::ops::Range<u64> = 1..5;
-/// Most members join within half a minute. But the member through which all join is flooded, and
-/// loses 97 of 100 datagrams: some joins take three minutes.
+/// The time limit for all members to join during a flood attack. Most take half a minute, but some
+/// take three minutes, because the flooded seed member loses 97 % of datagrams.
 const JOIN_SECONDS_MAX: u64 = 300;
-/// Two regions and a part of a third one; a tenth of the members is attacked.
+/// The number of members in the flood test: two regions and part of a third. A tenth of them are
+/// attacked.
 const MEMBERS: usize = 150;
 
 fn flooded(variant: Variant, fabricated: u32, seed: u64) -> Report {

@@ -42,7 +42,7 @@ impl Observer for Got {
     }
 }
 
-/// Six regions in two zones, whose members know each other.
+/// A simulated test fleet of six regions in two zones, whose members know each other.
 struct Fleet {
     world: World,
     topic: TopicId,
@@ -68,7 +68,7 @@ impl Fleet {
         self.world.run(Duration::from_secs(seconds), &mut self.got);
     }
 
-    /// Sends this many messages of this size, a few milliseconds apart.
+    /// Publishes `messages` numbered messages of `bytes` bytes each, 3 ms apart.
     fn send(&mut self, messages: u32, bytes: usize) {
         for _ in 0..messages {
             let mut message = vec![7; bytes];
@@ -100,9 +100,9 @@ fn a_subscriber_gets_messages_sent_before_its_subscription_has_propagated() {
     }
 }
 
-/// If a message goes to one or two members, and the next one follows seconds later, no other member
-/// may know of the first or the last one when it is lost. All topics send at once, so more streams
-/// go quiet than a round can announce.
+/// On a slow stream with one or two subscribers, the loss of the first or last message is hard to
+/// detect, since no other member may have seen it. All topics publish at once, so more streams go
+/// idle than one gossip round can announce.
 #[test]
 fn no_subscriber_misses_the_first_or_last_message_of_a_slow_stream_under_loss() {
     const TOPICS: usize = 30;
@@ -295,7 +295,7 @@ fn a_subscriber_that_missed_the_first_announcements_gets_the_last_message() {
 }
 
 impl Fleet {
-    /// Topics that each retain their last message.
+    /// Creates `count` topics, on each of which the sender retains its last message.
     fn retaining_topics(&mut self, count: usize) -> Vec<TopicId> {
         let name = |at| self.world.name_topic(SENDER, &format!("many/{at}"));
         let topics: Vec<_> = (0..count).map(name).collect();
@@ -315,7 +315,7 @@ impl Fleet {
         }
     }
 
-    /// The number of messages that a member lacks of all that were sent.
+    /// Returns the number of published messages that `member` has not received.
     fn missing_at(&self, member: usize) -> usize {
         (0..self.sent).filter(|number| !self.got.numbers[member].contains(number)).count()
     }
@@ -365,7 +365,7 @@ fn retained_messages_that_were_sent_during_an_outage_arrive_after_it() {
     }
 }
 
-/// Subscribers in the sender's region, and in another zone.
+/// The indices of two subscribers: one in the sender's region, and one in another zone.
 const ESTABLISHED: [usize; 2] = [SENDER - 1, 9];
 
 /// Starts a stream of 20 messages a second. The first `unheard` messages reach no member.

@@ -17,7 +17,7 @@ use spinglass_crypto::certificates::{Authority, Lifetime, Verifier, chain_of};
 use spinglass_crypto::{GroupKeys, RealCrypto, SigningKey};
 
 const WALL_S: u64 = 1_800_000_000;
-/// Join handshakes that a member answers per round.
+/// The maximum number of join handshakes that a member answers per round.
 const COOKIES_PER_ROUND: usize = 64;
 
 #[derive(Default)]
@@ -50,7 +50,8 @@ fn authority(seed: u8) -> Authority {
     Authority::root(&domain, SigningKey::from_seed([seed; 32]), lifetime).expect("a valid root")
 }
 
-/// A member certified by `issuer` that trusts `trusted` and starts with this key.
+/// Creates a member that has a certificate from `issuer`, trusts the authority `trusted`, and
+/// starts with the group key `key`.
 fn member(index: u8, issuer: &Authority, trusted: &Authority, key: [u8; 32]) -> Driver {
     let own = SigningKey::from_seed([index; 32]);
     let name = SpiffeId::parse(&format!("spiffe://example.org/n{index}")).expect("a valid ID");

@@ -10,7 +10,7 @@ use spinglass_sim::{Blind, Network, Observer, Setup, World};
 const AGENTS: usize = 5;
 const BACK: usize = 3;
 
-/// Messages of the restarted member that each other member received.
+/// Counts the messages that each member has received from the restarted member.
 #[derive(Default)]
 struct Heard(BTreeMap<usize, usize>);
 

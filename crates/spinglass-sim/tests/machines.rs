@@ -11,7 +11,7 @@ use spinglass_sim::{Blind, Machine, Network, Observer, Pipe, Setup, Thin, World}
 const MEMBERS: usize = 8;
 const BYTES: usize = 1000;
 
-/// Messages that each member got.
+/// Counts the messages delivered to each member.
 #[derive(Default)]
 struct Heard([u64; MEMBERS]);
 
@@ -32,7 +32,7 @@ fn group(network: Network) -> (World, TopicId) {
     (world, topic)
 }
 
-/// Has the first member publish `per_tick` messages per millisecond, for a second.
+/// Publishes `per_tick` messages per millisecond from member 0, for one simulated second.
 fn second(world: &mut World, topic: TopicId, per_tick: u64, heard: &mut Heard) {
     for index in 0..1000 * per_tick {
         world.publish(0, topic, payload(0, 1, index, BYTES), heard).unwrap();

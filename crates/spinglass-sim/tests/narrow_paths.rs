@@ -12,7 +12,7 @@ use std::time::Duration;
 use spinglass_core::{Config, Destinations, Event, Instant, Node, Start, TopicId, Transmit};
 use spinglass_sim::{Network, Observer, Pipe, Setup, Thin, World};
 
-/// Bytes per second of 1 Mbit/s.
+/// A rate of 1 Mbit/s, expressed in bytes per second.
 const MBIT: u64 = 125_000;
 const MESSAGE_BYTES: usize = 1_000;
 const STEP: Duration = Duration::from_millis(2);
@@ -35,7 +35,8 @@ struct Case {
     queue_ms: u64,
     rtt_ms: u64,
     loss_percent: u32,
-    /// Messages per second of each publisher; `None`: as many as it may.
+    /// The rate at which each publisher sends, in messages per second; `None` means as fast as it
+    /// is allowed to.
     offered: Option<u32>,
 }
 
@@ -53,7 +54,7 @@ const ONE_PATH: Case = Case {
     offered: None,
 };
 
-/// One member's messages and gaps of a topic.
+/// The message count, gap count and delivery latencies of one topic at one member.
 #[derive(Debug, Clone, Default)]
 struct Received {
     messages: u64,
@@ -103,7 +104,7 @@ struct Outcome {
     /// for all bytes sent to the link.
     goodput: f64,
     load: f64,
-    /// Bulk messages that the publishers have sent.
+    /// The total number of messages published on the high-rate topic.
     published: u64,
     /// The number of packets that subscribers requested, divided by the number that were repaired
     /// or resent.
@@ -135,7 +136,8 @@ impl Case {
         World::new(setup, network)
     }
 
-    /// Publishes the bulk topic, and ten small messages a second from a member that is not slow.
+    /// Runs this test case: the publishers send on a high-rate topic, while a member with an
+    /// unlimited link sends ten small messages a second on another.
     fn run(&self, seed: u64) -> Outcome {
         let mut world = self.world(seed);
         let (bulk, light) = (world.topic("bulk"), world.topic("light"));

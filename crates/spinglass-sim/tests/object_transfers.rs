@@ -14,7 +14,7 @@ use spinglass_core::{Config, Event, Instant, Node, Prng, Start, Stats, TopicId, 
 use spinglass_sim::{Blind, Machine, Network, Observer, Pipe, Setup, Thin, World};
 
 const MB: usize = 1_000_000;
-/// Bytes per second of 1 Mbit/s.
+/// A rate of 1 Mbit/s, expressed in bytes per second.
 const MBIT: u64 = 125_000;
 const HOLDER: usize = 0;
 const STEP: Duration = Duration::from_millis(10);
@@ -76,7 +76,7 @@ struct Outcome {
     overhead: f64,
     /// The 95th percentile of the stream's latency.
     latency_ms: u64,
-    /// Messages of the stream that the sender refused.
+    /// The number of publish calls that the sender rejected during the object transfer.
     refused: usize,
     /// The most bytes of large datagrams that the object's source sent in one 100 ms round.
     round_bytes: usize,
@@ -89,7 +89,8 @@ struct Group {
     name: ObjectName,
     bytes: Bytes,
     topic: TopicId,
-    /// The stream's messages per step, and their size.
+    /// The number and size of the messages published per simulation step alongside the object
+    /// transfer.
     stream: (usize, usize),
     traffic: Traffic,
     refused: usize,
@@ -142,7 +143,8 @@ impl Group {
         (0..self.world.len()).map(|member| counter(self.world.stats(member))).sum()
     }
 
-    /// Runs until the fetchers have the object. The stream must have no gap.
+    /// Runs until all `fetchers` have downloaded the file (object). Asserts that the concurrent
+    /// message stream has no gap.
     fn fetch(&mut self, case: &str, fetchers: Range<usize>) -> Outcome {
         let case = format!("{case}, seed {}", self.world.setup().seed);
         (self.traffic, self.refused) = (Traffic::default(), 0);
@@ -280,8 +282,8 @@ fn a_stream_at_full_speed_keeps_most_of_its_rate_during_an_object_transfer() {
     }
 }
 
-/// The transfer must stay within its base budget, which allows one fetching member 280 object
-/// pieces per second.
+/// While a message stream saturates the link, a file (object) transfer must not exceed its base
+/// rate of 280 pieces per second for one downloader.
 #[test]
 fn an_object_transfer_stays_at_its_base_rate_while_a_stream_saturates_the_link() {
     for seed in seeds() {
@@ -327,7 +329,8 @@ fn an_object_transfer_does_not_overload_a_member_with_a_slow_cpu() {
     assert!(overheads.iter().sum::<f64>() < 1.05 * overheads.len() as f64, "{overheads:?}");
 }
 
-/// The case with a serving budget of 64 KiB per round matches how released agents serve objects.
+/// The case with a serving budget of 64 KiB per round matches the rate at which agents of earlier
+/// versions serve files (objects).
 #[test]
 fn object_transfers_use_their_configured_budgets_without_exceeding_them() {
     let open = Config::lan().objects.serve_bytes_per_round;
@@ -347,8 +350,8 @@ fn object_transfers_use_their_configured_budgets_without_exceeding_them() {
     }
 }
 
-/// A rise in path latency looks like queueing: the fetching member waits 5 s, and the source stays
-/// at its base rate.
+/// A file transfer mistakes a rise in path latency for queueing: the downloader waits 5 s, and the
+/// source does not exceed its base rate.
 #[test]
 fn a_transfer_adapts_when_its_path_changes() {
     for seed in seeds() {

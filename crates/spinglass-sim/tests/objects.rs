@@ -17,7 +17,7 @@ use spinglass_sim::{Blind, Network, Observer, Setup, World};
 
 /// The number of agents in the test fleet, which has regions of five.
 const AGENTS: usize = 15;
-/// A fifth of all datagrams is lost.
+/// The datagram loss rate of the lossy test network, in parts per million: 20 %.
 const LOSSY: u32 = 200_000;
 /// The number of random seeds that each test runs with.
 const SEEDS: u64 = 50;
@@ -119,7 +119,8 @@ impl Observer for Budgets {
 }
 
 impl Budgets {
-    /// Most bytes served in a round, and most pieces requested in one.
+    /// Returns the peak per-round values of any agent: bytes of objects served, and object pieces
+    /// requested.
     fn most(&self) -> (usize, u64) {
         let mut last = BTreeMap::new();
         let mut most = 0;

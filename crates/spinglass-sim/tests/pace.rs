@@ -146,8 +146,9 @@ fn subscribers_see_no_gaps_with_32_senders_at_full_speed() {
     assert_no_gaps(32);
 }
 
-/// With large socket buffers, congestion windows limit the first senders, so no overload report
-/// ends the start-up phase of the later ones.
+/// Senders that start late must get a fair share even without overload reports to end their
+/// start-up phase. None are sent here, because socket buffers are large and congestion windows
+/// limit the first senders.
 #[test]
 fn senders_that_start_later_get_a_fair_share_of_the_throughput() {
     let parameters = Parameters {
@@ -168,8 +169,8 @@ fn senders_that_start_later_get_a_fair_share_of_the_throughput() {
     assert!(fairness > 0.7 && runs.iter().all(|it| it.gaps == 0), "{runs:?}");
 }
 
-/// Publishes eagerly for two seconds on two shared processors. Returns the MB/s that the last
-/// member got in each fifth of a second, and the packets per signature of the second half.
+/// Publishes as fast as possible for two seconds on two shared CPU cores. Returns the last member's
+/// throughput in MB/s for each 200 ms, and the packets per signature during the last second.
 fn eager(members: usize, speed: f64, config: Config) -> ([u64; 10], u64) {
     let mut setup = Setup::new(members, config, 1);
     setup.config.fixed_pace = false;

@@ -33,9 +33,9 @@ fn an_agent_cut_off_from_its_whole_region_rejoins_as_fast_as_the_others() {
     }
 }
 
-/// With random seed 29, the last other agent on one agent's side of the partition leaves. With
-/// seeds 133, 498 and 717, an agent that is alone on its side removes one that no other agent
-/// removes.
+/// Covers partitions in which only one agent observes another's removal. With random seed 29, the
+/// only peer on that agent's side leaves. With seeds 133, 498 and 717, an isolated agent removes a
+/// peer that all others keep.
 #[test]
 fn an_agent_removed_by_a_single_observer_rejoins_as_fast_as_the_others() {
     for seed in [29, 133, 498, 717] {

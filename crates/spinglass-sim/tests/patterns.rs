@@ -52,7 +52,7 @@ struct Fleet {
 }
 
 impl Fleet {
-    /// Six regions in two zones, whose members know each other.
+    /// Creates a simulated test fleet of six regions in two zones, whose members know each other.
     fn new(loss_ppm: u32, seed: u64) -> Self {
         let mut setup = Setup::new(MEMBERS, Config::lan(), seed);
         (setup.region_members, setup.zone_children) = (8, 3);
@@ -78,7 +78,7 @@ impl Fleet {
         self.world.subscribe_pattern(member, &pattern, start, rating).unwrap();
     }
 
-    /// Each sender publishes this many messages on each topic.
+    /// Publishes `messages` messages from each sender on each test topic.
     fn send(&mut self, messages: u32) {
         for _ in 0..messages {
             for sender in SENDERS {
@@ -104,7 +104,8 @@ impl Fleet {
     }
 }
 
-/// Messages expected by topic: the same number from each sender, on matching topics.
+/// Returns the number of messages that a subscriber to `pattern` should get on each test topic, if
+/// each sender publishes `messages`.
 fn expected(pattern: &str, messages: u64) -> Vec<u64> {
     let pattern = Pattern::new(pattern).unwrap();
     let of = |text: &&str| if pattern.matches(text) { messages * SENDERS.len() as u64 } else { 0 };
@@ -220,8 +221,8 @@ fn messages_marked_for_all_reach_wildcard_subscribers_that_only_sample_the_topic
     }
 }
 
-/// A member that carries a topic for its region holds retained messages, but gets them delivered
-/// only if it asks for them.
+/// A member that forwards a topic to its region buffers retained messages, but delivers them to its
+/// own subscription only on request.
 #[test]
 fn a_live_wildcard_subscription_gets_no_old_messages_even_on_their_forwarder() {
     const CARRIERS: [usize; 3] = [8, 9, 10];

@@ -67,7 +67,7 @@ fn loads(answer: &Answer) -> Vec<i64> {
     hosts(answer).iter().map(load).collect()
 }
 
-/// A random query, and the loads that it should return, in order.
+/// Generates a random SQL query, and the `load` values that it should return, in order.
 fn draw(rng: &mut Prng) -> (String, Vec<i64>) {
     let all = 0..AGENTS as i64;
     let bound = rng.below(AGENTS as u64) as i64;
@@ -236,7 +236,7 @@ fn query_answers_contain_no_rows_that_other_agents_tampered_with() {
     assert!(shown > 20 && refused > 20, "{shown} rows shown, {refused} datagrams refused");
 }
 
-/// A settled world in which every third agent damages part of its datagrams.
+/// Creates a converged simulated fleet in which every third agent corrupts some of its datagrams.
 fn tampered(seed: u64) -> World {
     let mut world = fabric_of(seed, Network::default(), 300_000);
     world.run(Duration::from_secs(1), &mut Blind);

@@ -12,7 +12,8 @@ use spinglass_sim::{Network, Observer, Setup, World};
 const SHARES: [f64; 6] = [1.0, 0.01, 0.1, 0.2, 0.5, 0.75];
 const MEMBERS: usize = 24;
 
-/// Numbers of the messages that each member got, and all packets lost in gaps.
+/// The sequence numbers of the messages delivered to each member, and the total count of packets
+/// reported as lost.
 #[derive(Default)]
 struct Got {
     numbers: Vec<Vec<u32>>,
@@ -56,7 +57,7 @@ impl Group {
         Self { world, topic, got, sent: 0 }
     }
 
-    /// Member 0 sends this many messages, 5 ms apart.
+    /// Publishes `messages` numbered messages from member 0, 5 ms apart.
     fn send(&mut self, messages: u32, bytes: impl Fn(u32) -> usize) {
         for _ in 0..messages {
             let mut message = vec![7; bytes(self.sent)];
@@ -333,8 +334,8 @@ fn a_member_without_a_subscription_is_sent_no_packets_of_the_topic() {
     }
 }
 
-/// A zone's representatives carry the topics that any member there subscribes to, and no other
-/// member does; zones without subscribers get nothing.
+/// Only a zone's representatives forward the topics that its members subscribe to. Zones without
+/// subscribers receive no packets.
 #[test]
 fn a_topic_is_forwarded_only_to_zones_with_subscribers() {
     for (seed, loss_ppm) in [(0, 0), (1, 0), (2, 200_000), (3, 200_000)] {

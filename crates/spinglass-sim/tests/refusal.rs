@@ -16,7 +16,8 @@ use spinglass_core::{
 };
 use spinglass_crypto::{GroupKeys, RealCrypto, SigningKey};
 
-/// Bytes that the library uses briefly to derive a key.
+/// The allowance, in bytes, for temporary allocations that the crypto library makes to derive a
+/// key.
 const DERIVATION_BYTES_MAX: u64 = 128;
 /// The number of fabricated datagrams of each kind that the tests deliver.
 const DATAGRAMS: u32 = 2000;
@@ -91,8 +92,8 @@ fn victim() -> (Driver, Vec<u8>) {
     (victim, short.expect("they know each other, so its headers are short"))
 }
 
-/// Gives a member fabricated datagrams; returns the most memory that one took. Only allocations by
-/// Rust code of this thread count, not those by the C code of aws-lc.
+/// Delivers forged datagrams to `victim`, and returns the peak memory allocated to process any one.
+/// Only this thread's Rust allocations count, not those by the C code of aws-lc.
 fn give(victim: &mut Driver, mut next: impl FnMut(u32, &mut [u8]) -> usize) -> u64 {
     let (mut buffer, mut most) = ([0; 1200], 0);
     for number in 0..DATAGRAMS {
@@ -111,8 +112,8 @@ fn give(victim: &mut Driver, mut next: impl FnMut(u32, &mut [u8]) -> usize) -> u
     most
 }
 
-/// A datagram sealed with the link key, with a record whose signature is wrong. Each number gives
-/// another sender.
+/// Builds a correctly encrypted datagram that contains a member record with an invalid signature.
+/// Each `number` gives a different sender.
 fn sealed_forgery(number: u32, crypto: &mut RealCrypto) -> Vec<u8> {
     let mut public_key = crypto.public_key();
     public_key.0.iter_mut().zip(number.to_le_bytes()).for_each(|(byte, more)| *byte ^= more);

@@ -33,8 +33,8 @@ impl Observer for Pairs {
 }
 
 impl Pairs {
-    /// Has each member send a message. Returns whether all arrived within the step, and each member
-    /// counts all others.
+    /// Publishes one message from each member and runs for `STEP`. Returns whether every message
+    /// reached every member, and all member counts are complete.
     fn exchange(&mut self, world: &mut World, topic: TopicId) -> bool {
         *self = Self { step: self.step.wrapping_add(1), ..Self::default() };
         for sender in 0..world.len() {

@@ -20,7 +20,8 @@ fn group(members: usize, loss_ppm: u32, seed: u64) -> (World, TopicId) {
     (world, topic)
 }
 
-/// Repairs by multicast per message, once members have measured the loss.
+/// Returns the mean number of multicast retransmissions per published message, after members have
+/// measured the loss.
 fn multicast_repairs(members: usize, messages: u64) -> f64 {
     let (mut world, topic) = group(members, 200_000, 5);
     let mut count = |messages: u64| {

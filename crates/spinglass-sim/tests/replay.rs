@@ -25,7 +25,7 @@ async fn use_table(recorded: &Node, other: &Node) -> Result<(), Box<dyn Error>> 
     Ok(())
 }
 
-/// Records a member that receives and publishes over a lossy path.
+/// Writes a replay recording of a member that receives and publishes over a lossy path.
 async fn record(path: PathBuf) -> Result<(), Box<dyn Error>> {
     let mut config = Config::lan();
     config.table.round = Duration::from_millis(100);
@@ -55,7 +55,7 @@ async fn record(path: PathBuf) -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// Queries until the answer includes the other region.
+/// Repeats a table query until its result includes the member in the other region.
 async fn question(node: &Node) -> Result<(), Box<dyn Error>> {
     let mut table = node.table();
     table.set("load", 3).await?;

@@ -12,12 +12,12 @@ const MEMBERS: usize = 4;
 /// The interval between two messages of a member.
 const INTERVAL: Duration = Duration::from_millis(50);
 
-/// The longest time before a receiver's start at which a message that it delivers may have been
-/// sent. The target is half a second.
+/// The maximum time by which a delivered message may predate its receiver's start. The target is
+/// half a second.
 const AGE_MAX: Duration = Duration::from_millis(600);
 
-/// The times at which members started, the number of messages that each one got since, and faults:
-/// gaps, and messages sent long before the member was there.
+/// Records each member's start time, the number of messages delivered to it since, and violations:
+/// gaps, and delivered messages that were sent long before it started.
 #[derive(Default)]
 struct Heard {
     started: [Duration; MEMBERS],
@@ -86,7 +86,7 @@ fn a_restarted_subscriber_joins_streams_at_their_current_position_without_a_gap(
     }
 }
 
-/// The numbers that the last member has received, with `None` for a gap.
+/// The sequence numbers of the messages delivered to the last member, with `None` for a gap notice.
 #[derive(Default)]
 struct Numbers(Vec<Option<u32>>);
 

@@ -42,7 +42,8 @@ impl Fleet {
         Self { world, received: Received::default(), sent: 0 }
     }
 
-    /// Two regions of six. Member 0 sends, and the subscribers of `t/#` represent no region.
+    /// Creates a fleet of two regions with six members each. Member 0 publishes, and the
+    /// subscribers of `t/#` are not region representatives.
     fn with_pattern(config: Config, loss_ppm: u32, seed: u64) -> Self {
         let mut fleet =
             Self::new(Setup { region_members: 6, ..Setup::new(12, config, seed) }, loss_ppm);
@@ -67,7 +68,7 @@ impl Fleet {
         self.sent += 1;
     }
 
-    /// Sends a message on each of the first topics, a thousand a second.
+    /// Publishes one message on each of `topics` numbered topics, at a thousand messages a second.
     fn send_to_each(&mut self, topics: usize, keep: Keep) {
         for number in 0..topics {
             let topic = self.world.name_topic(0, &format!("t/{number}"));
@@ -195,7 +196,8 @@ fn a_paused_wildcard_subscriber_gets_the_message_of_a_sender_that_has_left() {
     assert_eq!(fleet.count(2), (1, 0));
 }
 
-/// Each sender publishes every three seconds on average, and then stops.
+/// Messages from 5,000 senders reach a topic's subscribers despite loss. Each sender publishes
+/// every three seconds on average, and then stops.
 #[test]
 fn five_thousand_senders_reach_the_subscribers_of_one_topic_under_loss() {
     const SENDERS: usize = 5_000;
@@ -284,8 +286,8 @@ fn a_member_that_missed_a_failure_verdict_still_removes_the_dead_member() {
     }
 }
 
-/// Each side of the partition is too small for a quorum's failure verdict, which would keep a
-/// removed agent out for a while.
+/// The sides of a healed partition merge at once, because each was too small to declare agents
+/// failed by quorum, which would delay their return.
 #[test]
 fn the_parts_of_a_region_that_have_dropped_each_other_merge_at_once() {
     let mut fleet = Fleet::new(Setup { region_members: 0, ..Setup::new(30, Config::lan(), 1) }, 0);

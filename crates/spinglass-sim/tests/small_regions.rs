@@ -9,7 +9,8 @@ use spinglass_sim::{Blind, Network, Setup, World};
 
 /// Seconds within which every living agent stops counting a dead one.
 const KNOWN_SECONDS: u64 = 15;
-/// Seeds per case: much depends on the moment within a round at which an agent dies.
+/// The number of random seeds per test case. Results depend strongly on when within a gossip round
+/// an agent dies.
 const SEEDS: u64 = 5;
 
 /// `count` regions of `of` agents each under the root, after the agents have found each other.

@@ -8,7 +8,8 @@ use spinglass_core::{Config, Start};
 use spinglass_sim::scenario::storm::{OfCap, Parameters, Report, run};
 use spinglass_sim::{Blind, Network, Setup, World};
 
-/// A region in which each member gets some 10 KB/s when calm, and 180 KB/s in a storm.
+/// Simulates a traffic surge in one region: each member receives about 10 KB/s normally, and 180
+/// KB/s during the surge.
 fn storm(caps: Vec<u64>, ratings: Vec<f64>, loss: f64, seed: u64) -> Report {
     let parameters = Parameters {
         members: 48,

@@ -4,7 +4,7 @@ use spinglass_sim::swarm::{SwarmReport, swarm};
 
 use crate::seeds;
 
-/// Seeds per test run; `spinglass lab sim` runs any number.
+/// The number of random seeds that this test simulates. `spinglass lab sim` can run any number.
 const SEEDS: u64 = 60;
 
 fn assert_clean(report: &SwarmReport) {

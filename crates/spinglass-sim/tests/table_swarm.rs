@@ -4,7 +4,8 @@ use spinglass_sim::table_swarm::{TableSwarmReport, table_swarm};
 
 use crate::seeds;
 
-/// Seeds per test run; `spinglass lab table-sim` runs any number.
+/// The number of random seeds that this test simulates. `spinglass lab table-sim` can run any
+/// number.
 const SEEDS: u64 = 100;
 
 fn assert_clean(report: &TableSwarmReport) {

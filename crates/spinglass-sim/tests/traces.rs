@@ -15,7 +15,8 @@ use spinglass_sim::{Network, Observer, Setup, World};
 /// several levels.
 const MEMBERS: usize = 40;
 const REGION: usize = 10;
-/// Messages of each of two senders: some fill only part of a packet, some span several.
+/// The number of messages that each of the two senders publishes. Some fill only part of a packet,
+/// and some span several.
 const MESSAGES: usize = 40;
 const SENDERS: [usize; 2] = [0, 17];
 const SEEDS: u64 = 8;

@@ -25,8 +25,8 @@ impl Observer for Heard {
     }
 }
 
-/// Members of the second region that a packet from the first one does not reach at once, if the
-/// member `dead` has just crashed and no other has noticed.
+/// Crashes the member `dead`, and publishes from the first region before any member notices.
+/// Returns the members of the second region that the packet does not reach without repair.
 fn waiting(dead: usize, spares: bool) -> Vec<usize> {
     let mut config = Config::wan();
     config.multicast.tree_spares = spares;

@@ -35,7 +35,8 @@ const BUSY: Case = Case {
     narrow: 0,
 };
 
-/// The delays at the healthy members. A message begins with the time at which it was published.
+/// Records delivery latencies at the healthy members, from the publish time at the start of each
+/// message.
 struct Delays {
     healthy: usize,
     millis: Vec<u64>,

@@ -16,7 +16,7 @@ fn main() {
 const CORE: &str = "SELECT SUM(nmembers) AS nmembers, FIRST(3, contacts) AS contacts, \
                     MAX(depth) + 1 AS depth FROM zone";
 
-/// The measured functions, by name.
+/// The name and SQL source of each benchmarked summary function.
 const FUNCTIONS: [(&str, &str); 3] = [
     (
         "filter",

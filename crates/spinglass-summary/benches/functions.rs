@@ -28,7 +28,8 @@ const EVALUATIONS: u32 = 20;
 /// The number of timing samples taken of this crate and of SQLite each, alternating between the
 /// two.
 const SAMPLES: usize = 2000;
-/// Trials of each hostile statement. The best one counts, since other processes disturb some.
+/// The number of times that each adversarial SQL statement is timed. The fastest counts, since
+/// other processes add noise.
 const TRIALS: usize = 3;
 
 fn main() {
@@ -43,7 +44,7 @@ fn main() {
     }
 }
 
-/// Median times of the same function, here and in SQLite.
+/// Measures the median time to evaluate the same SQL aggregation in this crate and in SQLite.
 fn evaluations(samples: usize) -> Json {
     let rows = zone::zone();
     let keyed = zone::keyed(&rows);

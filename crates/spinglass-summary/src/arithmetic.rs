@@ -47,8 +47,8 @@ pub(crate) const fn float(number: f64) -> Value {
     if number.is_nan() { Value::Null } else { Value::float(number) }
 }
 
-/// Whether a value is true. Numbers are true unless they are zero; `None` for kinds without a
-/// truth.
+/// Converts a SQL value to a boolean. Numbers are true unless zero; other non-boolean types give
+/// `None`.
 #[inline]
 pub(crate) fn truth(value: &Value) -> Option<bool> {
     match value {

@@ -15,7 +15,8 @@ use crate::parser::{Node, Parser, Scope};
 use crate::scalar::{self, Scalar, Signature};
 use crate::value::{LIST_DEPTH_MAX, Time, Value};
 
-/// The most items of `FIRST` and `TOP`, of a `UNION`, and buckets of a histogram.
+/// The maximum number of items in the result of `FIRST`, `TOP` or `UNION`, and of buckets in a
+/// histogram.
 const ITEMS_MAX: usize = 64;
 
 impl Parser<'_> {

@@ -88,7 +88,7 @@ impl Value {
         }
     }
 
-    /// Takes one value off the front of `bytes`.
+    /// Decodes one value from the front of `bytes`, and advances past it.
     ///
     /// # Errors
     /// The bytes do not start with a value. `bytes` is then left at the error.
@@ -139,7 +139,7 @@ impl Row {
         varint_bytes(self.len() as u64) + self.iter().map(each).sum::<usize>()
     }
 
-    /// Takes one row off the front of `bytes`.
+    /// Decodes one row from the front of `bytes`, and advances past it.
     ///
     /// # Errors
     /// The bytes do not start with a row. `bytes` is then left at the error.
@@ -147,8 +147,8 @@ impl Row {
         Self::decode_like(bytes, &Self::empty())
     }
 
-    /// Decodes a row like [`decode`](Self::decode), but shares the names that `like` has in the
-    /// same positions, which is faster.
+    /// Decodes a row like [`decode`](Self::decode), but faster: it reuses the attribute names of
+    /// the row `like` where they match by position.
     ///
     /// # Errors
     /// The bytes do not start with a row.
@@ -236,7 +236,8 @@ fn take_varint(bytes: &mut &[u8]) -> Result<u64, Malformed> {
     Err(Malformed)
 }
 
-/// Takes a count of items. Each has at least one byte, so there can't be more items than bytes.
+/// Decodes an element count. Rejects one that exceeds the remaining bytes, since each element takes
+/// at least one byte.
 fn take_count(bytes: &mut &[u8]) -> Result<usize, Malformed> {
     let count = usize::try_from(take_varint(bytes)?).map_err(|_| Malformed)?;
     if count > bytes.len() { Err(Malformed) } else { Ok(count) }

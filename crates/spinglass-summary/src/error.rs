@@ -29,7 +29,7 @@ pub enum SqlErrorKind {
     /// An aggregate is used where rows are evaluated one at a time: in `WHERE`, in `GROUP BY`, or
     /// in a query.
     MisplacedAggregate,
-    /// A column outside of an aggregate, in a clause with many rows.
+    /// A column is used outside an aggregate, in a clause that summarizes many rows.
     BareColumn,
     /// An output column of `SELECT` has no name, and needs `AS`.
     MissingName,
@@ -46,7 +46,7 @@ pub struct SqlError {
     pub kind: SqlErrorKind,
     /// The line of the SQL source on which the error occurs, counted from 1.
     pub line: u32,
-    /// The character within the line, from 1.
+    /// The error's column in its line of SQL source, in characters counted from 1.
     pub column: u32,
     message: String,
 }
@@ -81,7 +81,8 @@ impl fmt::Display for SqlError {
 
 impl core::error::Error for SqlError {}
 
-/// The reason why an output has no value, or (for `UNION`) an unknown one.
+/// The reason why an output column of a summary function could not be computed. The column then has
+/// no value or, for `UNION`, an unknown one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum EvalError {
@@ -89,9 +90,10 @@ pub enum EvalError {
     Steps,
     /// The output column used up its share of the evaluation's memory budget.
     Memory,
-    /// The row is full: earlier outputs left fewer bytes than this one needs.
+    /// The output column does not fit in the bytes that earlier columns left of the row's size
+    /// limit.
     Output {
-        /// Bytes this column needs.
+        /// The size in bytes of the output column that did not fit in the row.
         needed: usize,
         /// The bytes that remained of the output row's size limit.
         left: usize,

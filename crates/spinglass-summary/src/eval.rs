@@ -18,7 +18,8 @@ use crate::meter::Meter;
 use crate::order;
 use crate::value::{LIST_DEPTH_MAX, Value};
 
-/// The input of an expression: a row's columns, by slot, or a function's aggregates, by index.
+/// The values against which an expression is evaluated: one row's columns or the aggregate results,
+/// each addressed by index.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Frame<'a> {
     pub(crate) columns: &'a [Option<&'a Value>],

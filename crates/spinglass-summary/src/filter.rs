@@ -59,7 +59,7 @@ impl Filter {
     }
 }
 
-/// A row's values in these columns.
+/// Looks up each of `columns` in `row`, with `None` for a missing value.
 pub(crate) fn cells<'a>(columns: &[Name], row: &'a Row) -> Vec<Option<&'a Value>> {
     columns.iter().map(|name| cell(row, name, &mut 0)).collect()
 }

@@ -37,7 +37,8 @@ struct Inner {
     bounds: Vec<Bound>,
 }
 
-/// An output that bounds an attribute of all hosts below a zone, at every level of the tree.
+/// A summary function's output column, such as `MIN(load)`, that constrains an attribute's values
+/// on all hosts in a zone, at every level of the zone tree.
 ///
 /// Such a function has no `WHERE` and no `GROUP BY`, and reads its own output at the next level:
 /// `MIN(load) AS load`, or `MIN(COALESCE(minload, load)) AS minload`. The bound is valid only for
@@ -81,7 +82,8 @@ pub enum BoundKind {
 pub struct Evaluation {
     /// The summary row, with an attribute for each output column that has a value.
     pub row: Row,
-    /// The outputs without a value, or with an unknown one, and the reasons.
+    /// The name and error of each output column whose value is missing or unknown because its
+    /// evaluation failed.
     pub errors: Vec<(Name, EvalError)>,
     /// The number of steps of the evaluation budget that were used.
     pub steps: u32,
@@ -140,7 +142,8 @@ impl Function {
             .fold(columns.saturating_add(1), u32::saturating_add)
     }
 
-    /// The outputs that bound an attribute of all hosts below a zone.
+    /// Iterates over the output columns, such as `MIN(load)`, that constrain an attribute's values
+    /// on all hosts in a zone.
     pub fn bounds(&self) -> impl Iterator<Item = &Bound> {
         self.inner.bounds.iter()
     }

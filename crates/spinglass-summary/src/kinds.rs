@@ -23,11 +23,12 @@ impl Kinds {
     pub(crate) const ANY: Self = Self(127);
     /// The value types that arithmetic operators accept: int and float.
     pub(crate) const NUMBER: Self = Self::INT.or(Self::FLOAT);
-    /// Kinds that are true or false: numbers are true unless they are zero.
+    /// The value types that can serve as a condition: booleans, and numbers, which are true unless
+    /// zero.
     pub(crate) const TRUTH: Self = Self::BOOL.or(Self::NUMBER);
-    /// Kinds that `CONTAINS` searches.
+    /// The value types that the SQL function `CONTAINS` can search in.
     pub(crate) const RUN: Self = Self::TEXT.or(Self::LIST);
-    /// Kinds with a length.
+    /// The value types that have a length: text, bytes and lists.
     pub(crate) const LONG: Self = Self::RUN.or(Self::BYTES);
     /// The value types that the concatenation operator `||` accepts: text and numbers.
     pub(crate) const JOINABLE: Self = Self::TEXT.or(Self::NUMBER);
@@ -48,7 +49,7 @@ impl Kinds {
         self.0 == 0 || self.0 & other.0 != 0
     }
 
-    /// Whether a value of this set can compare with one of the other.
+    /// Whether any value type in this set is comparable with any type in the other set.
     pub(crate) const fn compare_with(self, other: Self) -> bool {
         let numbers = self.and(Self::NUMBER).0 != 0 && other.and(Self::NUMBER).0 != 0;
         self.can_be(other) || other.0 == 0 || numbers

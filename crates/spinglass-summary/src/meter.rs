@@ -11,8 +11,8 @@ pub struct Budget {
     pub steps: u32,
     /// The limit on bytes allocated for strings, lists and tables, including temporary ones.
     pub memory_bytes: u32,
-    /// Bytes of the resulting row, as [`Row::encoded_bytes`](crate::Row::encoded_bytes) counts
-    /// them.
+    /// The limit on the size of the result row, as measured by
+    /// [`Row::encoded_bytes`](crate::Row::encoded_bytes).
     pub output_bytes: u32,
 }
 
@@ -22,9 +22,10 @@ pub(crate) const ROW_BUDGET: Budget =
     Budget { steps: 20_000, memory_bytes: 64 << 10, output_bytes: 16 << 10 };
 
 impl Default for Budget {
-    /// 250,000 steps: a step takes at most some 40 ns on a slow machine, so 10 ms; 128 rows and 20
-    /// outputs of 10 nodes each take a tenth. 1 MiB of memory. 16 KiB of output: a guess, several
-    /// times what the rows of a zone hold.
+    /// Returns the default evaluation budget: 250,000 steps, 1 MiB of memory and 16 KiB of output.
+    /// At up to 40 ns per step on a slow machine, that is 10 ms; 128 rows with 20 outputs of 10
+    /// expression nodes use a tenth of the steps. The output limit is a guess, several times what a
+    /// zone's rows hold.
     fn default() -> Self {
         Self { steps: 250_000, memory_bytes: 1 << 20, output_bytes: 16 << 10 }
     }
@@ -50,7 +51,8 @@ impl Meter {
         if left.is_some() { Ok(()) } else { Err(EvalError::Steps) }
     }
 
-    /// Takes memory, and the steps to fill it; an error leaves none.
+    /// Charges the budget for `bytes` of memory and the steps to fill it. If either runs out, sets
+    /// its remainder to zero and fails.
     pub(crate) fn allocate(&mut self, bytes: usize) -> Result<(), EvalError> {
         self.step(bytes / 32)?;
         let left = u32::try_from(bytes).ok().and_then(|bytes| self.memory_bytes.checked_sub(bytes));

@@ -48,7 +48,7 @@ pub(crate) struct Node {
 pub(crate) enum Scope {
     /// An output column of a summary function, where aggregates are allowed.
     Output,
-    /// An argument of an aggregate, which contains columns.
+    /// The expression is an argument of an aggregate, and may refer to input columns.
     Argument,
     /// A per-row expression, which may refer to columns. The string names the clause in error
     /// messages.

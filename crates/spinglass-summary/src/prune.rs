@@ -210,8 +210,8 @@ impl Knowledge {
         }
     }
 
-    /// Returns the possible outcomes of `test` on each known value of a text column and the
-    /// literal.
+    /// Determines whether `test(value, literal)` can be true, and whether it can be false, over the
+    /// known values of a text column.
     fn texts(
         &self,
         column: &Expr,
@@ -287,7 +287,8 @@ impl Known {
         }
     }
 
-    /// The possible outcomes of the column as a condition.
+    /// Determines from the column's known bounds whether it can be true, and whether it can be
+    /// false, when used as a condition.
     fn truth(&self) -> Outcomes {
         let above = |bound: Value| move |value: &Value| order::by_position(value, &bound).is_gt();
         let is_in_set = |wanted: bool| {
@@ -307,7 +308,7 @@ impl Known {
         }
     }
 
-    /// Whether the comparison with a literal can be true for some value.
+    /// Whether any value within the column's known bounds can satisfy `comparison` with `literal`.
     fn can_be(&self, comparison: Comparison, literal: &Value) -> bool {
         if self.is_absent || *literal == Value::Null {
             return false;

@@ -83,7 +83,7 @@ impl Query {
         self.inner.text.outputs.iter().flatten().map(|output| &output.name)
     }
 
-    /// Runs the query over rows of hosts, within a number of steps for all of them together.
+    /// Runs the query over hosts' rows, with a total budget of `steps` evaluation steps.
     #[must_use]
     pub fn select<'a>(&self, rows: impl IntoIterator<Item = &'a Row>, steps: u32) -> Selection {
         let mut selection = Selection::default();
@@ -178,8 +178,9 @@ impl Query {
         answers
     }
 
-    /// Whether a host below a zone may match. `false` only if `known` or the zone's row, made by
-    /// these functions without an error, proves that none does. Proofs use [`Function::bounds`].
+    /// Whether any host in a zone may match the query. Returns `false` only if the `known` ranges
+    /// or the zone's summary row rule that out, using [`Function::bounds`]. The row must have been
+    /// computed by `functions` without errors.
     #[must_use]
     pub fn may_match(&self, zone_row: &Row, functions: &[&Function], known: &[Range]) -> bool {
         let Some(filter) = &self.inner.text.filter else { return true };
@@ -205,7 +206,8 @@ impl Query {
     }
 }
 
-/// Runs `work` within the row's budget and the steps that are left, and subtracts the used steps.
+/// Runs `work` with the per-row evaluation budget, capped at `left` steps, and subtracts the steps
+/// used from `left`.
 fn metered<T>(left: &mut u32, work: impl FnOnce(&mut Meter) -> T) -> T {
     let steps = ROW_BUDGET.steps.min(*left);
     let mut meter = Meter::new(Budget { steps, ..ROW_BUDGET });

@@ -69,8 +69,7 @@ impl Time {
         Some(Float::new(seconds_of(self.0.checked_sub(other.0)?)))
     }
 
-    /// The start of the time's bucket. Buckets have this length in seconds, and are counted from
-    /// 1970.
+    /// Rounds this time down to a multiple of `seconds` since the Unix epoch.
     pub(crate) fn bucket(self, seconds: &Value) -> Option<Self> {
         let micros = micros_of(seconds).filter(|micros| *micros > 0)?;
         self.0.div_euclid(micros).checked_mul(micros).map(Self)

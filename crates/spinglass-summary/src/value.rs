@@ -194,7 +194,7 @@ impl From<&str> for Value {
     }
 }
 
-/// Written as in SQL: text in quotes, bytes in hexadecimal, lists in brackets.
+/// Formats the value as in SQL: text in quotes, bytes in hexadecimal, lists in brackets.
 impl fmt::Display for Value {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

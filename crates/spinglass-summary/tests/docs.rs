@@ -109,7 +109,7 @@ fn documented_statements_give_the_documented_results() {
     assert!(evaluated >= 10 && refused >= 4, "{evaluated} and {refused}");
 }
 
-/// Checks that a query is refused, or finds rows, as the document says.
+/// Asserts that an example query in the documentation gives the error or the rows stated there.
 fn check_query(sql: &str, zones: &BTreeMap<String, Vec<Row>>) {
     if let Some(kind) = comments(sql, "-- error: ").next() {
         let error = Query::parse(sql).expect_err(sql);

@@ -55,7 +55,7 @@ pub struct Link {
 }
 
 impl Link {
-    /// Creates two interfaces, and joins them. It needs `/dev/net/tun`.
+    /// Creates two TAP interfaces joined by an emulated link. Requires `/dev/net/tun`.
     pub fn new(near: Interface, far: Interface, shape: Shape) -> Self {
         let link = Self { ends: [near, far], shape: Arc::new(Mutex::new(shape)) };
         let [near, far] = link.ends.each_ref().map(|end| {

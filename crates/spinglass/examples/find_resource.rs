@@ -8,7 +8,7 @@ use std::time::Duration;
 use common::{Outcome, number, root_until, start};
 use spinglass::{Node, RowKind, Table, ZonePath};
 
-/// Machines, their regions, and gigabytes free.
+/// The name, region and free memory in gigabytes of each example machine.
 const MACHINES: [(&str, &str, i64); 6] = [
     ("ada", "/usa/ithaca", 12),
     ("bob", "/usa/ithaca", 3),

@@ -20,7 +20,8 @@ const SERVICE_SOCKET: &str = "/run/spinglass/agent.sock";
 #[derive(Debug, Clone)]
 pub struct AgentSocket {
     path: PathBuf,
-    /// Whether the path is a default that another user could have created first.
+    /// Whether the socket must belong to this user, because its path is a default that another user
+    /// could have created first.
     must_be_own: bool,
 }
 
@@ -49,7 +50,8 @@ impl AgentSocket {
         std::iter::once(Self::new(chosen)).chain(service).collect()
     }
 
-    /// The socket of a companion process, whose name has this suffix.
+    /// Returns this socket path with `suffix` appended, for a process that runs alongside the
+    /// agent.
     #[must_use]
     pub fn with_suffix(&self, suffix: &str) -> Self {
         Self { path: beside(&self.path, suffix), ..*self }

@@ -181,7 +181,7 @@ pub enum TableError {
     /// and that zone.
     #[error("there is no zone {0}: `spinglass table` shows which there are")]
     NoSuchZone(ZonePath),
-    /// No agent on the way to the zone answered in time.
+    /// The request for a zone timed out: no agent on the path to it in the zone tree answered.
     #[error("no agent on the way to {0} answered in time: the zone may be cut off or down")]
     Silence(ZonePath),
     /// The queried agents run an older version that does not understand the query's SQL.
@@ -195,7 +195,8 @@ pub enum TableError {
     /// The value is not a valid reference to an object (a file that an attribute refers to).
     #[error("invalid object name {0}: it must begin with \"object:\"")]
     NoObject(Value),
-    /// The object can't be fetched now: too many are being fetched, or there is no space.
+    /// The file (object) cannot be fetched now: too many downloads are running, or there is no
+    /// space for it.
     #[error(transparent)]
     Object(#[from] ObjectError),
     /// Fetching an object (a file that an attribute refers to) failed.

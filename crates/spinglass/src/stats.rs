@@ -23,20 +23,20 @@ pub struct Stats {
 pub struct RuntimeStats {
     /// The number of event-loop iterations.
     pub turns: u64,
-    /// Calls that sent datagrams, each up to 64 segments to one destination.
+    /// The number of socket send calls, each carrying up to 64 datagrams to one destination.
     pub sends: u64,
-    /// Sends that had to wait because the socket's buffer was full.
+    /// The number of sends that blocked because the socket's buffer was full.
     pub sends_blocked: u64,
-    /// Calls that received datagrams.
+    /// The number of socket receive calls that returned datagrams.
     pub receives: u64,
     /// Datagrams that arrived by this member's own sockets, and not through a relay.
     pub datagrams_direct: u64,
     /// The number of datagrams received on the dedicated reply sockets, which are separate from the
     /// member's main port.
     pub reply_datagrams: u64,
-    /// Datagrams dropped on purpose, as a test asked for.
+    /// The number of datagrams dropped by fault injection.
     pub dropped_on_purpose: u64,
-    /// Messages that slow subscribers missed.
+    /// The number of messages dropped because a subscriber read too slowly.
     pub messages_lagged: u64,
     /// The number of message trace events (sightings) dropped because their queue was full.
     pub sightings_missed: u64,
@@ -45,17 +45,19 @@ pub struct RuntimeStats {
     /// Microseconds that datagrams lately waited in the sockets, on average; 0 if the system does
     /// not report it.
     pub queue_wait_us: u64,
-    /// Sends to an address without a listener.
+    /// The number of sends that failed because nothing was listening at the destination.
     pub errors_refused: u64,
-    /// Sends that a firewall or the system's rules forbade.
+    /// The number of sends that a firewall or operating system policy denied.
     pub errors_denied: u64,
-    /// Sends for which the system had no memory.
+    /// The number of sends that failed because the operating system was out of memory.
     pub errors_no_buffers: u64,
-    /// Sends of datagrams larger than the path carries: set `datagram_bytes` lower.
+    /// The number of sends that failed because the datagram exceeded the path MTU. Lower
+    /// `datagram_bytes` to avoid them.
     pub errors_too_large: u64,
-    /// Sends to a host or network that no route leads to, or to no address at all.
+    /// The number of sends that failed because the destination was unreachable or not a valid
+    /// address.
     pub errors_unreachable: u64,
-    /// Any other socket error.
+    /// The number of socket errors that have no counter of their own.
     pub errors_other: u64,
 }
 

@@ -62,7 +62,8 @@ pub struct Hosts {
     pub columns: Vec<Name>,
     /// The rows, in the query's order, without NULL values.
     pub rows: Vec<Row>,
-    /// The greatest age of the rows, and the zones that are missing.
+    /// The freshness and completeness of the query result: the age of its oldest row, and any
+    /// missing zones.
     pub reach: Reach,
 }
 
@@ -71,8 +72,9 @@ pub struct Hosts {
 pub struct ZoneRow {
     /// The attributes of an agent or child zone, as signed by their publisher.
     pub row: Arc<TableRow>,
-    /// The time since the agent that supplied the row (this one, or one in its zone) last received
-    /// an update of it: whole gossip rounds, plus the reply's transit time.
+    /// The row's age: the time since the agent that supplied it (this one, or one in the row's
+    /// zone) last received an update. It is measured in whole gossip rounds, plus the reply's
+    /// transit time.
     pub age: Duration,
 }
 
@@ -94,7 +96,7 @@ pub struct SummaryFunction {
     pub left: Option<Duration>,
 }
 
-/// A member's name, or its host's if the name is only the start of its id.
+/// Returns a member's name for display, or its hostname if the name is just a prefix of its id.
 pub(crate) fn display_name(id: crate::MemberId, row: &Row) -> &str {
     let text = |key| row.get(key).and_then(Value::as_text).filter(|it| it.len() <= u8::MAX.into());
     let name = text("id").unwrap_or_default();
@@ -145,9 +147,9 @@ impl Table {
         self.act(move |driver, now| driver.set_attributes(now, &attributes)).await
     }
 
-    /// Stores an object, of up to 16 MiB, under an attribute of this agent's row. The row then
-    /// names it by hash and size, and others [fetch](Self::object) it from any agent that has it.
-    /// It is kept for as long as the attribute names it.
+    /// Stores a table object of up to 16 MiB under an attribute of this agent's table row. The
+    /// attribute holds only its hash and size, and other agents [fetch](Self::object) it from any
+    /// agent that has it. The table object is kept while the attribute refers to it.
     ///
     /// # Errors
     /// The name is malformed, the object is too large, the store is full of objects in use, or the
@@ -162,8 +164,8 @@ impl Table {
         self.act(|driver, now| driver.put_object(now, name, bytes)).await
     }
 
-    /// The object that a value of a row names. It is fetched if this agent does not have it, and
-    /// verified piece by piece. Dropping this call does not end the fetch.
+    /// Returns the table object that a table attribute refers to. If this agent lacks it, fetches
+    /// it and verifies each piece. Cancelling this call does not stop the fetch.
     ///
     /// # Errors
     /// The value names no object, too many are being fetched, no agent has it or sends it (after
@@ -191,7 +193,8 @@ impl Table {
         }
     }
 
-    /// Begins to fetch an object, unless it is here or being fetched.
+    /// Starts fetching the table object that a table attribute refers to, unless this agent already
+    /// has it or is fetching it.
     ///
     /// # Errors
     /// Too many are being fetched, the store is full of objects in use, or the node is gone.
@@ -210,9 +213,9 @@ impl Table {
         self.inspect(move |node| node.objects().state(&object)).await
     }
 
-    /// Installs a summary function in a zone on this agent's path, or replaces the one of this
-    /// name. `function` is its text, or a [`NewFunction`] with a lifetime. It holds in this zone
-    /// and all zones below, and spreads by gossip.
+    /// Installs or replaces a named summary function (SQL aggregation) in a zone that contains this
+    /// agent. `function` is its text, or a [`NewFunction`] with a lifetime. It spreads by gossip,
+    /// and applies in that zone and all zones below.
     ///
     /// # Errors
     /// The text is not a valid function (the error says where and why), the zone is not on this
@@ -231,9 +234,9 @@ impl Table {
         .await
     }
 
-    /// Offers a summary function to a zone on this agent's path: installs it unless the zone has
-    /// one of this name, or had one that was removed. A function that a user installs under this
-    /// name supersedes it.
+    /// Installs a default summary function (SQL aggregation) in a zone that contains this agent,
+    /// unless one of this name exists or was removed there. A function that a user installs under
+    /// this name overrides it.
     ///
     /// All agents of a fleet may offer the same function: one of them acts. Repeat the offer every
     /// ten minutes or more often, since it also keeps a removal from being forgotten.
@@ -280,8 +283,8 @@ impl Table {
         Ok(Zone { path: path.clone(), rows, summary, reach, functions })
     }
 
-    /// The rows of the zones on this agent's path, root first, as it holds them now. This evaluates
-    /// no function, so it costs much less than [`zone`](Self::zone).
+    /// Returns the locally held table rows of every zone that contains this agent, root first. It
+    /// computes no summaries, so it is much cheaper than [`zone`](Self::zone).
     ///
     /// # Errors
     /// The node is gone.
@@ -289,7 +292,7 @@ impl Table {
         self.inspect(path_of).await
     }
 
-    /// The summary functions that hold in a zone, by name.
+    /// Returns the summary functions (SQL aggregations) in effect in a zone, by name.
     ///
     /// # Errors
     /// As [`zone`](Self::zone).
@@ -384,8 +387,8 @@ impl Table {
         Ok(self.query_once(zone, sql, self.shared.fleet_timeout(least, 4).await).await?.0)
     }
 
-    /// Whether this agent is in a zone, and its own row meets a condition, as in the `WHERE` of a
-    /// [query](Self::query). From memory.
+    /// Whether this agent is in the given zone and its table row meets an SQL condition, as in the
+    /// `WHERE` of a [query](Self::query). Evaluated locally.
     ///
     /// With this, a message to a group can be for some subscribers only: it names the zone and the
     /// condition, each subscriber checks them, and the others ignore it. An attribute that was just
@@ -407,7 +410,8 @@ impl Table {
         .await
     }
 
-    /// This agent's attributes, including new ones that are not in its row yet.
+    /// Returns this agent's attributes, including those that are set but not yet published in its
+    /// table row.
     ///
     /// # Errors
     /// The node is gone.
@@ -423,8 +427,8 @@ impl Table {
         self.inspect(|node| node.table().region().clone()).await
     }
 
-    /// Waits until something in the table has changed since this last returned on this handle, or
-    /// since the handle was made. A call that is dropped before it returns misses nothing.
+    /// Waits until the table has changed since the previous call on this handle returned, or since
+    /// the handle was created. Cancel-safe.
     ///
     /// # Errors
     /// The node is gone.
@@ -465,8 +469,8 @@ impl Table {
     }
 }
 
-/// Whether this member appears isolated: it hears no other member, or several that it probes have
-/// gone silent, which shows some seconds earlier.
+/// Whether this member appears isolated: it receives nothing from any other member or, as an
+/// earlier sign, several members have stopped answering its probes.
 pub(crate) fn seems_cut_off(node: &CoreNode) -> bool {
     node.hears_nobody() || node.silent().len() >= node.member_count().saturating_sub(1).clamp(1, 3)
 }
@@ -477,7 +481,7 @@ pub(crate) fn path_of(node: &CoreNode) -> Path {
     path.map(|zone| (zone.clone(), table.rows(&zone).unwrap_or_default())).collect()
 }
 
-/// The error for an answer without the expected result.
+/// Converts the outcome of a failed remote table query into an error.
 fn failure(outcome: Outcome, zone: &ZonePath) -> TableError {
     match outcome {
         Outcome::NoSuchZone(zone) => TableError::NoSuchZone(zone),

@@ -11,7 +11,7 @@ use crate::common::{members, patiently};
 const QUESTIONS: usize = 40;
 const GREETING: &str = "hello";
 
-/// The next message that is not a greeting.
+/// Returns the next message, skipping the greetings that the test sends to confirm subscriptions.
 async fn read(chat: &mut Causal) -> String {
     patiently(async {
         loop {

@@ -15,7 +15,7 @@ fn agent(name: &str) -> Builder {
     Node::builder().config(config).name(name).region("/usa/ithaca")
 }
 
-/// Waits until an agent sees this many agents in the root's summary.
+/// Waits until an agent's summary of the whole fleet counts this many agents.
 async fn counts(node: &Node, agents: i64) {
     let mut table = node.table();
     let reached = async {

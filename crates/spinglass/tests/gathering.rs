@@ -4,8 +4,8 @@ use crate::common::{members, next_message, patiently, subscribe_to};
 
 const MESSAGES: u64 = 4000;
 
-/// All tasks share one thread, so without batching the node's event loop could run once for each
-/// message.
+/// Checks that small messages are batched into few wake-ups. All tasks share one thread, so without
+/// batching the event loop could run once per message.
 #[tokio::test]
 async fn small_publishes_are_batched_into_few_wakeups_and_all_arrive() {
     let nodes = members(2, |_, builder| builder.fixed_pace()).await;

@@ -13,7 +13,7 @@ fn program() {
     example::main().unwrap();
 }
 
-/// README.md prints the code of the example.
+/// Checks that the code in README.md matches the `hello` example.
 #[test]
 fn the_code_in_the_readme_matches_the_hello_example() {
     let program = |text: &'static str| text.split_once("let node = ").map(|(_, rest)| rest);
@@ -22,8 +22,8 @@ fn the_code_in_the_readme_matches_the_hello_example() {
     assert!(program(readme).is_some_and(|shown| shown.starts_with(example)));
 }
 
-/// Two copies of the program, with nothing else on the network and no agent: each receives its own
-/// messages and the other's. After the first has gone, the second receives those of a third one.
+/// Checks that two copies of the `hello` example, with no agent on the network, receive their own
+/// and each other's messages. After the first exits, the second must receive those of a third.
 #[test]
 fn copies_of_the_program_hear_one_another() {
     if !require(&[Need::UserNamespaces]) {

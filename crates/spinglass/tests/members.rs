@@ -59,7 +59,8 @@ async fn members_exchange_messages_over_trees() {
     assert!(nodes[0].stats().await.protocol.messages_delivered >= 200);
 }
 
-/// Floods members with datagrams that no member sent, until it is dropped or has sent its last one.
+/// A background sender that floods members with forged datagrams, until it is dropped or has sent
+/// them all.
 struct Flood(Arc<AtomicBool>);
 
 impl Flood {
@@ -429,8 +430,8 @@ async fn a_node_with_an_invalid_configuration_fails_to_start() {
     assert!(Node::builder().check().is_ok());
 }
 
-/// A member counts the traffic to and from another one. A member that drops all datagrams receives
-/// nothing, until it drops none again.
+/// Checks that a member counts its traffic with each peer, and that it receives nothing while fault
+/// injection drops all its datagrams.
 #[tokio::test]
 async fn traffic_is_counted_per_peer_and_excludes_dropped_datagrams() {
     let nodes = members(2, |_, builder| builder).await;

@@ -11,7 +11,7 @@ use spinglass::{
 
 use crate::common::{members, patiently, until};
 
-/// A state that counts words.
+/// A replicated state machine for tests that counts words.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
 pub(crate) struct Words {
     pub(crate) counts: BTreeMap<String, u64>,
@@ -133,7 +133,8 @@ async fn a_group_of_two_continues_after_either_node_has_closed() {
     }
 }
 
-/// The group is idle during the state transfer, so no other traffic drives the transfer forward.
+/// Checks that a new member receives a large snapshot even in an idle group, where no other traffic
+/// drives the transfer.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_member_of_an_idle_group_receives_a_large_state_without_stalling() {
     let nodes = nodes(2).await;

@@ -137,7 +137,8 @@ async fn a_group_that_lost_most_keepers_is_recovered() {
     assert!(later.0 >= 1 << 48 && later > place, "{later}");
 }
 
-/// The join is cancelled while it opens the file, and at each later step.
+/// Checks that joining an ordered group can be retried after being cancelled while it opens the log
+/// file, or at any later step.
 #[tokio::test]
 async fn a_cancelled_join_can_be_repeated() {
     let node = Node::builder().start().await.unwrap();

@@ -15,20 +15,21 @@ use std::process::Command;
 /// Something that a test needs from the machine.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Need<'a> {
-    /// Root, `ip`, and the right to create network namespaces.
+    /// The test requires root, the `ip` command, and permission to create network namespaces.
     Namespaces,
-    /// `ip`, and the right to run `unshare -r -n`, which may not need root.
+    /// The test requires the `ip` command and permission to run `unshare -r -n`, which may not need
+    /// root.
     UserNamespaces,
-    /// A program in `PATH` or in `/usr/sbin`.
+    /// The test requires this program in `PATH` or `/usr/sbin`.
     Program(&'a str),
     /// The Python and Node.js clients that `cargo xtask test` installs: see [`clients`].
     Clients,
-    /// Anything else: its description, and whether the machine has it.
+    /// A custom test requirement: its description, and whether the machine meets it.
     Other(&'a str, bool),
 }
 
 impl Need<'_> {
-    /// Describes the need if the machine does not meet it.
+    /// Returns a description of this test requirement if the machine does not meet it.
     fn missing(self) -> Option<String> {
         let (description, is_met) = match self {
             Self::Namespaces => (

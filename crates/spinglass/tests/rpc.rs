@@ -32,7 +32,7 @@ pub(crate) async fn once_served(node: &Node, topic: &str) -> Result<Reply, RpcEr
     .await
 }
 
-/// Waits until a sender knows the present workers of a member.
+/// Waits until a sending node has discovered a member's current request and queue workers.
 async fn introduce(sender: &Node, member: &Node) {
     echo(member, &member.id().to_string()).await;
     once_served(sender, &member.id().to_string()).await.expect("worker replies");

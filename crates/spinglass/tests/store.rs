@@ -12,7 +12,7 @@ async fn stores(count: usize) -> (Vec<Node>, Vec<Store>) {
     (nodes, stores)
 }
 
-/// Waits until a caller is in the queue of the only lock.
+/// Waits until the store's only lock has a caller in its wait queue.
 async fn until_one_waits(store: &Store) {
     patiently(async {
         while store.locks().await.expect("the store serves")[0].1.waiting.is_empty() {}

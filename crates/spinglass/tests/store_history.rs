@@ -13,7 +13,8 @@ use crate::common::members;
 
 type History = Arc<Mutex<Vec<Call>>>;
 
-/// A call that takes longer counts as lost: its agent may be dead.
+/// The timeout after which a test client treats a store request as lost, since its agent may be
+/// dead.
 const PATIENCE: Duration = Duration::from_secs(10);
 
 /// Reads and writes store keys, recording each completed request in `history`, until `stop` is set.
@@ -85,7 +86,8 @@ async fn the_store_stays_linearizable_while_agents_die_and_packets_are_lost() {
     assert!(matches!(absent, Err(StoreError::Conflict(_))), "{absent:?}");
 }
 
-/// Whether the checker accepts these calls: `w` or `r`, begin, end, revision and value.
+/// Whether the linearizability checker accepts these operations, each given as `w` (write) or `r`
+/// (read), start time, end time, revision and value.
 fn is_linearizable(calls: &[(char, u64, u64, u64, &str)]) -> bool {
     let start = Instant::now();
     let call = |&(kind, begun, ended, revision, value): &(char, u64, u64, u64, &str)| Call {

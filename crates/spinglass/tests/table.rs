@@ -14,7 +14,7 @@ async fn agent(name: &str, region: &str, seed: Option<&Node>) -> Node {
     builder.seeds(seed.map(Node::local_addr)).start().await.expect("node starts")
 }
 
-/// Waits until an agent sees this value in the root's summary.
+/// Waits until an agent's summary of the whole fleet contains this value.
 async fn root_says(node: &Node, name: &str, value: Value) {
     let mut table = node.table();
     let reached = async {

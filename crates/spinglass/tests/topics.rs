@@ -43,7 +43,8 @@ async fn a_subscriber_with_a_share_of_a_fifth_receives_every_fifth_message() {
     assert_eq!(*next, [count]);
 }
 
-/// A member gets no messages of a topic without subscribers, until there is one again.
+/// A member stops receiving a topic when its last subscription ends, and resumes when it subscribes
+/// again.
 #[tokio::test]
 async fn a_member_stops_receiving_a_topic_after_its_last_subscription_ends() {
     let nodes = members(3, |_, builder| builder).await;
@@ -115,7 +116,8 @@ async fn messages_marked_for_all_reach_a_subscriber_that_samples_only_part_of_th
     assert!(got.iter().copied().eq(0..100), "{got:?}");
 }
 
-/// A reader that is late gets only the newest value of each of two sensors.
+/// A slow subscriber that keeps only the latest message per key gets just the newest reading from
+/// each of two sensors.
 #[tokio::test]
 async fn a_slow_conflating_subscriber_gets_the_latest_value_of_each_key() {
     let nodes = members(2, |_, builder| builder).await;
@@ -217,8 +219,8 @@ async fn a_late_subscriber_gets_the_retained_messages() {
     assert!(got[0] <= 7 && got.is_sorted_by(|one, next| one + 1 == *next), "{got:?}");
 }
 
-/// Several subscriptions at one member, one after the other: those that ask for kept messages
-/// receive these first, and the others receive each message once.
+/// Of successive subscriptions at one member, those that ask for retained messages receive them
+/// first, and the others receive each message only once.
 #[tokio::test]
 async fn retained_messages_are_replayed_only_to_the_subscription_that_requests_them() {
     let nodes = members(3, |_, builder| builder).await;

@@ -183,8 +183,9 @@ const fn chitchat(words: &'static str) -> Program {
     Program::Opponent { name: "chitchat", words }
 }
 
-/// The targets against `chitchat` at every size: at least as fast, with at most half the bytes.
-/// With regions, a node's traffic grows at most logarithmically with the fleet.
+/// The benchmark targets against the `chitchat` gossip library at every fleet size: at least as
+/// fast, with at most half the traffic. With regions, a node's traffic must grow at most
+/// logarithmically with the fleet.
 const CHITCHAT: &[Figure] = &[
     at_most("flat_p99_over", "/flat_over_chitchat/*/heard_p99", 1.0),
     at_most("zoned_p99_over", "/zoned_over_chitchat/*/heard_p99", 1.0),

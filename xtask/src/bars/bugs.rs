@@ -14,9 +14,10 @@ use crate::threats::THREATS;
 /// The crates into which this benchmark injects deliberate bugs: the protocols, and the simulated
 /// hosts.
 const CRATES: [&str; 3] = ["crates/spinglass-core", "crates/spinglass-sim", ORDER];
-/// The crate of ordered groups. It has a simulation of its own.
+/// The path of the total-order protocol's crate, whose injected bugs are checked by its own
+/// simulation.
 const ORDER: &str = "crates/spinglass-order";
-/// The cargo arguments that run the tests and seeds of ordered groups.
+/// The cargo arguments that run the total-order protocol's tests and seeded simulations.
 const ORDERED: [&str; 5] = ["test", "--package", "spinglass-order", "--test", "all"];
 /// The minimum number of deliberate bug patches required for the benchmark to pass.
 const BUGS_MIN: usize = 10;
@@ -68,8 +69,9 @@ pub(crate) fn run_store(bar: &str) -> Result<bool> {
     Ok(good)
 }
 
-/// Finds the first tests that catch a bug: the test of the threat whose defence it removes, or else
-/// the seeds, or else the core's tests, or else the simulator's.
+/// Returns the name of the first test suite that catches an injected bug. A bug that removes a
+/// security defence gets that threat's test; others get the seeded simulations, the core's tests,
+/// then the simulator's.
 fn finder(name: &str) -> Result<Option<&'static str>> {
     if let Some(threat) = THREATS.iter().find(|threat| threat.bug == name) {
         return Ok(threat.is_caught()?.then_some(threat.id));
@@ -88,7 +90,8 @@ fn finder(name: &str) -> Result<Option<&'static str>> {
     Ok(None)
 }
 
-/// Whether tests pass. If they do not build, this is an error.
+/// Runs the given cargo tests in a source tree, and returns whether they pass. A build failure is
+/// an error.
 fn passes(tests: &[&str], tree: &Tree) -> Result<bool> {
     let build: Vec<&str> = tests.iter().copied().chain(["--quiet", "--no-run"]).collect();
     let built = run_quietly(&mut tree.cargo(&build))?;

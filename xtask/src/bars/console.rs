@@ -69,7 +69,8 @@ pub(super) fn run_simulated(bar: &str) -> Result<bool> {
     Ok(report(bar, &test_in_browser(&install_clients()?)?, &SIMULATED_MOST))
 }
 
-/// Prints whether the tests passed, and their figures. Returns whether all is well.
+/// Prints the results and measurements of the web console's tests. Returns whether they passed and
+/// met all limits.
 fn report(bar: &str, ran: &Finished, figures: &[Most]) -> bool {
     let verdict = if ran.success { "passes" } else { "fails" };
     let pages = Line::yes_or_no(format!("{bar}.pages"), verdict, "passes", String::new());

@@ -15,11 +15,11 @@ use super::figure::Line;
 use crate::patches::Tree;
 use crate::shell::{root, run_quietly};
 
-/// The patch that leaves out signatures.
+/// The name of the patch that disables signatures, to measure their cost.
 pub(super) const BUG: &str = "unsigned";
-/// Minimum throughput as a share of that without signatures.
+/// The minimum throughput with signatures, as a fraction of the throughput without them.
 const SHARE_MIN: f64 = 0.8;
-/// Runs of each build. The number is odd, so that the median is one of them.
+/// The number of benchmark runs for each build. It is odd, so that the median is an actual result.
 const PAIRS: usize = 3;
 /// The arguments of the throughput benchmark; `CERTIFIED` is the option that adds certificates,
 /// rules and signatures.

@@ -59,7 +59,7 @@ const CLIENTS: [&str; 7] = [
 const PROGRAM_BYTES_MAX: f64 = 25e6;
 const BUILD_SECONDS_MAX: f64 = 360.0;
 
-/// Runs a test of the clients. Returns whether it passed.
+/// Runs the named test of a PostgreSQL client against an agent. Returns whether it passed.
 fn test(name: &str) -> Result<bool> {
     let environment = clients::python()?.context("Python's clients can't be had")?;
     let name = format!("clients::{name}");
@@ -69,7 +69,7 @@ fn test(name: &str) -> Result<bool> {
     Ok(run_quietly(&mut command)?.success)
 }
 
-/// Tests each client against live agents.
+/// Tests each PostgreSQL client against running agents, and prints the results.
 pub(super) fn run_clients(bar: &str) -> Result<bool> {
     clients::install()?;
     let mut good = true;

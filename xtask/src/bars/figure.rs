@@ -9,8 +9,8 @@ use serde_json::Value;
 pub(crate) struct Figure {
     /// The measurement's name, which is printed after the benchmark's name and a dot.
     pub(crate) name: &'static str,
-    /// The figure's JSON pointer; `*` stands for every element of an array, and the worst one
-    /// counts.
+    /// The JSON pointer to the measurement in the benchmark's report. `*` selects every element of
+    /// an array, of which the worst is used.
     pub(crate) at: &'static str,
     /// The condition that the measured value must meet.
     pub(crate) target: Target,
@@ -29,10 +29,10 @@ pub(crate) enum Target {
     AtMostTimes(f64, &'static str),
     /// The largest measured value may exceed the smallest by at most this fraction.
     SpreadAtMost(f64),
-    /// Each value must be smaller than the one before. The printed value is the last one over the
-    /// first.
+    /// The measured values must be strictly decreasing. The ratio of the last to the first is
+    /// printed.
     Falls,
-    /// No target: the figure is only reported.
+    /// The measurement has no target, and is only printed.
     Report,
 }
 
@@ -42,7 +42,7 @@ pub(crate) struct Line {
     name: String,
     measured: String,
     target: String,
-    /// Whether the figure reaches its target.
+    /// Whether the benchmark measurement meets its target.
     pub(crate) passes: bool,
     context: String,
 }
@@ -92,7 +92,7 @@ impl fmt::Display for Line {
 }
 
 impl Figure {
-    /// Reads the figure from a report and judges it.
+    /// Reads this measurement from a benchmark's JSON report, and checks it against its target.
     pub(crate) fn measure(&self, bar: &str, report: &Value, context: &str) -> Line {
         let name = format!("{bar}.{}", self.name);
         let found = numbers(report, self.at);
@@ -154,7 +154,7 @@ fn shown(value: f64) -> String {
     format!("{value:.places$}")
 }
 
-/// All numbers at a pointer, with booleans as 0 or 1.
+/// Returns all numbers at a JSON pointer in a benchmark's report, with booleans as 0 or 1.
 fn numbers(report: &Value, pointer: &str) -> Vec<f64> {
     let number = |value: &Value| value.as_f64().or_else(|| value.as_bool().map(f64::from));
     at(report, pointer).into_iter().filter_map(number).collect()

@@ -14,8 +14,8 @@ use crate::{clients, release};
 /// The number of sequential demo runs for each load condition. Each run must verify every healthy
 /// member's copy of the data.
 const DEMOS: u32 = 20;
-/// Time limits for a new user: to the first message, a row and the console, and then until a second
-/// machine has joined.
+/// The time limit, in seconds, for a new user to send a first message, see a table row and open the
+/// web console. `TWO_MACHINES_SECONDS_MAX` is the limit for adding a second machine.
 const ONE_MACHINE_SECONDS_MAX: f64 = 180.0;
 const TWO_MACHINES_SECONDS_MAX: f64 = 300.0;
 /// How long each fuzz target of the SQL front end runs; `FUZZ_MEGABYTES_MAX` limits its memory.
@@ -51,7 +51,7 @@ fn run_module(bar: &str, module: &str) -> Result<bool> {
     Ok(good)
 }
 
-/// Runs every command that README.md and docs/ print.
+/// Tests every example command in README.md and docs/.
 pub(super) fn run_printed(bar: &str) -> Result<bool> {
     run_module(bar, "printed::")
 }
@@ -62,7 +62,7 @@ pub(super) fn run_machines(bar: &str) -> Result<bool> {
     run_module(bar, "machines::")
 }
 
-/// Makes and tries all packages and downloads of a release.
+/// Builds and tests all release artifacts, and prints the result as a benchmark line.
 pub(super) fn run_release(bar: &str) -> Result<bool> {
     let good = release::release(&["--check"])?;
     let verdict = if good { "passes" } else { "fails" };
@@ -70,7 +70,8 @@ pub(super) fn run_release(bar: &str) -> Result<bool> {
     Ok(good)
 }
 
-/// Tests the setups with nginx and Prometheus, the systemd unit and the image's steps.
+/// Runs the deployment tests: the nginx and Prometheus configurations, the systemd unit, and the
+/// container image's build steps.
 pub(super) fn run_deploy(bar: &str) -> Result<bool> {
     run_module(bar, "deploy::")
 }
@@ -116,8 +117,8 @@ impl Drop for Beside {
     }
 }
 
-/// Runs the demo without options: on the machine as it is, beside busy processes, and on one
-/// processor.
+/// Runs the demo with default options under three conditions: an idle machine, competing CPU load,
+/// and a single processor.
 pub(super) fn run_demos(bar: &str) -> Result<bool> {
     // As `cargo install` builds it.
     let built = run_quietly(&mut cargo(&["build", "--release", "--quiet", "--bin", "spinglass"]))?;

@@ -40,8 +40,8 @@ macro_rules! real {
     };
 }
 
-/// The benchmark targets that reproduce the research papers' claims about older protocols and about
-/// this one.
+/// The benchmark targets that reproduce published comparisons of classic reliable multicast
+/// protocols with gossip-based multicast.
 pub(super) const BARS: &[Bar] = &[
     scenario!(
         "figure1",

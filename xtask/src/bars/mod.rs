@@ -56,11 +56,11 @@ pub(crate) struct Bar {
     pub(crate) name: &'static str,
     /// A one-line description of the benchmark, shown by `--list`.
     pub(crate) about: &'static str,
-    /// The runs that measure this benchmark target.
+    /// The program runs whose reports supply this benchmark's measurements.
     pub(crate) runs: &'static [Run],
 }
 
-/// One run of a program whose last line of JSON is its report.
+/// One benchmark run: a program that prints its report as its last line of JSON.
 #[derive(Debug)]
 pub(crate) struct Run {
     /// Distinguishes this run from the benchmark's other runs; empty if there is only one.
@@ -72,7 +72,8 @@ pub(crate) struct Run {
     pub(crate) quick: Option<Program>,
     /// The measurements to read from the JSON report, with their targets.
     pub(crate) figures: &'static [Figure],
-    /// Pointers to sample sizes and seeds, which are printed after every figure.
+    /// JSON pointers to the sample sizes and seeds in the report, which are printed after every
+    /// measurement.
     pub(crate) context: &'static [&'static str],
 }
 
@@ -112,25 +113,25 @@ impl Build {
 pub(crate) enum Program {
     /// The command `spinglass`, with these arguments and `--json`.
     Spinglass(&'static str),
-    /// A benchmark that supports `--json`.
+    /// A cargo bench target that prints a JSON report when given `--json`.
     Bench {
-        /// The package that the program belongs to.
+        /// The cargo package that contains the bench target.
         package: &'static str,
         /// The name of the cargo bench target.
         name: &'static str,
         /// Extra arguments for the benchmark, separated by whitespace.
         words: &'static str,
     },
-    /// A program in a folder of `opponents/` that measures another system beside this one.
+    /// A benchmark program in `opponents/` that compares a competing system with Spinglass.
     Opponent {
         /// The name of the other system's folder in `opponents/`.
         name: &'static str,
-        /// The program's arguments.
+        /// The command-line arguments of the competing system's benchmark program.
         words: &'static str,
     },
-    /// A test that reads the amount of work from the environment.
+    /// A cargo test used as a benchmark, whose workload size is set by an environment variable.
     Test {
-        /// The package that the program belongs to.
+        /// The cargo package that contains the test.
         package: &'static str,
         /// The name filter that selects the test to run.
         name: &'static str,

@@ -37,8 +37,9 @@ macro_rules! beside {
     };
 }
 
-/// Defines a run that measures totally ordered throughput while members pause (the paper's Figure
-/// 1). Messages in flight at the end count as missing, so larger, slower groups need more samples.
+/// Defines a benchmark run that measures totally ordered throughput while members pause, as in
+/// Figure 1 of the Spinglass paper. Messages in flight at the end count as missing, so larger,
+/// slower groups need more samples.
 macro_rules! asleep {
     ($members:literal, $samples:literal, $sequencer:literal, $share:literal) => {
         Run {
@@ -143,8 +144,9 @@ pub(super) fn run_rate(bar: &str) -> Result<bool> {
     Ok(good)
 }
 
-/// Measures the overhead of unused ordered-group support as a fraction of an idle agent's cost.
-/// Agents in one process resolve the small difference; separate processes give the total.
+/// Measures the overhead of unused ordered-group support as a fraction of an idle agent's cost. The
+/// small overhead is measured with all agents in one process, and the total cost with separate
+/// processes.
 pub(super) fn run_unused(bar: &str) -> Result<bool> {
     let fleet = "lab fleet --agents 256 --zone 16 --updates 0 --idle-seconds 60";
     let whole = measure(&format!("{fleet} --real"))?;
@@ -217,7 +219,8 @@ pub(super) fn run_join(bar: &str) -> Result<bool> {
     Ok(line.passes)
 }
 
-/// Runs a test of the store's pauses with the released build, and reads its figures.
+/// Runs a test that measures the store's periods of unavailability with the optimized build, and
+/// returns its measurements.
 fn pauses(name: &str, settings: &[(&str, &str)]) -> Result<Value> {
     Build::Release.make()?;
     let mut test = test_command("--workspace", name);

@@ -12,8 +12,8 @@ use super::table::{at_least, at_most, report};
 use super::{Bar, Run};
 use crate::shell::{cargo, root, run_quietly};
 
-/// Builds a `lab pace` command for 64 members that share two processors, like processes on one
-/// machine.
+/// Builds the command for the flow control benchmark (`lab pace`) with 64 members that share two
+/// processors, like processes on one machine.
 macro_rules! crowded {
     ($words:literal) => {
         Spinglass(concat!("lab pace --members 64 --cores 2 --speed 0.2 ", $words))

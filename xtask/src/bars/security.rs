@@ -99,8 +99,8 @@ pub(super) const BARS: &[Bar] = &[
     },
 ];
 
-/// The targets under a datagram flood, by protocol variant: the full protocol, gossip alone, and
-/// three weakened variants that must slow down.
+/// The benchmark targets under a datagram flood. The full protocol and gossip alone must withstand
+/// it, while three deliberately weakened variants must slow down.
 const FLOOD: &[Figure] = &[
     at_most("whole", "/growth/0/over_quarter", 1.2),
     report("whole_exact", "/growth/0/over_quarter_exact"),

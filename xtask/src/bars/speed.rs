@@ -39,8 +39,9 @@ macro_rules! beside {
     };
 }
 
-/// Defines a run of a new sender at full speed on a bridged network, by unicast (`/ours/0`) and IP
-/// multicast (`/ours/1`), against the baseline release and other systems with and without TLS.
+/// Defines a benchmark run in which a new sender publishes at full speed on a bridged network. Its
+/// unicast (`/ours/0`) and IP multicast (`/ours/1`) results are compared with the baseline release,
+/// and with other systems with and without TLS.
 macro_rules! deployed {
     ($label:literal, $words:literal) => {
         deployed!(

@@ -386,7 +386,8 @@ const fn sqlite(queries: &'static str) -> Program {
     Test { package: "spinglass-summary", name: "sqlite::", setting }
 }
 
-/// Maximum number of rounds by which the real protocol may exceed the paper's model.
+/// The maximum number of extra gossip rounds that the implementation may need, compared with the
+/// published model of the protocol.
 const ROUNDS_MORE: f64 = 2.0;
 
 const ROUNDS_CONTEXT: &[&str] =

@@ -23,12 +23,13 @@ pub(super) fn folder() -> PathBuf {
     root().join("target/download")
 }
 
-/// The archive's name without its extension, and the name of the folder in it.
+/// Returns the release archive's name without its extension, which is also the name of its
+/// top-level folder.
 pub(super) fn archive_name() -> String {
     format!("spinglass-{}-{}-linux", env!("CARGO_PKG_VERSION"), std::env::consts::ARCH)
 }
 
-/// The folder that the archive is made of.
+/// Returns the staging folder that is packed into the release archive.
 fn unpacked() -> PathBuf {
     folder().join(archive_name())
 }
@@ -72,7 +73,8 @@ fn has_musl() -> Result<bool> {
     Ok(Path::new(&library).exists() && is_there("musl-gcc", "--version"))
 }
 
-/// Adds documents, licences and settings to the programs' folder, and packs it.
+/// Adds documentation, licences and configuration files to the built programs, and packs them into
+/// the release archive.
 pub(super) fn archive(_: &Release) -> Result<String> {
     let (root, folder) = (root(), unpacked());
     deb::write_documents(&folder.join("spinglass"), &folder)?;
@@ -100,7 +102,7 @@ pub(super) fn deb(release: &Release) -> Result<String> {
     Ok(name.display().to_string())
 }
 
-/// Writes the checksums, and verifies them as users do.
+/// Writes the checksums of the release artifacts, and verifies them as a user would.
 pub(super) fn checksums(_: &Release) -> Result<String> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder())? {

@@ -19,8 +19,8 @@ const PACKAGE_BYTES_MAX: u64 = 10 << 20;
 const README: &str = "crates/spinglass/README.md";
 /// The output expected from the README's example program.
 const PRINTED: &str = "hello, everybody";
-/// A version of a common library other than the one in this workspace's `Cargo.lock`. A program may
-/// need it, so the packages must not require one exact version.
+/// A dependency on a different version of a common library than `Cargo.lock` has, used to check
+/// that the published crates do not pin an exact version.
 const OTHER_VERSION: &str = "blake3 = \"=1.5.5\"";
 
 /// The workspace's packages that are published.
@@ -33,8 +33,8 @@ fn published() -> Result<Vec<Value>> {
     Ok(packages.into_iter().filter(is_public).collect())
 }
 
-/// The build profile for trials: that of this workspace, but without optimisation of the project's
-/// own crates.
+/// Returns the cargo profile for smoke-test builds: the workspace's profile, with the project's own
+/// crates unoptimised.
 ///
 /// # Errors
 /// A call of cargo fails.
@@ -77,7 +77,7 @@ fn faults(package: &Value) -> Vec<String> {
     faults
 }
 
-/// Packs all packages, and checks their files and sizes.
+/// Packages all published crates, and checks their contents and sizes.
 pub(super) fn contents(_: &Release) -> Result<String> {
     let packages = published()?;
     let mut arguments = vec!["package", "--no-verify", "--allow-dirty", "--locked"];
@@ -99,15 +99,15 @@ pub(super) fn contents(_: &Release) -> Result<String> {
     Ok(format!("{} packages of {} KB in all", packages.len(), bytes / 1000))
 }
 
-/// The path of a packed package, and the name of the folder in it.
+/// Returns the path of a packaged crate's archive, and the name of its top-level folder.
 fn packed(package: &Value) -> (PathBuf, String) {
     let text = |field: &str| package[field].as_str().unwrap_or_default().to_owned();
     let folder = format!("{}-{}", text("name"), text("version"));
     (root().join("target/package").join(format!("{folder}.crate")), folder)
 }
 
-/// Removes earlier packages of the same names and versions that cargo has unpacked. It would build
-/// those again, since a version never changes in a real registry.
+/// Removes the copies of these crates that earlier dry runs left in cargo's source cache. Cargo
+/// would reuse them, since it assumes that a published version never changes.
 fn forget_unpacked(packages: &[Value]) -> Result<()> {
     let home = std::env::var_os("CARGO_HOME").map(PathBuf::from);
     let home = home.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".cargo")));
@@ -130,7 +130,8 @@ fn forget_unpacked(packages: &[Value]) -> Result<()> {
     Ok(())
 }
 
-/// Does all that publishing does except the upload. Each package is built from the others.
+/// Runs `cargo publish --dry-run` for all published crates, building each against the packaged
+/// versions of the others.
 pub(super) fn dry_run(release: &Release) -> Result<String> {
     let packages = published()?;
     forget_unpacked(&packages)?;
@@ -141,8 +142,8 @@ pub(super) fn dry_run(release: &Release) -> Result<String> {
     Ok(format!("{} packages were built of each other", packages.len()))
 }
 
-/// Builds the README's program from the unpacked packages, beside another version of a library that
-/// they use, and runs it.
+/// Builds and runs the README's example against the packaged crates, with one of their dependencies
+/// pinned to a different version.
 pub(super) fn program(release: &Release) -> Result<String> {
     let (folder, unpacked) = (release.folder("program")?, release.folder("unpacked")?);
     let mut patches = String::from("\n[patch.crates-io]\n");
@@ -199,7 +200,7 @@ pub(super) fn repository() -> Result<(String, String)> {
     Ok((format!("file://{folder}"), ask(&["rev-parse", "HEAD"])?.concat()))
 }
 
-/// Creates a program with the README's text and its dependencies, except the library.
+/// Creates a cargo project with the README's example and all its dependencies except `spinglass`.
 fn new_program(release: &Release, folder: &Path) -> Result<()> {
     done(&mut release.cargo(&["init", "--vcs", "none", "--name", "program"], folder)?)?;
     let tokio = ["add", "tokio", "--features", "macros,rt-multi-thread"];
@@ -221,7 +222,7 @@ fn run_program(release: &Release, folder: &Path) -> Result<()> {
     Ok(())
 }
 
-/// The first code block of a language in a page.
+/// Returns the first code block in the given language from a Markdown page.
 fn first_block<'a>(page: &'a str, language: &str) -> Option<&'a str> {
     let (_, rest) = page.split_once(&format!("```{language}\n"))?;
     Some(rest.split_once("```")?.0)

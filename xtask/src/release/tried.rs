@@ -15,13 +15,13 @@ use super::{Release, done, done_soon};
 /// A host name that only the `/etc/hosts` of the test's chroot contains, to check name resolution.
 const NAME: &str = "first.spinglass.example";
 
-/// Runs a program with the folder `$0` as its root. The host's random devices are all that it gets
-/// from outside.
+/// A shell script that runs a program chrooted into the folder `$0`, with only the host's random
+/// devices mounted there.
 const ALONE: &str = r#"
     for file in random urandom; do mount --bind /dev/$file "$0/dev/$file" || exit; done
     exec chroot "$0" "$@""#;
 
-/// Files in the archive beside the program.
+/// The files that the release archive must contain in addition to the programs.
 const BESIDE: [&str; 12] = [
     "LICENSE-APACHE",
     "LICENSE-MIT",
@@ -101,8 +101,8 @@ pub(super) fn starts_laboratory(program: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Checks the program's version, lets two agents meet by a host name, asks one of them for its
-/// members, and makes both leave. Their sockets are in `folder`, as the program sees it.
+/// Smoke-tests a packaged binary: checks its version, joins two agents by host name, lists their
+/// members, and makes both leave. `folder` is their socket directory, as the binary sees it.
 fn tried(program: &dyn Fn() -> Command, folder: &str) -> Result<String> {
     let version = done_soon(program().arg("--version"))?.concat();
     ensure!(version.ends_with(env!("CARGO_PKG_VERSION")), "it says that it is {version:?}");
@@ -131,8 +131,8 @@ fn tried(program: &dyn Fn() -> Command, folder: &str) -> Result<String> {
     Ok(format!("{version}; agents start, meet by a name, answer and end"))
 }
 
-/// The first agent's address, by name. In the empty root folder it is a name that only the folder's
-/// `/etc/hosts` contains.
+/// Returns the first agent's address as `hostname:port`. In the chroot, the host name is one that
+/// only the chroot's `/etc/hosts` contains.
 fn seed(port: u16, folder: &str) -> String {
     let name = if folder == "/" { NAME } else { "localhost" };
     format!("{name}:{port}")

@@ -30,7 +30,7 @@ pub(super) fn programs(release: &Release) -> Result<String> {
     Ok(format!("{}: {version}", describe(&wheel)?))
 }
 
-/// Installs the last commit by this repository's URL, and runs the examples.
+/// Installs the Python package with pip from this repository's last commit, and runs its examples.
 pub(super) fn install_by_git(release: &Release) -> Result<String> {
     let (url, revision) = packages::repository()?;
     let environment = Environment::new(release, "git")?;
@@ -68,7 +68,8 @@ fn describe(wheel: &Path) -> Result<String> {
     Ok(format!("{name} of {} KB", fs::metadata(wheel)?.len() / 1000))
 }
 
-/// A user's virtual environment, which does not see the sources.
+/// A clean Python virtual environment without access to the source tree, for testing packages as a
+/// user would.
 struct Environment(PathBuf);
 
 impl Environment {

@@ -12,7 +12,7 @@ use super::door::Door;
 use super::programs::{Programs, Version};
 use crate::shell::run_within;
 
-/// The longest time for a process to end or to answer a command.
+/// The timeout for an agent process to exit or to answer a command.
 const PATIENCE: Duration = Duration::from_secs(30);
 
 /// The part of an agent's settings that stays across restarts.
@@ -29,13 +29,13 @@ pub(super) struct Settings {
     pub(super) options: Vec<String>,
 }
 
-/// A running agent process of the released or the current version. It is killed on drop.
+/// A running agent process of the earlier or the current version. It is killed on drop.
 #[derive(Debug)]
 pub(super) struct Member {
     pub(super) settings: Settings,
     pub(super) version: Version,
     pub(super) door: Door,
-    /// The address of its MQTT broker, if it has one.
+    /// The address of the agent's MQTT broker, if it has one.
     pub(super) mqtt: Option<SocketAddr>,
     agent: Agent,
 }

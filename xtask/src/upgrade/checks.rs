@@ -22,14 +22,15 @@ use super::programs::Version;
 use super::relay::Relay;
 use super::{Mode, Report, until};
 
-/// The time for a change to reach every table, or every subscriber.
+/// The timeout for a change to reach every agent's table, or for a message to reach every
+/// subscriber.
 const SPREAD: Duration = Duration::from_secs(30);
 /// The time that a subscriber waits for one message before the sender repeats it.
 const REPEAT: Duration = Duration::from_millis(500);
 /// The regions of the fleet.
 const REGIONS: [&str; 2] = ["/usa", "/eu"];
 
-/// Runs all feature checks on a fleet that mixes released and current agents.
+/// Runs all feature checks on a fleet that mixes agents of the earlier and the current version.
 pub(super) fn all(fleet: &mut Fleet<'_>, report: &mut Report) {
     report.check("commands", || both(|from| commands(fleet, from)));
     report.check("table", || both(|from| table(fleet, from)));
@@ -49,14 +50,16 @@ pub(super) fn all(fleet: &mut Fleet<'_>, report: &mut Report) {
     }
 }
 
-/// Runs a check in both directions: from the released version to the current one, and back.
+/// Runs a compatibility check in both directions: from the earlier version to the current one, and
+/// the reverse.
 fn both(check: impl Fn(Version) -> Result<()>) -> Result<()> {
     Version::BOTH
         .into_iter()
         .try_for_each(|from| check(from).with_context(|| format!("{from:?} to {:?}", from.other())))
 }
 
-/// Pairs of agents of different versions, in one region and across: a sender, then a receiver.
+/// Returns (sender, receiver) pairs of agents that run different versions, both within a region and
+/// across regions.
 fn pairs<'a>(fleet: &'a Fleet<'_>, from: Version) -> Result<Vec<(&'a Member, &'a Member)>> {
     let mut pairs = Vec::new();
     for region in REGIONS {
@@ -114,8 +117,8 @@ fn table(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     agent.command(fleet.programs, &["summary", "remove", &name]).map(drop)
 }
 
-/// Checks that item writes and deletions cross between regions whose representatives include agents
-/// of the earlier release.
+/// Checks that writes and deletions of items (expiring keyed records) propagate between regions
+/// through agents of the earlier version.
 fn items(fleet: &Fleet<'_>) -> Result<()> {
     let [writer, reader] = REGIONS.map(|region| fleet.agent(Version::Today, region));
     let (writer, reader) = (writer?, reader?);
@@ -133,8 +136,8 @@ fn items(fleet: &Fleet<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Checks that requests and queue groups work across mixed-version regions, and that a released
-/// agent either sends a request or, if too old, asks to be upgraded.
+/// Checks that requests and queue groups work across mixed-version regions. An agent of the earlier
+/// version must either send a request or report that it needs an upgrade.
 fn requests(fleet: &Fleet<'_>) -> Result<()> {
     let [sender, worker] = REGIONS.map(|region| fleet.agent(Version::Today, region));
     let (sender, worker) = (sender?, worker?);
@@ -366,8 +369,8 @@ fn rotation(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     fleet.settle(4)
 }
 
-/// Checks that one version can ban an agent of the other and lift the ban. It does not wait for the
-/// agent to return, which can take a minute, until its next table row.
+/// Checks that an agent of one version can ban an agent of the other, and lift the ban. It does not
+/// wait for the banned agent to reappear, since its next table update can take a minute.
 fn quarantine(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     let name = format!("banned_{from:?}").to_lowercase();
     let banned = guest(fleet, from.other(), &name, &[])?;

@@ -29,7 +29,7 @@ pub(super) struct Credentials {
 
 impl Credentials {
     /// Creates the fleet's shared key, or its certificate authority and access rules, using the
-    /// released program.
+    /// earlier version's binary.
     pub(super) fn new(programs: &Programs, mode: Mode, folder: &Path) -> Result<Self> {
         let credentials = Self { mode, folder: folder.to_owned() };
         let issuer = Version::Released;
@@ -50,7 +50,8 @@ impl Credentials {
         finish(&mut command, words)
     }
 
-    /// Makes a member's identity. Returns the options by which its agent takes part in the group.
+    /// Generates a member's identity key or certificate. Returns the command-line options with
+    /// which its agent authenticates to the fleet.
     pub(super) fn issue(
         &self,
         programs: &Programs,

@@ -22,7 +22,8 @@ pub(super) struct Door {
 }
 
 impl Door {
-    /// Sends a request. HTTP 1.0 has the answer end with the connection, and not come in chunks.
+    /// Sends an HTTP request to the agent. It uses HTTP/1.0, so that the response is not chunked
+    /// and ends when the connection closes.
     fn send(&self, method: &str, path: &str, more: &str, body: &str) -> Result<TcpStream> {
         let mut stream = TcpStream::connect_timeout(&self.address, PATIENCE)?;
         stream.set_read_timeout(Some(PATIENCE))?;
@@ -91,7 +92,8 @@ impl Door {
         Ok(serde_json::from_str(&self.ask("GET", path, "", "")?)?)
     }
 
-    /// Publishes a message. `query` follows the topic, such as `?keep=2`.
+    /// Publishes a message through the agent's HTTP API. `query` is the URL's query string, such as
+    /// `?keep=2`.
     pub(super) fn publish(&self, topic: &str, query: &str, message: &str) -> Result<()> {
         self.ask("POST", &format!("/v1/topics/{topic}{query}"), "", message).map(drop)
     }
@@ -144,7 +146,7 @@ pub(super) enum Heard {
     Missed(String),
 }
 
-/// Server-sent events of a topic.
+/// A reader of the server-sent event stream of an HTTP subscription to a topic.
 #[derive(Debug)]
 pub(super) struct Subscription {
     lines: BufReader<TcpStream>,
@@ -152,7 +154,8 @@ pub(super) struct Subscription {
 }
 
 impl Subscription {
-    /// Waits for a line. Returns `None` if none is complete by then.
+    /// Reads the next line of the event stream. Returns `None` if no complete line arrives by the
+    /// deadline.
     fn line_before(&mut self, end: Instant) -> Result<Option<String>> {
         use std::io::ErrorKind::{TimedOut, WouldBlock};
         loop {

@@ -56,7 +56,7 @@ pub(super) fn free_address() -> Result<SocketAddr> {
 }
 
 impl<'a> Fleet<'a> {
-    /// Starts all agents with the released program, and with these further options.
+    /// Starts all agents with the earlier version's binary and these extra command-line options.
     pub(super) fn start(
         programs: &'a Programs,
         mode: Mode,
@@ -94,7 +94,7 @@ impl<'a> Fleet<'a> {
         &self.folder.path
     }
 
-    /// Keeps the logs for a person to read.
+    /// Preserves the test agents' logs for later inspection.
     pub(super) fn keep_files(&mut self) {
         eprintln!("xtask: the agents' logs are in {}", self.folder.path.display());
         self.folder.is_kept = true;
@@ -114,7 +114,7 @@ impl<'a> Fleet<'a> {
         self.agents.get(index).and_then(Option::as_ref).context("the agent does not run")
     }
 
-    /// An agent of this version in this region.
+    /// Returns a running test agent that has the given version and region.
     pub(super) fn agent(&self, version: Version, region: &str) -> Result<&Member> {
         let is_it = |agent: &&Member| agent.version == version && agent.settings.region == region;
         self.agents().find(is_it).with_context(|| format!("no {version:?} agent in {region}"))

@@ -22,7 +22,8 @@ use super::mqtt::{self, Subscriber};
 use super::programs::Version;
 use super::{FIRST, REST, Report, told, until};
 
-/// The time in which an agent must be ready, and an acknowledged operation must have arrived.
+/// The timeout for an agent to become ready, and for an acknowledged operation to reach the other
+/// agents.
 const ARRIVAL: Duration = Duration::from_secs(60);
 /// The topic of the queue group, and the file to which its workers append each job.
 const JOBS: &str = "jobs";
@@ -116,7 +117,8 @@ impl Upgrade<'_, '_> {
         Ok(())
     }
 
-    /// Waits for more operations of each kind at each agent, and for their arrival.
+    /// Waits until each agent's test clients have completed more operations of every kind, and
+    /// those have reached the other agents.
     fn check_progress(&self) -> Result<()> {
         let start = self.recorder.history();
         for Member { settings: Settings { name, .. }, .. } in self.fleet.agents() {
@@ -156,7 +158,7 @@ impl Upgrade<'_, '_> {
         Ok(())
     }
 
-    /// Publishes jobs at each agent. A worker must do each of them.
+    /// Publishes queue group jobs at each agent, and checks that a worker runs every one.
     fn check_queue_group(&self) -> Result<()> {
         let are_done = |jobs: &[String]| {
             let done = fs::read_to_string(self.fleet.folder().join(JOBS))?;
@@ -178,8 +180,8 @@ impl Upgrade<'_, '_> {
         Ok(())
     }
 
-    /// Starts a lone agent on a copy of a running agent's `state.mqtt`. It must have all retained
-    /// messages that this agent has acknowledged.
+    /// Starts a standalone agent from a copy of a running agent's `state.mqtt` file, and checks
+    /// that it has all retained MQTT messages that the original acknowledged.
     fn open_file(&self, version: Version) -> Result<()> {
         let (fleet, owner) = (&*self.fleet, &self.fleet.at(0)?.settings.name);
         let mut expected = self.recorder.history().retained;

@@ -35,7 +35,7 @@ pub(super) struct History {
 /// The operation counter and result history that all test clients share.
 #[derive(Debug, Default)]
 pub(super) struct Recorder {
-    /// The number of operations that have begun.
+    /// The number of operations that the test clients have started.
     begun: AtomicUsize,
     history: Mutex<History>,
 }

@@ -46,16 +46,17 @@ const REST: [usize; 2] = [1, 3];
 /// How the test fleet authenticates its members: by a shared key or by certificates.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Mode {
-    /// A group key that all members share.
+    /// Members authenticate with a shared group key.
     Plain,
-    /// A certificate for each member, and rules.
+    /// Members authenticate with individual certificates, and access rules apply.
     Certified,
 }
 
 /// Prints the result of each upgrade check, and tracks whether all have passed.
 #[derive(Debug)]
 struct Report {
-    /// The release and the scenario, with which the name of each check begins.
+    /// The prefix of each upgrade check's printed name, which identifies the earlier release and
+    /// the scenario.
     prefix: String,
     is_good: bool,
 }
@@ -89,8 +90,8 @@ impl Report {
     }
 }
 
-/// Runs the rolling upgrade scenarios on fleets that mix released and current agents. Returns
-/// `false` if a check fails.
+/// Runs the rolling upgrade scenarios on fleets that mix agents of an earlier and the current
+/// version. Returns `false` if a check fails.
 ///
 /// # Errors
 /// A program does not build, or a fleet does not even start.
@@ -171,7 +172,7 @@ fn told(summary: String, faults: &[String]) -> String {
     faults.iter().take(SHOWN).fold(summary, |text, fault| text + "; " + fault)
 }
 
-/// Repeats a check until it succeeds. The error after `limit` is the last one of the check.
+/// Retries a check until it succeeds. After `limit`, returns the check's last error.
 fn until<T>(what: &str, limit: Duration, mut check: impl FnMut() -> Result<T>) -> Result<T> {
     const PAUSE: Duration = Duration::from_millis(100);
     let end = Instant::now() + limit;

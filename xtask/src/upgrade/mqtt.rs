@@ -15,7 +15,7 @@ use spinglass_testbed::Process;
 use super::programs::lasting;
 use crate::shell::run_within;
 
-/// The options that make an agent a broker.
+/// The command-line options that enable an agent's MQTT broker.
 pub(super) const OPTIONS: [&str; 3] = ["--mqtt", "127.0.0.1:0", "--mqtt-anonymous"];
 /// The timeout for an MQTT publish, longer than a starting broker makes its clients wait.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -26,7 +26,7 @@ fn client(program: &str, broker: SocketAddr) -> Command {
     command
 }
 
-/// Publishes a topic's name to that topic, and waits for the acknowledgement.
+/// Publishes an MQTT message whose payload is its topic's name, and waits for the acknowledgement.
 pub(super) fn publish(broker: SocketAddr, topic: &str, is_retained: bool) -> Result<()> {
     let mut command = client("mosquitto_pub", broker);
     command.args(["-t", topic, "-m", topic]).args(is_retained.then_some("-r"));
@@ -59,7 +59,7 @@ impl Subscriber {
         Ok(Self { payloads, _process: process })
     }
 
-    /// Checks that all these messages have arrived.
+    /// Checks that the MQTT subscriber has received all of these messages.
     pub(super) fn has(&self, expected: &[String]) -> Result<()> {
         let payloads = self.payloads.lock().unwrap_or_else(PoisonError::into_inner);
         let missing: Vec<&String> = expected.iter().filter(|it| !payloads.contains(*it)).collect();

@@ -12,7 +12,7 @@ const USAGE: &str = "usage: cargo xtask upgrade [8424810] [13de4b8a] [be049dba] 
                      [certified] [store] [messaging] [--released COMMIT=PROGRAM]... \
                      [--today PROGRAM]";
 
-/// An upgrade of one fleet from the released program to the current one.
+/// A test scenario that upgrades one fleet from an earlier version to the current one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Scenario {
     /// Tests topics and the fleet-wide table across the upgrade, with a shared group key.
@@ -42,7 +42,7 @@ impl Scenario {
 /// The parsed arguments of `cargo xtask upgrade`: the scenarios to run, and any prebuilt binaries.
 #[derive(Debug, Default)]
 pub(super) struct Options {
-    /// Each release with its scenarios, of which it has at least one.
+    /// The earlier releases to upgrade from, each with at least one scenario to run.
     pub(super) runs: Vec<(Release, Vec<Scenario>)>,
     /// The paths of prebuilt binaries given with `--released`, by release name.
     pub(super) released: BTreeMap<&'static str, PathBuf>,

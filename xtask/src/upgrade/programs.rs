@@ -10,7 +10,7 @@ use serde_json::Value;
 use super::options::Scenario;
 use crate::shell::{cargo, root, run_quietly, run_shown};
 
-/// The released commits, oldest first.
+/// The earlier releases from which upgrades are tested, oldest first.
 pub(crate) const RELEASES: [Release; 3] = [
     Release {
         name: "8424810",
@@ -59,7 +59,7 @@ impl Version {
     }
 }
 
-/// The paths of the released and the current `spinglass` binary.
+/// The paths of the `spinglass` binaries of the earlier and the current version.
 #[derive(Debug)]
 pub(super) struct Programs {
     pub(super) release: Release,
@@ -68,7 +68,8 @@ pub(super) struct Programs {
 }
 
 impl Programs {
-    /// Uses the programs that are given, and builds the others.
+    /// Locates the binaries of the earlier and the current version, building each one whose path is
+    /// not given.
     pub(super) fn new(
         release: Release,
         released: Option<&Path>,
@@ -137,7 +138,7 @@ fn build_today(target: &Path) -> Result<PathBuf> {
     Ok(target.join("debug/spinglass"))
 }
 
-/// Builds the released commit, unless an earlier run has built it.
+/// Builds the earlier release's binary from its commit, unless a previous run has already built it.
 fn build_released(target: &Path, release: Release) -> Result<PathBuf> {
     let released = Released::below(target, release);
     let program = released.target.join("debug/spinglass");

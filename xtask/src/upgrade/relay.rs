@@ -44,7 +44,7 @@ impl Relay {
         Ok(Self { _process: process, address })
     }
 
-    /// The options of an agent behind this relay.
+    /// Returns the command-line options that make an agent connect through this relay.
     pub(super) fn options(&self, fleet: &Fleet<'_>) -> Vec<String> {
         let (url, trust) = (format!("wss://{}", self.address), fleet.credentials.path("tls.crt"));
         let options = ["--relay", &url, "--relay-trust", &trust, "--path", "relay"];

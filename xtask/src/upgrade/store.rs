@@ -27,7 +27,7 @@ const RECOVERY: Duration = Duration::from_secs(60);
 /// How long the fleet is observed in one state: longer than a lock's lease, and than an agent of
 /// the earlier release waits before it creates a store.
 const OBSERVATION: Duration = Duration::from_secs(15);
-/// A key that the released agents write, and that never changes.
+/// A key and value that are written before the upgrade, and must never change.
 const CONSTANT: (&str, &str) = ("before/constant", "Zürich");
 /// The prefix of the keys that are written only before the upgrade.
 const BEFORE: &str = "before/";
@@ -77,7 +77,8 @@ pub(super) fn run(fleet: &mut Fleet<'_>, report: &mut Report) {
     }
 }
 
-/// Runs a released agent alone, so that it has a store that is older than the fleet's.
+/// Runs an agent of the earlier version in isolation, so that it creates a separate store that
+/// predates the fleet's.
 fn create_other_store(fleet: &Fleet<'_>) -> Result<Settings> {
     let (name, region) = ("other".to_owned(), "/usa".to_owned());
     let options = fleet.credentials.issue(fleet.programs, Version::Released, &name, &region)?;
@@ -150,7 +151,7 @@ fn all_offer_the_service(fleet: &Fleet<'_>) -> Result<()> {
     })
 }
 
-/// Each version's command line works with an agent of the other.
+/// Checks that each version's command-line tool works with an agent of the other version.
 fn mixed_commands(fleet: &Fleet<'_>) -> Result<()> {
     for version in Version::BOTH {
         let agent = fleet.agent(version.other(), "/usa")?;
@@ -183,7 +184,7 @@ fn agreed_listing(fleet: &Fleet<'_>) -> Result<Listing> {
     agreed.context("no agent runs")
 }
 
-/// The keys at an agent, except those whose writes may still be under way.
+/// Lists the store's keys at an agent, excluding those whose writes may still be in flight.
 fn list(agent: &Member) -> Result<Listing> {
     let entries = agent.door.json("/v1/kv")?;
     let entries = entries.as_array().context("the keys are not a list")?.iter();
@@ -210,7 +211,7 @@ fn lost_writes(before: &Listing, history: &History, after: &Listing) -> Vec<Stri
     keys.map(|key| format!("{key} is {}", after.get(key).unwrap_or(&Value::Null))).collect()
 }
 
-/// Offers the fleet's one piece of `--once` work to an agent. Returns whether it ran.
+/// Tries to run the test's run-once job (`lock --once`) at an agent. Returns whether the job ran.
 fn run_once(fleet: &Fleet<'_>, agent: &Member, label: &str) -> Result<bool> {
     let file = fleet.credentials.path(&format!("{label}.ran"));
     let result =
@@ -275,8 +276,8 @@ fn late_agent(fleet: &Fleet<'_>) -> Result<()> {
     same(&before, &agreed_listing(fleet)?)
 }
 
-/// Checks that an agent of the earlier release that joins with an older store gives it up. In that
-/// release the older store wins, but it must not replace an upgraded one.
+/// Checks that an agent of the earlier version abandons its own, older store when it joins the
+/// upgraded fleet, although that version normally lets the older store win.
 fn late_store(fleet: &Fleet<'_>, mut settings: Settings) -> Result<()> {
     let before = agreed_listing(fleet)?;
     settings.options.extend(["--seeds".to_owned(), fleet.at(0)?.settings.bind.to_string()]);

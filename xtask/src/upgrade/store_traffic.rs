@@ -12,8 +12,8 @@ use super::door::{Door, HeldLock};
 
 /// The pause of each client between two requests.
 const INTERVAL: Duration = Duration::from_millis(100);
-/// The locks, and how long a client holds each. The long one outlasts a lease, and restarts of
-/// other agents.
+/// The names of the test locks, and how long a client holds each. The longer hold spans a full
+/// lease and restarts of other agents.
 const LOCKS: [(&str, Duration); 2] =
     [("short", Duration::from_millis(100)), ("long", Duration::from_secs(12))];
 /// The service that every agent offers.
@@ -33,7 +33,7 @@ pub(super) struct History {
     pub(super) stale_reads: Vec<String>,
     /// Grants of a lock that was still held, and fencing tokens that did not rise.
     pub(super) lock_violations: Vec<String>,
-    /// Answers in which the service had no instance.
+    /// The service discovery responses that listed no instance of the test service.
     pub(super) empty_lookups: Vec<String>,
 }
 
@@ -82,7 +82,8 @@ impl Shared {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Starts a client, which repeats a step at one agent whenever that is in use.
+    /// Spawns a client thread that repeatedly runs `step` against one agent, whenever that agent is
+    /// receiving test traffic.
     fn client(
         &self,
         agent: usize,
@@ -108,7 +109,8 @@ impl Shared {
         }
     }
 
-    /// Reads the key that was last acknowledged, at any agent.
+    /// Reads the key whose write was most recently acknowledged by any agent, to detect stale
+    /// reads.
     fn read(&self, agent: usize, door: &Door) {
         let Some((key, _)) = self.state().history.writes.last().cloned() else { return };
         let Ok(value) = door.get(&key) else { return };
@@ -200,7 +202,8 @@ impl StoreTraffic {
         self.shared.state().history.clone()
     }
 
-    /// Waits for the last requests, and returns all observations.
+    /// Stops the store's test clients, waits for their requests in flight, and returns the recorded
+    /// results.
     pub(super) fn end(mut self) -> History {
         self.shared.state().is_over = true;
         for client in self.clients.drain(..) {

@@ -22,14 +22,15 @@ use super::programs::Version;
 
 /// The URL-encoded topic on which every agent publishes numbered test messages.
 const TOPIC: &str = "upgrade%2Ftraffic";
-/// The interval between two messages of an agent.
+/// The interval at which each agent publishes test messages.
 const INTERVAL: Duration = Duration::from_millis(50);
-/// The time for a message to reach every agent, repairs included.
+/// The time allowed for a test message to reach every agent, including retransmissions.
 const ARRIVAL: Duration = Duration::from_secs(20);
 /// The time for a new subscription to be known to all senders.
 const KNOWN: Duration = Duration::from_secs(10);
 
-/// An incarnation of an agent: its index in the fleet, and a number.
+/// Identifies one run of an agent between restarts: its index in the fleet, and an incarnation
+/// number.
 type Life = (usize, usize);
 
 /// The number of messages that one incarnation of an agent published, and when it began and
@@ -41,7 +42,8 @@ struct Sent {
     messages: u64,
 }
 
-/// The messages of one incarnation as one receiver got them.
+/// One subscriber's record of the numbered messages received from one incarnation of a publishing
+/// agent.
 #[derive(Debug)]
 struct Stream {
     first: u64,
@@ -52,7 +54,7 @@ struct Stream {
     faults: u64,
 }
 
-/// One subscription, from one restart of its agent to the next.
+/// The record of one test subscription, which spans the time between two restarts of its agent.
 #[derive(Debug)]
 struct Session {
     place: usize,
@@ -60,11 +62,11 @@ struct Session {
     begun: Instant,
     ended: Option<Instant>,
     streams: BTreeMap<Life, Stream>,
-    /// Gaps that the agent reported, and when.
+    /// The message losses (gaps) that the agent reported to this subscriber, with their times.
     reported: Vec<String>,
 }
 
-/// Everything that was sent and received.
+/// The record of all test messages sent and received during an upgrade.
 #[derive(Debug, Default)]
 struct Ledger {
     sent: BTreeMap<Life, Sent>,
@@ -78,9 +80,10 @@ struct Ledger {
 /// The threads that publish to an agent and receive from it.
 #[derive(Debug)]
 struct Client {
-    /// Tells the publisher to stop.
+    /// A flag that stops the test's publisher thread.
     is_silent: Arc<AtomicBool>,
-    /// Tells the receiver to stop: from now on the agent may end the subscription.
+    /// A flag that stops the test's subscriber thread. Once it is set, the agent may close the
+    /// subscription.
     is_over: Arc<AtomicBool>,
     publisher: JoinHandle<()>,
     receiver: JoinHandle<()>,
@@ -97,7 +100,7 @@ pub(super) struct Traffic {
 /// The outcome of the background traffic: the number of messages received, and the gaps found.
 #[derive(Debug)]
 pub(super) struct Tally {
-    /// Messages that were received, by all receivers together.
+    /// The total number of test messages received by all subscribers.
     pub(super) heard: u64,
     /// A description of each delivery gap and each refused publish.
     pub(super) gaps: Vec<String>,
@@ -116,7 +119,7 @@ impl Traffic {
         Self { ledger: Arc::default(), clients }
     }
 
-    /// Starts the clients of an agent that has started.
+    /// Starts the test publisher and subscriber for a newly started agent.
     pub(super) fn resume(&mut self, place: usize, version: Version, door: &Door) {
         let (is_silent, is_over) = (Arc::default(), Arc::default());
         let receiver = {
@@ -192,7 +195,8 @@ impl Ledger {
 }
 
 impl Session {
-    /// Compares what was received from an incarnation with what was sent.
+    /// Compares the messages that a subscriber received from one incarnation of an agent with those
+    /// that the agent sent.
     fn gap(&self, life: Life, sent: &Sent) -> Option<String> {
         let stream = self.streams.get(&life);
         let is_known = |at: Instant| self.begun + KNOWN < at;

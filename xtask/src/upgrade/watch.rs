@@ -10,8 +10,8 @@ use super::door::Door;
 
 /// The interval between polls of the agents' member counts.
 const INTERVAL: Duration = Duration::from_millis(100);
-/// The time that a table needs, beyond the restart itself, to list an agent again in the other
-/// region: some rounds of the table for the agent's row, and some for its zone's.
+/// The time allowed, beyond the restart itself, for a restarted agent to reappear in the other
+/// region's membership tables: a few gossip rounds for its own row, and a few for its zone's.
 const SPREAD: Duration = Duration::from_secs(10);
 
 /// An agent whose membership table is polled for missing members.
@@ -28,7 +28,8 @@ struct State {
     observers: Vec<Observer>,
     /// The time at which each restart ended, and how long it took.
     restarts: Vec<(Instant, Duration)>,
-    /// Each time that a table lacked an agent: the observer, how long, and until when.
+    /// The periods in which a membership table was missing an agent, as (observing agent, duration,
+    /// end time).
     absences: Vec<(usize, Duration, Instant)>,
 }
 
@@ -43,9 +44,9 @@ pub(super) struct Watch {
 /// A report of how long agents were missing from membership tables during an upgrade.
 #[derive(Debug, Default)]
 pub(super) struct Missing {
-    /// The longest time that an agent was missing after its restart.
+    /// The longest time that an agent was missing from a membership table after its restart.
     pub(super) longest: Duration,
-    /// Each time that an agent was missing for longer than allowed.
+    /// The cases in which an agent was missing from a membership table for longer than allowed.
     pub(super) late: Vec<String>,
 }
 
@@ -68,14 +69,14 @@ impl Watch {
         Self { state, is_over, thread: Some(thread) }
     }
 
-    /// Reads this agent's table from now on.
+    /// Starts polling this agent's membership table for missing members.
     pub(super) fn watch(&self, place: usize, door: Door) {
         if let Some(observer) = lock(&self.state).observers.get_mut(place) {
             *observer = Observer { door: Some(door), lacks: None };
         }
     }
 
-    /// Stops reading the table of an agent that is about to end.
+    /// Stops polling the membership table of an agent that is about to shut down.
     pub(super) fn pause(&self, place: usize) {
         if let Some(observer) = lock(&self.state).observers.get_mut(place) {
             *observer = Observer::default();
@@ -88,7 +89,7 @@ impl Watch {
         self.watch(place, door);
     }
 
-    /// Ends the watch, and finds the members that were missing for too long.
+    /// Stops polling the membership tables, and reports the members that were missing for too long.
     pub(super) fn end(&mut self, names: &[&str]) -> Missing {
         self.is_over.store(true, Ordering::Relaxed);
         if let Some(thread) = self.thread.take() {

@@ -88,7 +88,7 @@ impl Problem {
     }
 }
 
-/// The raised alarms, and when they end.
+/// The MQTT broker's active alarms, each with the time at which it clears.
 #[derive(Debug, Default)]
 pub(super) struct Alarms(BTreeMap<Problem, u64>);
 

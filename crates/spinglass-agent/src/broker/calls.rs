@@ -15,11 +15,12 @@ pub(super) enum Call {
     List,
     /// Asks for a [`Page`] of messages that the caller has missed in one broker's stream.
     Fetch(Fetch),
-    /// Asks for a [`SessionCopy`] of this client's session, if the timestamp of its last connection
-    /// is in this range.
+    /// Requests a [`SessionCopy`] of an MQTT client's session from another broker, provided that
+    /// the client last connected within this range of timestamps.
     Copy(ClientKey, Range<Stamp>),
-    /// Asks the other agent to copy these sessions, given with their last connections. The answer
-    /// lists those that it has, once they are on its disk.
+    /// Asks another agent to take over these MQTT sessions, each identified by client and last
+    /// connection timestamp. The response lists the sessions that it holds, after they are saved to
+    /// its disk.
     HandOver(Vec<(ClientKey, Stamp)>),
 }
 
@@ -62,8 +63,9 @@ pub(super) struct Fetch {
     pub(super) run: RunId,
     pub(super) from: u64,
     pub(super) until: u64,
-    /// Extends the range to earlier messages up to this age, for a stream that is new to the
-    /// caller. Unlike a time, an age does not depend on the two clocks agreeing.
+    /// For a stream that the caller has just discovered, also requests earlier messages up to this
+    /// age in milliseconds. An age is used instead of a timestamp so that clock skew does not
+    /// matter.
     pub(super) age_ms: Option<u64>,
 }
 codec!(Fetch { run, from, until, age_ms });
@@ -74,19 +76,20 @@ pub(super) struct Page {
     /// message before it.
     pub(super) start: u64,
     pub(super) previous_age_ms: Option<u64>,
-    /// The answering agent's delivery positions in the requested stream, and in the streams of the
-    /// publishing agent's earlier runs.
+    /// How far the responding agent has delivered the requested message stream, and the streams
+    /// that the same publisher sent before it restarted.
     pub(super) positions: Vec<Position>,
     /// The first consecutive message batches of the requested range that the answering agent holds,
     /// each with its age in milliseconds.
     pub(super) batches: Vec<(u64, Bytes)>,
-    /// Whether the answering agent expects further messages of the stream, by multicast or by a
-    /// fetch of its own.
+    /// Whether the responding agent is itself still waiting for messages of the requested stream,
+    /// from multicast or from its own catch-up request.
     pub(super) is_pending: bool,
 }
 codec!(Page { start, previous_age_ms, positions, batches, is_pending });
 
-/// All that one agent knows of a client's session.
+/// An agent's response to a request for an MQTT session: its own copy, if any, and timestamps that
+/// show which copies are outdated.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct SessionCopy {
     /// The newest connection timestamp among the session's copies at agents that the answering
@@ -94,7 +97,8 @@ pub(super) struct SessionCopy {
     pub(super) latest: Stamp,
     /// A cutoff timestamp: copies of the session whose last connection is earlier have ended.
     pub(super) ended: Stamp,
-    /// Whether no other agent has copied the session since its last connection.
+    /// Whether this copy of the MQTT session is known to be current, because no other agent has
+    /// copied it since the client last connected.
     pub(super) is_current: bool,
     /// The answering agent's own copy of the session, if it has one.
     pub(super) records: Vec<SessionRecord>,

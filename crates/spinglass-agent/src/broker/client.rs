@@ -29,7 +29,8 @@ pub struct Client {
     link: Arc<Link>,
     qos_max: u8,
     batch: Batch,
-    /// A position in the outbox, and the bytes that this client has added since.
+    /// This client's send backlog, for backpressure: a byte offset in the broker's outgoing queue,
+    /// and the bytes that the client has queued since that offset.
     unsent: (u64, u64),
 }
 
@@ -37,7 +38,8 @@ pub struct Client {
 /// since its last `commit`.
 #[derive(Default)]
 struct Batch {
-    /// The outbox's position after the batch's messages; 0 if they need not wait for the network.
+    /// The byte offset in the broker's outgoing queue at which this batch's messages end; 0 if the
+    /// client need not wait for them to be sent.
     position: u64,
     needs_disk: bool,
     unforwarded: Vec<Outgoing>,
@@ -67,8 +69,8 @@ impl Client {
         self.link.session_expiry
     }
 
-    /// Publishes a message. At quality of service 2, a packet id that has not been
-    /// [released](Self::release) marks a repeat, which is dropped.
+    /// Publishes the client's MQTT message. A `QoS` 2 message is dropped as a duplicate if its
+    /// packet id still awaits [PUBREL](Self::release).
     ///
     /// # Errors
     /// The topic is invalid or denied, a limit is reached, or the connection has been ended.
@@ -98,14 +100,16 @@ impl Client {
         Ok(())
     }
 
-    /// Whether the batch has caused so many deliveries that the caller should commit and yield.
+    /// Whether the client's current batch of published messages has fanned out to so many
+    /// subscribers that the caller should call `commit` and yield to other tasks.
     #[must_use]
     pub const fn is_batch_full(&self) -> bool {
         self.batch.fan_out >= FAN_OUT_MAX
     }
 
-    /// Ends a batch of packets. Await the result, if any, before acknowledging its messages and
-    /// before reading more: it waits for the network and the disk. Dropping it loses nothing.
+    /// Ends a batch of the client's packets, and returns a future if its messages must still be
+    /// sent or saved. Await it before acknowledging them or reading more packets. Dropping the
+    /// future loses no messages.
     pub fn commit(&mut self) -> Option<BoxFuture<'static, ()>> {
         let Batch { position, needs_disk, unforwarded, .. } = std::mem::take(&mut self.batch);
         if !needs_disk && unforwarded.is_empty() && (position == 0 || self.host.is_sent(position)) {
@@ -133,7 +137,8 @@ impl Client {
         }))
     }
 
-    /// Completes a message of quality of service 2. Returns whether its packet id was pending.
+    /// Handles the client's PUBREL, which completes a `QoS` 2 publication. Returns whether the
+    /// packet id was awaiting it.
     pub fn release(&mut self, packet_id: u16) -> bool {
         self.host.lock().release(&self.link, packet_id)
     }
@@ -144,7 +149,8 @@ impl Client {
         self.host.lock().reuse_packet_id(&self.link, packet_id);
     }
 
-    /// Checks that earlier calls have had their effect, and so may be acknowledged.
+    /// Checks that the broker has not closed this connection, which means that the client's earlier
+    /// packets took effect and may be acknowledged.
     ///
     /// # Errors
     /// The broker has ended the connection. Its session may continue elsewhere without them.
@@ -152,7 +158,8 @@ impl Client {
         self.link.ended.get().copied().map_or(Ok(()), Err)
     }
 
-    /// Applies changed rights of the user. Subscriptions that they do not allow end.
+    /// Applies the user's changed access rights to this client, and removes the subscriptions that
+    /// are no longer allowed.
     pub fn set_rights(&mut self, rights: &Rights) {
         self.host.with(|state| state.set_rights(&self.link, rights));
     }
@@ -186,8 +193,8 @@ impl Client {
         self.host.lock().unsubscribe(&self.link, filter)
     }
 
-    /// Records the client's PUBREC for a `QoS` 2 delivery, which is then released and
-    /// [acknowledged](Self::acknowledge). Returns whether the packet id is in use.
+    /// Records the client's PUBREC for a `QoS` 2 delivery; PUBREL and the final
+    /// [acknowledgement](Self::acknowledge) follow. Returns whether the packet id is in use.
     ///
     /// # Errors
     /// The broker has ended the connection, so the packet id must not be released.
@@ -200,13 +207,14 @@ impl Client {
         self.host.lock().acknowledge(&self.link, packet_id);
     }
 
-    /// Gives up a delivery that is too large for the client. It counts as dropped, unless a shared
-    /// subscription can offer it again.
+    /// Skips a message that exceeds the client's maximum packet size. It counts as dropped, unless
+    /// a shared subscription can redeliver it.
     pub fn skip(&mut self, delivery: &Delivery) {
         self.host.lock().skip(&self.link, delivery.packet_id);
     }
 
-    /// Appends a bounded batch of deliveries. Call it only when they can be sent.
+    /// Polls for messages to send to this client, and appends a bounded batch to `out`. Call it
+    /// only when the connection can send them.
     ///
     /// # Errors
     /// The broker has ended the connection.
@@ -233,7 +241,7 @@ impl Client {
         self.host.lock().set_session_expiry(&self.link, seconds);
     }
 
-    /// Disconnects a client that has been silent for this long.
+    /// Disconnects a client that has timed out after sending nothing for `silence`.
     pub fn time_out(self, silence: Duration) {
         self.host.with(|state| state.disconnect(&self.link, silence.as_millis() as u64));
     }

@@ -36,11 +36,12 @@ impl Default for Limits {
     }
 }
 
-/// The limits of all clients of one user at one agent. With `None`, only the broker's apply.
+/// The resource quotas that all MQTT clients of one user share at one agent. Where a field is
+/// `None`, only the broker-wide limit applies.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct UserLimits {
-    /// The maximum number of connected clients.
+    /// The maximum number of MQTT clients that the user may have connected at once.
     pub connections: Option<usize>,
     /// The maximum number of the user's sessions, whether connected or not.
     pub sessions: Option<usize>,

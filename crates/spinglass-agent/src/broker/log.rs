@@ -22,8 +22,8 @@ pub(super) trait Format: Codec + Send + 'static {
 
 const RETAINED: u8 = 1;
 const WILL: u8 = 2;
-/// Precedes a will without the retain flag. Version 0.1.2 retains every saved will, and after a
-/// rollback reads this as no will.
+/// The marker byte before a saved MQTT will that lacks the retain flag. After a rollback, version
+/// 0.1.2 reads it as "no will", instead of wrongly publishing the will as retained.
 const UNRETAINED: u8 = 0xff;
 
 /// A record of the file of retained messages and pending wills.
@@ -112,7 +112,8 @@ impl Log {
         Ok((Self { file: LogFile::new(path, 0, 0), size_limit: None, damaged }, records))
     }
 
-    /// Whether the next write must have all records. This is so at the start, and after an error.
+    /// Whether the next write to the log file must be a full snapshot rather than an append, as at
+    /// startup and after an error.
     pub(super) const fn needs_snapshot(&self) -> bool {
         self.size_limit.is_none()
     }

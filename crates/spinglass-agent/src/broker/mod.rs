@@ -57,8 +57,8 @@ pub struct Broker {
 }
 
 impl Broker {
-    /// Starts a node's only broker. If a `file` is given, it keeps retained messages there, and
-    /// persistent sessions beside it.
+    /// Starts the MQTT broker; a node may have only one. If `file` is given, retained messages are
+    /// saved there, and persistent sessions in a file beside it.
     ///
     /// # Errors
     /// The file cannot be read, or the fleet's rules deny the broker's topics.
@@ -66,7 +66,7 @@ impl Broker {
         Self::start_with(node, file, Limits::DEFAULT).await
     }
 
-    /// Like [`start`](Self::start), with other limits than the default ones.
+    /// Starts the MQTT broker like [`start`](Self::start), but with custom resource limits.
     ///
     /// # Errors
     /// The file cannot be read, or the fleet's rules deny the broker's topics.
@@ -92,13 +92,15 @@ impl Broker {
         let _ = self.host.is_ready.subscribe().wait_for(|it| *it).await;
     }
 
-    /// Whether [`ready`](Self::ready) would return at once.
+    /// Whether the broker has finished its startup sync with other agents, so that
+    /// [`ready`](Self::ready) would return at once.
     #[must_use]
     pub fn is_ready(&self) -> bool {
         *self.host.is_ready.borrow()
     }
 
-    /// Whether the agent was starting or paused until a moment ago, so that clients have waited.
+    /// Whether the agent has only just started or resumed from a pause, so that new connections may
+    /// have been waiting in the accept backlog.
     #[must_use]
     pub fn has_stalled(&self) -> bool {
         self.host.has_stalled()
@@ -133,7 +135,8 @@ impl Broker {
         self.host.fetch_session(client).await
     }
 
-    /// Starts a session, or resumes one that this agent has.
+    /// Connects an MQTT client, starting a new session or resuming one that this agent already
+    /// holds.
     ///
     /// # Errors
     /// The client id or the will is refused, or the agent is stopping.

@@ -11,9 +11,9 @@ use super::wire::{self, AgentId, Envelope};
 use super::{Message, Properties, USER_PROPERTIES_MAX, topic};
 use crate::json::to_json;
 
-/// The header on MQTT messages forwarded to native subscribers, which brokers skip as duplicates.
-/// Its value depends on topic and sender, so a message republished elsewhere with all headers still
-/// reaches brokers.
+/// The header that marks an MQTT message forwarded to non-MQTT subscribers, so that brokers do not
+/// deliver it twice. Its value is tied to the topic and sender, so a copy republished elsewhere is
+/// not skipped.
 const FORWARDED: &str = "mqtt.forwarded";
 /// The header that marks a queue-group job whose payload is an encoded `Envelope`.
 const ENCODED: &str = "&mqtt";

@@ -20,7 +20,7 @@ const IDENTIFIER_MAX: u32 = (1 << 28) - 1;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum SessionRecord {
     Head(Box<Head>),
-    /// A message, and the number by which later entries of queues refer to it.
+    /// A saved MQTT message, with the number by which later session queue records refer to it.
     Message(u64, Option<MessageId>, Envelope),
     Queue(Box<QueueChange>),
     Ended(ClientKey),
@@ -34,8 +34,8 @@ pub(super) enum SessionRecord {
 
 impl Format for SessionRecord {
     const MAGIC: &[u8] = b"spinglass mqtt sessions 1\n";
-    /// How much the file may grow, beyond twice its last snapshot, before the next one. It is large
-    /// because each snapshot rewrites the message history.
+    /// The bytes by which the sessions file may exceed twice its last snapshot's size before a new
+    /// snapshot is written. It is large because each snapshot rewrites the message history.
     const SLACK_BYTES: usize = 32 << 20;
 }
 
@@ -81,11 +81,12 @@ pub(super) struct Lineage {
     pub(super) replaces: Stamp,
     /// The creation timestamp of each session that was merged into this one. Unused slots are 0.
     merged: [Stamp; MERGED_MAX],
-    /// A version vector (Parker and others, 1983): the last connection that this copy reflects at
-    /// each of a few agents. If a client continues an older copy, neither branch covers the other.
+    /// A version vector (Parker and others, 1983) of this session copy: the timestamp of the
+    /// client's last connection at each of a few agents. It detects the fork that arises when a
+    /// client resumes an outdated copy.
     connections: [(AgentId, Stamp); VECTOR_AGENTS],
-    /// The timestamp of the latest connection evicted from `connections`. This copy is assumed to
-    /// reflect all connections up to it.
+    /// The latest connection timestamp evicted from the fixed-size version vector. The session copy
+    /// is assumed to include the effects of all connections up to that time.
     forgotten: Stamp,
 }
 codec!(Lineage { created, replaces, merged, connections, forgotten });
@@ -128,8 +129,8 @@ impl Lineage {
                 || other.connections.iter().all(|it| self.has_connection(*it)))
     }
 
-    /// Records that a session with lineage `other` was merged into this one. If `merged` is full,
-    /// its oldest session and all earlier ones count as discarded.
+    /// Adds the ancestry of a merged MQTT session, `other`, to this session's. If the list of
+    /// merged sessions is full, its oldest entry and all earlier sessions count as discarded.
     pub(super) fn absorb(&mut self, other: Self) {
         self.replaces = self.replaces.max(other.replaces);
         self.forgotten = self.forgotten.max(other.forgotten);
@@ -155,7 +156,8 @@ pub(super) struct Claim {
 }
 codec!(Claim { run, connection, lineage });
 
-/// The part of a session that seldom changes. The fields are those of `Session`.
+/// The saved record of an MQTT session's rarely changing state, such as its user and subscriptions.
+/// Its fields mirror those of `Session`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Head {
     pub(super) id: String,
@@ -165,7 +167,8 @@ pub(super) struct Head {
     pub(super) lineage: Lineage,
     pub(super) last_subscribed: (AgentId, Stamp),
     pub(super) expiry: u32,
-    /// The wall clock's time from which the expiry counts, if the client is disconnected.
+    /// The wall-clock time in milliseconds at which the session's expiry interval began; `None`
+    /// while the client is connected.
     pub(super) closed_ms: Option<u64>,
     pub(super) filters: BTreeMap<Arc<str>, SubscribeOptions>,
     pub(super) ahead: Positions,
@@ -192,8 +195,8 @@ codec!(Head {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct QueueChange {
     pub(super) client: ClientKey,
-    /// Encoded entries at the head of the queue. The full queue is `front`, the last `kept` entries
-    /// of the previous record, and `back`.
+    /// The encoded entries that this delta prepends to a session's saved queue. They are followed
+    /// by the last `kept` entries of the previously saved queue, and then by `back`.
     pub(super) front: Bytes,
     pub(super) kept: usize,
     pub(super) back: Bytes,
@@ -254,10 +257,11 @@ impl Codec for Entry {
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Commit {
     pub(super) wall_ms: u64,
-    /// The commit's time by the writer's own clock, without the fleet's correction.
+    /// When the sessions were saved, in milliseconds on the writing machine's own clock, not
+    /// corrected for its skew from the fleet.
     pub(super) machine_ms: u64,
-    /// How far back, in milliseconds, the saved sessions need messages from a stream that is not in
-    /// `positions`.
+    /// The maximum age in milliseconds of the messages that the saved sessions still need from
+    /// brokers for which no stream position was saved.
     pub(super) owed_age_ms: u64,
     pub(super) positions: Vec<Position>,
 }

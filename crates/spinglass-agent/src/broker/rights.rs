@@ -13,8 +13,8 @@ pub struct Rights {
     is_unlimited: bool,
     publish: Arc<[String]>,
     subscribe: Arc<[String]>,
-    /// The `publish` filters with a wildcard in place of the client id. Set only if the user has a
-    /// limit on retained messages.
+    /// The topic filters that any of the user's clients may publish on, with a wildcard in place of
+    /// the client id. Set only if the user has a quota on retained messages.
     publish_of_user: Arc<[String]>,
     pub(super) limits: UserLimits,
 }

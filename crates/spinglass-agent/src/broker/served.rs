@@ -7,8 +7,8 @@ use spinglass::gateway::{Gateway, Reader};
 
 use super::codec::Codec;
 
-/// The byte that starts the `Served` list at the end of a batch. No envelope begins with it, so
-/// agents of earlier releases stop reading there.
+/// The byte that starts a message batch's trailer, which lists the queue groups that its messages
+/// were dispatched to. No encoded message begins with it, so older agents stop parsing there.
 const MARKER: u8 = 0xff;
 /// The group id that matches all queue groups, used while the publisher has not yet learned the
 /// groups of other regions.

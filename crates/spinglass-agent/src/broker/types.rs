@@ -55,15 +55,18 @@ pub struct Connect {
     pub rights: Rights,
     /// Whether an existing session is discarded.
     pub clean_start: bool,
-    /// Seconds for which the session outlasts the connection.
+    /// The MQTT Session Expiry Interval: how many seconds the session is kept after the client
+    /// disconnects.
     pub session_expiry: u32,
     /// The most unacknowledged messages that the client accepts.
     pub receive_maximum: Option<u16>,
-    /// Whether the front end can deliver with quality of service 2. Otherwise 1 is granted.
+    /// Whether the server handling this connection supports `QoS` 2 delivery. If not, subscriptions
+    /// are granted at most `QoS` 1.
     pub supports_qos_2: bool,
     /// The will message, which the broker publishes if the connection ends abnormally.
     pub will: Option<Message>,
-    /// Seconds for which the will waits for the client to return.
+    /// The MQTT Will Delay Interval: how many seconds the broker waits for the client to reconnect
+    /// before publishing its will.
     pub will_delay: u32,
     /// The network address that the client connects from, if known.
     pub address: Option<SocketAddr>,
@@ -92,9 +95,11 @@ pub enum RetainHandling {
 pub struct SubscribeOptions {
     /// The maximum quality of service (0, 1 or 2) at which matching messages are delivered.
     pub qos: u8,
-    /// Whether the client's own messages are left out.
+    /// The MQTT No Local option: whether the subscription skips messages that the same client has
+    /// published.
     pub no_local: bool,
-    /// Whether live messages keep their retain flag.
+    /// The MQTT Retain As Published option: whether forwarded messages keep the retain flag that
+    /// their publisher set.
     pub retain_as_published: bool,
     /// Whether the matching retained messages are sent at the time of subscribing.
     pub retain_handling: RetainHandling,
@@ -116,7 +121,8 @@ pub struct Delivery {
     pub qos: u8,
     /// Whether to send only PUBREL, because the client has already received this `QoS` 2 message.
     pub is_release: bool,
-    /// Whether an earlier connection may have received the message.
+    /// The MQTT DUP flag: whether the client may already have received this message on an earlier
+    /// connection.
     pub is_duplicate: bool,
     /// The RETAIN flag to set on the PUBLISH packet sent to the client.
     pub retain: bool,
@@ -142,7 +148,7 @@ pub enum Refusal {
     /// The user's rights or the fleet's rules deny the operation, or the topic is reserved.
     #[error("the topic is reserved, or the user's rights or the fleet's rules deny it")]
     NotAuthorized,
-    /// The named limit is reached.
+    /// A resource quota of the broker or the user is exhausted; the string names it.
     #[error("the limit on {0} is reached")]
     Quota(&'static str),
     /// The same client has connected again, here or at another agent.
@@ -176,9 +182,9 @@ pub struct ClientInfo {
     pub since: f64,
     /// The number of subscriptions in the client's session, including shared ones.
     pub subscriptions: u64,
-    /// Messages that wait to be sent or acknowledged.
+    /// The number of messages in the client's queue that are unsent or unacknowledged.
     pub queued: u64,
-    /// Messages dropped at the queue's limit.
+    /// The number of messages dropped because the client's queue was full.
     pub dropped: u64,
 }
 
@@ -203,9 +209,9 @@ pub struct BrokerStats {
     pub retained_bytes: u64,
     /// Counts accepted connections.
     pub connections: u64,
-    /// Counts messages from this agent's clients.
+    /// The number of messages received from this agent's MQTT clients.
     pub received: u64,
-    /// Counts messages to this agent's clients.
+    /// The number of messages sent to this agent's MQTT clients.
     pub sent: u64,
     /// Counts messages dropped because a limit was reached, their session ended at another agent,
     /// or the client lost the right to them.

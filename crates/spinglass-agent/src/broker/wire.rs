@@ -45,19 +45,21 @@ pub(super) enum Cause {
     Publish,
 }
 
-/// The origin of a retained message or a will. The greatest version of a topic is retained.
+/// The last-writer-wins version of a retained message or will: its timestamp and origin. Each topic
+/// retains the message with the greatest version.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Version {
     pub(super) stamp: Stamp,
     pub(super) cause: Cause,
-    /// When the client connected.
+    /// The hybrid timestamp at which the message's publisher connected.
     pub(super) connection: Stamp,
     pub(super) client: ClientKey,
     pub(super) agent: AgentId,
 }
 
 impl Version {
-    /// Whether this version comes from a later connection of `client`. Client 0 matches no client.
+    /// Whether `client` published this message version on a connection newer than `connection`.
+    /// Always false for client key 0, which means no client.
     pub(super) const fn is_after(self, client: ClientKey, connection: Stamp) -> bool {
         client != 0 && self.client == client && self.connection > connection
     }
@@ -76,7 +78,8 @@ pub(super) struct Envelope {
 }
 
 impl Message {
-    /// When the message expires, if it was published at this time.
+    /// Returns the message's expiry time in milliseconds, if it has one, given its publication time
+    /// `wall_ms`.
     pub(super) fn expires_ms(&self, wall_ms: u64) -> Option<u64> {
         self.expiry.map(|seconds| wall_ms.saturating_add(u64::from(seconds) * 1000))
     }
@@ -145,8 +148,8 @@ impl Envelope {
             .ok_or(Malformed)
     }
 
-    /// Decodes an envelope, and also accepts the broker's own topics, which a session's queue may
-    /// have.
+    /// Decodes an MQTT message with its metadata. Topics reserved for the broker are accepted too,
+    /// since a session's queue may contain them.
     pub(super) fn read_any(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         let (flags, topic) = (reader.u8()?, &*topic::from_wire(read_text(reader)?));
         let has = |bits: u8| flags & bits != 0;
@@ -314,7 +317,8 @@ pub(super) struct Presence {
     pub(super) connection: Stamp,
     pub(super) will_delay: u32,
     pub(super) will: Option<Envelope>,
-    /// Whether the connection continues a session of another agent, rather than ending it.
+    /// Whether the client connected without Clean Start, so that its session at another agent is
+    /// resumed rather than discarded.
     pub(super) resumes: bool,
 }
 

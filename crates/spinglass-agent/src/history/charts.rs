@@ -10,7 +10,7 @@ use crate::types::iso_8601;
 
 /// The sampling interval of the chart series.
 pub(super) const EVERY: Duration = Duration::from_secs(10);
-/// Maximum number of values of each series: an hour.
+/// The maximum number of samples kept per chart series, which covers one hour.
 const VALUES_MAX: usize = 360;
 
 /// A counter whose rate is charted: the name of the series, and the function that reads the
@@ -40,8 +40,8 @@ pub struct ChartsInfo {
     pub series: BTreeMap<String, Vec<Option<f64>>>,
 }
 
-/// The values of all series at one time; NaN stands for a missing one. Single precision keeps an
-/// hour in 12 KB.
+/// One sample of every chart series, with NaN for a missing value. Using `f32` keeps an hour of
+/// samples within 12 KB.
 type Moment = [f32; SERIES];
 
 #[derive(Debug)]

@@ -13,14 +13,15 @@ use spinglass::{MemberId, Row};
 use crate::json::row_to_json;
 use crate::types::iso_8601;
 
-/// Maximum number of events that are kept: some 2 MB if all their texts are long.
+/// The maximum number of events in the agent's history, which take about 2 MB in the worst case.
 const EVENTS_MAX: usize = 4096;
 /// The maximum number of failed machines that are remembered, each with its last table row of up to
 /// 700 bytes.
 const LOST_MAX: usize = 256;
 /// How long events and records of failed machines are kept.
 const KEPT_FOR: Duration = Duration::from_secs(24 * 3600);
-/// A machine that comes back within this time has restarted. A reboot takes a minute or so.
+/// The time within which a departed machine must rejoin for this to be logged as a restart. A
+/// reboot takes about a minute.
 const RESTART_WITHIN: Duration = Duration::from_secs(120);
 /// Maximum length of an event's detail, in characters: members choose some of these texts.
 const DETAIL_MAX: usize = 200;
@@ -77,7 +78,7 @@ pub struct EventInfo {
 /// complete.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct HistoryInfo {
-    /// Events since this time are complete, in ISO 8601.
+    /// The time since which the event history is complete, in ISO 8601.
     pub begins: String,
     /// The events, oldest first.
     pub events: Vec<EventInfo>,
@@ -251,7 +252,7 @@ impl Log {
         self.begins = self.begins.max(next.unwrap_or(self.begins));
     }
 
-    /// The events that are no older than `from`.
+    /// Returns the recorded events at or after the time `from`, or all events if it is `None`.
     pub(super) fn info(&self, from: Option<SystemTime>) -> HistoryInfo {
         let events = self.entries.iter().filter(|entry| from.is_none_or(|from| entry.at >= from));
         HistoryInfo { begins: iso_8601(self.begins), events: events.map(Entry::info).collect() }
@@ -277,7 +278,7 @@ impl Log {
         self.lost.iter().rev().map(info).collect()
     }
 
-    /// The number of machines that were lost within this time.
+    /// Returns how many machines failed in the period `within` before `now` and have not come back.
     pub(super) fn lost_within(&self, now: SystemTime, within: Duration) -> usize {
         self.lost.iter().filter(|lost| since(lost.since, now) <= within).count()
     }

@@ -36,7 +36,7 @@ const ID_DIGITS: usize = 8;
 /// How many agents must fail to reach a machine before it is logged as `Doubtful`. A single one may
 /// itself be cut off, but suffices in a region of two.
 const WITNESSES: usize = 2;
-/// The attribute with an agent's number of alarms.
+/// The name of the table attribute that holds an agent's number of active alarms.
 const ALARMS: &str = "alarms";
 /// The attribute with the names of agents that an agent cannot reach.
 const UNHEARD: &str = "unheard";

@@ -41,7 +41,8 @@ pub enum Start {
     Current,
     /// Begin with the first change after this revision.
     After(Position),
-    /// Begin with a reset and the current state: the client holds keys of an unknown revision.
+    /// Begin the watch with a reset event and a full snapshot, because the revision of the client's
+    /// cached keys is unknown.
     Reset,
 }
 
@@ -90,7 +91,8 @@ pub enum UpdateKind {
         /// The revision of the deletion.
         revision: u64,
     },
-    /// A snapshot or revision without matching keys. It only advances the revision to resume from.
+    /// A progress notification: a snapshot or revision contained no watched keys, so only the
+    /// watch's resume revision advances.
     Progress,
 }
 
@@ -101,7 +103,8 @@ pub struct Feed {
     must_reset: bool,
     /// The revision that is being delivered.
     revision: Option<Position>,
-    /// The keys of the current event that are still to be returned.
+    /// The key updates from the current store snapshot or revision that the watch has not yet
+    /// returned.
     pending: std::vec::IntoIter<(String, Option<Entry>)>,
     /// The bytes delivered since the feed last yielded to other tasks.
     bytes: usize,

@@ -20,7 +20,8 @@ pub use self::watch::Watch;
 
 /// How long a call to the store may take.
 pub const TIMEOUT: Duration = Duration::from_secs(15);
-/// How long a snapshot may take while the store is available: it may come from another agent.
+/// The timeout for reading a snapshot of the key-value store while it is available. It is long
+/// because the data may come from another agent.
 pub const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The advice appended to the error message of a store write that was not confirmed.
@@ -53,7 +54,8 @@ impl Agent {
         Err(unavailable(store))
     }
 
-    /// Whether the fleet has a store yet, for reads that must neither create one nor wait for it.
+    /// Whether the fleet's key-value store has been created. Lets a reader avoid creating the store
+    /// or waiting for it.
     ///
     /// # Errors
     /// The store exists, but is unavailable.
@@ -65,7 +67,8 @@ impl Agent {
         }
     }
 
-    /// Sets and deletes keys atomically. Returns the revision.
+    /// Atomically sets and deletes several keys in the store, and returns the revision of the
+    /// change.
     ///
     /// # Errors
     /// The write is denied or refused, or its outcome is unknown.
@@ -75,7 +78,7 @@ impl Agent {
         write(store, store.change(changes)).await
     }
 
-    /// Deletes a key. Returns the revision that it had, or 0.
+    /// Deletes a key from the store. Returns the key's last revision, or 0 if it did not exist.
     ///
     /// # Errors
     /// The write is denied or refused, or its outcome is unknown.
@@ -109,9 +112,9 @@ impl Agent {
         read(store, store.locks()).await.map(describe_locks)
     }
 
-    /// Acquires a lock, like [`Store::lock`]. `limit` defaults to no limit if `waits` is set,
-    /// otherwise to [`TIMEOUT`]. A waiting caller gets [`Locked::Busy`] if it passes while the
-    /// store is available.
+    /// Acquires a distributed lock, like [`Store::lock`]. The timeout `limit` defaults to unlimited
+    /// if `waits` is set, and otherwise to [`TIMEOUT`]. A wait that times out while the store is
+    /// available returns [`Locked::Busy`].
     ///
     /// # Errors
     /// The call is denied or refused, or the store is unavailable when the limit passes.

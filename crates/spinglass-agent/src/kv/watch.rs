@@ -17,7 +17,8 @@ pub struct Watch {
     feed: Option<Feed>,
     /// The keys that have been reported to the client as set, and not since as deleted.
     known: BTreeSet<String>,
-    /// The keys that the client knew before a reset, and that have not been in the new state.
+    /// The keys reported before a watch reset that have not yet appeared in the new snapshot. Those
+    /// left at its end are reported as deleted.
     stale: BTreeSet<String>,
     is_in_reset: bool,
 }
@@ -31,7 +32,8 @@ impl Watch {
         Self { store, prefix, feed: None, known, stale, is_in_reset: false }
     }
 
-    /// The next change. `None` once the agent leaves, or the store is replaced.
+    /// Waits for the next change to a watched key. Returns `None` once the agent leaves the fleet
+    /// or the store is replaced.
     pub async fn next(&mut self) -> Option<ChangeInfo> {
         let begin = || Feed::new(&self.store, &self.prefix, Start::Current);
         let feed = self.feed.get_or_insert_with(begin);

@@ -217,7 +217,8 @@ impl Form {
 pub(super) struct Finding {
     pub(super) health: Health,
     pub(super) reason: String,
-    /// Whether the result needs no second probe, because nothing listens on the port.
+    /// Whether this health probe's failure is conclusive without a second probe, because nothing
+    /// listens on the port.
     pub(super) is_certain: bool,
 }
 

@@ -55,7 +55,7 @@ pub struct Declaration {
     /// The number of partitions that the instances share.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub partitions: Option<u16>,
-    /// Instances that hold each partition; 1 by default.
+    /// The replication factor: how many service instances hold each partition; 1 by default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub copies: Option<u8>,
     /// How the copies of a partition are spread over the fleet.
@@ -113,7 +113,8 @@ impl Declaration {
         self.check().complete()
     }
 
-    /// How long a drained service may still get clients.
+    /// Returns the drain period: how long clients may keep arriving after the service starts
+    /// draining.
     #[must_use]
     pub fn drain(&self) -> Duration {
         self.drain.map_or(DRAIN, |drain| drain.0)

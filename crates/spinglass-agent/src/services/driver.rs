@@ -15,8 +15,8 @@ use super::reconciler::{Action, Key, Reconciler, Snapshot, Target};
 use super::saved;
 
 const ALARM: &str = "services";
-/// The initial value of the reconciler's clock. It exceeds the longest TTL, so that restored times
-/// from before the start can be represented.
+/// The initial reading of the service registry's clock. It exceeds the longest TTL, so that
+/// timestamps restored from before a restart are not negative.
 const START: Duration = Duration::from_secs(1 << 32);
 const SAVE_RETRY_INTERVAL: Duration = Duration::from_secs(2);
 

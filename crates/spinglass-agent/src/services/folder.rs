@@ -17,7 +17,7 @@ const SCAN_INTERVAL: Duration = Duration::from_millis(1500);
 const DEBOUNCE: Duration = Duration::from_millis(300);
 /// The number of rescans after which service files that keep changing are applied anyway.
 const DEBOUNCES_MAX: usize = 5;
-/// The maximum size of a file of declarations.
+/// The maximum size of a service declaration file, in bytes.
 const FILE_BYTES_MAX: u64 = 256 << 10;
 /// The maximum number of service declaration files that are read from the folder.
 const FILES_MAX: usize = 200;

@@ -110,7 +110,8 @@ impl HttpCheck {
         Ok(request)
     }
 
-    /// Sends the request to the URL's host, or else to one of the service's addresses.
+    /// Sends the health check's HTTP request to the host in its URL or, if it has only a path, to
+    /// one of the service's addresses.
     pub(super) async fn send(&self, service: &[SocketAddr]) -> Result<Response, Finding> {
         let uri = self.uri().map_err(Finding::failing)?;
         let (host, addresses) = match (uri.authority(), service.first()) {

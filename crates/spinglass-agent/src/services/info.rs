@@ -55,7 +55,7 @@ pub struct LocalServiceInfo {
     pub reason: String,
     /// A description of the service's health check.
     pub check: String,
-    /// The file that declares the service; none if a command did.
+    /// The file that declares the service; `None` if it was registered through the CLI or API.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub declared: Option<String>,
 }

@@ -11,11 +11,11 @@ use std::time::Duration;
 use spinglass::Position;
 
 pub(super) const HOLDS_FOR: Duration = Duration::from_secs(5);
-/// The wait before a lease is taken over: `HOLDS_FOR`, the time limit of `demote`, and a tenth more
-/// for clock drift.
+/// How long a primary's lease must go unrenewed before a standby takes over: the lease's TTL plus
+/// the `demote` hook's timeout, plus 10 % for clock drift.
 const TAKEN_AFTER: Duration = Duration::from_secs(10);
-/// The most time between two lease reads that counts towards a takeover: while the store does not
-/// answer, the holder cannot renew either.
+/// The cap on how much of the time between two lease reads counts towards a standby's takeover
+/// timer. Store outages must not count, since the primary cannot renew during them either.
 const GAP_MAX: Duration = Duration::from_secs(2);
 
 /// The state of a failover group's lease, as read from its key in the store.
@@ -49,8 +49,8 @@ pub(super) struct Rival {
     /// Whether a primary is known to exist or to have existed. If so, a missing lease key does not
     /// mean that this is the group's first election.
     knows_of_primary: bool,
-    /// Whether the store was replaced, and nobody has written the key since. A release in this
-    /// store says nothing about the holder in the previous one.
+    /// Whether the key-value store was replaced and the lease key has not been written since. A
+    /// lease that looks released may then still be held through the old store.
     is_store_new: bool,
 }
 
@@ -89,9 +89,9 @@ impl Rival {
 /// The primary's record of its last successful lease write, from which the lease's expiry follows.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Holder {
-    /// The revision of the holder's last write.
+    /// The store revision at which the primary last wrote its lease.
     pub(super) revision: Position,
-    /// When the holder requested its last write.
+    /// When the primary sent its last successful request to acquire or renew the lease.
     pub(super) asked: Duration,
 }
 
@@ -117,7 +117,8 @@ mod tests {
         /// An in-flight lease write: the revision that it expects, and its outcome once the store
         /// has applied it.
         call: Option<(Holder, Option<Option<Position>>)>,
-        /// The tick until which the service may take writes, unless the instance is paused.
+        /// The simulation tick until which this instance may accept writes as primary, unless it is
+        /// paused.
         serves_until: u32,
         cut_until: u32,
         paused_until: u32,
@@ -171,8 +172,8 @@ mod tests {
         assert_eq!(reads_before_taking(&mut newcomer, Lease::Missing), Some(10));
     }
 
-    /// Three instances are cut off and paused at random, also within calls. Their clocks are far
-    /// apart, and differ in speed by up to 8 %.
+    /// Checks that there are never two primaries while three instances are randomly partitioned and
+    /// paused, even during store calls. Their clocks have large offsets and drift by up to 8 %.
     #[test]
     fn no_two_primaries_in_ten_thousand_seeds() {
         for seed in 0..10_000 {

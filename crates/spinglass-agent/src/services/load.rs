@@ -18,12 +18,13 @@ use spinglass::{Offer, Service, Services};
 
 use super::probe::run;
 
-/// The time limit of a sample of the load.
+/// The timeout for one measurement of a service instance's load.
 const SAMPLE_TIMEOUT: Duration = Duration::from_millis(900);
-/// Seconds over which the load is smoothed.
+/// The time constant, in seconds, of the moving average of a service instance's load.
 const SMOOTHED: f64 = 3.0;
-/// How strongly a weight follows. Loads are published late, and clients learn weights late. With
-/// 0.1 they settle within 20 s, also if both take 10 s, when 0.2 would swing for ever.
+/// The gain (an exponent) of the controller that adapts an instance's weight to its load. Loads and
+/// weights propagate with a delay: at 10 s, 0.1 still settles within 20 s, whereas 0.2 oscillates
+/// forever.
 const POWER: f64 = 0.1;
 /// The smallest factor by which load balancing scales an instance's declared weight. `GREATEST` is
 /// the largest.
@@ -97,7 +98,7 @@ pub(super) struct Balance {
 }
 
 impl Balance {
-    /// The time between two samples.
+    /// The interval between measurements of a service instance's load.
     pub(super) const EVERY: Duration = Duration::from_secs(1);
 
     pub(super) fn new(source: Load, service: &Service) -> Self {
@@ -111,7 +112,7 @@ impl Balance {
         }
     }
 
-    /// Samples the load, and publishes a new weight.
+    /// Measures the service instance's load, and publishes its adjusted load-balancing weight.
     pub(super) async fn step(
         &mut self,
         services: &Services,

@@ -31,8 +31,8 @@ use super::watchdog::{Slots, Watchdog};
 /// The tag of the instance that is the primary.
 pub(super) const PRIMARY: &str = "primary";
 const ALARM: &str = "pack";
-/// The time limit of the `promote` hook. `follow` gets much longer, since it may have to copy a
-/// large database.
+/// The timeout of the `promote` hook, which makes an instance primary. The `follow` hook gets much
+/// longer, since it may have to copy a large database.
 const PROMOTE_TIMEOUT: Duration = Duration::from_secs(120);
 const FOLLOW_TIMEOUT: Duration = Duration::from_secs(24 * 3600);
 /// The delay before retrying a failed hook, and before a former primary campaigns again, so that
@@ -72,7 +72,7 @@ pub(super) enum Work {
 /// group's elections.
 pub(super) struct Player {
     pub(super) name: String,
-    /// The instance's name in the fleet.
+    /// The name that identifies this service instance across the fleet.
     pub(super) own: String,
     /// The name of this agent.
     pub(super) agent: String,
@@ -118,7 +118,7 @@ struct LeaseKey {
 #[derive(Debug, Clone, Copy)]
 struct Tenure {
     holder: Holder,
-    /// Whether the store has refused a renewal.
+    /// Whether the store has refused to renew the primary's lease.
     is_revoked: bool,
     /// Whether the instance was demoted; `None` until that has succeeded or failed.
     is_demoted: Option<bool>,
@@ -145,8 +145,9 @@ impl LeaseKey {
         Ok(Holder { revision, asked })
     }
 
-    /// Renews the lease until the term ends, and releases it if the instance was demoted. Without a
-    /// quorum it keeps trying, so that the next election need not wait once the quorum is back.
+    /// Renews the primary's lease until its term ends, then releases the lease if demotion
+    /// succeeded. Retries while the store has no quorum, so that the next election need not wait
+    /// for the lease to expire.
     async fn keep(self, tenure: Arc<watch::Sender<Tenure>>) {
         let (mut expected, mut is_unsure) = (tenure.borrow().holder.revision, false);
         let mut changes = tenure.subscribe();
@@ -201,7 +202,8 @@ struct Member {
     player: Player,
     key: LeaseKey,
     watchdog: Watchdog,
-    /// The term for which `demote` has yet to succeed.
+    /// The term as primary from which this instance still has to step down, because its `demote`
+    /// hook has not yet succeeded.
     undemoted: watch::Sender<Option<Position>>,
     has_alarm: watch::Sender<bool>,
 }
@@ -239,8 +241,8 @@ impl Member {
         self.clear_alarm();
     }
 
-    /// Demotes the instance if the agent's previous process held the lease: that one's watchdog may
-    /// have been killed, too.
+    /// Demotes the instance if it held the primary's lease before the agent restarted. The watchdog
+    /// that should have demoted it may have been killed along with the agent.
     async fn recover(&self) {
         loop {
             match self.key.read().await {
@@ -382,7 +384,8 @@ impl Member {
         false
     }
 
-    /// Raises the alarm for a failed hook, unless it is about a failed demotion, which is worse.
+    /// Raises the failover alarm for a failed hook. Does nothing while a failed demotion is
+    /// outstanding, so that its more serious alarm is not replaced.
     fn report_failure(&self, hook: &str, failure: &Failure) {
         if self.undemoted.borrow().is_none() {
             let text = format!("{}: the hook `{hook}` {failure}", self.player.name);

@@ -10,8 +10,8 @@ use spinglass::{Assignment, Duty, PartitionHooks, Role, Step};
 use super::hook;
 use super::watchdog::{STOP_TIMEOUT, Slots, Watchdog};
 
-/// The time limit of the `copy` and `drop` hooks. That of `own` is shorter, because others wait for
-/// it.
+/// The timeout of the hooks that copy or delete a partition's data. The `own` hook, which starts
+/// serving a partition, has a shorter one because others wait for it.
 const COPY_WITHIN: Duration = Duration::from_secs(6 * 3600);
 const OWN_WITHIN: Duration = Duration::from_secs(120);
 
@@ -71,7 +71,8 @@ impl PartitionHooks for Moves {
     }
 }
 
-/// Hooks with a watchdog, which releases the partitions if the agent is killed or frozen.
+/// A service's partition hooks, together with a watchdog that releases its partitions if the agent
+/// is killed or frozen.
 pub(super) struct WatchedMoves {
     moves: Moves,
     watchdog: Option<Watchdog>,
@@ -100,7 +101,7 @@ impl PartitionHooks for WatchedMoves {
 /// The assignment of a partitioned service's partitions to servers, as returned to API clients.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AssignmentInfo {
-    /// The assignment's number, which rises with each change.
+    /// The version number of the partition assignment, which increases with each change.
     pub number: u64,
     /// The servers of each partition.
     pub partitions: Vec<Vec<PartitionInfo>>,

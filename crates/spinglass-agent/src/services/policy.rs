@@ -9,7 +9,7 @@ use spinglass::{Instances, PolicyInForce, ServicePolicy, SqlPolicy, ZonePath};
 use super::{InstanceInfo, Question, Weights, describe};
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 
-/// The longest wait until a change is visible at this agent.
+/// How long to wait for a change of a service's weighting policy to become visible at this agent.
 const VISIBLE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// An active service policy: an SQL expression or a program that sets the weights of a service's

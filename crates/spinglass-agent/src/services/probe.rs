@@ -16,13 +16,13 @@ use super::definition::Span;
 use super::http_check::HttpCheck;
 use crate::child::{Child, Cleanup, Output};
 
-/// Bytes of a program's output that are kept.
+/// The maximum number of bytes captured from a health check program's output.
 const OUTPUT_BYTES_MAX: usize = 4096;
 /// The exit code by which a health check command reports a warning rather than a failure.
 const WARNS: i32 = 1;
 
 impl Check {
-    /// Checks a service that listens at one of these addresses.
+    /// Runs one health probe against a service that listens at one of the given addresses.
     pub(super) async fn probe(&self, service: &[SocketAddr]) -> Finding {
         let limit = self.timeout();
         let probe = timeout(limit, async {

@@ -115,7 +115,8 @@ impl Question {
 }
 
 impl PolicyProgram {
-    /// Runs the program after each change of the service's instances, until the node is gone.
+    /// Reruns the policy program to recompute load-balancing weights whenever the service's
+    /// instances change, until the node is dropped.
     pub async fn keep_weighing(self, node: Weak<Node>) {
         let Self { service, command } = self;
         let Some(services) = node.upgrade().map(|node| node.services()) else { return };

@@ -18,7 +18,8 @@ use super::reconciler::Target;
 
 /// The delay before retrying after a service's entry could not be written to the agent's table row.
 const RETRY_INTERVAL: Duration = Duration::from_secs(2);
-/// The time for hooks that demote a primary or release partitions.
+/// How long to wait for the hooks that demote a primary or release partitions when a service
+/// instance steps down.
 const STEP_DOWN_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Handles to the node, service catalogue, store, partitions and disk, shared by the tasks that
@@ -101,8 +102,8 @@ impl<F: Fn(Outcome) + Sync> Publisher<F> {
         }
     }
 
-    /// Waits until a part of the declaration differs from `old`. Returns false once the instance
-    /// is withdrawn.
+    /// Waits until the settings that `part` selects from the service's declaration differ from
+    /// those in `old`. Returns `false` if the instance is deregistered.
     async fn changed<T: PartialEq>(&self, old: &Declaration, part: fn(&Declaration) -> T) -> bool {
         self.target.clone().wait_for(|it| part(&it.declaration) != part(old)).await.is_ok()
     }

@@ -45,7 +45,7 @@ pub enum RegistryError {
     /// The service is declared in this file, and so can only be changed there.
     #[error("{} declares it: change it there", .0.display())]
     Declared(PathBuf),
-    /// There is no such service here.
+    /// No service with this name is registered at this agent.
     #[error(
         "this machine offers no service {0:?}: `spinglass service list --own` shows what it does"
     )]
@@ -53,7 +53,8 @@ pub enum RegistryError {
     /// A health report was sent for a service that has no TTL check.
     #[error("{0} reports nothing itself: declare it with the check ttl:30s for that")]
     Reports(String),
-    /// No longer returned: a slow first check is no reason to refuse a service.
+    /// The service's first health check did not finish in time. This error is no longer returned,
+    /// since a slow check does not prevent registration.
     #[error("its first check does not end")]
     Late,
     /// The change was accepted, but did not appear in the agent's service catalogue before the
@@ -229,7 +230,8 @@ impl Registry {
         self.0.close().await;
     }
 
-    /// Waits until the current state of these instances is visible and saved.
+    /// Waits until the current state of these service instances appears in the service catalogue,
+    /// then saves it to disk.
     async fn commit(&self, keys: &[Key], check_timeout: Duration) -> Result<(), RegistryError> {
         let started = Instant::now();
         for key in keys {

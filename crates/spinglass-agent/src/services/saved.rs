@@ -12,7 +12,7 @@ use super::definition::Declaration;
 use super::reconciler::{Declarations, Key, Marks, Report, Snapshot};
 use crate::atomic_file;
 
-/// The version of the file's format.
+/// The format version of the service registry's state file.
 const FORMAT: u32 = 1;
 /// The state file's permissions: owner only, because the HTTP headers of health checks may hold
 /// secrets.

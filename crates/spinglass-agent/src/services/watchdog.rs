@@ -42,9 +42,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// partitions.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Slots {
-    /// A single slot: the role of primary.
+    /// The watchdog guards a single role: that of the service's primary.
     Primary,
-    /// One slot for each of this many partitions.
+    /// The watchdog guards each of this many partitions separately.
     Partitions(u16),
 }
 
@@ -282,7 +282,7 @@ mod tests {
 
     const LONG: Duration = Duration::from_secs(60);
 
-    /// A file to which the hooks append.
+    /// A file to which the hooks under test append, to record that they ran.
     struct Log(PathBuf);
 
     impl Log {

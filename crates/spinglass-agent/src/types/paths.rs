@@ -16,7 +16,8 @@ pub struct PathInfo {
     /// The fraction of data recently lost on this path, from 0 to 1. It is measured on probes if
     /// little data was sent.
     pub loss: f64,
-    /// The highest delivery rate of late, in bytes per second, if data was sent in the last minute.
+    /// The highest recent delivery rate on this network path, in bytes per second; `None` if no
+    /// data was sent in the last minute.
     pub rate: Option<u64>,
     /// Whether the network path was recently the bottleneck for `rate`. If not, it may be able to
     /// carry more.

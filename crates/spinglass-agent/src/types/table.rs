@@ -11,7 +11,8 @@ use spinglass::{Alarm, Time};
 const ID_DIGITS: usize = 8;
 const ID_DIGITS_MIN: usize = 4;
 
-/// A zone of the table, with its rows and summary.
+/// One zone of the hierarchical membership table, with the rows of its agents or child zones and
+/// their aggregated summary.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct ZoneInfo {
     /// The zone's path in the zone tree, such as `/usa`.
@@ -24,7 +25,8 @@ pub struct ZoneInfo {
     pub summary: Map<String, Json>,
     /// An error message for each summary attribute that could not be computed.
     pub errors: Vec<String>,
-    /// Whether all rows are there; an answer from another agent has a size limit.
+    /// Whether the zone's list of rows is complete. One fetched from another agent may be truncated
+    /// by a size limit.
     pub whole: bool,
 }
 
@@ -98,7 +100,7 @@ impl ZoneInfo {
 }
 
 impl RowInfo {
-    /// The first digits of the row's id, and its address.
+    /// Formats an agent's id prefix and address, to distinguish it from agents of the same name.
     fn which(&self) -> String {
         let id: String = self.member.iter().flat_map(|id| id.chars()).take(ID_DIGITS).collect();
         let contacts = self.attributes.get("contacts").and_then(Json::as_array);
@@ -147,7 +149,7 @@ pub struct HostsInfo {
     pub whole: bool,
     /// Upper bound for the age of the oldest row, in seconds.
     pub age: f64,
-    /// The number of zones that were asked.
+    /// The number of zones to which the query was sent.
     pub asked: u32,
     /// The number of queried zones that answered.
     pub answered: u32,
@@ -156,7 +158,7 @@ pub struct HostsInfo {
     /// The number of zones that were skipped because their summaries show that no host there can
     /// match.
     pub ruled_out: u32,
-    /// Whether an answer was cut off because of its size.
+    /// Whether any zone's response to the query was truncated at the size limit.
     pub cut: bool,
 }
 
@@ -171,7 +173,8 @@ pub struct SummaryInfo {
     pub sql: String,
     /// The function's cost, in evaluation steps per input row.
     pub steps_per_row: u32,
-    /// Seconds until the function ends; `None` if it stays until it is removed.
+    /// Seconds until the installed summary function expires; `None` if it stays until it is
+    /// removed.
     pub seconds_left: Option<u64>,
 }
 
@@ -234,7 +237,7 @@ pub struct TopicInfo {
     /// The share of the topic's messages that the agent subscribes to, from 0 (none) to 1 (all).
     #[serde(default)]
     pub rating: f64,
-    /// The number of members whose messages on the topic have recently come here.
+    /// The number of members from which this agent has recently received messages on the topic.
     pub senders: usize,
     /// Messages published here since the agent started.
     pub messages_published: u64,
@@ -244,11 +247,12 @@ pub struct TopicInfo {
     pub messages_delivered: u64,
     /// Bytes of the messages delivered here.
     pub bytes_delivered: u64,
-    /// Packets from other members, to deliver or to forward.
+    /// The number of the topic's packets received from other members, whether for local delivery or
+    /// for forwarding.
     pub packets_received: u64,
     /// Bytes of the packets received from other members.
     pub bytes_received: u64,
-    /// Packets that were given up as lost.
+    /// The number of the topic's packets that this agent missed and stopped trying to recover.
     pub packets_lost: u64,
 }
 

@@ -10,7 +10,7 @@ use socket2::{Domain, Protocol, Socket, Type};
 
 use crate::member::protocol::Setup;
 
-/// The way in which packets spread, as an option.
+/// The command-line choice between IP multicast and unicast trees.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Mode {
     /// IP multicast if it works here, else trees

@@ -25,12 +25,12 @@ use crate::statistics::Histogram;
 
 /// The maximum number of root zone snapshots that the controller keeps.
 const ROOTS_MAX: usize = 4096;
-/// Maximum number of reports that may wait for the controller.
+/// The capacity of the queue of member reports that the benchmark controller has yet to read.
 const REPORTS_MAX: usize = 4096;
-/// How long a member may take to start, or to report its counts.
+/// The timeout for a benchmark member to start, or to report its statistics.
 const START_TIME: Duration = Duration::from_secs(20);
-/// How long all members may take to know one another: with half of all packets lost, 32 of them
-/// need some 40 s.
+/// The timeout for all benchmark members to discover one another. At 50 % packet loss, 32 members
+/// need about 40 s.
 const MEET_TIME: Duration = Duration::from_secs(120);
 /// The delay between announcing a new measurement step and its first time bin, so that every member
 /// can read the command.
@@ -43,10 +43,10 @@ const TICKS_PER_SECOND: f64 = 100.0;
 /// The executable that member processes run.
 #[derive(Debug, Clone, Default)]
 pub enum Program {
-    /// The `member` command of the running program.
+    /// Member processes run the current executable's `member` subcommand.
     #[default]
     Own,
-    /// The `member` command of another program of this package.
+    /// Member processes run the `member` subcommand of another executable of this package.
     Ours(PathBuf),
     /// The executable of a third-party system's benchmark member, run without a subcommand.
     Theirs(PathBuf),
@@ -68,7 +68,8 @@ impl Program {
     }
 }
 
-/// Checks that another system's member can be started, before a measurement of minutes begins.
+/// Checks that a third-party system's benchmark executable exists, so that a long measurement does
+/// not fail midway.
 ///
 /// # Errors
 /// There is no such program.
@@ -121,7 +122,7 @@ impl Launcher {
     }
 }
 
-/// One member's process.
+/// The child process that runs one demo or benchmark member.
 #[derive(Debug)]
 struct Member {
     child: Child,
@@ -146,7 +147,8 @@ pub struct Processes {
     about: Option<About>,
     /// The latest snapshots of the table's root zone from the observing member, oldest first.
     roots: Vec<Root>,
-    /// The last change of the table by each member: its index, and the time.
+    /// When each member last changed its membership table row, as pairs of member index and time in
+    /// nanoseconds.
     changes: Vec<(usize, u64)>,
 }
 
@@ -340,7 +342,7 @@ impl Processes {
         self.members.len()
     }
 
-    /// The largest datagram that the members make, in bytes.
+    /// Returns the maximum size of the datagrams that the members send, in bytes.
     pub const fn datagram_bytes(&self) -> usize {
         self.datagram_bytes
     }
@@ -366,7 +368,7 @@ impl Processes {
         self.members.iter().map(|member| &member.progress)
     }
 
-    /// The newest progress of each member, and when it was reported.
+    /// Returns each benchmark member's latest progress report, and when it arrived.
     pub fn progress_with_times(&self) -> impl Iterator<Item = (&Progress, Instant)> {
         self.members.iter().map(|member| (&member.progress, member.progress_at))
     }
@@ -383,7 +385,8 @@ impl Processes {
         &self.roots
     }
 
-    /// When a member last changed something in the table, since [`Self::forget_changes`].
+    /// Returns when `member` last changed its membership table row, if it has since
+    /// [`Self::forget_changes`].
     pub fn change_of(&self, member: usize) -> Option<u64> {
         self.changes.iter().find(|(other, _)| *other == member).map(|(_, at_ns)| *at_ns)
     }
@@ -393,7 +396,7 @@ impl Processes {
         self.changes.clear();
     }
 
-    /// Gives one member a command.
+    /// Sends a controller command to one member process.
     ///
     /// # Errors
     /// The member has ended.
@@ -403,7 +406,7 @@ impl Processes {
         member.write_line(&line).await.with_context(|| format!("member {index} has ended"))
     }
 
-    /// Gives every member a command.
+    /// Sends a controller command to every member process.
     ///
     /// # Errors
     /// A member has ended.
@@ -472,8 +475,8 @@ impl Processes {
         Ok(found.into_iter().map(|(_, published)| published).collect())
     }
 
-    /// Waits until every member has reported that its root shows the watched value. Returns the
-    /// time of the last such report, on the machine's monotonic clock.
+    /// Waits until every member reports the watched value in its root zone's summary. Returns the
+    /// monotonic time at which the last one saw it.
     ///
     /// # Errors
     /// A member does not report it within `limit`.
@@ -600,7 +603,7 @@ impl Processes {
         self.members.iter().filter_map(|member| resident(member.pid)).collect()
     }
 
-    /// Ends every member and waits until it is gone.
+    /// Stops all member processes, and waits until they have exited.
     pub async fn end(mut self) {
         for member in &mut self.members {
             // The process may have ended already.
@@ -633,7 +636,7 @@ pub fn set_stopped(pid: Pid, stopped: bool) {
 pub struct Resident {
     /// The process's total resident memory.
     pub bytes: u64,
-    /// Memory that no file backs; the program's code is not part of it.
+    /// The process's anonymous memory, which excludes file-backed pages such as its code.
     pub private_bytes: u64,
 }
 

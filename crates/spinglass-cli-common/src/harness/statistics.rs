@@ -5,7 +5,8 @@ pub fn mean(samples: &[f64]) -> f64 {
     if samples.is_empty() { 0.0 } else { samples.iter().sum::<f64>() / samples.len() as f64 }
 }
 
-/// The median of `samples`, the upper one of two; 0 for none.
+/// Returns the median of `samples`: the upper middle value for an even count, and 0 if there are
+/// none.
 pub fn median(mut samples: Vec<f64>) -> f64 {
     samples.sort_by(f64::total_cmp);
     samples.get(samples.len() / 2).copied().unwrap_or(0.0)
@@ -25,7 +26,7 @@ pub fn coefficient_of_variation(samples: &[f64]) -> f64 {
 /// The histogram's precision: the bits kept below a value's highest set bit, so that a bucket spans
 /// at most 1/64 of its value.
 const FINE_BITS: u32 = 6;
-/// The number of buckets for 64-bit values.
+/// The number of histogram buckets needed to cover all 64-bit values.
 const BUCKETS: u32 = (64 - FINE_BITS + 1) << FINE_BITS;
 
 /// A compact histogram of durations in nanoseconds, exact to 1.6 %.
@@ -45,7 +46,7 @@ impl Histogram {
         histogram
     }
 
-    /// Counts per bucket, empty ones left out.
+    /// Returns the histogram's non-empty buckets with their counts.
     pub fn buckets(&self) -> Vec<(u32, u64)> {
         let full = (0..).zip(&self.buckets).filter(|(_, count)| **count > 0);
         full.map(|(bucket, count)| (bucket, *count)).collect()

@@ -26,7 +26,8 @@ use crate::ports;
 use crate::socket::client::Client;
 use crate::socket::protocol::{Answer, Request, StoreStatus};
 
-/// The receive buffer that the runtime asks the system for. A smaller one loses packets of bursts.
+/// The socket receive buffer size that a node requests from the kernel. A smaller buffer drops
+/// packets during bursts.
 const RECEIVE_BUFFER_BYTES: u64 = 4 << 20;
 /// The open-file limit below which `doctor` warns. An agent with its listeners enabled may need
 /// this many descriptors.
@@ -105,7 +106,7 @@ const OVERLOAD_CAUSES: [(&str, &str, &str); 3] = [
     ),
 ];
 
-/// Options of `doctor`.
+/// Command-line options of `spinglass doctor`, which diagnoses this machine and its agent.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

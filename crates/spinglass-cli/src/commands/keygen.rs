@@ -12,7 +12,7 @@ use spinglass_doors::mqtt;
 use super::ca;
 use crate::output::{Format, Verdict};
 
-/// Options of `keygen`.
+/// Command-line options of `spinglass keygen`, which generates keys and password hashes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -10,7 +10,7 @@ use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, DirectiveRequest, Request};
 
-/// Commands for link keys.
+/// The subcommands of `spinglass keys`, which manage the key that encrypts traffic between members.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "\
 Examples:

@@ -20,7 +20,7 @@ const ALL_TIMEOUT_MS: u16 = 8000;
 /// versions.
 const NAMES_MAX: usize = 5;
 
-/// Options of `members`.
+/// Command-line options of `spinglass members`, which lists the fleet's members.
 #[derive(Debug, Args)]
 pub(crate) struct Members {
     /// Also list other regions, and this region's machines that have failed in the last 24 hours
@@ -115,7 +115,8 @@ impl Client {
         }
     }
 
-    /// A function from member ids to names. Other regions are asked only if one of `ids` needs it.
+    /// Returns a function that maps member ids to machine names. Other regions are queried only if
+    /// one of `ids` is not found in the local region.
     pub(super) async fn names(&self, ids: &[&str]) -> impl Fn(&str) -> String + use<> {
         let mut names = BTreeMap::new();
         for within_ms in [None, Some(NAMES_TIMEOUT.as_millis() as u16)] {

@@ -16,7 +16,7 @@ use crate::socket::protocol::{Answer, Request};
 /// The maximum bytes of an event handler's output that `spinglass on` prints.
 const PRINTED_BYTES_MAX: usize = 1 << 20;
 
-/// Options of `on`.
+/// Command-line options of `spinglass on`, which runs a program for each selected event.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -11,7 +11,7 @@ use spinglass_core::rules::{Action, Rule};
 
 use crate::output::{Format, Verdict};
 
-/// The commands of `policy`.
+/// The subcommands of `spinglass policy`, which show and test access rules.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "\
 A policy is a list of rules over members' names. The first rule that matches a member and an

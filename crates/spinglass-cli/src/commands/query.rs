@@ -13,7 +13,7 @@ use crate::values::shown;
 /// The largest allowed value of `query --within`, the time to wait for zones to answer.
 const WITHIN_SECONDS_MAX: f64 = 60.0;
 
-/// Options of `query`.
+/// Command-line options of `spinglass query`, which runs an SQL query over the fleet's hosts.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -20,7 +20,7 @@ use crate::join::forms;
 use crate::logs::Logging;
 use crate::output::{Format, Verdict};
 
-/// Options of `relay`.
+/// Command-line options of `spinglass relay`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 A member whose firewall lets out nothing but TCP connections to port 443 is reached through a relay:

@@ -16,7 +16,8 @@ use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, DirectiveInfo, DirectiveRequest, Hex, Request};
 use crate::values::pattern;
 
-/// Responses to an attack.
+/// The subcommands of `spinglass respond`: fleet-wide incident response actions, such as revoking
+/// or quarantining members.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "\
 Examples:
@@ -100,7 +101,8 @@ lost. No member accepts anything older from then on. Directives stay in force.")
     },
 }
 
-/// On or off.
+/// The argument of `respond trees`: whether to force all members to use unicast trees instead of IP
+/// multicast.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Switch {
     /// Use only unicast trees

@@ -41,7 +41,8 @@ impl Keys {
         Ok(Self { token: token(settings)?, access: Access { users, tls } })
     }
 
-    /// Whether SQL clients need TLS, and a password or a certificate.
+    /// Whether the SQL server requires both TLS and client authentication, by password or
+    /// certificate.
     pub(super) const fn are_strict(&self) -> bool {
         self.access.users.is_some() && self.access.tls.is_some()
     }

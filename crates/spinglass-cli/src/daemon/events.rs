@@ -40,13 +40,14 @@ pub(crate) enum EventKind {
     MemberFailed,
     /// A message has come on this topic, or on one that matches this pattern.
     Topic(String),
-    /// Like `Topic`, for a script that expects Serf's user event.
+    /// A message has arrived on this topic, and is passed to the handler script as a Serf user
+    /// event.
     User(String),
 }
 
 impl EventKind {
-    /// Maps `User` to the equivalent `Topic`, the form that agents of all releases understand and
-    /// use in event ids.
+    /// Converts a Serf-style `User` event kind to the equivalent `Topic` kind, which all agent
+    /// versions understand and use in event ids.
     pub(crate) fn canonical(&self) -> Self {
         match self {
             Self::User(topic) => Self::Topic(topic.clone()),
@@ -123,7 +124,7 @@ impl Machine {
 pub(crate) struct HandlerEvent {
     #[serde(rename = "occasion")]
     pub(crate) kind: EventKind,
-    /// A name of the event that is the same at all agents.
+    /// The event's identifier, which is the same at all agents.
     pub(crate) id: String,
     /// The machine that the event concerns; for a message, the local machine.
     pub(crate) machine: Machine,

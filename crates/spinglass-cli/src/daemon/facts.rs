@@ -13,9 +13,10 @@ use tokio::time::{Instant, MissedTickBehavior, interval_at, timeout};
 
 use super::fleet::Fleet;
 
-/// The share of memory in use is rounded to a multiple of 1 / `MEMORY_PARTS`.
+/// The number of steps to which the published fraction of used memory is rounded.
 const MEMORY_PARTS: f64 = 50.0;
-/// Below [`LOAD_HIGH`], the load is rounded to a multiple of 1 / `LOAD_PARTS`.
+/// The number of steps per unit to which the published load average is rounded while it is below
+/// [`LOAD_HIGH`].
 const LOAD_PARTS: f64 = 10.0;
 /// The load average at and above which the published value is rounded to a whole number.
 const LOAD_HIGH: f64 = 10.0;

@@ -19,8 +19,9 @@ use super::facts::publish_fact;
 
 /// The name of the default summary function.
 pub(crate) const NAME: &str = "fleet";
-/// The SQL of the default summary function. It rounds load and memory use to 5 % of capacity.
-/// Several agents of a region publish the same `down` count, so it is summed only across zones.
+/// The SQL that aggregates each zone's health and resource use by default, with load and memory
+/// rounded to 5 % of capacity. Failed machines are summed only across zones, since several agents
+/// of a region report the same count.
 pub(crate) const SQL: &str = "\
 SELECT COALESCE(SUM(fleet_down), MAX(CASE WHEN down > 0 THEN down END), 0) AS fleet_down, \
 SUM(COALESCE(fleet_alarms, CASE WHEN alarms > 0 THEN 1 ELSE 0 END)) AS fleet_alarms, \
@@ -53,8 +54,8 @@ impl Fleet {
         Self { recorder, published: [(ALARMS, Value::Null), (DOWN, Value::Null)] }
     }
 
-    /// Offers the default summary function for installation, and publishes the `alarms` and `down`
-    /// attributes if they have changed.
+    /// Proposes the default fleet-wide summary function for installation, and publishes this
+    /// agent's counts of alarms and failed machines if they have changed.
     pub(crate) async fn publish(&mut self, node: &Node, agent: &Agent) {
         let table = node.table();
         // The group's rules may forbid both.

@@ -32,7 +32,7 @@ const LOGGED_BYTES_MAX: usize = 4096;
 /// The keyword in a handler's event list that makes only one machine run it per event.
 const ONCE: &str = "once";
 
-/// A program, and the events at which it runs.
+/// An event handler: a user's command, and the kinds of events that trigger it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Handler {
     kinds: Vec<EventKind>,

@@ -18,7 +18,8 @@ fn address(text: &str) -> Result<SocketAddr> {
     forms::socket_address(text, METRICS_PORT)
 }
 
-/// Options for the console's origins, and the addresses beyond loopback.
+/// The agent's command-line options for remote HTTP access: the web console's reverse proxy
+/// origins, and non-loopback listen addresses.
 #[derive(Debug, Args)]
 pub(super) struct HttpOptions {
     /// An origin at which a reverse proxy serves the console, such as https://fleet.example.org;

@@ -61,8 +61,8 @@ impl AgentOptions {
         self.join.run_as_agent();
     }
 
-    /// Starts the tasks that write to the agent's row (facts about the machine, attributes from the
-    /// user's programs), send traces, and log events.
+    /// Spawns the agent's reporting tasks, which publish machine facts and user-supplied attributes
+    /// in its table row, export traces, and log events.
     async fn spawn_reporters(&self, node: &Arc<Node>, agent: &Agent, tasks: &mut JoinSet<()>) {
         if !self.no_facts {
             // Done once before the agent reports that it has started, so that its row has these
@@ -134,8 +134,9 @@ const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// The interval between readiness checks.
 const READY_POLL: Duration = Duration::from_millis(100);
 
-/// Reports to systemd that the agent is ready, if it waits for that, so that `systemctl restart`
-/// returns only when the next machine may be restarted.
+/// Notifies systemd of readiness once the store and the MQTT broker have caught up, or after a
+/// timeout. In a rolling restart, `systemctl restart` then blocks until the next machine may be
+/// restarted.
 async fn notify_ready(store: Store, broker: Option<Broker>) {
     let caught_up = async {
         while !store.is_ready() || broker.as_ref().is_some_and(|it| !it.is_ready()) {

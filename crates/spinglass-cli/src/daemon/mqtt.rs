@@ -18,8 +18,8 @@ use super::mqtt_options::{Listener, MqttOptions};
 /// The TCP listen backlog, sized so that all MQTT clients can reconnect at once. The system may
 /// lower it (`net.core.somaxconn`).
 const BACKLOG: u32 = 32_768;
-/// How long agent startup waits for the MQTT ports to accept connections. In a fleet with other
-/// agents, they open later.
+/// How long agent startup waits for the MQTT ports to accept connections. An agent with peers must
+/// sync with them first, so its ports open after startup.
 const OPEN_TIMEOUT: Duration = Duration::from_millis(300);
 /// The file descriptors that MQTT leaves to the rest of the agent.
 const RESERVED_FILES: usize = 2048;

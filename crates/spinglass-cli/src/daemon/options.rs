@@ -21,7 +21,7 @@ use crate::logs::Logging;
 use crate::socket::client::Client;
 use crate::{duration, ports, values};
 
-/// Options of `agent`.
+/// Command-line options of `spinglass agent`, which runs the daemon.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -163,7 +163,7 @@ pub(crate) struct AgentOptions {
     pub(super) logging: Logging,
     #[command(flatten)]
     pub(super) client: Client,
-    /// The values that all options were given.
+    /// The raw values of all agent options at startup, kept to detect changes on a reload.
     #[arg(skip)]
     pub(super) given: GivenValues,
 }

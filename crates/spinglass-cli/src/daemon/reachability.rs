@@ -20,8 +20,9 @@ pub(crate) const UNHEARD: &str = "unheard";
 const NAMES_MAX: usize = 8;
 /// The interval between checks for agents from which no packets arrive.
 const EVERY: Duration = Duration::from_secs(10);
-/// Seconds of silence per agent of the region that mark a path as blocked. In a region of n agents,
-/// silence for 15 n rounds of 1 s happens by chance with a probability of exp(-30).
+/// The seconds without packets from a peer, per agent in the region, after which the network path
+/// counts as blocked. Among n agents gossiping once a second, 15 n seconds of silence occur by
+/// chance with probability exp(-30).
 const SECONDS_PER_AGENT: u64 = 15;
 /// The minimum time without packets from an agent before its path counts as blocked, to allow for
 /// process pauses and packet loss.
@@ -57,7 +58,8 @@ async fn unheard(node: &Node) -> Result<Value, TableError> {
     Ok(if names.is_empty() { Value::Null } else { Value::list(names) })
 }
 
-/// The time since the first packet to an address, and since the last one from it.
+/// The traffic history of one peer address: how long ago the first packet was sent to it, and the
+/// last one was received from it.
 #[derive(Debug)]
 struct Path {
     sent: Duration,

@@ -22,7 +22,8 @@ use crate::ports::{self, Both};
 /// DNS name limit.
 const DOMAIN_BYTES_MAX: usize = 120;
 
-/// Options for services.
+/// The agent's command-line options for service discovery: definition files, weighting policies and
+/// DNS.
 #[derive(Debug, Args)]
 pub(super) struct ServiceOptions {
     /// A directory of .toml files that define this machine's services; it is reloaded when it

@@ -39,7 +39,8 @@ const COMMENT_COLUMNS: usize = 90;
 /// An agent's settings after merging the command line, the environment and the settings file.
 #[derive(Debug)]
 pub(crate) struct Completed {
-    /// The values of all options.
+    /// The parsed values of all options, merged from the command line, the environment and the
+    /// settings file.
     pub(crate) matches: ArgMatches,
     /// The initial row attributes from the settings file's `[attributes]` table.
     pub(crate) attributes: Vec<(String, Value)>,

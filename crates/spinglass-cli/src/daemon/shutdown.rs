@@ -13,8 +13,8 @@ use spinglass_agent::services::Registry;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-/// How long MQTT and services may take to stop after a signal. With the store's handover (20 s) and
-/// leaving, this fits into [`crate::ending::STOP_TIMEOUT`].
+/// How long the MQTT server and local services may take to stop after a signal. It leaves enough of
+/// [`crate::ending::STOP_TIMEOUT`] to hand over the store (20 s) and leave the fleet.
 const SERVICES_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long the node may take to send waiting messages and to announce that it leaves.
 const GOOD_BYE_TIMEOUT: Duration = Duration::from_secs(4);
@@ -25,13 +25,15 @@ pub(super) struct Parts {
     pub(super) store: Store,
     pub(super) registry: Registry,
     pub(super) mqtt: Option<super::mqtt::Running>,
-    /// Handlers, front ends and other tasks.
+    /// The agent's background tasks, such as event handlers and API servers, which are aborted at
+    /// shutdown.
     pub(super) tasks: JoinSet<()>,
 }
 
 impl Parts {
-    /// Stops the agent. After a signal the time is limited, since a service manager is waiting,
-    /// and the agent is expected back, so it may keep its vote in the store.
+    /// Stops the agent's components in order. A stop caused by a signal has a time limit, since a
+    /// service manager is waiting. The agent is then expected to restart, so it may remain a voter
+    /// in the store.
     pub(super) async fn stop(mut self, was_signalled: bool) -> Result<()> {
         let start = Instant::now();
         if let Some(mqtt) = self.mqtt {

@@ -119,7 +119,8 @@ fn settings(state: watch::Receiver<State>, knobs: watch::Sender<Knobs>) -> http:
     }
 }
 
-/// The state of the running experiment.
+/// The state of the interactive console demo: its adjustable parameters, paused members and
+/// throughput samples.
 struct Lab {
     begun: Instant,
     knobs: Knobs,

@@ -65,7 +65,7 @@ struct Counters {
 
 #[derive(Debug)]
 struct Datagram {
-    /// The proxy socket of the datagram's sender.
+    /// The proxy socket that represents the datagram's sender on the emulated wide-area link.
     from: Arc<UdpSocket>,
     to: SocketAddr,
     bytes: Vec<u8>,
@@ -99,7 +99,8 @@ impl Continents {
         )
     }
 
-    /// Starts the links and the members, and waits until all members know one another.
+    /// Starts the emulated wide-area links and the demo's member processes, and waits until all
+    /// members have discovered one another.
     pub(super) async fn start(count: usize, setup: &Setup) -> Result<(Self, Processes)> {
         let (proxies, advertised) = bind(count)?;
         // A member reports only the address that it advertises, so its own port is chosen here.

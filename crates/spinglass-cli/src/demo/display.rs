@@ -7,7 +7,7 @@ use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use crate::member::protocol::Progress;
 use crate::output::Format;
 
-/// The interval between lines if the output is not a terminal.
+/// The interval between the demo's progress lines when the output is not a terminal.
 const PLAIN_INTERVAL: Duration = Duration::from_secs(3);
 
 /// A live display of the members' progress.
@@ -38,8 +38,8 @@ impl Display {
         Self { bar, pieces, sleeping, last: now, last_delivered: 0, last_plain: now, format }
     }
 
-    /// Shows the members' newest progress, in their order; the first member is the sender. `root`
-    /// is the table's root as a line of text.
+    /// Updates the demo's display with each member's latest progress; the first member is the
+    /// sender. `root` is a one-line summary of the membership table's root zone.
     pub(crate) fn show<'a>(&mut self, members: impl Iterator<Item = &'a Progress>, root: &str) {
         let members: Vec<&Progress> = members.collect();
         let receivers = members.get(1..).unwrap_or_default();

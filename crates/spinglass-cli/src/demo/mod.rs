@@ -34,7 +34,7 @@ use sample::Sample;
 use scale::Capacity;
 use table::TablePart;
 
-/// Options of `demo`.
+/// Command-line options of `spinglass demo`, which streams a file to many local processes.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -121,7 +121,8 @@ const ROUND_MS: u64 = 250;
 /// How long the demo waits for the first line of piped standard input before treating it as empty.
 const SILENT_INPUT: Duration = Duration::from_secs(1);
 
-/// The file to stream, its division into pieces, and their rate.
+/// The demo's streaming plan: the file to send, the size and number of its chunks, and the send
+/// rate.
 #[derive(Debug)]
 pub(crate) struct Stream {
     file: PathBuf,

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 /// The data of the plot: messages per second in successive bins.
 #[derive(Debug, Clone)]
 pub(crate) struct Throughput {
-    /// Seconds per bin.
+    /// The length of each time bin in the throughput plot, in seconds.
     pub(crate) bin_seconds: f64,
     /// The sender's target rate, in messages per second.
     pub(crate) offered: f64,
@@ -21,7 +21,7 @@ pub(crate) struct Throughput {
 }
 
 impl Throughput {
-    /// The top of the vertical axis.
+    /// Returns the upper limit of the throughput plot's vertical axis: 10 % above the highest rate.
     fn top(&self) -> f64 {
         let largest = self.healthy_range.iter().map(|(_, most)| *most);
         let largest = largest.chain(self.sleepers.iter().copied()).fold(self.offered, f64::max);

@@ -20,8 +20,8 @@ const PER_MEMBER: f64 = 1000.0;
 /// The estimated cost of delivering one message, expressed in datagrams of the capacity
 /// measurement.
 const PER_DELIVERY: f64 = 30.0;
-/// The share of the measured rate that the demo may need: the rest is for peaks, and for other
-/// processes.
+/// The fraction of the machine's measured datagram throughput that the demo may use. The rest is
+/// headroom for bursts and other processes.
 const SHARE: f64 = 0.5;
 /// The demo sizes (member and message counts) to choose from, largest first.
 const SCALES: [Scale; 4] = [
@@ -41,7 +41,7 @@ pub(super) struct Scale {
 }
 
 impl Scale {
-    /// The largest size, for a demo that does not measure the machine.
+    /// Returns the largest demo size, which is used when the machine's capacity is not measured.
     pub(super) const fn largest() -> Self {
         SCALES[0]
     }

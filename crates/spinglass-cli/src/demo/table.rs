@@ -36,7 +36,8 @@ struct Change {
     rounds: Option<f64>,
 }
 
-/// The results of the demo's table phase.
+/// The demo's measurements of how quickly load changes propagate to the root of the membership
+/// table.
 #[derive(Debug, Clone, Serialize)]
 pub(crate) struct TableReport {
     round_ms: u64,
@@ -55,8 +56,8 @@ pub(crate) struct TablePart {
     installer: usize,
     machine: usize,
     installed: bool,
-    /// The time of each change so far, on the machine's monotonic clock; `None` until the member
-    /// reports it.
+    /// When each of the demo's load changes was applied, on the machine's monotonic clock; `None`
+    /// until the changing member has confirmed it.
     made: Vec<Option<u64>>,
 }
 

@@ -4,16 +4,16 @@
 use super::{Join, ReplyPortsMode};
 
 impl Join {
-    /// Sets the region to `/`, unless an option or a certificate gives another one: an agent does
-    /// not join the group of another agent on this machine.
+    /// Defaults the region to `/` unless an option or a certificate sets one. This keeps a new
+    /// agent from joining the group of another agent on the same machine.
     pub(crate) fn default_to_root_region(&mut self) {
         if self.region.is_empty() && self.certificate.is_none() {
             self.region = "/".into();
         }
     }
 
-    /// Marks the member as an agent, which never yields its port and saves its identity key
-    /// whenever it has state, since the store's log is useless after a restart without it.
+    /// Marks the member as an agent (daemon), which never gives up its port. An agent with
+    /// persistent state also saves its identity key, which the store's log needs after a restart.
     pub(crate) const fn run_as_agent(&mut self) {
         self.is_agent = true;
     }

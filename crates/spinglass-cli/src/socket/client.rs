@@ -42,7 +42,7 @@ pub(crate) enum Connected<T> {
     Agent(T),
     /// An agent is listening, but its release is too old to support subscribe and publish streams.
     Older,
-    /// No agent listens.
+    /// No agent is listening on the local socket.
     NoAgent,
 }
 
@@ -65,7 +65,8 @@ impl Client {
         Ok(self.connect().await?.map_or_else(|| self.socket(), |(_, socket)| Socket(socket)))
     }
 
-    /// The socket that a crashed agent has left behind. One that stops cleanly removes it.
+    /// Returns the stale socket file of a crashed agent, if any. An agent that stops cleanly
+    /// removes its socket.
     pub(crate) fn stale_socket(&self) -> Option<PathBuf> {
         self.places().iter().find(|socket| socket.exists()).map(|socket| socket.path().into())
     }
@@ -226,8 +227,8 @@ impl Subscription {
     }
 }
 
-/// A stream of messages to an agent. Keeps the messages that the agent has not acknowledged, to
-/// send them again if the agent goes.
+/// A connection for publishing messages through an agent. It keeps unacknowledged messages, so that
+/// they can be resent after a disconnection.
 #[derive(Debug)]
 pub(crate) struct Publisher {
     answers: BufReader<Chain<Cursor<Vec<u8>>, OwnedReadHalf>>,
@@ -241,10 +242,10 @@ pub(crate) struct Publisher {
     flushed: Option<u64>,
 }
 
-/// An agent's answer to the messages sent to it.
+/// The agent's feedback on a publish stream: an acknowledgement, completion or disconnection.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Ack {
-    /// The agent has accepted some messages.
+    /// The agent has acknowledged more of the published messages.
     Accepted,
     /// The publish stream has finished: the agent has accepted every message for sending.
     Done,
@@ -355,7 +356,8 @@ pub(crate) struct Client {
     /// The agent's socket [default: $SPINGLASS_SOCKET, or one per user]
     #[arg(long, value_name = "FILE", env = "SPINGLASS_SOCKET", hide_env = true)]
     pub(crate) socket: Option<PathBuf>,
-    /// The suffix of a companion's socket, which is meant in place of the agent's.
+    /// A suffix appended to the agent's socket path to reach another local process instead, such as
+    /// the ad hoc node.
     #[arg(skip)]
     suffix: Option<&'static str>,
 }

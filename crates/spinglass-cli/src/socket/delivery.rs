@@ -24,7 +24,7 @@ pub(crate) enum Form {
 }
 
 impl Form {
-    /// Writes a message in this form.
+    /// Writes a message's payload to `out` in this output format.
     pub(crate) fn write(self, payload: &[u8], out: &mut impl Write) -> io::Result<()> {
         match self {
             Self::Raw => return out.write_all(payload),

@@ -108,7 +108,8 @@ impl Socket {
         }
     }
 
-    /// Asks the agent to leave. Returns whether its process has ended within this time.
+    /// Asks the agent to leave the fleet and stop. Returns whether its process exited before the
+    /// timeout `within`.
     pub(crate) async fn leave(&self, within: Duration) -> Result<bool> {
         let mut stream = self.connect().await?;
         self.call_on(&mut stream, &Request::Leave).await?;
@@ -141,7 +142,7 @@ async fn exchange(stream: &mut UnixStream, request: &Request) -> Result<Answer> 
         .context("the agent's answer makes no sense: is it of this version?")
 }
 
-/// The error for an answer that does not fit the request.
+/// Returns the error for an agent response whose type does not match the request.
 pub(crate) fn unexpected() -> anyhow::Error {
     anyhow!("the agent answered something else than was asked: is it of this version?")
 }

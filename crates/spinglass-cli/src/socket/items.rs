@@ -19,7 +19,8 @@ use crate::error::{Code, Failure};
 /// KiB each, escaped.
 pub(crate) const BATCH_MAX: usize = 256;
 
-/// The result of a write: `false` for the deletion of an item that the agent did not hold.
+/// The result of putting or deleting an item (a keyed record that expires): `false` if the item to
+/// delete did not exist.
 pub(crate) type Written = Result<bool, Failure>;
 
 /// Selects items (keyed records that expire) by topic name or pattern, and by an optional
@@ -31,7 +32,8 @@ pub(crate) struct Selection {
 }
 
 impl Client {
-    /// Applies writes in order, in batches. A refused write does not stop the others.
+    /// Sends item puts and deletes to the agent in order, in batches. A refused write does not stop
+    /// the others.
     pub(crate) async fn write_items(&self, writes: &[ItemWrite]) -> Result<Vec<Written>> {
         let mut results = Vec::new();
         for batch in writes.chunks(BATCH_MAX) {

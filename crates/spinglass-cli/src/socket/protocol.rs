@@ -67,20 +67,21 @@ pub(crate) enum Request {
     Directives,
     /// Get the epoch (generation number) of the group key with which the agent encrypts traffic.
     Epoch,
-    /// All members that the agent knows.
+    /// List all members that the agent knows.
     Members,
     /// List the region's machines with their names. If the timeout `within_ms` is given, also
     /// include failed machines and all other regions.
     Machines { within_ms: Option<u16> },
-    /// Raise the alarm `proxy` until this connection closes.
+    /// Raise the `proxy` alarm, which reports an outdated proxy configuration, until this
+    /// connection closes.
     ProxyAlarm { text: String },
     /// Get the node's statistics counters, by name.
     Counters,
     /// Get the agent's region, address, member count and number of open client streams.
     Place,
-    /// Make this connection a stream of a subscription's events.
+    /// Subscribe to topics, and stream their events on this connection.
     Subscribe(SubscribeOptions),
-    /// Make this connection a stream of messages to publish.
+    /// Publish the messages that the client goes on to send on this connection.
     Publish(Publication),
     /// Send a request to one or all workers of a topic, and wait for the replies.
     Call(Call),
@@ -95,7 +96,7 @@ pub(crate) enum Request {
     /// Stream the items (keyed records) that currently match `selection` on this connection,
     /// waiting at most `within` to collect them.
     QueryItems { selection: Selection, within: Duration },
-    /// Like `QueryItems`, followed by the items' changes.
+    /// Stream the matching items (keyed records) as `QueryItems` does, and then their changes.
     WatchItems { selection: Selection },
     /// Read or change the fleet's store.
     Store(StoreRequest),
@@ -107,13 +108,13 @@ pub(crate) enum Request {
     Watch { prefix: String },
     /// Stream changes to store keys on this connection, optionally resuming after a given revision.
     WatchFrom(WatchRequest),
-    /// Make this connection a stream of the keys with a prefix, at one revision.
+    /// Stream a snapshot of the store keys under `prefix`, all at one revision, on this connection.
     Snapshot { prefix: String, displaced: bool },
-    /// Make this connection a stream of an ordered group's events.
+    /// Stream the events of a totally ordered topic on this connection.
     Read { ordered: String },
-    /// Make this connection a stream of messages for an ordered group.
+    /// Publish the messages that follow on this connection to a totally ordered topic.
     Write { ordered: String },
-    /// The ordered groups that the agent is in.
+    /// List the totally ordered groups of which the agent is a member.
     Groups,
     /// Query or change service registrations, load-balancing policies or partitions.
     Services(ServiceRequest),
@@ -129,13 +130,13 @@ pub(crate) enum Request {
     Guard,
     /// List the client addresses that this machine's guard has banned.
     Bans,
-    /// The MQTT broker's gauges and counters.
+    /// Get the MQTT broker's gauges and counters.
     Mqtt,
     /// List the agent's active alarms: faults that an operator can fix.
     Alarms,
     /// Get the state of the network paths to other regions.
     Paths,
-    /// The machines of the agent's region that failed and have not come back.
+    /// List the machines in the agent's region that have failed and not recovered.
     Lost,
     /// Leave the group gracefully and stop.
     Leave,
@@ -200,7 +201,7 @@ pub(crate) struct KeyValue {
     pub(crate) ttl: Option<u64>,
 }
 
-/// The keys to watch, and where to begin.
+/// The parameters of a store watch: the keys to watch, and the revision to resume after.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct WatchRequest {
     pub(crate) prefix: String,
@@ -213,12 +214,13 @@ pub(crate) struct WatchRequest {
     pub(crate) reset: bool,
 }
 
-/// A request about services. A port selects one of several instances on the machine.
+/// A service discovery request to the agent. A `port` field selects among a service's instances on
+/// the local machine.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "service")]
 pub(crate) enum ServiceRequest {
     List,
-    /// The services of all regions.
+    /// List the registered services of all regions.
     ListAll,
     /// List the service names for a proxy's configuration, in a way that stays stable while agents
     /// restart.
@@ -273,7 +275,7 @@ pub(crate) enum ServiceRequest {
 pub(crate) struct SurvivorsInfo {
     pub(crate) left: Vec<String>,
     pub(crate) members: usize,
-    /// Whether the survivors are certain to have every write.
+    /// Whether the store's surviving replicas are guaranteed to have every write.
     pub(crate) complete: bool,
 }
 
@@ -283,9 +285,11 @@ pub(crate) struct LockOptions {
     pub(crate) name: String,
     /// Whether to wait if the lock is already held.
     pub(crate) waits: bool,
-    /// The name of a task that only one of the contenders should run.
+    /// The name of a run-once task: after one holder of the lock completes it, the other contenders
+    /// skip it.
     pub(crate) once: Option<String>,
-    /// Whether the command understands [`Answer::Leased`]. Older agents ignore this field.
+    /// Whether the client supports the [`Answer::Leased`] response, which lets it query the lock's
+    /// lease. Older agents ignore this field.
     #[serde(default)]
     pub(crate) lease: bool,
     /// How long to try to acquire the lock, in milliseconds. Older agents ignore this field.
@@ -299,7 +303,8 @@ pub(crate) const LEASE_QUERY: &str = "lease_left";
 /// The message with which a client releases its lock and reports whether its work completed.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(crate) struct Finished {
-    /// Whether the work is done, so that no other holder repeats it.
+    /// Whether the task guarded by the lock has completed, so that later lock holders do not repeat
+    /// it.
     pub(crate) is_done: bool,
 }
 
@@ -398,9 +403,9 @@ pub(crate) enum Answer {
     Trial(Trial),
     Route(Route),
     Assignment(AssignmentInfo),
-    /// The number of partitions that the agent's instances still serve.
+    /// The number of partitions that the service instances on the agent's machine still own.
     Owned(usize),
-    /// The agent's own services.
+    /// The services registered with this agent.
     Own(Vec<LocalServiceInfo>),
     /// The time in milliseconds until all clients have learned that a service instance was drained
     /// or restored.
@@ -411,7 +416,8 @@ pub(crate) enum Answer {
     Event(HandlerEvent),
     /// The lock is held, with this fencing token.
     Locked(u64),
-    /// Like `Locked`, from an agent that answers [`LEASE_QUERY`].
+    /// The lock is held, as with `Locked`, and the client may query its remaining lease time with
+    /// [`LEASE_QUERY`].
     Leased(u64),
     /// Milliseconds until the lock is lost, unless it is renewed.
     LeaseLeft(u64),
@@ -434,7 +440,7 @@ pub(crate) enum Answer {
     /// The key watch is stalled because the store is unavailable, for the given reason.
     Waiting(String),
     Guard(GuardAck),
-    /// The guard's bans; `None` if no guard is connected.
+    /// The client addresses that the login guard has banned; `None` if no guard is connected.
     Bans(Option<Vec<BanInfo>>),
     /// The broker's statistics; `None` if the agent does not serve MQTT.
     Mqtt(Option<BrokerStats>),
@@ -453,7 +459,8 @@ pub(crate) enum Answer {
     Flushed(u64),
     /// The reason why the request failed.
     Error(String),
-    /// Like `Error`, with a code, for a request whose [`Envelope`] asked for one.
+    /// The request failed, with a machine-readable error code. Sent instead of `Error` if the
+    /// request's [`Envelope`] asked for codes.
     Failure(Failure),
 }
 
@@ -462,7 +469,7 @@ pub(crate) enum Answer {
 pub(crate) struct Envelope<R> {
     #[serde(flatten)]
     pub(crate) request: R,
-    /// Whether the client understands [`Answer::Failure`].
+    /// Whether the client supports error responses with a code ([`Answer::Failure`]).
     #[serde(default)]
     pub(crate) error_codes: bool,
 }
@@ -524,7 +531,7 @@ pub(crate) struct StoreStatus {
     /// Whether the store serves requests now, or would be created by the first request.
     pub(crate) usable: bool,
     pub(crate) availability: String,
-    /// Unless the store is available: why not, and what to do.
+    /// The reason why the store is unavailable, with a suggested remedy; `None` if it is available.
     pub(crate) reason: Option<String>,
     pub(crate) role: String,
     /// The path of this agent's store log file, if it has one.
@@ -545,8 +552,8 @@ pub(crate) struct StoreStatus {
     pub(crate) revision: u64,
 }
 
-/// A request about the load-balancing policies of services. Policy programs on trial are run by the
-/// CLI under its own user, not by the agent.
+/// A request to test, set, list or remove a service's load-balancing policy. The CLI, not the
+/// agent, runs a policy program under test, as the invoking user.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "policy")]
 pub(crate) enum PolicyRequest {

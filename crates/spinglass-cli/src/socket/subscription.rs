@@ -25,7 +25,7 @@ pub(crate) struct SubscribeOptions {
     /// Whether to deliver retained messages before live ones.
     #[serde(default)]
     pub(crate) buffered: bool,
-    /// A condition on headers, in SQL.
+    /// An SQL condition that a message's headers must satisfy for it to be delivered.
     #[serde(default)]
     pub(crate) only: Option<String>,
     /// If set, queued messages are conflated to the newest per key, where the key is the payload

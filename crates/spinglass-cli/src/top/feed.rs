@@ -28,7 +28,7 @@ const SEARCH_INTERVAL: Duration = Duration::from_secs(10);
 /// The timeout for other zones' replies to a host query.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// A query, and the zone in which to ask it.
+/// An SQL query over hosts, and the zone whose hosts it searches.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Question {
     pub(super) zone: String,

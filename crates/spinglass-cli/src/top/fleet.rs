@@ -13,8 +13,8 @@ use spinglass_agent::types::{AlarmInfo, HostsInfo, RowInfo, ZoneInfo};
 use super::requests::Snapshot;
 use super::words::Failed;
 
-/// The number of peers that must report a machine as silent for it to be doubtful. A single peer
-/// may be at fault itself. In a region of two, one is enough.
+/// The number of peers that must report a machine as silent for it to be shown as suspected, since
+/// a single peer may be at fault itself. In a region of two machines, one is enough.
 const WITNESSES: usize = 2;
 /// The attribute that lists the peers from which a machine receives nothing.
 const UNHEARD: &str = "unheard";
@@ -71,7 +71,7 @@ impl Counts {
     }
 }
 
-/// A machine or a zone, as a line of the table.
+/// One row of the `spinglass top` table: a machine or a zone.
 #[derive(Debug, Clone)]
 pub(super) struct Entry {
     /// The name of the machine or zone, safe to print.
@@ -161,12 +161,12 @@ pub(super) struct Usage {
     pub(super) cpus: Option<f64>,
     /// Total memory in bytes.
     pub(super) memory: Option<f64>,
-    /// The share of memory in use.
+    /// The fraction of memory in use.
     pub(super) memory_used: Option<f64>,
 }
 
 impl Usage {
-    /// Reads a zone's usage from the outputs of the default summary.
+    /// Reads a zone's load, CPU count and memory use from its aggregated attributes.
     pub(super) fn of_zone(summary: &Map<String, Json>) -> Self {
         Self {
             load: number(summary, "fleet_load"),

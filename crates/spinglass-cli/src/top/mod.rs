@@ -93,7 +93,7 @@ pub(crate) async fn top(options: &Top) -> Result<Verdict> {
     }
 }
 
-/// Gives the terminal back to the shell when it is dropped, also if a signal ends the command.
+/// A guard that restores the terminal on drop, even if a signal ends the command.
 struct Restored;
 
 impl Drop for Restored {

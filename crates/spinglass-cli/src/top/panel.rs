@@ -41,7 +41,7 @@ pub(super) fn panel(
     lines
 }
 
-/// Says why a machine is not up, and what to check.
+/// Explains why a machine is down or unhealthy, and what the operator should check.
 fn condition(entry: &Entry, now: DateTime<Local>) -> String {
     let contacts = entry.attributes.get("contacts").and_then(Json::as_array);
     let port = contacts.and_then(|contacts| contacts.first()?.as_str()?.rsplit_once(':'));

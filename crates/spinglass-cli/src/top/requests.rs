@@ -11,7 +11,8 @@ use crate::socket::client::{Client, UNKNOWN_REQUEST};
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 
-/// The part of the fleet that an agent knows without asking others.
+/// An agent's local view of the fleet: the zones that contain it, its region's failed machines, and
+/// its alarms.
 #[derive(Debug, Clone)]
 pub(crate) struct Snapshot {
     /// The zones that contain the agent, from the root down to its region.

@@ -19,7 +19,7 @@ pub(super) fn own(name: &str, attributes: &Json) -> RowInfo {
     RowInfo { own: true, ..row(name, attributes) }
 }
 
-/// A machine's row, with half of its 64 GiB in use.
+/// Builds a test table row for a machine that uses half of its 64 GiB of memory.
 pub(super) fn machine_row(name: &str, load: f64) -> RowInfo {
     let member = Some(format!("id-{name}"));
     let facts = json!({

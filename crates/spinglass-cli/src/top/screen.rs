@@ -78,7 +78,7 @@ pub(super) struct Screen {
     /// The search text that the user has typed; empty if no search is active.
     search: String,
     is_typing: bool,
-    /// The last search in other zones that was answered.
+    /// The most recent search query for which results have arrived from other zones.
     answered: Option<Question>,
     found: Option<HostsInfo>,
     entries: Vec<Entry>,
@@ -185,7 +185,7 @@ impl Screen {
         self.answered = Some(question);
     }
 
-    /// The rows of the zone that is shown; `None` until they come.
+    /// Returns the rows of the displayed zone; `None` until they have been fetched.
     fn current(&self) -> Option<&ZoneInfo> {
         let elsewhere = self.elsewhere.as_ref().filter(|current| current.path == self.zone);
         self.fleet.zone(&self.zone).or(elsewhere)

@@ -47,7 +47,7 @@ pub(super) enum Column {
     Attribute(String),
 }
 
-/// A value to sort by.
+/// The sort key of a table cell.
 #[derive(Debug, Clone, PartialEq)]
 enum Key {
     Number(f64),
@@ -73,11 +73,11 @@ pub(super) enum Content {
     Zones,
     /// The machines of one region.
     Machines,
-    /// Zones and machines that a search found.
+    /// The table lists search results, which may be zones or machines.
     Found,
 }
 
-/// A column, and the width that its texts need.
+/// A table column, and the width needed to display its cells.
 type Wide = (Column, usize);
 
 /// The table's columns, and the order of its rows.
@@ -138,7 +138,7 @@ impl Table {
         self.skipped = self.skipped.min(self.columns.len().saturating_sub(1));
     }
 
-    /// Sorts by the next column, or the one before.
+    /// Makes the next column the sort column, or the previous one if `is_backwards` is set.
     pub(super) fn sort_by_next(&mut self, is_backwards: bool) {
         let at = self.columns.iter().position(|(column, _)| *column == self.sort).unwrap_or(0);
         let count = self.columns.len().max(1);
@@ -153,7 +153,7 @@ impl Table {
         self.skipped = next.min(most);
     }
 
-    /// Whether the smallest value comes first.
+    /// Whether the table is sorted in ascending order.
     fn is_ascending(&self) -> bool {
         let is_greatest_first =
             matches!(self.sort, Column::Machines | Column::Down | Column::Load | Column::Memory);
@@ -286,7 +286,7 @@ impl Column {
         }
     }
 
-    /// Whether the column shows a machine's usage, or when it was last seen.
+    /// Whether this is the load, memory or last-seen column.
     const fn is_usage(&self) -> bool {
         matches!(self, Self::Load | Self::Memory | Self::Heard)
     }

@@ -84,7 +84,7 @@ pub(super) fn count(number: u64) -> String {
     says
 }
 
-/// Formats a share as a percentage: 0.372 is `37 %`.
+/// Formats a fraction as a percentage: 0.372 is `37 %`.
 pub(super) fn percent(share: f64) -> String {
     format!("{} %", count((100.0 * share).round() as u64))
 }
@@ -157,8 +157,7 @@ pub(super) fn list(items: &[String]) -> String {
     }
 }
 
-/// Breaks a text into lines of this many terminal columns. What does not fit into `most` lines is
-/// cut.
+/// Wraps text to the given width in terminal columns, truncating it after `most` lines.
 pub(super) fn wrapped(text: &str, columns: usize, most: usize) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
     for word in text.split_whitespace() {

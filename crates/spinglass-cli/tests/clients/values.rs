@@ -257,7 +257,8 @@ fn session_settings_apply_and_errors_have_sqlstate_codes() {
     }
 }
 
-/// The condition by which Grafana's data source for PostgreSQL finds tables that need no schema.
+/// The SQL condition with which Grafana's PostgreSQL data source tests whether a table's schema is
+/// in the search path.
 const IN_PATH: &str = "quote_ident(table_schema) IN (SELECT CASE WHEN trim(s[i]) = \
     '\"$user\"' THEN user ELSE trim(s[i]) END FROM generate_series(\
     array_lower(string_to_array(current_setting('search_path'),','),1), \

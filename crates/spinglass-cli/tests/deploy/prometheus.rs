@@ -123,8 +123,8 @@ fn each_shipped_prometheus_alert_has_a_passing_rule_test_and_documentation() {
     assert!(count >= 9, "{count}");
 }
 
-/// The metrics reference has all metrics that the dashboard and the alerts use. A test of
-/// spinglass-doors compares the catalogue with the metrics that an agent exposes.
+/// Checks that the metrics reference documents every metric that the dashboard and the alerts use.
+/// A test in `spinglass-doors` checks the documented metrics against those that an agent exposes.
 #[test]
 fn the_dashboard_and_the_alerts_ask_for_metrics_that_exist() {
     let document = include_str!("../../../../docs/reference/metrics.md");

@@ -69,7 +69,8 @@ impl<'a> Root<'a> {
         fs::set_permissions(&path, fs::Permissions::from_mode(mode)).expect("chmod succeeds");
     }
 
-    /// Starts a command line on the first machine, as this user and without root's rights.
+    /// Starts the command `line` in the chroot on the first test machine, as the unprivileged
+    /// `user`.
     fn start(&self, user: u32, line: &str, environment: &[String]) -> Process {
         // `ip netns exec` gives the command its own mounts.
         let enter = "mount -t proc proc \"$1/proc\" && shift && exec env -i \"$@\"";

@@ -44,7 +44,7 @@ fn assert_reaches(folder: &Folder, from: &Agent, to: &Agent) {
     });
 }
 
-/// Two agents behind a router that masquerades, and does no hairpinning.
+/// A test site with two agents behind a masquerading NAT router without hairpinning.
 struct Site {
     router: Namespace,
     agents: [Agent; 2],

@@ -8,7 +8,7 @@ use spinglass_testbed::{Agent, Process};
 use super::{Scene, failure, set};
 use crate::machines::require::{Need, require};
 
-/// An interactive bash. The file `screen` has its output.
+/// An interactive bash session for terminal tests, whose output goes to the file `screen`.
 struct Terminal(Process);
 
 impl Terminal {

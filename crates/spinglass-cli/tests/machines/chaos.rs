@@ -36,7 +36,7 @@ pub(crate) fn number(name: &str, default: u64) -> u64 {
     std::env::var(name).ok().and_then(|text| text.parse().ok()).unwrap_or(default)
 }
 
-/// Random numbers by a linear congruence (Knuth's MMIX).
+/// A linear congruential random number generator, with the constants of Knuth's MMIX.
 struct Dice(u64);
 
 impl Dice {
@@ -108,7 +108,8 @@ fn work(socket: &Path, client: usize, history: &Mutex<Vec<Call>>, stop: &AtomicB
     }
 }
 
-/// Plugs a machine into a switch. The switches are not connected; machines begin in switch 0.
+/// Moves a test machine to the virtual switch `switch`, which partitions it from machines on other
+/// switches. All machines start on switch 0.
 pub(crate) fn plug(fleet: &Fleet, machine: usize, switch: u64) {
     fleet.namespace(0).add_switch(&format!("br{switch}"));
     fleet.namespace(0).ip(&format!("link set p{machine} master br{switch}"));
@@ -153,7 +154,7 @@ enum Step {
     Freeze,
     /// The network splits at random for a few seconds.
     ShortSplit,
-    /// The network splits at random for longer than it takes to drop a member.
+    /// A random network partition that continues until members are declared dead.
     LongSplit,
     /// The oldest agent, initially the store's creator, is isolated for longer than it takes to
     /// declare a member dead.
@@ -237,7 +238,7 @@ impl Chaos<'_> {
         }
     }
 
-    /// Sends a signal that ends an agent, and starts it again after a time.
+    /// Stops an agent with a signal, and restarts it after a delay.
     fn restart(&mut self, index: usize, ending: Signal, time: Duration) {
         self.agents[index].process.signal(ending);
         self.agents[index].process.wait().expect("the process exits");
@@ -246,7 +247,7 @@ impl Chaos<'_> {
         self.agents[index].process = self.start(machine, serial);
     }
 
-    /// Cuts these agents off from the others for a time.
+    /// Temporarily partitions the given agents from the rest of the fleet.
     fn split(&self, indices: &[usize], time: Duration) {
         let machines: Vec<usize> = indices.iter().map(|it| self.agents[*it].machine).collect();
         eprintln!("    machines {machines:?} are cut off for {time:?}");

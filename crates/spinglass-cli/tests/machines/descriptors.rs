@@ -4,8 +4,8 @@ use std::os::unix::net::UnixStream;
 
 use super::fleet::{Fleet, wait_for};
 
-/// The agent's limit on open files, and the number of idle clients, which is more than the agent
-/// has left.
+/// The agent's limit on open files in this test. The same number of idle clients connect, which
+/// exhausts its file descriptors.
 const FILES: usize = 48;
 
 #[test]

@@ -21,7 +21,7 @@ static MEASURED: LazyLock<Option<String>> = LazyLock::new(|| env::var("MEASURED_
 /// A test fixture of machines (network namespaces) on one virtual switch, with a shared directory.
 /// Dropping it removes both.
 pub(crate) struct Fleet {
-    /// The switch's namespace, then those of the machines.
+    /// The network namespaces of the test: first the virtual switch's, then one per machine.
     namespaces: Vec<Namespace>,
     pub(crate) folder: PathBuf,
 }
@@ -46,7 +46,7 @@ impl Fleet {
         Some(fleet)
     }
 
-    /// Makes a group key in this file.
+    /// Generates a group key and writes it to `file`.
     pub(crate) fn keygen(&self, file: &str) {
         let mut keygen = Command::new(BUILT);
         let keygen = keygen.args(["keygen", "--group", file]).current_dir(&self.folder);
@@ -110,7 +110,7 @@ impl Fleet {
         self.folder.join(format!("{machine}.log"))
     }
 
-    /// The machine's log so far.
+    /// Returns the current content of a test machine's log file.
     pub(crate) fn log(&self, machine: usize) -> String {
         fs::read(self.log_path(machine))
             .map(|text| String::from_utf8_lossy(&text).into_owned())
@@ -155,7 +155,7 @@ pub(crate) fn address(machine: usize) -> String {
     format!("10.88.0.{machine}")
 }
 
-/// Waits until something holds; panics after this many seconds.
+/// Polls a condition until it is true, and panics after the given number of seconds.
 pub(crate) fn wait_for(what: &str, seconds: u64, mut holds: impl FnMut() -> bool) {
     let begun = Instant::now();
     while !holds() {

@@ -104,8 +104,8 @@ fn rotating_the_group_key_by_rolling_restarts_loses_no_messages() {
     wait_for("the others tell of it", 40, || fleet.says(1, "doctor").contains(told));
 }
 
-/// Restarts the agents one by one with another key file. Each is back among the others before the
-/// next one restarts.
+/// Performs a rolling restart of the agents with another key file, waiting for each to rejoin
+/// before the next restarts.
 fn restart_all(fleet: &Fleet, agents: &mut Vec<Process>, key: &str) {
     for machine in 1..=agents.len() {
         agents.remove(0).terminate();

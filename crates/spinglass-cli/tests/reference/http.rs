@@ -6,7 +6,7 @@ use super::schema::{entries, field_rows, items, text, type_name, violations};
 use super::{Folder, HttpAgent, check_page, populated_agent, wait_for};
 use crate::requests::start_worker;
 
-/// Statuses of responses without a body.
+/// The HTTP status codes whose responses have no body.
 const EMPTY: [&str; 3] = ["101", "202", "204"];
 
 fn document() -> Value {
@@ -97,7 +97,8 @@ fn every_api_route_is_documented() {
     }
 }
 
-/// The query and the body of a valid request, and the status of its response.
+/// Returns the query string and body of a valid sample request for an API operation, and the
+/// expected response status.
 fn example(method: &str, path: &str) -> (&'static str, &'static str, u16) {
     match (method, path) {
         (_, "/v1/query" | "/v1/sql") => ("?sql=SELECT+id+FROM+hosts", "", 200),

@@ -18,7 +18,7 @@ fn types(schema: &Value) -> Vec<&str> {
     items(&schema["type"]).map(text).chain(schema["type"].as_str()).collect()
 }
 
-/// A schema's type in Markdown.
+/// Formats a JSON schema's type as Markdown.
 pub(super) fn type_name(schema: &Value) -> String {
     if let Some((_, name)) = text(&schema["$ref"]).rsplit_once('/') {
         format!("[{name}](#{})", name.to_lowercase())
@@ -43,7 +43,7 @@ pub(super) fn field_rows(schema: &Value, prefix: &str) -> String {
     rows
 }
 
-/// The ways in which a value differs from its schema. An undocumented field counts, too.
+/// Lists the ways in which a JSON value violates its schema, including undocumented fields.
 pub(super) fn violations(api: &Value, schema: &Value, value: &Value, path: &str) -> Vec<String> {
     if let Some(pointer) = text(&schema["$ref"]).strip_prefix('#') {
         return violations(api, api.pointer(pointer).expect("the schema exists"), value, path);

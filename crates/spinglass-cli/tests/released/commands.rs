@@ -6,8 +6,8 @@ use super::{lines, said, spinglass};
 /// if it accepted everything before it.
 const UNKNOWN: &str = "--no-such-option";
 
-/// Parses each line of `commands.txt`, which lists every released command with all its options and
-/// sample values.
+/// Checks that the current parser accepts each line of `commands.txt`, which lists the commands of
+/// earlier releases with all their options and sample values.
 #[test]
 fn all_released_commands_and_options_are_accepted() {
     for line in lines("commands.txt") {

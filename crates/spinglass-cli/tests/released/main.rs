@@ -24,8 +24,8 @@ use std::process::{Command, Output, Stdio};
 
 use serde_json::Value as Json;
 
-/// The environment variable that names a released binary whose interfaces the tests should record
-/// as the compatibility baseline.
+/// The environment variable that names an earlier release's binary, whose interfaces the tests then
+/// record as the compatibility baseline.
 const RECORDED: &str = "SPINGLASS_RELEASED";
 
 /// The fixture directories, named by commit, of the releases that have a key-value store. The first
@@ -87,8 +87,9 @@ fn said(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned()
 }
 
-/// Asserts that `found` has every interface entry that releases recorded in the file `name`. In
-/// recording mode, first writes `found` as the latest release's file.
+/// Asserts backward compatibility: `found` must contain every interface entry of earlier releases
+/// in the baseline file `name`. In recording mode, first saves `found` as the latest release's
+/// baseline.
 fn hold(name: &str, about: &str, found: &BTreeSet<String>) {
     if std::env::var_os(RECORDED).is_some() {
         let text: String = found.iter().map(|line| format!("{line}\n")).collect();
@@ -98,8 +99,8 @@ fn hold(name: &str, about: &str, found: &BTreeSet<String>) {
     compare(name, found);
 }
 
-/// Asserts that `found`, the current build's interface entries, includes every entry that releases
-/// recorded in the file `name`.
+/// Asserts that the current build's interface entries, `found`, include all those of earlier
+/// releases in the baseline file `name`.
 fn compare(name: &str, found: &BTreeSet<String>) {
     // A value that is null in one run has a type in another.
     let nulls = |line: &str| line.rsplit_once(' ').map(|(place, _)| format!("{place} null"));
@@ -156,7 +157,7 @@ impl Folder {
         to
     }
 
-    /// Runs a command in the folder. Returns its standard output.
+    /// Runs a command in the test's temporary directory, and returns its standard output.
     pub(crate) fn run(&self, words: &str) -> String {
         let output = spinglass().args(words.split(' ')).current_dir(&self.0).output();
         let output = output.expect("the program runs");

@@ -7,7 +7,7 @@ use spinglass_core::record::Entry;
 
 use super::released;
 
-/// Checks that every entry of a protocol recording made by a released agent still decodes, and
+/// Checks that every entry of a protocol recording from an earlier release still decodes, and
 /// re-encodes to the same bytes.
 #[test]
 fn a_recording_from_an_earlier_release_decodes_and_reencodes_unchanged() {

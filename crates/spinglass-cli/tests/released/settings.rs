@@ -24,8 +24,8 @@ fn all_released_settings_are_accepted_in_a_settings_file() {
     }
 }
 
-/// Checks that every released setting except `attributes` is accepted as a `SPINGLASS_*`
-/// environment variable.
+/// Checks that every setting of earlier releases, except `attributes`, is accepted as a
+/// `SPINGLASS_*` environment variable.
 #[test]
 fn all_released_settings_are_accepted_as_environment_variables() {
     for group in groups() {

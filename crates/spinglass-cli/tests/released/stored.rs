@@ -64,7 +64,8 @@ fn released_certificates_and_authorities_remain_usable() {
     assert_eq!(json(&folder, "policy show --policy policy.toml").as_array().map(Vec::len), Some(2));
 }
 
-/// An agent starts a new incarnation from a released agent's identity, state and certificates.
+/// Checks that an agent restarts, with a new incarnation number, from the identity, state and
+/// certificate files of an earlier release.
 #[test]
 fn an_agent_restarts_from_released_identity_and_state_files() {
     let folder = folder("agent");

@@ -12,10 +12,10 @@ use super::{FOLDERS, Folder, read, released, said};
 /// A copy of the on-disk state of a fleet run by an earlier release, with the responses that its
 /// agents gave before stopping.
 struct Stored {
-    /// The fleet's folder in `tests/released/`.
+    /// The directory in `tests/released/` that holds this saved fleet state.
     name: String,
     expected: Json,
-    /// One folder for each agent, in the order of their names.
+    /// Each agent's name and restored state directory, sorted by name.
     folders: Vec<(String, Folder)>,
 }
 

@@ -23,7 +23,8 @@ const VICTIM: usize = 3;
 struct Journal {
     /// The machines that currently serve each partition or the `primary` role, keyed by its name.
     holders: BTreeMap<String, Vec<usize>>,
-    /// The machine and term of the last start of each partition or role.
+    /// For each partition or role, the machine that last started to serve it and the term in which
+    /// it did.
     terms: BTreeMap<String, (usize, u64)>,
     /// The status, such as `hung` or `done`, logged by each run of the handler that should run once
     /// per event.
@@ -58,7 +59,7 @@ impl Journal {
         journal
     }
 
-    /// The number of partitions and primaries that these machines serve.
+    /// Counts the service partitions and primary roles that `machines` currently hold.
     fn served_by(&self, machines: &[usize]) -> usize {
         self.holders.values().flatten().filter(|holder| machines.contains(holder)).count()
     }
@@ -342,8 +343,8 @@ fn roles_stay_exclusive_when_their_keys_are_deleted_or_rolled_back() {
     });
 }
 
-/// Two isolated machines run the services on a store of their own, which the larger side's store
-/// replaces when the network heals.
+/// Checks that primaries and partition owners get new terms when a network split heals, and the
+/// larger side's store replaces the one that two isolated machines were using.
 #[test]
 fn primary_and_partition_owners_get_new_terms_when_the_store_is_replaced() {
     let Some(fleet) = Fleet::new("replaced", 5) else { return };

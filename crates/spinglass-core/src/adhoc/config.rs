@@ -12,7 +12,8 @@ use crate::crypto::Epoch;
 pub enum Spread {
     /// Every node rebroadcasts each new packet.
     Flood,
-    /// A node repeats a packet unless its neighbours have received it from others.
+    /// A node rebroadcasts a packet unless its neighbours have already received it from other
+    /// nodes.
     #[default]
     Relays,
     /// Only the nodes on a shared multicast tree that connects all members rebroadcast a packet, as
@@ -30,7 +31,7 @@ pub struct Config {
     pub air_bytes_per_second: u32,
     /// The maximum size of a datagram, in bytes. Default: 1,200.
     pub frame_bytes: usize,
-    /// How long after its publication a packet is kept. Default: 10 minutes.
+    /// How long a packet is retained for repair after its publication. Default: 10 minutes.
     pub keep: Duration,
     /// The memory limit for packets retained for repair, in bytes. Default: 4 MiB.
     pub keep_bytes: usize,

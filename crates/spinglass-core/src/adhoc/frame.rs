@@ -92,7 +92,7 @@ pub struct Control {
 /// One typed protocol message within a datagram between neighbouring ad hoc nodes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Frame<'a> {
-    /// A new packet, with the hops that it may still take.
+    /// A newly published packet, with its remaining hop limit.
     Data(u8, Packet<'a>),
     /// A periodic beacon with the sender's hop count to a node that retains packets, and the
     /// neighbours that it receives from.

@@ -21,8 +21,8 @@ pub(super) const STREAMS_MAX: usize = 1024;
 pub(super) const TENTH: Duration = Duration::from_millis(100);
 /// The estimated memory overhead of a retained packet in bytes, excluding its payload.
 const HELD_BYTES: usize = 160;
-/// The number of hello intervals for which a packet is kept when no longer needed for repair, for
-/// local subscribers and to detect duplicates.
+/// The grace period, in hello intervals, before a packet that is no longer needed for repair is
+/// dropped. It lets local subscribers read the packet, and duplicates be detected.
 const LINGER_BEATS: u32 = 3;
 
 #[derive(Debug)]

@@ -38,7 +38,7 @@ use core::time::Duration;
 
 use crate::Prng;
 
-/// A random time up to `most`.
+/// Returns a random duration of up to `most`.
 fn jitter(rng: &mut Prng, most: Duration) -> Duration {
     most * rng.below(1024) as u32 / 1024
 }

@@ -15,7 +15,8 @@ pub(super) struct Neighbour {
     pub(super) last_seen: Instant,
     /// The nodes that this neighbour receives from, sorted.
     pub(super) hears: Vec<Tag>,
-    /// Whether the neighbour receives from this node, or its hello is too full to say so.
+    /// Whether the link is assumed to be bidirectional: the neighbour's hello beacon lists this
+    /// node, or has no space left to list it.
     is_mutual: bool,
     /// The hop count from the neighbour to the nearest node that retains packets.
     distance: u8,
@@ -24,7 +25,7 @@ pub(super) struct Neighbour {
 #[derive(Debug)]
 pub(super) struct Neighbours {
     own: Tag,
-    /// The maximum number of neighbours: as many as a hello can list.
+    /// The maximum number of tracked neighbours: as many as one hello beacon can list.
     most: usize,
     pub(super) all: BTreeMap<Tag, Neighbour>,
 }

@@ -21,8 +21,9 @@ use crate::crypto::{Crypto, Signature};
 use crate::wire::Reader;
 use crate::{Instant, MemberId, Pattern, Prng, Reject};
 
-/// How many streams a hello lists, in rotation. After a new neighbour appears it lists
-/// `MEETING_STREAMS`, at most once in `MEETING_BEATS` hello intervals.
+/// The number of streams that each hello beacon advertises, round-robin. When a new neighbour
+/// appears, a beacon advertises `MEETING_STREAMS` instead, at most once per `MEETING_BEATS` hello
+/// intervals.
 const HELLO_STREAMS: usize = 8;
 const MEETING_STREAMS: usize = 128;
 const MEETING_BEATS: u32 = 5;
@@ -74,7 +75,7 @@ pub fn check_topic(topic: &str) -> Result<(), NotPublished> {
     if fits { Ok(()) } else { Err(NotPublished::Topic) }
 }
 
-/// A node of an ad hoc network, without socket or clock.
+/// The sans-I/O state machine of a node in an ad hoc (wireless mesh) network.
 ///
 /// After each input the host empties [`poll_transmit`](Self::poll_transmit), lets readers
 /// [`read`](Self::read), and sleeps until [`poll_timeout`](Self::poll_timeout).
@@ -104,7 +105,7 @@ pub struct Node {
 struct Hello {
     due: Instant,
     sent: Instant,
-    /// The stream that the next hello lists first.
+    /// The round-robin cursor: the first stream that the next hello beacon advertises.
     turn: StreamTag,
     has_met: bool,
     /// The earliest time of the next long hello, which lists more streams for a new neighbour.

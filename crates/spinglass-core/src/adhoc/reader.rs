@@ -43,7 +43,7 @@ pub struct Message {
     pub payload: Bytes,
 }
 
-/// Packets that a reader will never get.
+/// A notice to a subscriber that a range of a stream's packets is permanently lost.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Gap {
     /// The stream of the lost packets.
@@ -66,7 +66,7 @@ pub enum Event {
 pub struct Reader {
     pattern: Pattern,
     cursors: BTreeMap<StreamTag, Cursor>,
-    /// The stream that is examined first, so that each gets its turn.
+    /// The round-robin cursor: the first stream to check for the subscriber's next message.
     turn: StreamTag,
 }
 
@@ -78,8 +78,8 @@ struct Cursor {
 }
 
 impl Node {
-    /// Subscribes to the topics that match `pattern`, starting with all packets that any node still
-    /// retains or, with `only_new`, after those that this node has.
+    /// Subscribes to the topics that match `pattern`. Delivery starts with the oldest packets that
+    /// any node retains or, with `only_new`, after those that this node already has.
     pub fn subscribe(&mut self, pattern: Pattern, only_new: bool) -> Reader {
         let known = self.history.streams.iter().filter(|_| only_new);
         let cursors = known.map(|(tag, it)| (*tag, Cursor { next: it.end(), ..Cursor::default() }));
@@ -149,7 +149,8 @@ impl Cursor {
         None
     }
 
-    /// Gives up the packets before `end`, and the rest of a message that began among them.
+    /// Skips the packets before `end`, and the rest of any message that began among them. Returns a
+    /// gap event that reports the loss.
     fn skip_to(&mut self, mut end: u32, stream: &Stream) -> Event {
         while stream.packets.get(&end).is_some_and(|held| held.flags & FIRST == 0) {
             end += 1;

@@ -27,13 +27,13 @@ const PURPOSE: MemberId = MemberId(*b"spinglass ad hoc");
 /// longest is evicted first.
 const SENDERS_MAX: usize = 512;
 
-/// Identifies one start of a node: bytes that the host draws from the system's randomness each
-/// time.
+/// A random identifier of one run of a node, which the host generates at each start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Boot(pub [u8; 12]);
 
 impl Boot {
-    /// The short identifier by which neighbours know the node: the first four of the random bytes.
+    /// Returns the short identifier by which neighbours address the node: the first four bytes of
+    /// its random boot id.
     pub(super) const fn tag(self) -> Tag {
         let [a, b, c, d, ..] = self.0;
         u32::from_le_bytes([a, b, c, d])

@@ -17,8 +17,9 @@ pub(super) const HOPS_MAX: u8 = 32;
 /// Maximum number of packets waiting to be rebroadcast. `OF_ORIGIN_MAX` is the limit per publisher.
 const WAITING_MAX: usize = 256;
 const OF_ORIGIN_MAX: usize = 64;
-/// The need score of a neighbour in range of no sender of a packet. In range of one sender it
-/// scores 1, as that frame may be lost. A relay rebroadcasts if the scores add up to this.
+/// The rebroadcast threshold: a packet is relayed if the neighbours' need scores add up to this. A
+/// neighbour scores this much if it was out of range of every sender, and 1 if in range of just
+/// one, whose frame may be lost.
 const UNHEARD: u32 = 5;
 
 /// A received packet that is scheduled for rebroadcast.

@@ -69,8 +69,9 @@ impl Node {
         }
     }
 
-    /// Queues a repair packet. One for a neighbour is skipped if it is already queued for another
-    /// node, since the neighbour overhears it.
+    /// Queues a packet for retransmission. If the requester is a neighbour and the packet is
+    /// already queued for another node, it is skipped, since the neighbour receives that broadcast
+    /// too.
     pub(super) fn post_repair(&mut self, now: Instant, repair: Repair, is_for_neighbour: bool) {
         let name = |repair: &Repair| match *repair {
             Repair::Kept { stream, sequence, .. } => Some((stream, sequence)),
@@ -94,7 +95,7 @@ impl Node {
         self.stats.dropped += (before - self.outbox.repairs.len() - self.repeats.len()) as u64;
     }
 
-    /// When the next datagram may be sent, if anything waits.
+    /// Returns when the next datagram may be sent, or `None` if nothing is queued.
     pub(super) fn transmit_due(&self) -> Option<Instant> {
         let Outbox { controls, own, repairs, ready, free, .. } = &self.outbox;
         if controls.len() + own.len() + repairs.len() + ready.len() > 0 {

@@ -51,8 +51,8 @@ impl Rank {
     }
 }
 
-/// The reverse route of a search that passed this node, and the best reply so far, whose sender is
-/// in `to`.
+/// The state of a search for the multicast tree that passed through this node: the previous hop,
+/// and the best reply so far, with its sender in `to`.
 #[derive(Debug)]
 struct Route {
     id: u32,
@@ -126,7 +126,8 @@ impl Tree {
         }
     }
 
-    /// Queues a message for one neighbour twice, in place of a radio's unicast retries.
+    /// Queues a tree control message for one neighbour. It is sent twice, since broadcasts lack the
+    /// link-layer retries of unicast.
     fn send_to(&mut self, now: Instant, to: Tag, control: Control) {
         self.send(now, Control { to, ..control });
         self.send(now + self.tick * 2, Control { to, ..control });
@@ -198,7 +199,8 @@ impl Tree {
         }
     }
 
-    /// Makes the sender of the best reply this node's parent. Returns whether there is one.
+    /// Joins the multicast tree as a child of the neighbour with the best reply to search `id`.
+    /// Returns `false` if there was no reply.
     fn graft(&mut self, now: Instant, id: u32) -> bool {
         let best = self.routes.iter_mut().find(|it| it.id == id).and_then(|it| it.best.take());
         let Some(best) = best else { return false };

@@ -34,15 +34,16 @@ use crate::wire::{Malformed, Put as _, Reader};
 
 const EXTENSION: &[u8] = b"extension";
 
-/// The first of the magic factors by which release be049dba, which had no extension encoding,
-/// recorded newer calls as [`Call::Stretch`].
+/// The first of the sentinel values that mark a recorded [`Call::Stretch`] as standing for a
+/// different call. Release be049dba recorded new call types this way, since it had no extension
+/// encoding.
 const FAST_REJOIN_OFF: usize = 0xca11_0000;
 const FAST_REJOIN_ON: usize = 0xca11_0001;
 const SKIP_STALE: usize = 0xca11_0002;
 const REPLAY: usize = 0xca11_0003;
 const ALLOW_JUMBO: usize = 0xca11_0004;
-/// One of two marker items by which release be049dba recorded newer calls as [`Call::Roots`]. The
-/// marker is first in the list.
+/// A sentinel that, as the first element of a recorded [`Call::Roots`], marks it as standing for a
+/// different call. It is one of two with which release be049dba recorded new call types.
 const OFFER_CERTIFICATE: &[u8] = b"offer certificate";
 const SEND_DIRECT: &[u8] = b"send direct";
 
@@ -90,7 +91,8 @@ fn send_direct(mut arguments: Reader<'_>) -> Result<call::Call<'_>, Malformed> {
     Ok(call::Call::SendDirect { to, address, payload: arguments.rest().into() })
 }
 
-/// Defines [`Entry`] and [`Call`]. A call's row has:
+/// Generates the recording types [`Entry`] and [`Call`] from a table of node API calls. Each call's
+/// row has:
 ///
 /// - the type of its entry, which must never change, since files contain it;
 /// - its name;
@@ -116,7 +118,7 @@ macro_rules! steps {
             $(
                 $(#[$doc])*
                 $Name {
-                    /// The time of the call.
+                    /// The time at which the recorded node API call was made.
                     now: Now,
                     $($( $(#[$argument_doc])* $argument: $Type, )*)?
                 },
@@ -173,7 +175,8 @@ macro_rules! steps {
         }
 
         impl<$a> Entry<$a> {
-            /// The call in this entry, and its time; `None` for other entries.
+            /// Returns the node API call in this recording entry, and its time; `None` for other
+            /// entries.
             #[must_use]
             pub fn call(&self) -> Option<(Now, Call<$a>)> {
                 match self {
@@ -187,7 +190,8 @@ macro_rules! steps {
                 }
             }
 
-            /// Appends the type and the body of a call's entry; nothing for other entries.
+            /// Appends the type code, time and arguments of a recorded API call to `buffer`. Does
+            /// nothing for other recording entries.
             pub(crate) fn encode_call(&self, buffer: &mut Vec<u8>) {
                 match self {
                     $(
@@ -230,17 +234,17 @@ steps! {
         /// The node was created. The results of cryptographic operations during its creation
         /// precede this entry.
         Beginnings(Box<Beginnings>),
-        /// Datagrams came in.
+        /// The host passed a batch of received datagrams to the node.
         Datagrams {
-            /// The time of the call.
+            /// The time at which the datagrams were passed to the node.
             now: Now,
-            /// Each datagram's source, clear header and full length. The sealed rest is not kept:
-            /// its opened frames follow as [`Entry::Opened`].
+            /// Each datagram's source address, plaintext header and full length. The ciphertext is
+            /// not recorded; the decrypted frames follow as [`Entry::Opened`].
             datagrams: Vec<(SocketAddr, Cow<'a, [u8]>, usize)>,
         },
-        /// Timers were run.
+        /// The host ran the node's expired timers.
         Timeout {
-            /// The time of the call.
+            /// The time at which the node's timers were run.
             now: Now,
         },
         /// A topic name was registered, so that access rules can be matched against it. This entry
@@ -248,7 +252,7 @@ steps! {
         Topic(String),
         /// The host polled the node for datagrams to send.
         Transmit {
-            /// The time of the call.
+            /// The time at which the host polled for outgoing datagrams.
             now: Now,
             /// Maximum number of datagrams that the host allowed in the batch.
             segments_max: usize,
@@ -257,7 +261,7 @@ steps! {
             /// The total size of the batch's datagrams in bytes.
             bytes: usize,
         },
-        /// The node handed out an event.
+        /// The node returned an event to the application.
         Event {
             /// The event that the application received.
             event: Event,
@@ -266,7 +270,7 @@ steps! {
         Answered {
             /// The id of the query that was answered.
             question: QuestionId,
-            /// How many agents the answer covers, and its age.
+            /// The number of agents that the query result covers, and the result's age.
             reach: Reach,
             /// A fingerprint of the answer's content.
             found: [u64; 3],
@@ -278,24 +282,26 @@ steps! {
         /// The result of `Crypto::verify_certificate`. Some details of invalid names are not
         /// recorded.
         Certified(Result<Box<Claims>, Refusal>),
-        /// The result of a `Crypto` method for group keys, roots or revocations: a hash, an offer
-        /// or an encrypted key, never a plain key. Empty bytes mean yes, `None` no.
+        /// The recorded result of a `Crypto` method for group keys, root certificates or
+        /// revocations: a hash, a key exchange offer or an encrypted key, never a plaintext key.
+        /// For boolean results, empty bytes mean true and `None` false.
         Exchanged(Option<Cow<'a, [u8]>>),
         /// The key handle that `Crypto::link_key` returned, if any.
         LinkKey(Option<u32>),
-        /// `Crypto::seal` was given frames with this hash (`Domain::Leaf`) and length.
+        /// The node encrypted frames with `Crypto::seal`. Only their hash (`Domain::Leaf`) and
+        /// length are recorded.
         Sealed {
-            /// The frames' hash.
+            /// The hash of the plaintext frames that were encrypted.
             frames: Hash,
-            /// The length of the frames.
+            /// The length in bytes of the plaintext frames that were encrypted.
             bytes: usize,
         },
         /// The result of `Crypto::open`: the decrypted frames, or `None` if it failed.
         Opened(Option<Cow<'a, [u8]>>),
     }
 
-    /// A call of the application to a node, with its arguments:
-    /// [`Driver::call`](crate::Driver::call) makes it.
+    /// An application's call to a node's API, with its arguments, for
+    /// [`Driver::call`](crate::Driver::call) to execute.
     #[derive(Debug, Clone, PartialEq, Eq)]
     pub enum Call<'a> {
         /// Publishes a message: see [`Node::publish`].
@@ -336,13 +342,14 @@ steps! {
             sql: Option<String>,
         },
 
-        /// Offers a summary function: see [`Node::offer_summary`].
+        /// Proposes a default summary (aggregation) function, which any function installed under
+        /// the same name supersedes: see [`Node::offer_summary`].
         45 OfferSummary {
-            /// The zone for which the summary function is offered.
+            /// The zone in which the default summary (aggregation) function is to apply.
             zone: ZonePath,
-            /// The name of the offered summary function.
+            /// The name of the proposed default summary (aggregation) function.
             name: String,
-            /// The SQL of the offered summary function.
+            /// The SQL of the proposed default summary (aggregation) function.
             sql: Cow<'a, str>,
         },
 
@@ -352,7 +359,8 @@ steps! {
             question: Question,
         },
 
-        /// Puts an object under an attribute of the member's row: see [`Node::put_object`].
+        /// Publishes an object (a large value), and refers to it from an attribute of the member's
+        /// row: see [`Node::put_object`].
         24 PutObject {
             /// The name of the attribute that will refer to the object.
             name: Name,
@@ -366,7 +374,7 @@ steps! {
             object: ObjectName,
         },
 
-        /// Adds addresses to join by: see [`Node::add_seeds`].
+        /// Adds seed addresses through which to join the group: see [`Node::add_seeds`].
         28 AddSeeds {
             /// The addresses of members through which to join.
             seeds: Vec<SocketAddr>,
@@ -390,7 +398,7 @@ steps! {
             list: Cow<'a, [u8]>,
         },
 
-        /// Changes the port for answers: see [`Node::set_reply_port`].
+        /// Changes the port to which peers send replies: see [`Node::set_reply_port`].
         36 SetReplyPort {
             /// The port to which peers should send replies; `None`: the member's usual port.
             port: Option<NonZeroU16>,
@@ -398,13 +406,14 @@ steps! {
 
         /// Changes the member's address: see [`Node::set_address`].
         38 SetAddress {
-            /// The new address.
+            /// The new address at which peers reach this member.
             address: SocketAddr,
         },
 
-        /// Asks another member how this one is reached: see [`Node::ask_path`].
+        /// Asks a peer to check this member's external address or reachability: see
+        /// [`Node::ask_path`].
         39 AskPath {
-            /// The address of the member that is asked.
+            /// The address of the peer that receives the reachability request.
             whom: SocketAddr,
             /// The reachability request to send.
             question: PathQuestion,
@@ -412,7 +421,7 @@ steps! {
 
         /// Replaces the trusted roots: see [`Node::trust_roots`].
         40 Roots {
-            /// The roots, in DER.
+            /// The root certificates to trust, DER-encoded.
             roots: Cow<'a, [Vec<u8>]>,
         },
 
@@ -440,7 +449,7 @@ steps! {
             times: usize,
         },
 
-        /// Notes that the host has read all that its sockets held: see [`Node::emptied`].
+        /// Records that the host has drained its sockets' receive buffers: see [`Node::emptied`].
         46 Emptied,
 
         /// Subscribes to topics by a pattern: see [`Node::subscribe_pattern`].

@@ -17,7 +17,7 @@ use crate::table::{Inventory, RowKey, TableDigest, UnverifiedRow, Want};
 use crate::wire::Reader;
 use crate::wire::frame::{ReplyPort, TimeReport, types};
 
-/// The highest type of frame that has a variant here.
+/// The highest frame type code that has a variant in the public `Frame` enum.
 const LAST_TYPE: u8 = 44;
 
 /// Defines the public [`Frame`] and its conversions to and from the same-named variants of the
@@ -28,7 +28,7 @@ macro_rules! frames {
         #[derive(Debug, Clone)]
         pub enum Frame<'a> {
             $($(#[$doc])* $name($body),)*
-            /// Announces the sender to all that receive it; never answered.
+            /// A discovery announcement of the sender's presence, which gets no reply.
             Announce,
             /// A frame type or table row kind that a later protocol version added.
             Unknown,
@@ -55,11 +55,11 @@ macro_rules! frames {
 }
 
 frames! {
-    /// A new packet, on its way to all members.
+    /// A newly published multicast packet, as opposed to a retransmission.
     Spread(PacketRef<'a>),
-    /// A packet that its receiver lacked.
+    /// A retransmission of a packet that the receiver was missing.
     Repair(PacketRef<'a>),
-    /// The packets that the sender of the datagram holds.
+    /// A gossip digest, which lists the packets that its sender holds.
     Digest(Digest),
     /// Announces the newest packets of idle streams, so that receivers can detect their loss.
     Tail(Digest),
@@ -77,9 +77,9 @@ frames! {
     Want(Want),
     /// A membership table row, not yet verified.
     Row(UnverifiedRow<'a>),
-    /// Asks whether the receiver is alive, with a number of the sender's choice.
+    /// A liveness probe, with an id that the reply echoes.
     Probe(u64),
-    /// Answers a probe by its number.
+    /// The reply to a liveness probe, with that probe's id.
     Answer(u64),
     /// A request to probe an agent or a zone, which the sender suspects.
     Doubt(RowKey),
@@ -101,7 +101,7 @@ frames! {
     KeyAsk(KeyAsk),
     /// The group key of an epoch (key generation), in reply to a request.
     KeyGive(KeyGive),
-    /// The port for answers to the frames that follow in the datagram.
+    /// The port to which replies to the datagram's subsequent frames should be sent.
     ReplyPort(ReplyPort),
     /// A reachability request: asks how the sender can be reached over the network.
     PathQuestion(PathQuestion),
@@ -111,7 +111,7 @@ frames! {
     WhatTopic(Vec<TopicId>),
     /// A topic's name, for a member that knows only its id.
     Topic(&'a str),
-    /// The time of the host that answers a probe.
+    /// The sender's clock reading, sent with a probe reply to detect clock skew.
     Time(TimeReport),
     /// Asks a receiver of the sender's packets whether it keeps up.
     PaceAsk(PaceAsk),
@@ -119,7 +119,7 @@ frames! {
     PaceTell(PaceReport),
     /// A message of the distributed query protocol.
     Query(Message),
-    /// Half of a proof that a member equivocated.
+    /// One of the two conflicting signed items that prove that a member equivocated.
     Exhibit(ExhibitRef<'a>),
     /// Members for which the sender holds or requests proofs of equivocation.
     Proven(Proven),
@@ -137,7 +137,7 @@ impl<'a> Frame<'a> {
         Some(types::Frame::next(reader)?.map(Self::of))
     }
 
-    /// Appends the frame as it was read; nothing for an unknown one.
+    /// Appends the frame's wire encoding to `buffer`. Writes nothing for an unknown frame type.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         self.clone().into_complete().encode(buffer);
     }

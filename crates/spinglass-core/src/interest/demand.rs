@@ -19,7 +19,7 @@ pub struct Demand {
     has_stream_limit: bool,
 }
 
-/// How a topic is subscribed to.
+/// The kind of subscription that matches a topic: by name, by wildcard, or only possibly.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum DemandKind {

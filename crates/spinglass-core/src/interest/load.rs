@@ -17,8 +17,8 @@ use crate::time::Instant;
 const STEPS: u8 = 4;
 /// The factor `2^(step / 4)` for each step of the rate scale, in 16.16 fixed point.
 const POWERS: [u64; STEPS as usize] = [65_536, 77_936, 92_682, 110_218];
-/// The fraction of a subscriber's packets that it still gets when a stream is 0 to 3 steps above
-/// its rate ceiling, in 16.16 fixed point.
+/// The fraction of packets kept when a stream is downsampled because it exceeds a subscriber's rate
+/// limit by 0 to 3 steps of 19 %, in 16.16 fixed point.
 const SHARES: [u64; STEPS as usize] = [65_536, 55_109, 46_341, 38_968];
 
 /// A data rate in bytes per second, encoded logarithmically in one byte with four steps per
@@ -27,9 +27,9 @@ const SHARES: [u64; STEPS as usize] = [65_536, 55_109, 46_341, 38_968];
 pub struct Load(pub u8);
 
 impl Load {
-    /// The lowest data rate, which is within every member's rate ceiling.
+    /// The lowest data rate, which is within every member's per-stream rate limit.
     pub const NONE: Self = Self(0);
-    /// The highest data rate. As a ceiling, it means no limit.
+    /// The highest data rate. Used as a rate limit, it means unlimited.
     pub const ANY: Self = Self(u8::MAX);
 
     /// Encodes a data rate, rounding down to a step of the logarithmic scale.
@@ -49,7 +49,7 @@ impl Load {
         u64::try_from(bytes).unwrap_or(u64::MAX)
     }
 
-    /// The binary logarithm of the load's rate, rounded down.
+    /// Returns the base-2 logarithm of the data rate, rounded down.
     pub(crate) fn octave(self) -> u32 {
         (self.0 / STEPS).into()
     }
@@ -60,8 +60,8 @@ impl Load {
         Self(self.0.saturating_add(steps))
     }
 
-    /// Scales the sampling fraction `share` down by the factor by which the stream rate `of`
-    /// exceeds the ceiling `self`.
+    /// Reduces the sampling fraction `share` in proportion to how far the stream's data rate `of`
+    /// exceeds this rate limit.
     pub(crate) fn leaves(self, of: Self, share: u32) -> u32 {
         let steps = of.0.saturating_sub(self.0);
         let part = SHARES.get(usize::from(steps % STEPS)).copied().unwrap_or_default();
@@ -79,20 +79,21 @@ const WINDOWS: u64 = 10;
 /// not look like a burst.
 const FREE_PACKETS: u64 = 2;
 
-/// Measures a stream's load at its sender, over the last tenth of a second. With a much longer
-/// window, the start of a storm would arrive before the load shows it.
+/// Measures a stream's data rate at its sender, over a sliding window of 100 ms. With a much longer
+/// window, a traffic spike would reach receivers before the measured rate reflects it.
 #[derive(Debug, Default)]
 pub(crate) struct LoadMeter {
     slots: [u64; SLOTS],
-    /// The number of the time slot last counted in, numbered from the clock's zero.
+    /// The index of the latest time slot in which a packet was counted, numbered from the clock's
+    /// epoch.
     last: u64,
     load: Load,
 }
 
 impl LoadMeter {
-    /// Counts a packet and returns the stream's data rate. The rate is fixed within a message, so
-    /// that its packets have the same receivers, and falls only by two or more steps, since each
-    /// change makes all members recompute the receivers.
+    /// Records a sent packet, and returns the stream's measured data rate. The result stays fixed
+    /// within a message, so that its packets have the same receivers. It ignores a decrease of a
+    /// single scale step, since each change makes all members recompute the receivers.
     pub(crate) fn note(&mut self, bytes: usize, is_in_message: bool, now: Instant) -> Load {
         let slot = now.as_nanos() / SLOT.as_nanos() as u64;
         for passed in self.last.max(slot.saturating_sub(SLOTS as u64)) + 1..=slot {

@@ -57,11 +57,11 @@ const PATTERNS_MAX: usize = 24;
 /// positives.
 const FILTER_FULL: u32 = FILTER_BITS as u32 * 5 / 8;
 
-/// Feature flag: the agent forwards fast streams in longer runs of packets, if all other agents
-/// have this flag too.
+/// Feature flag: the agent supports rotating the forwarding role less often for fast streams. It
+/// takes effect only if all other agents have the flag too.
 const LONG_TURNS: u8 = 1;
-/// Feature flag: the agent frees idle streams, and lists its table for joining members. A zone has
-/// the flag if all its agents do.
+/// Feature flag: the agent frees idle streams, and sends joining members a listing of its
+/// membership table. A zone has the flag if all its agents do.
 const SCALES: u8 = 2;
 
 type Filter = [u8; FILTER_BYTES];
@@ -249,8 +249,8 @@ pub(crate) fn has_patterns(said: Option<&[u8]>) -> bool {
     said.and_then(|bytes| bytes.get(PATTERNS_AT)).is_some_and(|count| *count > 0)
 }
 
-/// The fraction of `topic`'s messages, and the rate ceiling, that the encoded subscriptions ask
-/// for. `matching`: the patterns that match the topic.
+/// Returns the sampling fraction and rate limit with which the encoded subscriptions receive
+/// `topic`. `matching` holds the wildcard patterns that match the topic.
 pub(crate) fn share_in(said: Option<&[u8]>, topic: TopicId, matching: &Matching) -> Share {
     let wanted = tag(topic);
     let Said { topics, patterns, ceiling, .. } = Said::read(said);
@@ -274,8 +274,8 @@ struct Said<'a> {
     topics: SaidTopics<'a>,
     patterns: Take<Entries<'a>>,
     ceiling: Load,
-    /// The bytes that may end in the feature flags: the topic list and its trailer, or the bytes
-    /// before a Bloom filter's bits.
+    /// The part of the encoded subscriptions whose last byte may hold the feature flags: the topic
+    /// list and its trailer, or the bytes before a Bloom filter's bits.
     spare: &'a [u8],
 }
 
@@ -329,7 +329,7 @@ fn tag(topic: TopicId) -> Tag {
     [a, b, c, d]
 }
 
-/// The bits of a filter that stand for a topic: which byte, and which of its bits.
+/// Returns the Bloom filter bits of a topic, each as a byte index and a bit mask.
 fn bits(tag: Tag) -> impl Iterator<Item = (usize, u8)> {
     let drawn = (0..FILTER_HASHES).map(move |number| mix(u32::from_le_bytes(tag).into(), number));
     drawn.map(|drawn| drawn % FILTER_BITS).map(|bit| ((bit / 8) as usize, 1 << (bit % 8)))
@@ -339,8 +339,8 @@ fn set(filter: &mut Filter, byte: usize, bit: u8) {
     filter.iter_mut().skip(byte).take(1).for_each(|byte| *byte |= bit);
 }
 
-/// Encodes a share as the fraction that is skipped, in millionths, so that a full share takes one
-/// byte.
+/// Encodes a sampling fraction as its complement in millionths, so that a subscription to all
+/// messages takes one byte.
 fn put_rating(rating: Rating, buffer: &mut Vec<u8>) {
     buffer.put_varint((Rating::ALL.millionths() - rating.millionths()).into());
 }

@@ -11,29 +11,29 @@ use core::fmt;
 
 use crate::rng::{FNV_BASIS, fnv1a, mix};
 
-/// Maximum number of patterns that a member subscribes by.
+/// The maximum number of wildcard subscriptions per member.
 pub const PATTERNS_MAX: usize = 64;
-/// Maximum number of levels in a pattern.
+/// The maximum number of `/`-separated levels in a topic pattern.
 const LEVELS_MAX: usize = 8;
 /// Maximum bytes of a pattern, and of a topic that patterns can match.
 pub(crate) const TEXT_BYTES_MAX: usize = 255;
 
-/// Matches any one level.
+/// The wildcard that matches any one level of a topic name.
 const ANY: &str = "+";
-/// Matches all remaining levels, if any.
+/// The wildcard that matches all remaining levels of a topic name, if any.
 const REST: &str = "#";
 /// The first character of internal topic names, which leading wildcards do not match.
 pub(crate) const INNER: char = '&';
-/// The character between levels.
+/// The separator between the levels of a topic name.
 const SEPARATOR: char = '/';
 
 /// A short hash that stands for a topic or pattern in a table row's subscriptions.
 pub(crate) type Tag = [u8; 4];
 
-/// A pattern of topics' texts: levels separated by `/`. `+` stands for any one level, and `#`, as
-/// the last, for all remaining levels, or none. Without either, it matches only the topic of the
-/// same text. Wildcards do not match a first level that begins with `&`, as those of the front
-/// ends' own topics do.
+/// An MQTT-style topic pattern, with levels separated by `/`. `+` matches any one level, and a
+/// final `#` matches zero or more remaining levels. A pattern without wildcards matches only the
+/// identical name. Wildcards do not match a first level that begins with `&`, which marks internal
+/// topics.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Pattern(Arc<str>);
 
@@ -45,11 +45,12 @@ pub enum PatternError {
     Length,
     /// The pattern has more than eight levels.
     TooManyLevels,
-    /// A `+` or `#` is part of a level; each stands for a whole one.
+    /// A wildcard (`+` or `#`) is mixed with other characters instead of occupying a whole topic
+    /// level.
     PartOfLevel,
-    /// A `#` has something after it.
+    /// The `#` wildcard is not at the end of the topic pattern.
     NotLast,
-    /// This member has the maximum number of patterns.
+    /// This member has reached the limit on wildcard subscriptions.
     TooMany,
 }
 
@@ -162,8 +163,8 @@ impl Matching {
     }
 }
 
-/// Adds the tags of all patterns whose first levels have the hash `print`, and whose others match
-/// the levels from `at` on.
+/// Recursively collects into `tags` the hashes of all patterns that match a topic's `levels`.
+/// `print` is the hash of the pattern prefix chosen for the levels before `at`.
 fn gather(print: u64, at: usize, levels: &[&str], tags: &mut Vec<Tag>) {
     let is_inner = at == 0 && levels.first().is_some_and(|level| level.starts_with(INNER));
     if at < LEVELS_MAX && !is_inner {
@@ -181,7 +182,8 @@ fn gather(print: u64, at: usize, levels: &[&str], tags: &mut Vec<Tag>) {
     }
 }
 
-/// Adds one level to a hash, so that patterns with the same first levels share the work.
+/// Extends a topic pattern's incremental hash by one level, so that common prefixes are hashed only
+/// once.
 fn extend(print: u64, at: usize, level: &str) -> u64 {
     let separator = if at > 0 { "/" } else { "" };
     fnv1a(print, separator.bytes().chain(level.bytes()))

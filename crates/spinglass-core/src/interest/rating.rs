@@ -17,8 +17,7 @@ use crate::id::{StreamId, TopicId};
 use crate::interest::load::Load;
 use crate::rng::mix;
 
-/// The fixed-point value of 1.0 for packet ranks and sampling fractions: six digits in base 5, and
-/// six in base 2.
+/// The fixed-point value of 1.0 for sampling fractions and thresholds: one million, or 5^6 * 2^6.
 const ONE: u32 = 1_000_000;
 const PAIRS: u32 = 6;
 
@@ -26,7 +25,7 @@ const PAIRS: u32 = 6;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Rating(u32);
 
-/// The error for a share that is not a number from 0 to 1.
+/// The error for a sampling fraction that is not a number from 0 to 1.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct NoShare;
 
@@ -41,14 +40,15 @@ impl core::error::Error for NoShare {}
 impl Rating {
     /// Selects all of a topic's messages, with the full delivery guarantees.
     pub const ALL: Self = Self(ONE);
-    /// The share that selects no messages.
+    /// The sampling fraction that selects no messages.
     pub const NONE: Self = Self(0);
-    /// Selects all messages without counting as [`Demand`](crate::Demand) for the topic. Older
-    /// releases read it as all but one packet in a million, which is then repaired.
+    /// A passive subscription, which receives all messages but does not count as subscriber
+    /// [`Demand`](crate::Demand) for the topic. Older releases treat it as skipping one packet in a
+    /// million, which retransmission then recovers.
     pub const PASSIVE: Self = Self(ONE - 1);
 
-    /// The fraction of messages that satisfies both subscribers. It is `PASSIVE` only if neither
-    /// subscribes actively.
+    /// Combines two subscribers' sampling fractions into one that covers both. The result is
+    /// `PASSIVE` only if neither subscribes actively.
     #[must_use]
     pub fn union(self, other: Self) -> Self {
         match (self.min(other), self.max(other)) {
@@ -91,7 +91,7 @@ impl Rating {
         self.0
     }
 
-    /// The share as a fraction from 0 to 1.
+    /// Returns the sampling fraction as a number from 0 to 1.
     #[must_use]
     pub fn share(self) -> f64 {
         f64::from(self.0) / f64::from(ONE)
@@ -118,8 +118,8 @@ impl FromStr for Rating {
     }
 }
 
-/// A member's share of a topic: a fraction, and the highest load ([`Load`]) of a stream to which it
-/// applies in full. Of busier streams the member takes less.
+/// The portion of a topic that a member receives: a sampling fraction, and a per-stream data rate
+/// limit ([`Load`]). Streams above that limit are downsampled further.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Share {
     /// The fraction of messages received from streams whose data rate is at most `ceiling`.
@@ -131,7 +131,7 @@ pub struct Share {
 impl Share {
     /// Selects all messages, at any data rate.
     pub const ALL: Self = Self { rating: Rating::ALL, ceiling: Load::ANY };
-    /// The share that selects no messages.
+    /// A subscription that selects none of a topic's messages.
     pub const NONE: Self = Self { rating: Rating::NONE, ceiling: Load::NONE };
 
     /// The fraction of messages received from a stream with the data rate `load`. A nonzero
@@ -202,7 +202,8 @@ impl Sieve {
     }
 }
 
-/// The properties of a packet that decide which members take it.
+/// The properties of a packet that determine which subscribers receive it: its stream, its sequence
+/// number and the stream's data rate.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PacketKey {
     pub(crate) stream: StreamId,
@@ -249,8 +250,8 @@ mod tests {
         Sieve::new(Share { rating, ceiling: Load::ANY }, &StreamId::default())
     }
 
-    /// The distances between the sequence numbers below `numbers` that sampling the fraction
-    /// `share` selects.
+    /// Returns the spacing between consecutive sequence numbers below `numbers` that are selected
+    /// at the sampling fraction `share`.
     fn gaps(share: f64, numbers: u64) -> Vec<u64> {
         let sieve = sieve(share);
         let taken: Vec<u64> = (0..numbers).filter(|number| sieve.takes(*number)).collect();

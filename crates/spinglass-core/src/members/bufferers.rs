@@ -19,10 +19,10 @@ const BUFFERERS_FEW: usize = 8;
 const BUFFERERS_MIN: u16 = 2;
 
 impl Members {
-    /// The long-term bufferers of a packet: members of this region, chosen by a hash of (packet,
-    /// member) [Ozkasap et al. 1999]. The packet gives some points on the ring of keys, and each
-    /// point selects the next member that has none yet. So a change of membership moves few
-    /// packets, and the number of bufferers is exact.
+    /// Returns the members of this region that buffer `packet` for late repairs (its bufferers),
+    /// chosen by consistent hashing [Ozkasap et al. 1999]. The packet hashes to several points on
+    /// the ring of member keys, and each point selects the next member not yet chosen. A membership
+    /// change thus moves few packets, and the number of bufferers is exact.
     ///
     /// A group of one region has `count` of them. In a larger group each region has its own, and
     /// needs fewer the more copies there are in all: every doubling of the group takes half a
@@ -48,8 +48,8 @@ impl Members {
         keepers
     }
 
-    /// The hash ring ranges for which this member buffers packets long-term, if they are the same
-    /// for all of the stream's packets at this packet's data rate.
+    /// Returns the hash ring ranges whose packets this member buffers for late repairs. `None` if
+    /// the ranges may differ between the stream's packets at this data rate.
     fn own_arcs(&mut self, packet: &PacketKey, count: u16) -> Option<Arcs> {
         let subscribers = self.subscribers_of(packet);
         let (agents, own) = (&self.view.agents, self.view.own());
@@ -65,8 +65,8 @@ impl Members {
     }
 }
 
-/// Decides which packets of one stream this member holds for long, as [`Members::bufferers`] does.
-/// It looks at the membership once for many packets, and must not outlive a change of it.
+/// A cache for deciding which packets of one stream this member buffers for late repairs,
+/// consistent with [`Members::bufferers`]. It must be discarded when the membership changes.
 #[derive(Debug)]
 pub(crate) struct BufferingDuty {
     count: u16,
@@ -95,12 +95,12 @@ impl BufferingDuty {
     }
 }
 
-/// The ranges (arcs) of the hash ring that end at one member's key; the k-th covers k members. They
-/// decide which packets it buffers.
+/// The nested hash ring ranges (arcs) that determine which packets a member buffers for late
+/// repairs. All end at the member's key, and the k-th covers k members.
 #[derive(Debug)]
 struct Arcs {
     end: u64,
-    /// The distance from the first point of each arc to its end.
+    /// The length of each hash ring range.
     spans: [u64; BUFFERERS_FEW],
 }
 

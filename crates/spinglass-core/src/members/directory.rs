@@ -17,11 +17,12 @@ const PAST_INCARNATION_ROUNDS: u32 = 50;
 /// How a received member record compares with the stored one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Learned {
-    /// A member that was not known.
+    /// The record belongs to a previously unknown member.
     New,
-    /// A new incarnation or key of a member, or a member that may have been forgotten.
+    /// The record has a newer incarnation or key, or belongs to a member whose earlier record may
+    /// have been evicted.
     Newer,
-    /// The same record as before.
+    /// The received member record equals the stored one.
     Known,
     /// The record is of an earlier incarnation or an old key, and is ignored.
     Stale,
@@ -33,14 +34,16 @@ pub(super) struct Directory {
     /// The known members, in no order.
     met: Pieces<Met>,
     positions: Positions,
-    /// Members that restarted recently: the round, and the latest incarnation known before.
+    /// For each recently restarted member, the round in which the restart was seen and its previous
+    /// incarnation.
     restarted: BTreeMap<MemberId, (u32, Incarnation)>,
-    /// Maximum number of records. When full, the member seen least recently is forgotten.
+    /// The maximum number of cached member records. When full, the least recently seen member is
+    /// evicted.
     records_max: usize,
     pub(super) evicted: u64,
 }
 
-/// Indexes into the list of records.
+/// Lookup indexes into the list of member records.
 #[derive(Debug)]
 struct Positions {
     by_id: Index,
@@ -181,7 +184,8 @@ impl Directory {
         self.met.get_mut(position).map(|met| &mut met.backoff)
     }
 
-    /// Notes that the member at this address, or (`None`) every member, lacks this one's record.
+    /// Schedules this member's signed record to be resent to the peer at the given address, or to
+    /// all peers for `None`.
     pub(super) fn forget_introductions(&mut self, address: Option<SocketAddr>) {
         let is_there = |met: &&mut Met| address.is_none_or(|it| it == met.record.address);
         self.met.iter_mut().filter(is_there).for_each(|met| met.backoff.forget());
@@ -223,7 +227,8 @@ fn halves(boot: BootName) -> [u32; 2] {
     [u32::from_le_bytes([a, b, c, d]), u32::from_le_bytes([e, f, g, h])]
 }
 
-/// The bits that differ between neighbouring addresses: the last bytes, and the port.
+/// Folds a socket address into a 32-bit index key, from the parts that vary within a network: the
+/// IP address's last bytes and the port.
 fn address_bits(address: SocketAddr) -> u32 {
     let low = match address.ip() {
         IpAddr::V4(ip) => ip.to_bits(),

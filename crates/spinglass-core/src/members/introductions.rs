@@ -12,7 +12,8 @@ const RESEND_INTERVAL: Duration = Duration::from_millis(100);
 /// Maximum doublings of the interval (to 12.8 s) at which a member record is resent, in case the
 /// destination has forgotten it.
 pub(super) const BACKOFF_DOUBLINGS: u8 = 7;
-/// Maximum number of backoff doublings for the IP multicast group, where newcomers listen: 800 ms.
+/// The maximum number of doublings of the interval (to 800 ms) at which a member record is resent
+/// to the IP multicast group, where joining members listen.
 pub(super) const BACKOFF_GROUP_DOUBLINGS: u8 = 3;
 
 /// Number of low bits of a `Backoff` that count the sends. The other bits hold the time of the last
@@ -45,8 +46,9 @@ impl Backoff {
         true
     }
 
-    /// Notes that the destination has the record, so that the longest wait applies from now on. An
-    /// answer after [`forget`](Self::forget) shows nothing: it may be to an older record.
+    /// Records that the destination has the member record, so that it is resent at the longest
+    /// interval. Ignored directly after [`forget`](Self::forget), since the reply may concern an
+    /// older record.
     pub(super) const fn confirm(&mut self) {
         if self.times() > 0 {
             self.0 |= TIMES_MAX;

@@ -59,7 +59,7 @@ use introductions::{BACKOFF_DOUBLINGS, BACKOFF_GROUP_DOUBLINGS, Backoff};
 use texts::Texts;
 use view::View;
 
-/// Maximum number of records sent in one datagram on request: they fit 1,200 bytes.
+/// The maximum number of member records in one reply datagram, chosen to fit in 1,200 bytes.
 pub(crate) const RECORDS_PER_DATAGRAM: usize = 5;
 /// Maximum number of entries that track which member records were sent where, excluding this
 /// member's record to known peers. An evicted entry only causes a resend.
@@ -92,7 +92,7 @@ type To = Option<SocketAddr>;
 
 /// Deduplicates member records among several agents in one process, as is done for table rows.
 pub trait RecordPool: Send {
-    /// The shared copy of a verified record.
+    /// Returns the deduplicated, shared copy of a verified member record.
     fn share(&mut self, record: Arc<MemberRecord>) -> Arc<MemberRecord>;
 }
 
@@ -123,7 +123,7 @@ pub(crate) struct Members {
 }
 
 impl Members {
-    /// A membership of this member alone.
+    /// Creates a membership view that contains only the local member.
     pub(crate) fn new(config: &MembersConfig, own: &Arc<MemberRecord>, rng: Prng) -> Self {
         Self {
             own: Arc::clone(own),
@@ -139,14 +139,16 @@ impl Members {
         }
     }
 
-    /// Replaces this member's record. Its key is new, so all other members must get it.
+    /// Replaces this member's signed record after a key change, and schedules it to be resent to
+    /// all peers.
     pub(crate) fn renew_own(&mut self, record: &Arc<MemberRecord>) {
         self.own = Arc::clone(record);
         self.introductions.clear();
         self.directory.forget_introductions(None);
     }
 
-    /// Shares records with other agents from now on. Returns the shared copy of this member's own.
+    /// Starts deduplicating member records with other agents in this process. Returns the pooled
+    /// copy of this member's own record.
     pub(crate) fn share_with(&mut self, pool: Box<dyn RecordPool>) -> Arc<MemberRecord> {
         self.pool = Some(pool);
         self.own = self.shared(Arc::clone(&self.own));
@@ -162,7 +164,7 @@ impl Members {
         }
     }
 
-    /// Begins a round. `count` is the number of agents in the group.
+    /// Records the number of the new gossip round, and `count`, the number of agents in the group.
     pub(crate) const fn on_round(&mut self, round: u32, count: usize) {
         (self.round, self.count) = (round, count);
     }
@@ -219,14 +221,14 @@ impl Members {
         self.directory.named(name)
     }
 
-    /// A member's key and latest known incarnation. Also of a member that is gone, whose last
-    /// packets may still be under repair.
+    /// Returns a member's public key and latest known incarnation. Departed members are included,
+    /// since their last packets may still be retransmitted.
     pub(crate) fn key_of(&self, id: MemberId) -> Option<(PublicKey, Incarnation)> {
         self.find(id).map(|record| (record.public_key, record.incarnation))
     }
 
-    /// The key for packets of a member's incarnation, which must be the latest known one, or one
-    /// that a restart has ended just now.
+    /// Returns the public key that verifies packets from the given incarnation of a member. The
+    /// incarnation must be the latest known one, or have just ended in a restart.
     ///
     /// # Errors
     /// The member or this incarnation is unknown, or the incarnation is over.
@@ -254,8 +256,8 @@ impl Members {
 
     // --- introductions
 
-    /// Whether `to` must get this member's record now, before or with other data. It then counts as
-    /// sent. An address from which no member has introduced itself gets it each time.
+    /// Decides whether this member's signed record must accompany the data for `to`, and if so
+    /// marks it as sent. An address with no known member gets the record every time.
     pub(crate) fn introduces_itself(&mut self, to: SocketAddr, now: Instant) -> Introduction {
         let is_stranger = !self.has_met(to);
         let (is_due, backoff) = self.note_send(Some(to), self.own.id(), now);
@@ -291,7 +293,8 @@ impl Members {
         self.was_answered
     }
 
-    /// Whether the record of `id` must be sent to `to` now. It then counts as sent.
+    /// Returns whether the signed record of member `id` is due to be sent to `to`, and if so marks
+    /// it as sent.
     pub(crate) fn should_introduce(&mut self, to: SocketAddr, id: MemberId, now: Instant) -> bool {
         let (is_due, _) = self.note_send(Some(to), id, now);
         is_due
@@ -302,7 +305,7 @@ impl Members {
         self.directory.backoff(address).is_some()
     }
 
-    /// Whether the record of `id` was sent to `to` at this moment, for the first time.
+    /// Whether the signed record of member `id` was first sent to `to` at exactly `now`.
     pub(crate) fn is_first_introduction(&self, to: To, id: MemberId, now: Instant) -> bool {
         self.introduction(to, id).is_some_and(|backoff| backoff.is_first(now))
     }
@@ -317,9 +320,9 @@ impl Members {
         of_met.or_else(of_others)
     }
 
-    /// Returns the destinations that need this member's and `sender`'s records before a batch of
-    /// packets, and marks them sent. Where `resends` holds, records go once, and again only with
-    /// retransmitted packets.
+    /// Returns the destinations that need the signed records of this member and of `sender` to
+    /// verify a batch of packets, and marks them as sent. Destinations for which `resends` is true
+    /// get the records once, and again only with retransmitted packets.
     pub(crate) fn introduces(
         &mut self,
         to: &Destinations,
@@ -436,7 +439,8 @@ impl Members {
         self.texts.iter_mut().for_each(|texts| texts.release(topic.plain()));
     }
 
-    /// Notes that a topic's last stream or its subscription has ended.
+    /// Lets a topic's cached name be evicted and drops its cached subscribers, after its last
+    /// stream or its subscription has ended.
     pub(crate) fn on_topic_unused(&mut self, topic: TopicId) {
         self.texts.iter_mut().for_each(|texts| texts.on_unused(topic));
         self.view.forget_topic(topic);

@@ -29,7 +29,8 @@ pub const QUESTION_BYTES: usize = 320;
 /// Body size in bytes of a forwarded reachability request. Its datagram is smaller than the
 /// original request's, whichever member forwards it.
 const PASS_BYTES: usize = 200;
-/// Bytes of the shortest record: an address of IPv4, the region `/`, no certificate.
+/// The minimum size in bytes of a member record: one with an IPv4 address, the region `/` and no
+/// certificate.
 const RECORD_BYTES_MIN: usize = 133;
 /// Maximum size in bytes of a reachability reply's body: kind, request number and address.
 const ANSWER_BYTES_MAX: usize = 1 + 8 + 19;
@@ -46,10 +47,11 @@ const _: () = assert!(PASS_BYTES + RECORD_BYTES_MIN >= ANSWER_BYTES_MAX + RECORD
 pub enum Task {
     /// Reply with the source address that the request arrived from.
     Look,
-    /// Have a third member send to the request's source address, to test whether unsolicited
+    /// Ask a third member to send to the request's source address, to test whether unsolicited
     /// traffic gets through.
     Try,
-    /// Send a test datagram to this address, on behalf of the member that was first asked.
+    /// Send a reachability test datagram to this address, on behalf of the member that forwarded
+    /// the request.
     Pass(SocketAddr),
 }
 
@@ -63,7 +65,7 @@ pub struct PathQuestion {
     pub task: Task,
 }
 
-/// The answer to a `PathQuestion`.
+/// The reply to a reachability request, with the requester's externally visible address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PathAnswer {
     /// The id of the reachability request that this answers.
@@ -71,7 +73,7 @@ pub struct PathAnswer {
     /// Whether the reply is sent from a fresh port, so that its arrival proves that unsolicited
     /// traffic gets through.
     pub is_try: bool,
-    /// The address that the question came from, as the member that was asked saw it.
+    /// The source address of the reachability request, as its receiver saw it.
     pub address: SocketAddr,
 }
 
@@ -189,7 +191,8 @@ impl Paths {
         (self.asked, self.received) = (Some(Box::new((question, whom))), None);
     }
 
-    /// Whether the round's budget allows one more answer; takes it from the budget.
+    /// Charges one reachability reply to this round's budget. Returns `false` if the budget is
+    /// exhausted.
     pub(crate) const fn may_answer(&mut self) -> bool {
         take_one(&mut self.left)
     }

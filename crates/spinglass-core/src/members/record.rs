@@ -10,14 +10,15 @@ use crate::table::{RowKey, ZonePath};
 use crate::wire::link::Boot;
 use crate::wire::{Malformed, Put, Reader};
 
-/// Bytes of the longest record: key 32, incarnation 8, salt 16, generation 4, address 19, region
-/// 1 + 64, certificate 1 + 16, signature 64.
+/// The maximum size of a member record in bytes: key 32, incarnation 8, salt 16, generation 4,
+/// address 19, region 1 + 64, certificate 1 + 16, signature 64.
 pub const RECORD_BYTES_MAX: usize = 161 + REGION_BYTES_MAX;
 
-/// Prefix of the signed bytes, so that a record's signature is valid for nothing else.
+/// The domain separation prefix for signatures of member records.
 const SIGNING_DOMAIN: &[u8] = b"spinglass member v1";
 
-/// A member's signed record of one of its incarnations. Immutable; shared, not copied.
+/// A member's signed statement of its key, address and region for one incarnation. It is immutable,
+/// and shared rather than copied.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct MemberRecord {
     /// The member's public key, whose hash is its ID.
@@ -38,12 +39,12 @@ pub struct MemberRecord {
     signature: Signature,
 }
 
-/// A record off the wire whose signature has not been checked.
+/// A received member record whose signature has not been verified.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct UnverifiedRecord(MemberRecord);
 
 impl MemberRecord {
-    /// Signs a record of this member.
+    /// Creates and signs the record of this member's key, address and region.
     pub fn sign(
         boot: &Boot,
         incarnation: Incarnation,
@@ -77,7 +78,7 @@ impl MemberRecord {
         RowKey::of_hash(Hash(self.id.0))
     }
 
-    /// The values from which the member's sealing key is derived.
+    /// Returns the inputs from which the member's datagram encryption key is derived.
     #[must_use]
     pub const fn boot(&self) -> Boot {
         Boot { sender: self.id, salt: self.salt, generation: self.generation }
@@ -145,7 +146,7 @@ impl UnverifiedRecord {
         }))
     }
 
-    /// Appends the record as it was read.
+    /// Appends the unverified member record to `buffer` in its original wire encoding.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         self.0.encode(buffer);
     }
@@ -156,7 +157,7 @@ impl UnverifiedRecord {
         self.0.id
     }
 
-    /// The incarnation that the record claims, and its salt.
+    /// Returns the incarnation and the key derivation salt stated in this unverified member record.
     pub(crate) const fn incarnation(&self) -> (Incarnation, Salt) {
         (self.0.incarnation, self.0.salt)
     }

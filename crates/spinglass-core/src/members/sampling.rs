@@ -28,8 +28,9 @@ pub(crate) struct Feeder {
 }
 
 impl Members {
-    /// The members that forward a packet published here. Omits this region's if its subscribers
-    /// rotate as forwarders, so that any is typical, or if IP multicast serves it (`zones_only`).
+    /// Returns the members that forward a locally published packet in its multicast tree. Those in
+    /// this region are omitted if the forwarding role rotates, which makes all subscribers alike,
+    /// or if IP multicast serves the region (`zones_only`).
     pub(crate) fn feeders(
         &mut self,
         packet: &PacketKey,

@@ -17,15 +17,16 @@ use crate::rng::mix;
 /// Consecutive packets that use the same tree before the forwarding role rotates, so that they
 /// share system calls.
 pub(super) const TURN_PACKETS: u64 = 8;
-/// Log2 of the byte rate above which the packets per forwarder rotation double with the rate, up to
-/// 256, if the whole region supports it. Most of a burst then stays together.
+/// Log2 of the data rate, in bytes per second, above which the forwarding role rotates less often,
+/// so that most of a burst takes one route. The packets per rotation then double with the rate, up
+/// to 256, if the whole region supports it.
 const TURN_OCTAVE: u32 = 19;
 const TURN_DOUBLINGS_MAX: u32 = 5;
 /// The fixed-point denominator of the offset by which the forwarding role rotates among
 /// subscribers.
 const TURNS: u64 = 1 << 16;
-/// The golden ratio's fraction, in 64 bits. Its multiples are spread evenly (Weyl), also any few of
-/// them in a row.
+/// The fractional part of the golden ratio in 64-bit fixed point. Its multiples form a Weyl
+/// sequence, in which even a few consecutive values are evenly spread.
 const GOLDEN: u64 = 0x9e37_79b9_7f4a_7c15;
 
 /// The agents and zones that subscribe to a topic, with the fraction of messages that each receives
@@ -45,7 +46,7 @@ pub(super) struct Subscribers {
     carried: Share,
     /// The stream data rate for which the sampling fractions were computed.
     load: Load,
-    /// The highest stream data rate that exceeds no subscriber's rate ceiling.
+    /// The highest stream data rate that is within every subscriber's rate limit.
     borne: Load,
     has_long_turns: bool,
 }
@@ -110,7 +111,8 @@ impl Subscribers {
         }
     }
 
-    /// Subscribers at these positions of a larger region.
+    /// Creates a test subscriber set from the given positions in a region's agent list; the other
+    /// agents do not subscribe.
     #[cfg(test)]
     pub(super) fn some(near: impl Iterator<Item = (u32, Rating)>) -> Self {
         let near: Vec<_> = near.collect();
@@ -230,7 +232,8 @@ impl Cut {
         self.topic
     }
 
-    /// Number of members, out of `members`, that are skipped before the first that forwards.
+    /// Returns the rotation offset of the multicast tree: how many of `members` subscribers precede
+    /// the first forwarder.
     pub(super) const fn skips(&self, members: usize) -> usize {
         (members as u64 * self.turn / TURNS) as usize
     }

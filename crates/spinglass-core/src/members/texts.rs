@@ -29,7 +29,8 @@ struct Known {
     text: Arc<str>,
     /// Whether the local application still uses the topic name, which prevents its eviction.
     is_own: bool,
-    /// How often the topic occurs in the eviction queue. Only its last occurrence evicts the name.
+    /// The number of times that the topic appears in the name cache's eviction queue. Only the last
+    /// entry evicts its name.
     entries: usize,
 }
 
@@ -85,7 +86,8 @@ impl Texts {
         self.cache(topic);
     }
 
-    /// Notes that a topic's last stream or its subscription has ended.
+    /// Makes a topic's cached name a candidate for eviction, after its last stream or its
+    /// subscription has ended.
     pub(super) fn on_unused(&mut self, topic: TopicId) {
         self.asked.remove(&topic);
         self.cache(topic);

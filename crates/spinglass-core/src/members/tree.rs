@@ -32,7 +32,7 @@ pub(crate) struct Tree {
     /// The entry agents (heads) of other zones to which this agent forwards packets, as the head of
     /// its own zone.
     heads: Vec<SocketAddr>,
-    /// Agents of the region that this agent hands packets to.
+    /// This agent's children in the multicast tree within its own region.
     pub(crate) agents: Vec<SocketAddr>,
     /// The subtree size, in members, of each child in `heads` and then in `agents`.
     sizes: Vec<u32>,
@@ -43,7 +43,7 @@ pub(crate) struct Tree {
     root: usize,
     /// Whether this agent is the root of the tree within its region.
     pub(crate) is_region_head: bool,
-    /// Agents that hand packets to this one.
+    /// This agent's parents in the multicast tree, which forward packets to it.
     pub(crate) parents: Vec<SocketAddr>,
     /// The root of the region's tree and its direct children, except this agent.
     pub(crate) crown: Vec<SocketAddr>,
@@ -53,8 +53,8 @@ pub(crate) struct Tree {
 }
 
 impl Tree {
-    /// The members that this one hands packets to. With `zones_only` those of its region are left
-    /// out: IP multicast serves the regions.
+    /// Returns the members to which this one forwards packets. With `zones_only`, those in its own
+    /// region are omitted, since IP multicast reaches them.
     pub(crate) fn children(&self, zones_only: bool) -> Vec<SocketAddr> {
         let (agents, spares) =
             if zones_only { (&[][..], &[][..]) } else { (&self.agents[..], &self.spares[..]) };
@@ -71,7 +71,7 @@ impl Tree {
         self.heads.iter().copied()
     }
 
-    /// Whether this agent hands packets to any other.
+    /// Whether this agent forwards packets to any other in the multicast tree.
     pub(crate) const fn hands_on(&self) -> bool {
         !self.heads.is_empty() || !self.agents.is_empty() || !self.spares.is_empty()
     }
@@ -88,22 +88,22 @@ struct Chain {
     parents: Vec<SocketAddr>,
 }
 
-/// Nodes in the order of a k-ary heap, the root first.
+/// A multicast tree stored as a k-ary heap, with the root first.
 pub(super) struct Heap {
     nodes: Vec<usize>,
     /// The maximum number of children of the root.
     first: usize,
     /// The maximum number of children of each node other than the root.
     arity: usize,
-    /// Whether each level's nodes are assigned to parents round-robin. Otherwise the last level,
-    /// which is seldom full, could all be below one member that may miss a packet.
+    /// Whether each tree level's nodes are assigned to parents round-robin. Otherwise a partly
+    /// filled last level could depend on a single parent, which may miss a packet.
     is_dealt: bool,
 }
 
 impl Heap {
-    /// Builds a tree from `root` and the ascending `nodes`, which need not include it. With `cut`,
-    /// the forwarding role rotates, and the root has as few children as add no depth, so that
-    /// subscribers do the work.
+    /// Builds a multicast tree from `root` and the ascending `nodes`, which need not include it.
+    /// With `cut`, the forwarding role rotates, and the root gets the smallest fan-out that adds no
+    /// depth, which shifts work to the subscribers.
     pub(super) fn new(
         root: usize,
         nodes: impl Iterator<Item = usize>,
@@ -190,8 +190,8 @@ impl Heap {
     }
 }
 
-/// Minimum number of a root's children: with fewer copies, all are lost too often, and with them
-/// the packet for every member.
+/// The minimum fan-out of a multicast tree's root. With fewer children, all copies of a packet
+/// would too often be lost, so that no member gets it.
 const FIRST_MIN: usize = 3;
 
 /// The smallest root fan-out that reaches `nodes` nodes in a tree no deeper than with a root
@@ -205,7 +205,7 @@ fn fewest(nodes: usize, arity: usize) -> usize {
 }
 
 impl Members {
-    /// The agents of this region to which another one forwards a packet.
+    /// Returns the children of `parent` in this region's multicast tree for `packet`.
     pub(crate) fn children_of(
         &mut self,
         parent: SocketAddr,
@@ -216,13 +216,13 @@ impl Members {
         self.view.others_below(&heap, self.view.position_at(parent))
     }
 
-    /// The other children of this agent's parent in the region.
+    /// Returns this agent's siblings in its region's multicast tree.
     pub(crate) fn siblings(&mut self, packet: &PacketKey, shape: TreeShape) -> Vec<SocketAddr> {
         let heap = self.region_heap(packet, shape);
         self.view.others_below(&heap, heap.above(self.view.own()))
     }
 
-    /// The siblings in the tree that follow this agent.
+    /// Returns the siblings that come after this agent in the multicast tree.
     pub(crate) fn later_siblings(
         &mut self,
         packet: &PacketKey,

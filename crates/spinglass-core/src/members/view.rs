@@ -23,25 +23,24 @@ use crate::interest::rating::{PacketKey, Rating, Share, too_small};
 use crate::rng::{Prng, mix};
 use crate::table::{RowKey, Table, TableRow, ZonePath};
 
-/// At most one in this many digests goes to another zone, if the region has partners too: mostly
-/// near, seldom far.
+/// Keeps gossip mostly local: at most one in this many digests goes to another zone, if this region
+/// has gossip partners too.
 const FAR_ONE_IN: usize = 4;
-/// Digests that all agents of a region together send to other zones per round: as many as a zone
-/// has representatives, so that each of those gets one (FACTS 8: the load on wide links does not
-/// grow with what is behind them).
+/// The total number of gossip digests that a region sends to other zones per round: one for each
+/// representative of a zone. It is fixed, so that WAN traffic does not grow with the region's size.
 const FAR_PER_ROUND: usize = 3;
 /// Maximum number of cached multicast trees, one per sender and routing class. When full, each new
 /// one evicts another.
 const TREES_MAX: usize = 16_384;
-/// Maximum number of topics whose subscribers are cached. Each may list all agents of the region,
-/// which bounds them further.
+/// The maximum number of topics whose subscriber lists are cached. The limit is lower in large
+/// regions, since each list may contain every agent.
 const TOPICS_MAX: usize = 16_384;
 const LISTED_AGENTS_MAX: usize = 1 << 20;
 /// Number of distinct peers to which a member may announce packets in one attempt. They are few, so
 /// that announcements of many streams share datagrams.
 const DISTANCES: u64 = 16;
 
-/// The agents and zones present, as the table last showed them.
+/// A cached snapshot of the agents and zones in the membership table.
 #[derive(Debug, Default)]
 pub(super) struct View {
     /// The membership table's revision from which this view was built.
@@ -54,14 +53,14 @@ pub(super) struct View {
     own: usize,
     /// The child zone tables of the region's ancestor zones, root first.
     zones: Vec<ZoneTable>,
-    /// How often the region's number of members must be doubled to make the group's.
+    /// The base-2 logarithm of the ratio of the group's size to this region's size.
     pub(super) doublings: u16,
-    /// Whether any row shows that topics are subscribed to by patterns.
+    /// Whether any known agent or zone has a wildcard subscription.
     has_patterns: bool,
     has_long_turns: OnceCell<bool>,
     trees: BTreeMap<(Option<Cut>, MemberId), Arc<Tree>>,
     topics: BTreeMap<(TopicId, Load), Arc<Subscribers>>,
-    /// Positions by address, computed when first needed.
+    /// A lazily built index from an agent's address to its position in the region's agent list.
     by_address: OnceCell<Vec<(SocketAddr, u32)>>,
 }
 
@@ -138,7 +137,7 @@ impl View {
             .get_or_init(|| self.agents().all(|(_, said)| interest::has_long_turns(said)))
     }
 
-    /// Forgets the subscribers of a topic, and their trees.
+    /// Drops a topic's cached subscribers and multicast trees.
     pub(super) fn forget_topic(&mut self, topic: TopicId) {
         for topic in [topic.plain(), topic.for_all()] {
             remove_while(&mut self.topics, (topic, Load::NONE), |(it, _)| *it == topic);
@@ -176,7 +175,7 @@ impl View {
         &self.zones
     }
 
-    /// The rows of each table's child zones.
+    /// Returns, for each ancestor zone of this region, the table rows of its child zones.
     pub(super) fn zones(&self) -> impl Iterator<Item = impl Iterator<Item = &TableRow>> {
         self.zones.iter().map(|table| table.children.iter().map(AsRef::as_ref))
     }
@@ -196,7 +195,7 @@ impl View {
         self.agents.binary_search_by_key(&key, |agent| agent.key).ok()
     }
 
-    /// The address of the agent at a position.
+    /// Returns the address of the agent at the given position in the region's agent list.
     pub(super) fn at(&self, position: usize) -> Option<SocketAddr> {
         self.agents.get(position).map(|agent| agent.address)
     }
@@ -240,7 +239,7 @@ impl View {
         })
     }
 
-    /// The position of the agent at an address.
+    /// Returns the position, in the region's agent list, of the agent with the given address.
     pub(super) fn position_at(&self, address: SocketAddr) -> Option<usize> {
         let by_address = self.by_address.get_or_init(|| {
             let mut positions: Vec<_> = (0..)
@@ -275,8 +274,8 @@ impl View {
     }
 }
 
-/// Adds an entry to a cache. If that is full, the next entry goes: keys are hashes, so it is a
-/// random one.
+/// Inserts an entry into a cache. If the cache is full, evicts the next entry in key order, which
+/// is effectively random since keys are hashes.
 fn insert_bounded<K: Ord + Copy, V>(cache: &mut BTreeMap<K, V>, key: K, value: V, most: usize) {
     if cache.len() >= most
         && let Some((&next, _)) = cache.range(key..).next().or_else(|| cache.first_key_value())
@@ -286,7 +285,8 @@ fn insert_bounded<K: Ord + Copy, V>(cache: &mut BTreeMap<K, V>, key: K, value: V
     cache.insert(key, value);
 }
 
-/// Removes the entries from `first` on, for as long as `is_it` holds.
+/// Removes consecutive cache entries, starting at the key `first`, while the predicate `is_it` is
+/// true.
 fn remove_while<K: Ord + Copy, V>(map: &mut BTreeMap<K, V>, first: K, is_it: impl Fn(&K) -> bool) {
     while let Some((&key, _)) = map.range(first..).next().filter(|(key, _)| is_it(key)) {
         map.remove(&key);
@@ -383,9 +383,10 @@ impl Members {
         view.at(*others.get((after + distance) % others.len())?)
     }
 
-    /// The members of other zones to announce `packet` to, one per level at which this agent
-    /// forwards for its zone. Attempt 0 picks that zone's forwarder, whose loss affects all behind
-    /// it; later attempts pick other representatives, in case it is gone or hostile.
+    /// Returns the members of other zones to notify that `packet` exists, one per zone level at
+    /// which this agent forwards it. Attempt 0 picks the other zone's forwarder, on which that
+    /// whole zone depends. Later attempts pick other representatives, in case the forwarder has
+    /// failed or is malicious.
     pub(crate) fn far_rotation(
         &mut self,
         packet: &PacketKey,
@@ -428,7 +429,8 @@ impl Members {
         heads.filter_map(|head| substitute(head, &self.view)).collect()
     }
 
-    /// Whether the group has as many members as two regions of this member's size, rounded.
+    /// Whether the group extends beyond this region, judged by having about twice as many members
+    /// or more.
     pub(crate) const fn has_other_regions(&self) -> bool {
         self.view.doublings > 0
     }
@@ -441,7 +443,8 @@ impl Members {
         others.filter_map(|position| self.view.at(position)).collect()
     }
 
-    /// Whether this member is one of its region's contacts, or there is only one region.
+    /// Whether this member represents its region to other zones. Always true if there is only one
+    /// region.
     pub(crate) fn is_representative(&self) -> bool {
         let region = self.view.zones.last().and_then(|table| table.child(table.own?));
         region.is_none_or(|row| row.contacts().contains(&self.own_address()))
@@ -468,7 +471,8 @@ impl Members {
         self.is_near(id) && self.find(id).is_some_and(has_row)
     }
 
-    /// This member's part in a packet's tree, which is empty if the sender is not known.
+    /// Returns this member's parents and children in a packet's multicast tree; none if the sender
+    /// is unknown.
     ///
     /// The tree is a k-ary heap over each zone's child zones, represented by their heads, and one
     /// over the region's agents. The root of each is the sender, or else the zone's head [GCAST,
@@ -504,7 +508,7 @@ impl Members {
         subscribers
     }
 
-    /// The patterns that match a topic, if any are in use.
+    /// Returns the wildcard patterns that match a topic, if any member has wildcard subscriptions.
     fn matching(&self, topic: TopicId) -> Matching {
         let text = self.text(topic).filter(|_| self.view.has_patterns);
         text.map_or(Matching::Any, |text| Matching::of(text))
@@ -546,14 +550,15 @@ impl Members {
         self.subscribers(topic, Load::NONE).carried()
     }
 
-    /// Whether at least half of the region takes a packet, so that IP multicast is no waste.
+    /// Whether at least half of the region subscribes to a packet, which makes IP multicast
+    /// worthwhile.
     pub(crate) fn is_widely_taken(&mut self, packet: &PacketKey) -> bool {
         let subscribers = self.subscribers_of(packet);
         subscribers.are_all()
             || subscribers.count_above(too_small(packet)) * 2 >= self.view.agents.len()
     }
 
-    /// A fingerprint of a topic's subscribers and their shares, which changes with them.
+    /// Returns a hash of a topic's subscribers and their sampling fractions, for detecting changes.
     pub(crate) fn subscribers_hash(&mut self, topic: TopicId) -> u64 {
         let subscribers = &*self.subscribers(topic, Load::NONE);
         let near =
@@ -574,7 +579,8 @@ impl Members {
         if subscribers.are_all() { self.count } else { subscribers.count_above(Rating::NONE) }
     }
 
-    /// Whether any other member subscribes to any share of a topic, according to the rows.
+    /// Whether any other member subscribes to at least part of a topic, according to the membership
+    /// table.
     pub(crate) fn is_taken_by_others(&self, topic: TopicId, table: &Table) -> bool {
         let newer = self.view.is_older_than(table).then(|| View::of(table));
         let view = newer.as_ref().unwrap_or(&self.view);
@@ -596,14 +602,15 @@ impl Members {
         self.subscribers(topic, load).are_all()
     }
 
-    /// Whether the member at this address subscribes to any share of a topic, according to the
-    /// rows.
+    /// Whether the member at this address subscribes to at least part of a topic, according to the
+    /// membership table.
     pub(crate) fn may_take(&mut self, address: SocketAddr, topic: TopicId) -> bool {
         let subscribers = self.subscribers(topic, Load::NONE);
         self.rating_at(address, &subscribers) > Rating::NONE
     }
 
-    /// Whether the member at this address subscribes to a packet, according to the rows.
+    /// Whether the subscription of the member at this address includes a packet, according to the
+    /// membership table.
     pub(crate) fn may_take_packet(&mut self, address: SocketAddr, packet: &PacketKey) -> bool {
         let subscribers = self.subscribers_of(packet);
         self.rating_at(address, &subscribers) > too_small(packet)

@@ -29,7 +29,8 @@ use crate::wire::frame::PacketKind;
 /// Gossip rounds for which a tree parent's report of queued packets stays valid. A slow path
 /// carries one report a second.
 const DELAY_ROUNDS: u8 = 20;
-/// Rounds after which a packet is given up although it may still be on its way.
+/// The number of gossip rounds after which a missing packet is declared lost even if it may still
+/// be queued upstream.
 pub(super) const QUEUED_ROUNDS_MAX: u32 = 600;
 /// A saturated link counts as slow below this throughput: it needs over half a second to drain a
 /// publisher's queue.
@@ -83,7 +84,8 @@ impl Upstream {
         round < self.delayed_until
     }
 
-    /// Whether a parent in front of a full link is about to resend the missing packets.
+    /// Whether a parent in the multicast tree is expected to retransmit the missing packets over
+    /// its saturated link.
     pub(super) const fn resends(self, round: u32) -> bool {
         round < self.resending_until && !self.drops(round)
     }
@@ -100,15 +102,17 @@ impl Upstream {
     }
 }
 
-/// Limits repair requests that back off or concern delayed streams to a little more than the recent
-/// receive rate. Many members may repair over one link, and only the receiver sees the sum.
+/// A per-round budget for retransmission requests that are in backoff or concern delayed streams,
+/// set slightly above the recent receive rate. The receiver enforces it because many members may
+/// retransmit over the same link.
 #[derive(Debug, Default)]
 pub(super) struct RequestLimit {
     /// The low 32 bits of the total bytes received up to the last round. `mean` is the moving
     /// average per round.
     counted: u32,
     mean: u32,
-    /// Bytes that may still be requested in this round. The last packet may exceed them.
+    /// The bytes of retransmissions that may still be requested in this round. The last packet
+    /// requested may overshoot this budget.
     pub(super) left: u32,
 }
 
@@ -125,7 +129,8 @@ impl RequestLimit {
 }
 
 impl Multicast {
-    /// The paths on which this member forwards a packet, each with the subscribers behind it.
+    /// Returns the members to which this one forwards `packet`, each with its subtree's numbers of
+    /// subscribers and of congested subscribers.
     pub(super) fn subtrees(
         &self,
         packet: &PacketKey,
@@ -189,8 +194,8 @@ impl Multicast {
         below.blocked > tolerated
     }
 
-    /// Whether `topic` belongs to the consensus store and has at most one packet to send and none
-    /// queued, so that other topics' backlog must not delay it.
+    /// Whether `topic` may bypass other topics' send backlog: it belongs to the consensus store,
+    /// has at most one packet to send, and has none queued.
     fn is_light_and_awaited(&self, topic: TopicId, cx: &Cx<'_>) -> bool {
         let mut flows = cx.paths.windows().into_iter().flat_map(|windows| windows.flows());
         !topic.is_for_all()
@@ -199,8 +204,9 @@ impl Multicast {
             && flows.all(|(_, flow, _)| flow.stream != self.own_id(topic))
     }
 
-    /// The size limit of this member's next burst on a topic: that of its median subscriber's path.
-    /// A larger burst would wait in the queues, where no other packet of the topic can pass it.
+    /// Returns the maximum size of this member's next burst on `topic`: the median of what its
+    /// subscribers' network paths allow. A larger burst would be queued, and block the topic's
+    /// later packets.
     pub(super) fn burst_limit(&self, topic: TopicId, cx: &mut Cx<'_>) -> usize {
         if self.pace.is_fixed() || self.config.dissemination != Dissemination::Trees {
             return usize::MAX;
@@ -255,15 +261,17 @@ impl Multicast {
         }
     }
 
-    /// The first packet of a stream that a parent still needs to forward.
+    /// Returns the lowest sequence number of a stream that this member still needs from its parent
+    /// in the multicast tree.
     pub(crate) fn needed_from(&self, id: &StreamId) -> u64 {
         // A stream that is starting may yet go back to earlier packets.
         self.streams.get(id).filter(|_| !self.is_starting(id)).map_or(0, Stream::next)
     }
 
-    /// Whether new packets crowd out a stream's repairs on a saturated path without retransmission,
-    /// which congestion windows miss since repairs come from other members. False after an outage,
-    /// where a lower rate would not bring the packets back.
+    /// Whether a stream's repairs are starved by new packets on a saturated path that does not
+    /// retransmit losses itself. Congestion windows cannot detect this, since repairs come from
+    /// other members. Returns `false` after an outage, where slowing down would not recover the
+    /// packets.
     fn do_repairs_lag(&self, stream: &Stream, cx: &Cx<'_>) -> bool {
         let overdue = LAG_ATTEMPTS * self.config.round.max(round_trip_to(stream.id.sender, cx));
         stream.upstream.delays(self.round)
@@ -275,9 +283,9 @@ impl Multicast {
             && !stream.holes().values().take(HOLES_SCANNED).any(|it| it.is_kept)
     }
 
-    /// Builds the report for the tree child `to` on whether a stream's packets are queued. Reports
-    /// from other regions are passed on, since they delay the whole region; within a region, others
-    /// may have what a slow parent lacks.
+    /// Builds a report for `to`, a child in the multicast tree, on whether a stream's packets are
+    /// queued upstream. It includes delays reported from other regions, which affect the whole
+    /// region, but not those from within it, where other peers may have the packets.
     pub(crate) fn delay(&self, id: StreamId, to: SocketAddr, cx: &Cx<'_>) -> Delay {
         // Its assistant must stop before a publisher stops counting it as lagging.
         let is_behind = cx.paths.windows().is_some_and(|windows| {
@@ -326,8 +334,9 @@ impl Multicast {
         }
     }
 
-    /// Applies a tree parent's notice that it forwarded `run` and will resend losses. Returns a bit
-    /// mask of the missing packets. `delay` is its queue report for any stream on that path.
+    /// Handles a multicast tree parent's notice that it forwarded the packet range `run` and will
+    /// retransmit losses. Returns a bit mask of the packets missing here. `delay` is the parent's
+    /// report of queueing on that path, for any stream.
     pub(crate) fn on_forwarded_run(
         &mut self,
         run: Run,
@@ -362,8 +371,9 @@ impl Multicast {
         run.sequences().filter(is_missing).fold(0, |mask, it| mask | 1 << (it - run.first))
     }
 
-    /// Extends the wait for a stream's other missing packets if this one arrived late over a link,
-    /// and holds packets longer: neighbours probably lack it too, and ask seldom by now.
+    /// Extends a stream's repair deadline when a missing packet arrives late over a network link.
+    /// Also buffers its packets for longer, since neighbours probably lack that packet too and
+    /// their requests have backed off.
     pub(super) fn on_hole_filled(&mut self, id: StreamId, hole: &Hole, cx: &Cx<'_>) {
         let is_late =
             cx.now.since(hole.since) >= self.config.round * self.config.give_up_rounds_min.into();
@@ -382,8 +392,9 @@ impl Multicast {
         self.may_wait_for_queues() && is_beyond_link(sender, cx)
     }
 
-    /// Whether a packet that is on its way is awaited beyond `give_up_rounds_max`. A user who has
-    /// lowered that wants gaps instead.
+    /// Whether packets still in transit may be awaited past the repair deadline
+    /// `give_up_rounds_max`. False if the user has lowered that setting, and so prefers loss to
+    /// delay.
     pub(super) const fn may_wait_for_queues(&self) -> bool {
         self.config.give_up_rounds_max >= GIVE_UP_ROUNDS_MAX
     }
@@ -408,8 +419,8 @@ impl Multicast {
         })
     }
 
-    /// Whether a stream's repairs compete with its new packets: in this member's socket, or on a
-    /// full path. They are then requested sparingly, the oldest first.
+    /// Whether a stream's retransmissions compete with its new packets for this member's socket
+    /// buffer or a saturated path. If so, fewer are requested, oldest first.
     pub(super) fn is_congested(&self, stream: &Stream) -> bool {
         self.pace.is_recovering() || stream.upstream.drops(self.round)
     }

@@ -18,29 +18,31 @@ pub(super) type Brought = (u32, Load);
 
 /// Gossip rounds between two checks of the received traffic against the receive rate limit.
 const CHECK_ROUNDS: u32 = 10;
-/// Minimum rounds after a change of the per-stream rate ceiling before it may rise. `FALL_ROUNDS`
-/// is the same for a fall.
+/// The minimum number of rounds after a change of the per-stream receive rate limit before it may
+/// be raised. `FALL_ROUNDS` is the equivalent for lowering it.
 ///
 /// A rise waits for up to one more for each agent of the region, a fall for up to one for every
 /// four: each change is sent to all members, and all agents may be thinned at once.
 const RISE_ROUNDS: u32 = 100;
 const FALL_ROUNDS: u32 = 20;
-/// The smallest rise of the per-stream rate ceiling, in steps of 19 %, since each change is sent to
-/// all members.
+/// The minimum increase of the per-stream receive rate limit, in steps of 19 %. Smaller ones are
+/// skipped, since each change is sent to all members.
 const RISE_STEPS: u8 = 2;
-/// The percentage of the receive limit that streams may use until they are seen to stay within it.
-/// A 50-fold burst exceeds that by a third in its first second, plus digests and member records.
+/// The percentage of the receive rate limit initially allotted to streams, until measurements show
+/// that they stay within it. The rest is headroom: a 50-fold traffic spike overshoots by a third in
+/// its first second, and digests and member records add to that.
 const SURE: u64 = 50;
 /// The percentage of the receive limit to aim for while some streams are downsampled and others
 /// leave capacity unused.
 const AIM: u64 = 70;
-/// The percentage of the receive limit at which the streams' allowance is reduced.
+/// The percentage of the receive rate limit at which the bandwidth allotted to incoming streams is
+/// reduced.
 const TOO_MUCH: u64 = 95;
-/// Percentage points by which the streams' allowance (`trim`) falls when traffic nears the receive
-/// limit.
+/// The percentage points by which the bandwidth allotted to incoming streams is cut when traffic
+/// nears the receive rate limit.
 const STEP: u64 = 10;
-/// Rate checks that are inconclusive at the start of a traffic burst: streams are faster than their
-/// packets state, and all members exchange new rate ceilings.
+/// The number of receive rate measurements treated as unreliable at the start of a traffic spike,
+/// when streams exceed their advertised rates and all members exchange new rate limits.
 const ONSET_CHECKS: u32 = 4;
 /// The fixed-point scale of the count of busy streams. The count decays over about
 /// `BUSY_FADE_CHECKS` rate checks.
@@ -70,11 +72,11 @@ pub(super) struct Cap {
     /// The recent peak number of streams above their fair part of the receive limit, weighted by
     /// sampling fraction and scaled by [`BUSY_PARTS`].
     busy: u16,
-    /// A percentage that scales down the streams' allowance, since they cause more traffic than
-    /// their stated rates.
+    /// The percentage by which the bandwidth allotted to incoming streams is scaled, since they
+    /// cause more traffic than their advertised rates.
     trim: u64,
-    /// The first round in which the per-stream rate ceiling may rise again. `falls_from` is the
-    /// same for a fall.
+    /// The first round in which the per-stream receive rate limit may be raised again. `falls_from`
+    /// is the equivalent for lowering it.
     rises_from: u32,
     falls_from: u32,
 }

@@ -19,21 +19,23 @@ use crate::config::{MulticastConfig, REPAIR_BYTES};
 use crate::id::StreamId;
 use crate::timer::Timer;
 
-/// How often the budget for requesting missing packets may double: to 8 MiB per round, by default.
+/// The maximum number of times that the budget for requesting missing packets may double, which
+/// allows 8 MiB per round by default.
 const DOUBLINGS_MAX: u8 = 5;
-/// The most bytes of repairs that the members of a small group send together in a round, if that is
-/// more than their usual budgets.
+/// The limit on the combined bytes that a small group's members retransmit per round for a fast
+/// stream. It never lowers their normal budgets.
 const GROUP_REPAIR_BYTES: usize = 16 << 20;
 
-/// While its receivers lag, a sender sizes its repair budgets as if a stream carried one in this
-/// many of its buffered bytes per round.
+/// The divisor that converts a sender's buffered bytes into an assumed stream rate per round, from
+/// which its retransmission budgets are sized while receivers lag.
 const OWED_PARTS: usize = 8;
 
 /// Packets are held beyond their usual time only while at most `1 / SPARE_ONE_IN` of the buffers is
 /// used, so that they never displace recent ones.
 pub(super) const SPARE_ONE_IN: usize = 2;
-/// Bytes per round by which packet buffers grow while another member catches up. New memory is
-/// slow, above all in a virtual machine, and this member must keep up itself.
+/// The bytes per round by which packet buffers may grow while a peer catches up. Growth is gradual
+/// because touching new memory is slow, especially in a virtual machine, and could make this member
+/// fall behind.
 const GROWTH_BYTES: usize = 512 << 10;
 /// Bytes of backlog that a stream may deliver per round, besides new arrivals. Delivering all that
 /// waited behind a missing packet at once would overrun the application's queue.
@@ -111,8 +113,8 @@ impl Multicast {
         }
     }
 
-    /// Has old packets held for longer if a request shows that a member catches up, or if its
-    /// requests `may_back_off`.
+    /// Extends the buffering of a stream's old packets if a repair request shows that a peer is
+    /// catching up, or if the peer may retry with backoff (`may_back_off`).
     pub(super) fn note_request(&mut self, solicit: &Solicit, may_back_off: bool) {
         let Some(stream) = self.streams.peek_mut(&solicit.stream) else { return };
         let young = stream.low(false);
@@ -137,7 +139,7 @@ impl Multicast {
 /// and the bytes buffered.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Flow {
-    /// Bytes that the fastest stream brings in a round, as its packets say.
+    /// The bytes per round of the fastest stream, according to the rate advertised in its packets.
     fastest_bytes: usize,
     buffered_bytes: usize,
 }
@@ -154,9 +156,10 @@ impl Flow {
         (self.fastest_bytes / 2 / configured.max(1)).min(1 << DOUBLINGS_MAX)
     }
 
-    /// A round's budget of repairs. Buffers hold a fast stream for a few rounds only, so a few
-    /// members together must be able to repeat it faster than it flows. A rate that a sender only
-    /// claims fills no buffers, and raises nothing.
+    /// Returns this member's retransmission budget per round, in bytes. It rises for a fast stream,
+    /// which stays buffered for only a few rounds, so that a few members together can resend it
+    /// faster than it is published. The rise is limited by the bytes actually buffered, so a
+    /// falsely advertised rate has no effect.
     pub(super) fn repair_bytes(self, configured: usize, members: usize) -> usize {
         if configured != REPAIR_BYTES {
             return configured;
@@ -174,9 +177,11 @@ pub(super) struct CatchUp {
     doublings: u8,
     /// Bytes of repairs received in this round.
     came: u32,
-    /// Until this round, another member catches up from this one.
+    /// The round until which a lagging peer is assumed to be fetching missed packets from this
+    /// member.
     served_until: u32,
-    /// Rounds for which another member has been catching up from this one.
+    /// The number of rounds for which a lagging peer has been fetching missed packets from this
+    /// member.
     served_rounds: u16,
     /// Until this round, other members still buffer all packets that this one missed while paused.
     in_order_until: u32,
@@ -186,8 +191,9 @@ pub(super) struct CatchUp {
 }
 
 impl CatchUp {
-    /// Whether the oldest missing packets are asked for first, so that they are delivered as they
-    /// come. After a long sleep the newest are: the others may be gone.
+    /// Whether missing packets are requested oldest first, so that they can be delivered on
+    /// arrival. After a long process pause they are requested newest first, since peers may have
+    /// discarded the older ones.
     pub(super) const fn is_in_order(&self, round: u32) -> bool {
         round < self.in_order_until
     }
@@ -206,7 +212,7 @@ impl CatchUp {
         self.served_rounds = if is_served { self.served_rounds.saturating_add(1) } else { 0 };
     }
 
-    /// Counts a packet that came as a repair.
+    /// Adds a retransmitted packet to the bytes of repairs received in this round.
     pub(super) fn note(&mut self, bytes: usize) {
         self.came = self.came.saturating_add(u32::try_from(bytes).unwrap_or(u32::MAX));
     }

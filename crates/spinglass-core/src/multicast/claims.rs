@@ -16,8 +16,9 @@ use crate::id::{MemberId, StreamId};
 use crate::time::Instant;
 use crate::wire::frame::ReplyPort;
 
-/// Maximum number of streams with packets that digests advertise but that have not arrived. When
-/// full, some from the member that advertised most are dropped; later digests repeat the true ones.
+/// The maximum number of streams tracked as having packets that gossip digests advertise but that
+/// have not arrived. At the limit, entries from the peer that advertised the most are evicted;
+/// later digests restore the genuine ones.
 const CLAIMS_MAX: usize = 16_384;
 const DROPPED_AT_ONCE: usize = CLAIMS_MAX / 16;
 /// Maximum requests per round for packets known only from digests. A member answers about as many
@@ -26,11 +27,11 @@ const ASKS_PER_ROUND: usize = 512;
 /// Maximum number of members remembered as advertising a stream's new packets. When full, the
 /// earliest is forgotten.
 const SOURCES_MAX: usize = 6;
-/// Members asked at once when the first one has not answered: few members wait for a second answer,
-/// so this costs little.
+/// The number of peers asked in parallel for a missing packet once the first request has gone
+/// unanswered. Few requests need a retry, so this costs little.
 const ASKED_AGAIN: usize = 2;
-/// If an answer takes this long, one more member is asked each time: the last delivery of a message
-/// waits for the unluckiest request (`spinglass lab wan`).
+/// The response time at which each request for a missing packet goes to one extra peer. This
+/// reduces tail latency, which the slowest request determines (see `spinglass lab wan`).
 const SLOW_ANSWER: Duration = Duration::from_millis(40);
 /// Time without a new digest after which the lowest advertised age of a stream's newest packet is
 /// discarded.
@@ -72,9 +73,10 @@ struct Claim {
     last_seen: Instant,
     /// The member that first advertised the packets.
     opener: Option<SocketAddr>,
-    /// The lowest claimed age of the newest packet, in rounds.
+    /// The lowest age, in gossip rounds, that any peer's digest has reported for the stream's
+    /// newest packet.
     quiet: u8,
-    /// Whether a member was asked, and has not answered.
+    /// Whether a request for the advertised packets is still unanswered.
     was_asked: bool,
     /// The sequence number up to which the stream was known locally when this entry was last
     /// checked.
@@ -96,12 +98,12 @@ pub(super) enum Source {
         address: SocketAddr,
         /// The port at which the member wants repair requests, if it has named one.
         port: Option<ReplyPort>,
-        /// The member's round when it was last seen.
+        /// The peer's own gossip round number, as last seen by this member.
         round: u32,
         last_seen: Instant,
     },
-    /// A member chosen to buffer the newest packet long-term, since the one that advertised it has
-    /// released it.
+    /// A member chosen to buffer the newest packet long-term, which is asked because the
+    /// advertising peer has already discarded the packet.
     Bufferer,
 }
 
@@ -133,7 +135,8 @@ impl Claims {
         self.asked = 0;
     }
 
-    /// The lowest claimed age of a stream's newest packet, in rounds.
+    /// Returns the lowest age, in gossip rounds, that any peer's digest has reported for a stream's
+    /// newest packet.
     pub(super) fn quiet_of(&self, stream: &StreamId) -> Option<u8> {
         self.claims.get(stream).map(|claim| claim.quiet)
     }
@@ -324,8 +327,8 @@ mod tests {
         assert_eq!(claims.quiet_of(&stream), None);
     }
 
-    /// How many of six members that advertise the same packet are asked in each of five attempts,
-    /// `wait` apart.
+    /// Simulates five attempts, `wait` apart, to request a packet that six peers advertise. Returns
+    /// how many peers each attempt asks.
     fn asked(wait: Duration) -> [usize; 5] {
         let (mut claims, mut now) = (Claims::default(), Instant::START);
         for port in 1..=6 {

@@ -31,8 +31,9 @@ impl Multicast {
             self.round.saturating_add(REPORT_ROUNDS);
     }
 
-    /// If this member is behind, picks a child (the assistant) to forward to its later siblings,
-    /// removes them all from `children`, and returns that child.
+    /// Offloads forwarding if this member is lagging: picks one child in the multicast tree (the
+    /// assistant) to forward to its later siblings. Removes all of these from `children`, and
+    /// returns the assistant.
     pub(crate) fn delegate(
         &self,
         children: &mut Vec<SocketAddr>,

@@ -49,7 +49,7 @@ enum Delivery {
 /// Queues of events for the application and for the node's internal consumers.
 #[derive(Debug, Default)]
 pub(crate) struct Deliveries {
-    /// Events for the application, until the host polls.
+    /// The events queued for the application until the host polls for them.
     events: VecDeque<Delivery>,
     /// Events for internal consumers, queued until the node finishes processing the current input.
     inner: VecDeque<(Layer, Event)>,
@@ -73,7 +73,7 @@ impl Deliveries {
         self.events.push_back(Delivery::Batch(batch));
     }
 
-    /// The next events for the application, if they are a batch.
+    /// Dequeues the application's next events if they form a batch of messages.
     pub(crate) fn poll_batch(&mut self) -> Option<MessageBatch> {
         self.events.front().filter(|first| matches!(first, Delivery::Batch(_)))?;
         let Delivery::Batch(batch) = self.events.pop_front()? else { return None };

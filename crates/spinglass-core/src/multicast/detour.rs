@@ -17,7 +17,8 @@ use crate::wire::frame::Role;
 use crate::wire::outbox::Content;
 
 impl Multicast {
-    /// The members that could forward a packet in place of a child, if that needs a substitute.
+    /// Returns the members that could replace `child` as a forwarder in the multicast tree, if it
+    /// has stalled or its link is too slow.
     fn candidates(
         &self,
         child: SocketAddr,
@@ -36,7 +37,8 @@ impl Multicast {
         if is_futile { Vec::new() } else { children }
     }
 
-    /// The member that forwards a packet in place of a child, if any.
+    /// Returns the member that replaces a stalled or slow `child` as the forwarder of `packet`, if
+    /// any.
     pub(super) fn substitute(
         &self,
         child: SocketAddr,

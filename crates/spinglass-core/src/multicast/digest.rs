@@ -32,11 +32,11 @@ use crate::wire::{Malformed, Put, Reader};
 pub const RANGES_MAX: usize = 64;
 /// Maximum encoded size of a digest entry, without its ranges of missing packets.
 pub(super) const ENTRY_BYTES_MAX: usize = 32 + 10 + 10 + 1 + 1 + 4 + 3 + 1 + 1;
-/// A digest entry carries the fingerprint of one of this many newest packets of its stream, so that
-/// one byte identifies it.
+/// The number of a stream's newest packets from which a gossip digest picks one to fingerprint,
+/// small enough for one byte to identify it.
 pub(super) const SAMPLED_PACKETS: u64 = 64;
 
-/// A member's report to a partner on the packets that it holds.
+/// A gossip digest: a summary of the packets that a member holds, sent to a peer to detect losses.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Digest {
     /// The sender's gossip round number, which a repair request in reply echoes.
@@ -50,11 +50,12 @@ pub struct Digest {
 pub struct Entry {
     /// The stream that this digest entry describes.
     pub stream: StreamId,
-    /// Packets below this number are known to exist.
+    /// One past the highest sequence number that the digest's sender knows to exist.
     pub high: u64,
-    /// The sender can send packets from this number on.
+    /// The lowest sequence number that the digest's sender can still retransmit.
     pub low: u64,
-    /// Packets that the sender lacks below `high`, the highest first. May reach below `low`.
+    /// The ranges of sequence numbers below `high` that the digest's sender is missing, highest
+    /// first. They may extend below `low`.
     pub missing: Vec<Range<u64>>,
     /// A fingerprint of one packet that the digest's sender holds, to detect conflicting packets
     /// with the same number.
@@ -78,7 +79,7 @@ impl Entry {
 /// two packets that look alike to all members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Sample {
-    /// The packet's number, below the entry's `high`.
+    /// The sequence number of the fingerprinted packet, which is below the digest entry's `high`.
     pub sequence: u64,
     /// The first four bytes of a hash over the packet's Merkle leaf and the digest's round and
     /// sender.
@@ -110,7 +111,7 @@ pub struct Solicit {
     pub round: u32,
     /// The stream whose packets are requested.
     pub stream: StreamId,
-    /// The wanted packets, the highest first.
+    /// The ranges of sequence numbers to retransmit, highest first.
     pub wanted: Vec<Range<u64>>,
 }
 
@@ -121,7 +122,7 @@ impl Digest {
         self.entries.iter().for_each(|entry| entry.encode(buffer));
     }
 
-    /// Reads a digest to the end of the bytes.
+    /// Parses a gossip digest that spans the whole input.
     ///
     /// # Errors
     /// The bytes are not a digest.

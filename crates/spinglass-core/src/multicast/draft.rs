@@ -10,11 +10,12 @@ use spinglass_summary::{Name, Row, RowBuilder, Value};
 
 use crate::config::MESSAGE_BYTES_MAX;
 
-/// Maximum bytes of a message's headers, as [`Row::encoded_bytes`] counts them: a guess, room for
-/// some tens of values in a packet of 1,200 bytes.
+/// The maximum size of a message's headers in bytes, as measured by [`Row::encoded_bytes`]. This
+/// untuned limit leaves room for a few dozen values in a 1,200-byte packet.
 pub const HEADERS_BYTES_MAX: usize = 1_024;
 
-/// A message to publish. Types that convert to [`Bytes`] convert to one without headers.
+/// A message to publish, with optional headers. Any type that converts to [`Bytes`] also converts
+/// to a message without headers.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Draft {
     /// Key-value headers, which subscribers' [`Filter`](spinglass_summary::Filter)s can test.
@@ -30,7 +31,7 @@ pub struct BadHeader(pub String);
 /// A message that is too large, or has too large headers.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TooLarge {
-    /// Whether the headers are too large, not the message.
+    /// Whether the headers, rather than the payload, exceed their size limit.
     pub is_headers: bool,
     /// The actual size in bytes of the oversized part: the headers or the payload.
     pub got: usize,
@@ -78,7 +79,8 @@ impl From<Bytes> for Draft {
     }
 }
 
-/// Conversions from the other types that convert to [`Bytes`].
+/// Implements conversion into a message without headers for further types that convert to
+/// [`Bytes`].
 macro_rules! drafts_of {
     ($($made:ty),*) => {
         $(impl From<$made> for Draft {

@@ -108,7 +108,8 @@ impl Multicast {
         }
     }
 
-    /// Drops all streams of a member that lies: nothing more of it is relayed, kept or delivered.
+    /// Drops all streams of a member that has equivocated, so that its packets are no longer
+    /// relayed, buffered or delivered.
     pub(crate) fn expel(&mut self, sender: MemberId, members: &mut Members) {
         for id in self.streams.select(|id| id.sender == sender) {
             self.remove_stream(&id, members);

@@ -14,8 +14,8 @@ use crate::time::Instant;
 const SHORT_ROUNDS: u32 = 2;
 
 impl Multicast {
-    /// Releases packets of streams that have gone quiet, until the buffers hold `target` bytes.
-    /// Retained ones go last: they have a bound of their own, which a burst may outrun.
+    /// Evicts packets of idle streams until the buffers shrink to `target` bytes. Packets retained
+    /// for later subscribers go last; they have a separate limit, which a burst may exceed.
     fn release_quiet(&mut self, target: usize) {
         let mut excess = self.buffered.bytes - target;
         let is_quiet = |it: &&Stream| {
@@ -56,8 +56,8 @@ impl Multicast {
         }
     }
 
-    /// Releases old packets of the stream that holds the most, until the buffers hold `target`
-    /// bytes. Otherwise a stream that has slowed down would leave the others no room at all.
+    /// Evicts old packets of the stream that buffers the most, until the buffers shrink to `target`
+    /// bytes. Otherwise a stream that has slowed down would leave no space for the others.
     fn release_largest(&mut self, target: usize) {
         let is_old = |it: &Stream| {
             it.oldest_round().is_some_and(|came| self.round.saturating_sub(came) >= SHORT_ROUNDS)
@@ -76,8 +76,8 @@ impl Multicast {
         }
     }
 
-    /// Keeps the buffers within their bound: at the expense of quiet streams, then of the largest
-    /// one, and then of the one that grew.
+    /// Evicts packets to keep the buffers within their size limit: first from idle streams, then
+    /// from the largest stream, and finally from `id`, which just grew.
     pub(super) fn make_room(&mut self, id: StreamId, now: Instant) {
         let most = self.config.catch_up_bytes_max();
         let usual = match self.pace.receivers_lag() {

@@ -111,7 +111,7 @@ impl Framer {
     }
 }
 
-/// Puts messages together again, packet by packet, in order.
+/// Reassembles messages from a stream's packets, which must be supplied in order.
 #[derive(Debug, Default)]
 pub struct Assembler {
     state: State,
@@ -122,7 +122,8 @@ pub struct Assembler {
 
 #[derive(Debug, Default)]
 enum State {
-    /// After a loss, or at the start: skip to the next message's start.
+    /// Message boundaries are unknown, initially or after packet loss, so bytes are skipped until
+    /// the next message starts.
     #[default]
     Lost,
     /// The next byte starts a new message.
@@ -137,7 +138,7 @@ enum State {
 #[derive(Debug, Clone, Copy)]
 struct Head {
     has_headers: bool,
-    /// Bytes of headers and payload.
+    /// The combined size of the message's headers and payload, in bytes.
     length: usize,
 }
 
@@ -152,7 +153,7 @@ pub struct Whole {
     pub draft: Draft,
 }
 
-/// The output of an [`Assembler`].
+/// A single message or a batch of messages, reassembled from packets by an [`Assembler`].
 #[derive(Debug)]
 pub(super) enum Assembled {
     One(Whole),
@@ -189,7 +190,7 @@ pub struct MessageBatch {
 }
 
 impl MessageBatch {
-    /// Takes the next messages that are complete and have no headers, if there are several.
+    /// Consumes the next complete messages without headers as one batch, if there are at least two.
     fn read(stream: StreamId, rest: &mut Cursor<'_>) -> Option<Self> {
         let Cursor { run: Contents { sequence, packet_bytes, content }, at, packet_end } = *rest;
         let (mut messages, mut payload_bytes, mut end) = (0, 0, at);
@@ -276,13 +277,15 @@ fn plain_payload(content: &[u8], at: usize) -> Option<Range<usize>> {
 pub struct Misframed;
 
 impl Assembler {
-    /// An assembler at the very start of a stream, where a message starts.
+    /// Creates a message reassembler for the beginning of a stream, whose first byte starts a
+    /// message.
     #[must_use]
     pub fn at_start() -> Self {
         Self { state: State::Between, like: Row::empty() }
     }
 
-    /// The packet in which a message starts that is not complete yet.
+    /// Returns the sequence number of the packet in which the partly reassembled message starts, if
+    /// there is one.
     #[must_use]
     pub const fn open_since(&self) -> Option<Sequence> {
         match &self.state {
@@ -291,7 +294,7 @@ impl Assembler {
         }
     }
 
-    /// Forgets a message that was cut off by a loss.
+    /// Discards the partly reassembled message after packet loss.
     pub fn cut(&mut self) {
         self.state = State::Lost;
     }
@@ -312,8 +315,8 @@ impl Assembler {
         self.push_run(StreamId::default(), run, first, emit).map(drop).map_err(|_| Misframed)
     }
 
-    /// Whether the assembler knows where messages start. Only then does it take several packets at
-    /// once.
+    /// Whether the reassembler is synchronized with message boundaries, which it must be to accept
+    /// several packets at once.
     pub(super) const fn is_synchronized(&self) -> bool {
         !matches!(self.state, State::Lost)
     }
@@ -430,7 +433,7 @@ impl<'a> Cursor<'a> {
     }
 }
 
-/// The bytes of a message's length that have been read.
+/// The part of a message's length prefix that has been read so far.
 #[derive(Debug, Default)]
 struct Length {
     bytes: [u8; LENGTH_BYTES_MAX],
@@ -498,7 +501,7 @@ mod tests {
         packets
     }
 
-    /// Messages of these sizes; every third has headers.
+    /// Creates test messages of the given sizes; every third one has headers.
     fn drafts(sizes: &[usize]) -> Vec<Draft> {
         let draft = |(at, size): (usize, &usize)| {
             let draft = Draft::from(alloc::vec![at as u8; *size]);
@@ -513,7 +516,8 @@ mod tests {
     }
 
     proptest! {
-        /// Members must agree on the messages of a faulty sender, however its packets arrive.
+        /// Checks that a faulty sender's packets yield the same messages at every member,
+        /// regardless of how they arrive.
         #[test]
         fn reassembly_gives_the_same_result_for_packets_fed_singly_or_in_batches(
             bytes in prop::collection::vec(

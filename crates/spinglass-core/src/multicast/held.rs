@@ -39,7 +39,7 @@ pub(crate) struct Held<Buffer = Bytes> {
     pub(super) round: u32,
 }
 
-/// A borrowed held packet, which needs no reference count.
+/// A borrowed view of a buffered packet, which avoids reference counting.
 pub(crate) type HeldRef<'a> = Held<&'a Bytes>;
 
 impl Held {
@@ -94,7 +94,8 @@ impl<Buffer: Borrow<Bytes>> Held<Buffer> {
         RunRef { shape: self.shape, bytes: self.buffer.borrow() }
     }
 
-    /// The packet's bytes in [`Layout::Whole`].
+    /// Returns the packet's wire bytes from a buffer that stores complete packets
+    /// ([`Layout::Whole`]).
     fn whole(&self) -> &[u8] {
         let at = usize::from(self.position) * self.shape.packet_bytes(0);
         slice(self.buffer.borrow(), at..at + self.len())
@@ -171,11 +172,11 @@ impl<Buffer: Borrow<Bytes>> Held<Buffer> {
     }
 }
 
-/// A run of buffered packets of one stream that share an allocation. They are consecutive until
-/// [thinning](Self::thin) drops those not kept long-term.
+/// A batch (run) of one stream's buffered packets that share an allocation. They are consecutive
+/// until [thinning](Self::thin) drops those not kept for late repairs.
 #[derive(Debug, Clone)]
 pub(crate) struct HeldRun {
-    /// The first packet of the run; `first` is its sequence number.
+    /// The first packet of this batch of buffered packets; `first` is its sequence number.
     head: Held,
     first: u64,
     /// A bit mask of the packets still held, by offset from `first`. The lowest bit is always set.
@@ -186,7 +187,7 @@ pub(crate) struct HeldRun {
     requested_round: u32,
 }
 
-/// A mask of the lowest bits.
+/// Returns a bit mask with the given number of low bits set.
 const fn low_bits(count: u64) -> u64 {
     if count >= RUN_PACKETS_MAX as u64 { u64::MAX } else { (1 << count) - 1 }
 }
@@ -198,7 +199,8 @@ impl HeldRun {
         Self { head, first, held, requested: 0, requested_round: round }
     }
 
-    /// Creates a run of one packet; `bytes` is an owned copy of `packet`.
+    /// Creates a batch of buffered packets that contains only `packet`, of which `bytes` is an
+    /// owned copy.
     pub(super) fn single(packet: &PacketRef<'_>, bytes: Bytes, round: u32) -> Self {
         let span = Span { index: packet.index, packets: 1, count: packet.count };
         let shape = Shape::of(span, &[packet.leaf]);
@@ -253,7 +255,7 @@ impl HeldRun {
         self.bytes_below(u64::MAX)
     }
 
-    /// The wire size of the run's packets below a sequence number.
+    /// Returns the total wire size of this batch's packets below the given sequence number.
     pub(super) fn bytes_below(&self, sequence: u64) -> usize {
         let packets = (self.held & low_bits(sequence.saturating_sub(self.first))).count_ones();
         let bytes = packets as usize * self.head.len();
@@ -277,12 +279,13 @@ impl HeldRun {
         (self.held >> offset & 1 == 1).then(|| self.at(offset))
     }
 
-    /// The run's packets with their numbers.
+    /// Iterates over this batch's buffered packets with their sequence numbers.
     pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = (u64, HeldRef<'_>)> {
         self.range().filter_map(|sequence| Some((sequence, self.get(sequence)?)))
     }
 
-    /// The content of a held packet, and of up to `more` that continue it in memory.
+    /// Returns one slice with the content of the buffered packet `sequence`, and of up to `more`
+    /// following packets that are contiguous in memory.
     pub(super) fn contents_from(&self, sequence: u64, more: usize) -> Bytes {
         let offset = sequence - self.first;
         let Some((run, at)) = self.at(offset).compact_run() else {

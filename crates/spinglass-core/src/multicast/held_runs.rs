@@ -15,7 +15,7 @@ const SPARE_ENTRIES_MAX: usize = 64;
 /// separate queues, since both are released from the front.
 #[derive(Debug, Default)]
 pub(super) struct HeldRuns {
-    /// The packets that this member holds as a long-term bufferer.
+    /// The packets that this member was chosen to buffer long-term, for late repairs.
     old: VecDeque<HeldRun>,
     young: VecDeque<HeldRun>,
     bytes: usize,
@@ -57,7 +57,7 @@ fn insert(runs: &mut VecDeque<HeldRun>, run: HeldRun) {
     }
 }
 
-/// Frees the memory that a burst has left unused.
+/// Shrinks packet queue capacity that is left over from a burst.
 pub(super) fn shrink<T>(queue: &mut VecDeque<T>) {
     if queue.capacity() > SPARE_ENTRIES_MAX + 8 * queue.len() {
         queue.shrink_to(2 * queue.len());
@@ -94,14 +94,14 @@ impl HeldRuns {
         self.old.iter().chain(&self.young)
     }
 
-    /// The size of the held packets in a range.
+    /// Returns the total size of the buffered packets in a range of sequence numbers.
     pub(super) fn bytes_in(&self, range: Range<u64>) -> usize {
         let runs = core::iter::successors(self.find(range.start), |it| self.find(it.range().end));
         let runs = runs.take_while(|run| run.range().start < range.end);
         runs.map(|run| run.bytes_below(range.end) - run.bytes_below(range.start)).sum()
     }
 
-    /// Adds consecutive packets, none of which is held.
+    /// Buffers a batch of consecutive packets, none of which may be buffered already.
     pub(super) fn insert(&mut self, run: HeldRun) {
         self.bytes += run.bytes();
         insert(self.queue_mut(run.range().start), run);

@@ -35,8 +35,8 @@ use crate::stats::LimitStats;
 /// least `POSITIONS_MIN`.
 const POSITIONS_PER_STREAM: usize = 16;
 const POSITIONS_MIN: usize = 1 << 20;
-/// Above this many active streams, none is kept active merely to appear in digests, which have
-/// space for few.
+/// The number of active streams above which none stays active merely to be listed in gossip
+/// digests, since a digest fits only a few.
 const LISTED_MAX: usize = 256;
 /// At the stream limit, `1 / EVICTED_ONE_IN` of the streams are evicted at once, so that the search
 /// for them is rare.
@@ -47,7 +47,8 @@ const WAITING_MAX: usize = 4096;
 /// Maximum number of departed senders that are remembered, so that their packets are not delivered
 /// again.
 const ENDED_MAX: usize = 4096;
-/// Rounds for which the rest of a message is awaited while nothing shows that it was sent.
+/// The number of gossip rounds to wait for the rest of a partly received message, when there is no
+/// evidence that the rest was sent.
 const UNFINISHED_ROUNDS: u32 = 1200;
 
 /// The state kept about idle streams that were freed: their resume positions, and departed senders.
@@ -57,7 +58,7 @@ pub(super) struct Idle {
     /// The first sequence number of this member's streams that have no saved position. It is above
     /// all packets of streams whose positions were evicted.
     pub(super) own_floor: u64,
-    /// Whether positions of other members' streams were evicted.
+    /// Whether any saved resume position of another member's idle stream has been evicted.
     pub(super) has_forgotten: bool,
     /// Departed senders whose stream positions were dropped. `ended_order` lists them oldest first,
     /// for eviction.
@@ -254,7 +255,8 @@ impl Multicast {
         }
     }
 
-    /// Removes a stream without a trace, except in the counters.
+    /// Removes a stream and its buffered packets without saving a resume position. Only its
+    /// statistics are kept.
     pub(super) fn remove_stream(&mut self, id: &StreamId, members: &mut Members) -> Option<Stream> {
         let stream = self.streams.remove(id)?;
         let held = stream.all_held();
@@ -276,14 +278,14 @@ impl Multicast {
         }
     }
 
-    /// Brings back the streams whose retained messages a new subscriber may ask for.
+    /// Restores freed idle streams whose retained messages a new subscriber may request.
     pub(super) fn revive_retained(&mut self, topic: TopicId, cx: &mut Cx<'_>) {
         let retained = self.idle.as_ref().map(|it| it.positions.retained_of(topic));
         retained.into_iter().flatten().for_each(|id| self.restore(id, cx));
     }
 
-    /// Returns, as gaps, the retained packets of other members' streams that were freed down to a
-    /// resume position.
+    /// Returns, as gaps, the retained packets that were discarded when other members' idle streams
+    /// were freed.
     pub(crate) fn evicted_retained(&self) -> Vec<Gap> {
         let retained = self.idle.iter().flat_map(|idle| idle.positions.retained());
         let gap = |(stream, packets): (StreamId, u16)| {
@@ -353,8 +355,8 @@ impl Multicast {
         }
     }
 
-    /// Whether a stream's sender has left, and its positions were forgotten. Its packets may have
-    /// been delivered already.
+    /// Whether a stream's sender has left and its saved delivery positions were dropped, so that
+    /// its packets could be duplicates.
     pub(super) fn has_ended(&self, id: &StreamId) -> bool {
         let later = (id.sender, id.incarnation)..=(id.sender, Incarnation(u64::MAX));
         self.idle.as_ref().is_some_and(|idle| idle.ended.range(later).next().is_some())
@@ -375,8 +377,8 @@ pub(super) fn is_over(id: &StreamId, cx: &Cx<'_>) -> bool {
 }
 
 impl Stream {
-    /// The fraction of the stream's messages that the application has been subscribed to
-    /// throughout.
+    /// Returns the fraction of a stream's messages to which the application has been subscribed
+    /// without interruption.
     fn delivered_rating(&self) -> Rating {
         match self.assembler.is_some() && self.deliver_from != NOTHING {
             true => self.delivered.rating().min(self.rating_before_raise()),

@@ -19,8 +19,8 @@ use crate::id::{Sequence, StreamId, TopicId};
 use crate::interest::rating::Rating;
 use crate::rng::{FNV_BASIS, fnv1a};
 
-/// Maximum number of retained packets per stream: as many, of 1,200 bytes each, as a late
-/// subscriber can request before it must give up.
+/// The maximum number of packets per stream retained for later subscribers: as many 1,200-byte
+/// packets as a subscriber can request before its repair deadline.
 pub const KEPT_PACKETS_MAX: usize = 4096;
 /// Rounds for which a stream's last packets are retained and listed in digests: ten seconds, enough
 /// for a new subscription to spread three zone levels up and down.
@@ -33,7 +33,7 @@ const EXAMINED_PER_ROUND: usize = 128;
 /// Rounds after which a missing retained packet is given up. Members that may have it list it in
 /// digests for that long.
 pub(super) const KEPT_GIVE_UP_ROUNDS: u32 = 60;
-/// The age assumed of a packet whose age is not known: the highest one.
+/// The age in gossip rounds assumed for a packet of unknown age: the maximum representable value.
 pub(super) const UNKNOWN_ROUNDS: u32 = u8::MAX as u32;
 /// The value of `deliver_from` for a stream of which nothing is delivered yet, since all its
 /// packets are old.
@@ -41,7 +41,8 @@ pub(super) const NOTHING: u64 = u64::MAX;
 /// Packets of quiet streams may fill at most `1 / QUIET_ONE_IN` of the buffers.
 const QUIET_ONE_IN: usize = 2;
 
-/// The age of a stream's newest packet, and how many of the last packets its header says to retain.
+/// The age of a stream's newest packet, and the number of recent packets to retain for later
+/// subscribers, as stated in that packet's header.
 #[derive(Debug)]
 pub(super) struct Newest {
     /// The sequence number after the newest packet's.
@@ -101,7 +102,8 @@ impl Newest {
         if is_late { UNKNOWN_ROUNDS } else { self.age }
     }
 
-    /// How many of the last packets are kept.
+    /// Returns how many of the stream's last packets are retained in `round`, for later subscribers
+    /// or briefly after sending.
     pub(super) fn kept(&self, round: u32) -> u64 {
         let tail = if self.quiet_rounds(round) <= TAIL_ROUNDS { self.tail } else { 0 };
         self.kept.max(tail)
@@ -112,7 +114,8 @@ impl Newest {
         self.kept > 0
     }
 
-    /// Whether the sender has reached the limit, and may have dropped messages that it was to keep.
+    /// Whether the stream has reached the limit on retained packets, so that its sender may have
+    /// dropped retained messages.
     pub(super) const fn is_truncated(&self) -> bool {
         self.kept >= KEPT_PACKETS_MAX as u64
     }
@@ -176,8 +179,8 @@ impl Keeper {
         self.waiting.push_back(fnv1a(FNV_BASIS, key.iter().copied()));
     }
 
-    /// Notes a new packet in which `starting` messages start; returns how many packets are kept,
-    /// this one included.
+    /// Records a new packet in which `starting` messages start. Returns how many packets are now
+    /// retained for later subscribers, including this one.
     pub(super) fn note(&mut self, sequence: u64, starting: u64) -> u16 {
         let first = match self.keep {
             Keep::Last(messages) => self.note_last(sequence, starting, messages as u64),
@@ -237,7 +240,7 @@ pub(super) struct Audience {
 }
 
 impl Multicast {
-    /// Sets which of the messages that this member sends on a topic are kept, from the next one on.
+    /// Sets which of this member's future messages on a topic are retained for later subscribers.
     pub(crate) fn keep(&mut self, topic: TopicId, keep: Keep) {
         for name in [topic.plain(), topic.for_all()] {
             self.configure(name, |settings| settings.keep = keep);
@@ -264,7 +267,7 @@ impl Multicast {
         (from < stream.newest.end).then_some(Sequence(from))
     }
 
-    /// Announces kept packets to new subscribers, and bounds their memory.
+    /// Announces retained packets to new subscribers, and limits the memory that these packets use.
     pub(super) fn maintain_kept(&mut self, cx: &mut Cx<'_>) {
         if self.round.is_multiple_of(PLAN_ROUNDS) {
             self.examine_active(cx);
@@ -273,7 +276,8 @@ impl Multicast {
         self.let_go();
     }
 
-    /// Has digests list the active streams that are new, or whose subscribers have changed.
+    /// Schedules announcements of the active streams with retained packets that are new or whose
+    /// subscribers have changed.
     fn examine_active(&mut self, cx: &mut Cx<'_>) {
         let (round, revision) = (self.round, cx.members.revision());
         let has_changed = core::mem::replace(&mut self.audience.revision, revision) != revision;

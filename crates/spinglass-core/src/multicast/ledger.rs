@@ -6,7 +6,8 @@ use core::net::SocketAddr;
 
 use crate::id::StreamId;
 
-/// Fewest requests for a packet in one round from which it is multicast to the region.
+/// The lowest threshold for multicasting a repair to the region, as the number of requests for one
+/// packet in a round.
 ///
 /// Members choose at random whom to ask, so two may coincide if a few in thousands lack the packet,
 /// and a multicast would cost every member. The larger the group and the loss, the more may
@@ -28,14 +29,15 @@ pub(super) struct Ledger {
     contention: Option<Box<Contention>>,
 }
 
-/// Divides the repair budget when several members exhaust it: each gets no more than is still left,
-/// as with the dynamic thresholds of switches (Choudhury and Hahne, IEEE/ACM ToN 6(2), 1998). So
-/// members that catch up leave room for one that lacks a few packets.
+/// Divides the repair budget among competing requesters, so that members that catch up cannot
+/// starve one that lacks a few packets. Each may use at most as much as remains unused, as with the
+/// dynamic buffer thresholds of network switches (Choudhury and Hahne, IEEE/ACM ToN 6(2), 1998).
 #[derive(Debug, Default)]
 struct Contention {
     /// Bytes of repairs sent to each member in this round.
     served: BTreeMap<SocketAddr, usize>,
-    /// Whether a member was refused in this round, after another one was served.
+    /// Whether a member's repair request was refused in this round, after another member had been
+    /// served.
     has_refused: bool,
 }
 
@@ -49,9 +51,9 @@ struct Requests {
 /// The decision whether and how to retransmit a requested packet.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Verdict {
-    /// Sent to the member that asked.
+    /// The packet is retransmitted only to the member that requested it.
     Unicast,
-    /// Sent to the region, once: several members there lack it.
+    /// The packet is multicast once to the region, since several members there lack it.
     Multicast,
     /// Not sent: the packet already went to this requester or to the region in this round.
     Repeated,
@@ -69,7 +71,7 @@ impl Ledger {
             self.contention.take().filter(|it| it.has_refused).map(|_| Box::default());
     }
 
-    /// Bytes of packets that may still be asked for.
+    /// Returns the bytes of missing packets that may still be requested in this round.
     pub(super) const fn solicit_bytes(&self) -> usize {
         self.solicit_bytes
     }
@@ -80,7 +82,7 @@ impl Ledger {
         (self.solicit_budget - self.solicit_bytes, self.solicit_budget)
     }
 
-    /// Lowers this round's budget of requests.
+    /// Lowers this round's budget for requesting missing packets to at most `bytes`.
     pub(super) fn limit_solicit(&mut self, bytes: usize) {
         self.solicit_bytes = self.solicit_bytes.min(bytes);
         self.solicit_budget = self.solicit_budget.min(bytes);

@@ -16,7 +16,7 @@ pub(super) struct LossMeter {
     expected: u64,
     missed: u64,
     pub(super) ppm: u32,
-    /// Whether the loss has been measured at all.
+    /// Whether the packet loss rate has been measured at least once.
     is_known: bool,
 }
 
@@ -40,7 +40,7 @@ impl LossMeter {
         (self.expected, self.missed) = (0, 0);
     }
 
-    /// Whether the loss has been measured, and is low.
+    /// Whether the packet loss rate has been measured and is low.
     pub(super) const fn is_little(&self) -> bool {
         self.is_known && self.ppm < MUCH_LOSS_PPM
     }

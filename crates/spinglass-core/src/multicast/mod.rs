@@ -143,10 +143,11 @@ use crate::wire::outbox::{Content, Post};
 
 /// Rounds between two recomputations of how many repair rounds the reliability target needs.
 const PLAN_ROUNDS: u32 = 10;
-/// Bytes that a sender with a backlog gathers for one signature. Checking one costs each receiver
-/// as much as all other work on some 40 messages of 1 KB.
+/// Bytes that a backlogged sender batches under one signature. Verifying a signature costs each
+/// receiver as much as all other work on some 40 messages of 1 KB.
 const BACKLOG_BURST_BYTES: usize = 256 << 10;
-/// Rounds that a new subscriber to buffered messages waits for its partners' digests.
+/// Rounds that a new subscriber to buffered messages waits before delivery, so that peers' digests
+/// can reveal older packets.
 const DISCOVER_ROUNDS: u32 = 3;
 
 /// The state that a sub-protocol may use while it handles one input.
@@ -173,10 +174,10 @@ impl Cx<'_> {
     }
 }
 
-/// The room that datagrams have for packets.
+/// The limits on packet size that follow from the datagram size.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct PacketCapacity {
-    /// Bytes of the largest packet, proof included.
+    /// The maximum packet size in bytes, including the Merkle proof and signature.
     pub(crate) packet_bytes: usize,
     /// Bytes of a packet's capacity that the sender's member record may take when both share a
     /// datagram.
@@ -249,23 +250,25 @@ pub(crate) struct Multicast {
     /// Bytes that a backlogged sender accumulates per burst, so that the packets share one
     /// signature.
     burst_bytes: usize,
-    /// Rounds in which repair reaches the reliability target, if a round trip is shorter than one.
+    /// The number of gossip rounds that repair needs to reach the reliability target, if a round
+    /// trip takes less than a round.
     give_up_rounds: u32,
     /// Rounds for which a packet is buffered long-term: the time that repair needs to reach the
     /// reliability target over the longest path.
     holding_rounds: u32,
-    /// Number of requests for a packet in one round from which it is multicast.
+    /// The number of requests for one packet in a round at which the repair is sent by multicast
+    /// instead of unicast.
     multicast_from: u32,
     /// The group size and loss percentage from which the repair rounds were last computed;
     /// initially zeros.
     planned_for: (u32, u32),
     gap_wait: Duration,
     buffered: Released,
-    /// The last round in which quiet streams had no more packets to release.
+    /// The last round in which buffer eviction found no more packets to free in idle streams.
     exhausted_round: u32,
-    /// The last round in which the largest stream had no more packets to release.
+    /// The last round in which buffer eviction found no more packets to free in the largest stream.
     balanced_round: u32,
-    /// Counters of ended streams.
+    /// The accumulated traffic counters of streams that have ended, by topic.
     past: Past,
     /// Proofs of senders' equivocation found since the last `take_proofs`.
     proofs: Vec<Proof>,
@@ -343,12 +346,14 @@ impl Multicast {
         self.round
     }
 
-    /// Spreads packets along trees alone from now on, or again as configured.
+    /// Restricts packet dissemination to unicast trees if `alone` is set, or else restores the
+    /// configured method.
     pub(crate) fn use_trees_alone(&mut self, alone: bool) {
         self.config.dissemination = if alone { Dissemination::Trees } else { self.configured };
     }
 
-    /// Runs a gossip round. A member that `is_flooded` waits for answers at another port.
+    /// Runs one gossip round of the multicast protocol. `is_flooded` means that this member's usual
+    /// port is flooded, so it receives replies at another one.
     pub(crate) fn on_round(&mut self, round: u32, is_flooded: bool, cx: &mut Cx<'_>) {
         self.note_sleep(round);
         self.round = round;
@@ -442,7 +447,8 @@ impl Multicast {
         self.starts.get_or_insert_default().skipping.insert(topic.plain());
     }
 
-    /// Gives up packets missing for too long, and releases those held for long enough.
+    /// Declares packets lost that have been missing for too long, and frees buffered packets that
+    /// have expired.
     fn age(&mut self, cx: &mut Cx<'_>) {
         let (own, round, patience) = (self.own, self.round, self.patience());
         let long = patience.rounds(cx.paths.longest());
@@ -532,7 +538,7 @@ impl Multicast {
         self.streams.get(id).map_or(unknown, |stream| stream.key(sequence))
     }
 
-    /// Forgets a partner that is gone.
+    /// Removes a member that is down from the recently seen gossip partners.
     pub(crate) fn on_member_down(&mut self, id: MemberId) {
         self.peers.forget(id);
     }

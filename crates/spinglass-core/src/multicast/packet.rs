@@ -17,7 +17,7 @@ use crate::interest::load::Load;
 use crate::interest::rating::PacketKey;
 use crate::wire::{Malformed, Put, Reader};
 
-/// Bytes of a packet before its content.
+/// The size of a packet's header, in bytes.
 pub const LEAF_HEADER_BYTES: usize = 49;
 /// Packets that one signature covers at most.
 pub const BURST_PACKETS_MAX: usize = 128;
@@ -45,8 +45,8 @@ pub struct PacketHeader {
     pub stream: StreamId,
     /// The packet's sequence number.
     pub sequence: Sequence,
-    /// How many packets before it were first sent within the last few rounds. A member that was up
-    /// all along, yet missed them all, begins there.
+    /// How many of the preceding packets were first sent within the last few rounds. A member that
+    /// was running but missed them all starts the stream at the first of them.
     pub recent: u32,
     /// The offset in the content at which the first message starts, or [`NO_FIRST`].
     pub first: u16,
@@ -125,7 +125,7 @@ pub struct PacketRef<'a> {
 }
 
 impl<'a> PacketRef<'a> {
-    /// Reads a whole packet.
+    /// Parses a packet with its Merkle proof and signature, without verifying them.
     ///
     /// # Errors
     /// The bytes are not a packet.
@@ -147,7 +147,7 @@ impl<'a> PacketRef<'a> {
         Ok(Self { header, bytes, leaf, path: path.as_chunks().0, signature, index, count })
     }
 
-    /// Appends the whole packet.
+    /// Appends the packet's wire encoding, including its Merkle proof and signature, to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put(self.bytes);
     }

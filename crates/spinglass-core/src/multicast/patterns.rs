@@ -29,11 +29,12 @@ pub(super) struct Patterns {
     unreported: VecDeque<MatchChange>,
 }
 
-/// A change of the topics that patterns match.
+/// A change in the set of topics that match this member's wildcard subscriptions.
 #[derive(Debug)]
 pub(crate) enum MatchChange {
     Matched(TopicId, Arc<str>),
-    /// No stream of the topic is left. It is matched again before its next message.
+    /// The topic has no stream left. It is checked against the wildcard subscriptions again before
+    /// its next message.
     Idle(TopicId),
     /// Packets were lost before their topic could be matched. This affects wildcard subscribers
     /// with this start position or an earlier one.
@@ -101,18 +102,20 @@ impl Multicast {
         all.map(|(pattern, (_, rating))| (pattern, *rating))
     }
 
-    /// Topics that are subscribed to by patterns.
+    /// Iterates over the topics that match a wildcard subscription.
     pub(super) fn topics_matched(&self) -> impl Iterator<Item = TopicId> {
         let all = self.patterns.iter().flat_map(|patterns| &patterns.matched);
         all.filter(|(_, taken)| taken.is_some()).map(|(topic, _)| *topic)
     }
 
-    /// The subscription to a topic by patterns, if the topic has been matched.
+    /// Returns the combined wildcard subscription for `topic`, if the topic was found to match a
+    /// pattern.
     pub(super) fn matched(&self, topic: TopicId) -> Option<Taken> {
         self.patterns.as_ref()?.matched.get(&topic.plain()).copied().flatten()
     }
 
-    /// Whether there are patterns, and a topic has not been matched yet.
+    /// Whether this member has wildcard subscriptions against which `topic` has not been checked
+    /// yet.
     pub(crate) fn is_unresolved(&self, topic: TopicId) -> bool {
         self.patterns.as_ref().is_some_and(|patterns| patterns.leave_open(topic))
     }
@@ -159,7 +162,7 @@ impl Multicast {
         }
     }
 
-    /// Forgets the match of a topic of which no stream is left.
+    /// Forgets whether a topic matches the wildcard subscriptions, once it has no stream left.
     pub(super) fn forget_match(&mut self, topic: TopicId) {
         if let Some(patterns) = &mut self.patterns
             && patterns.matched.remove(&topic).is_some()

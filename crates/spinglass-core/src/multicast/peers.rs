@@ -12,12 +12,12 @@ use crate::time::Instant;
 /// Maximum number of recently seen gossip partners remembered: enough to choose among, whatever the
 /// group's size.
 const PEERS_MAX: usize = 64;
-/// Rounds for which a partner's present round is estimated from the last one received: clocks that
-/// drift by 1 % are then less than half a round apart.
+/// Rounds for which a gossip partner's round number may be extrapolated from the last one received.
+/// A clock drift of 1 % then causes an error of under half a round.
 const CLOCK_TTL_ROUNDS: u32 = 50;
 
-/// Unanswered requests after which a partner is asked only if there is no other: some are under way
-/// at once, and some are lost.
+/// The number of unanswered repair requests after which a gossip partner is asked only as a last
+/// resort. It allows for requests that are in flight or lost.
 pub(super) const SILENT_AFTER: u32 = 3;
 /// Rounds after which a partner's count of unanswered requests is reduced, since it may only have
 /// been slow or cut off.
@@ -40,7 +40,8 @@ pub(super) struct Peers {
 pub(super) struct Peer {
     pub(super) id: MemberId,
     pub(super) address: SocketAddr,
-    /// The partner's round when it was last seen: each member numbers its own.
+    /// The gossip partner's round number when it was last seen. Each member counts rounds
+    /// independently.
     pub(super) round: u32,
     pub(super) heard: Instant,
 }
@@ -61,7 +62,8 @@ impl Peers {
         self.recent.push_back(Peer { id, address, round, heard: now });
     }
 
-    /// A random partner whose round can be estimated, and that may have the packets asked for.
+    /// Picks a random gossip partner that may hold the missing packets, and was seen recently
+    /// enough to estimate its round number.
     pub(super) fn choose(
         &self,
         now: Instant,

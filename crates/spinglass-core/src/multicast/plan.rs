@@ -30,8 +30,8 @@ pub struct Question {
 /// The cap on the number of repair rounds that the analysis returns.
 const ROUNDS_MAX: u32 = 10_000;
 
-/// Rounds after which a missing message may be given up: the first round in which the pull
-/// recurrence falls below the target.
+/// Returns the number of repair rounds after which the modelled probability of still missing a
+/// message is within the reliability target.
 #[must_use]
 pub fn give_up_rounds(question: &Question) -> u32 {
     let loss = f64::from(question.loss_percent.clamp(1, 99)) / 100.0;
@@ -43,7 +43,8 @@ pub fn give_up_rounds(question: &Question) -> u32 {
     (1..=ROUNDS_MAX).find(|_| pull.next_round() <= target).unwrap_or(ROUNDS_MAX)
 }
 
-/// The pull recurrence: the share of members that lack a message, round by round [FACTS 2.7].
+/// A model of pull-based repair, which computes the fraction of members that lack a message after
+/// each round [FACTS 2.7].
 #[derive(Debug, Clone, Copy)]
 pub struct PullRepair {
     missing: f64,
@@ -66,7 +67,8 @@ impl PullRepair {
         self.missing
     }
 
-    /// Advances by one round; returns the share that still lacks the message then.
+    /// Advances the repair model by one round, and returns the fraction of members that still lack
+    /// the message.
     pub fn next_round(&mut self) -> f64 {
         self.missing *= libm::exp(-self.exchanges * (1.0 - self.missing));
         self.missing
@@ -91,7 +93,7 @@ pub struct Plan {
     pub repair_bytes_per_second: f64,
     /// Bytes that a member buffers, on average.
     pub buffer_bytes: f64,
-    /// Members that keep a packet until it is given up.
+    /// The number of members that buffer a packet until its repair deadline.
     pub bufferers: u32,
 }
 
@@ -101,9 +103,9 @@ pub struct Plan {
 pub struct Load {
     /// Messages per second in the whole group.
     pub messages_per_second: f64,
-    /// Bytes per message.
+    /// The assumed size of each message, in bytes.
     pub message_bytes: f64,
-    /// The gossip round, in seconds.
+    /// The duration of a gossip round, in seconds.
     pub round_seconds: f64,
     /// Rounds for which all members buffer every packet.
     pub idle_rounds: u32,

@@ -93,7 +93,8 @@ mod tests {
 
     const BYTES: usize = 30 * CLASS_BYTES;
 
-    /// Fills and recycles some buffers. Returns the first.
+    /// Simulates a round in which `buffers` buffers are filled with `byte` and returned to the
+    /// pool. Returns the first buffer.
     fn round(pool: &mut Pool, buffers: usize, byte: u8) -> Bytes {
         let fill = |_| pool.fill(BYTES, |it| it.resize(BYTES, byte));
         let buffers: Vec<Bytes> = (0..buffers).map(fill).collect();

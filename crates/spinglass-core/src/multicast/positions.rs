@@ -66,7 +66,8 @@ impl Positions {
         self.retained.extend((retained > 0).then_some((id, retained)));
     }
 
-    /// Removes a position, and returns it with the number of retained packets.
+    /// Removes an idle stream's saved position, and returns it with the stream's number of retained
+    /// packets.
     pub(super) fn remove(&mut self, id: &StreamId) -> Option<(Position, u16)> {
         let key @ (_, number) = self.key(id)?;
         let position = self.all.remove(&key)?;
@@ -126,7 +127,7 @@ impl Positions {
         }
     }
 
-    /// Removes the oldest positions, and returns them.
+    /// Evicts and returns the oldest saved positions of idle streams.
     pub(super) fn evict(&mut self) -> Vec<(StreamId, Position)> {
         let mut rounds: Vec<u32> = self.after(None).map(|(_, position)| position.round).collect();
         let count = rounds.len().div_ceil(EVICTED_ONE_IN);

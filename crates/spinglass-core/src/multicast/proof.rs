@@ -14,7 +14,7 @@ use crate::id::StreamId;
 use crate::security::crypto::{Crypto, Domain, Hash, PublicKey, Signature};
 use crate::wire::Put;
 
-/// Keeps a burst's signature from being valid for anything else.
+/// The domain separation tag that keeps a packet burst's signature from being valid for other data.
 const SIGNING_DOMAIN: &[u8] = b"spinglass burst v1";
 /// Maximum number of bursts whose verified signature is cached. When full, the oldest is evicted,
 /// and its packets cost one more signature check.
@@ -87,8 +87,8 @@ impl RunProof {
         Self { signature: crypto.sign(&signed_bytes(tree.root, count)), ..tree }
     }
 
-    /// Joins the proofs of packets that [follow](PacketRef::follows) each other, and have these
-    /// `leaves`. `None`: their paths contradict each other.
+    /// Merges the Merkle proofs of [consecutive](PacketRef::follows) packets, whose headers and
+    /// contents are `leaves`. Returns `None` if the proofs contradict each other.
     pub(super) fn of_packets<'a>(
         packets: impl DoubleEndedIterator<Item = &'a PacketRef<'a>> + Clone,
         leaves: &[&[u8]],
@@ -119,7 +119,7 @@ impl RunProof {
     }
 }
 
-/// Replaces pairs of siblings by their parents.
+/// Replaces each pair of sibling hashes in a Merkle tree level by their parent's hash.
 fn hash_pairs(level: &mut Vec<Hash>, crypto: &mut dyn Crypto) {
     const PAIRS_MAX: usize = BURST_PACKETS_MAX / 2;
     let mut joined = SmallVec::<[_; PAIRS_MAX]>::new();

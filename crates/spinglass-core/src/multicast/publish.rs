@@ -26,10 +26,11 @@ pub(crate) const INTRODUCED_PACKETS: u64 = 4;
 /// The largest factor by which a topic's batching delay can be extended: a burst then nearly
 /// empties the token bucket.
 const STRETCH_MAX: u32 = 4;
-/// Bytes of small messages that overtake a backlog on other topics. If there are more, all wait for
-/// their turns.
+/// Maximum bytes of small messages that may be sent ahead of a backlog on other topics. If more are
+/// queued, they all wait for their round-robin turn.
 const OVERTAKING_BYTES_MAX: usize = 2 << 10;
-/// Small messages overtake no backlog if messages wait on more topics than this.
+/// Maximum number of topics with queued messages at which small messages may still be sent ahead of
+/// a backlog.
 const OVERTAKEN_TOPICS_MAX: usize = 256;
 /// Maximum number of queued topics tried per burst to find one that backpressure does not block.
 const TURNS_TRIED: usize = 16;
@@ -154,8 +155,8 @@ impl Multicast {
         }
     }
 
-    /// The waiting messages of one of this member's streams, in order. `with_sent` puts those that
-    /// were sent, and are still held, before them.
+    /// Takes the queued messages of one of this member's streams, in order. With `with_sent`, sent
+    /// messages that are still buffered come first.
     fn published(&self, sender: &mut Sender, with_sent: bool) -> Vec<Draft> {
         let (mut assembler, mut drafts) = (Assembler::default(), Vec::new());
         let mut next = 0;
@@ -249,8 +250,8 @@ impl Multicast {
         wait.is_zero().then_some(topic)
     }
 
-    /// Bytes from which a burst no longer waits for more messages. With half of the queue full,
-    /// the application may soon have to wait.
+    /// Returns the queued bytes at which a burst is sent without further batching. It is at most
+    /// half the send queue, since the application may block soon after that.
     fn shared_bytes(&self) -> usize {
         self.packet_bytes.max(self.burst_bytes).min(self.queue_bytes_max() / 2)
     }

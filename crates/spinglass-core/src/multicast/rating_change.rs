@@ -44,8 +44,9 @@ impl RatingChange {
         sequence >= self.until || self.sieve.takes(sequence)
     }
 
-    /// Moves the start of the raised sampling fraction when a newest packet arrives, since peers
-    /// use the old one until they learn of it. `recent` was the next packet some rounds ago.
+    /// Updates the sequence number from which a raised sampling fraction applies, since peers use
+    /// the old fraction until they learn of the change. `sequence` is the newest packet, and
+    /// `recent` the first one of the last few rounds.
     pub(super) fn advance(&mut self, sequence: u64, recent: u64, round: u32) {
         let is_early = round < self.known_round;
         self.until = match (is_early, self.until) {

@@ -399,7 +399,8 @@ impl Multicast {
         self.gap_wait = (self.gap_wait * 5 / 4).min(self.config.round);
     }
 
-    /// Forwards consecutive packets, as many at once as are known to take the same way.
+    /// Forwards consecutive packets along the multicast tree, as one batch if they are known to
+    /// have the same destinations.
     fn forward_run(&self, stream: StreamId, role: Role, run: &HeldRun, cx: &mut Cx<'_>) {
         let key = |sequence, load| PacketKey { stream, sequence, load };
         let first = key(run.range().start, run.head().load());

@@ -33,15 +33,16 @@ const DIGEST_PACKETS_MAX: usize = 64;
 /// A digest with fewer entries than this is assumed to list all streams that its sender tracks,
 /// since many more would fit.
 pub(super) const DIGEST_WHOLE: usize = 12;
-/// Streams that are examined for one digest, the latest first.
+/// Maximum number of streams examined to build one digest, most recently active first.
 const EXAMINED_MAX: usize = 256;
 /// How many sequence numbers below the newest advertised packet are searched for packets in this
 /// member's sample.
 const CLAIMED_MAX: usize = 4096;
-/// Rounds after which a member that lacks a packet is notified of it: by then it is not on its way.
+/// The age in rounds at which a packet is announced to a member that lacks it, since it is then no
+/// longer in transit.
 const HINT_ROUNDS: u32 = 2;
 
-/// Why a digest's sender may lack more than others do.
+/// The reasons why the peer that sent a digest may be missing more packets than other members.
 #[derive(Debug, Clone, Copy, Default)]
 struct Lacking {
     /// Whether the digest's sender counts as dead in its region, so that no member sends it
@@ -137,7 +138,8 @@ impl Multicast {
         self.hint(from.address, digest, Lacking::default(), cx);
     }
 
-    /// Compares a digest with the packets held here: pulls young ones, if `pulls`; pushes old ones.
+    /// Compares a peer's digest with the local packets. Requests recent packets missing here, if
+    /// `pulls` is set, and sends old ones that the peer lacks.
     fn compare(&mut self, from: &Peer, digest: &Digest, pulls: bool, cx: &mut Cx<'_>) {
         cx.stats.digests_received += 1;
         self.peers.heard(from.id, from.address, digest.round, cx.now);
@@ -312,7 +314,7 @@ impl Multicast {
         next
     }
 
-    /// Sends the digest's sender old packets that it lacks; it will pull the young ones.
+    /// Sends a peer the old packets that its digest lacks. The peer requests recent ones itself.
     fn push(&mut self, to: &Peer, entry: &Entry, cx: &mut Cx<'_>) {
         let Some(stream) = self.streams.get(&entry.stream) else { return };
         // Over a long path, a digest is some rounds old, and as many later ones will lack the same

@@ -66,8 +66,8 @@ impl Multicast {
         }
     }
 
-    /// Decides where a stream resumes, given the first new packet since this member raised the
-    /// fraction of it that it receives.
+    /// Decides where a stream's delivery resumes, when the first new packet arrives after its
+    /// sampling fraction was raised.
     pub(super) fn resume(&mut self, header: &PacketHeader, is_repair: bool, cx: &mut Cx<'_>) {
         let PacketHeader { stream: id, sequence: Sequence(sequence), recent, kept, .. } = *header;
         let is_buffered = self.is_buffered(id.topic, cx);

@@ -69,18 +69,19 @@ impl Backoff {
         self.due.since(now)
     }
 
-    /// Whether the next request backs off.
+    /// Whether the next repair request for the packet is subject to exponential backoff.
     pub(super) const fn is_next(self) -> bool {
         self.requests >= FREE_REQUESTS
     }
 
-    /// Whether more requests have failed than random loss explains.
+    /// Whether more repair requests for the packet have failed than random loss explains.
     pub(super) const fn is_active(self) -> bool {
         self.requests > FREE_REQUESTS
     }
 }
 
-/// Whether a path is local. Until it is measured, one within the region counts as such.
+/// Whether the path to `to` has the round-trip time of a local network. An unmeasured path counts
+/// as local if it stays within the region.
 pub(super) fn is_local(to: SocketAddr, cx: &Cx<'_>) -> bool {
     cx.paths.rtt(to).map_or_else(|| cx.members.is_near_at(to), |rtt| rtt.is_local())
 }
@@ -95,9 +96,10 @@ pub(super) fn expected_answer(from: SocketAddr, cx: &Cx<'_>) -> Duration {
 }
 
 impl Multicast {
-    /// Whether this member may ask a stream's sender now. A packet that a link has lost is missing
-    /// in the whole region, which shares what one member fetches. So beside its representatives,
-    /// one subscriber asks another region on average, as in RRMP (Xiao and Birman, INFOCOM 2001).
+    /// Decides whether this member may request repairs from a stream's sender now. If the sender is
+    /// in another region, only representatives and on average one more subscriber do, as in RRMP
+    /// (Xiao and Birman, INFOCOM 2001). A packet lost between regions is missing in the whole
+    /// region, so one member can fetch it for all.
     pub(super) fn may_ask_sender(&mut self, id: StreamId, cx: &mut Cx<'_>) -> bool {
         if cx.members.is_near(id.sender)
             || cx.members.is_representative()

@@ -73,7 +73,7 @@ impl Span {
     }
 }
 
-/// Extends a range of nodes by their siblings.
+/// Extends a range of Merkle tree nodes so that it covers whole sibling pairs.
 pub(super) const fn pairs(nodes: Range<usize>) -> Range<usize> {
     nodes.start & !1..nodes.end.next_multiple_of(2)
 }

@@ -31,11 +31,11 @@ const BURST_BYTES_MAX: usize = 512 << 10;
 /// Packets of at least this size are sent one by one; the operating system batches smaller ones up
 /// to 64 KiB.
 const LARGE_BYTES: usize = 32 << 10;
-/// Packets sent in this many last rounds count as `recent` in a packet header. A member that was up
-/// for longer starts the stream no later than at the first of them.
+/// The number of rounds for which a sent packet counts as `recent` in packet headers. A member that
+/// has been running for longer receives a stream from its first recent packet or earlier.
 pub(super) const RECENT_ROUNDS: u32 = 5;
-/// Replaces `RECENT_ROUNDS` for the first packets of a stream that starts while its receivers are
-/// congested.
+/// Rounds for which a new stream's first packets count as recent, so that receivers fetch them, if
+/// the stream starts during congestion. Otherwise `RECENT_ROUNDS` applies.
 const CONGESTED_START_ROUNDS: u32 = 50;
 /// This many last packets of a slow stream also count as recent, so that receivers fetch them, if
 /// they are at most `TAIL_ROUNDS` old.
@@ -43,7 +43,7 @@ const CONGESTED_START_ROUNDS: u32 = 50;
 /// With one packet a second, a member that misses the first would otherwise take the second for the
 /// stream's beginning.
 const FEW_PACKETS: usize = 4;
-/// The size of the pieces in which waiting messages are taken out when the stream ends early.
+/// The chunk size, in bytes, for draining the queued messages of a stream that ends early.
 const PIECE_BYTES: usize = 32 << 10;
 /// The overhead in bytes that a datagram adds to its packet: link header, authentication tag and
 /// frame header.
@@ -86,7 +86,7 @@ pub(super) struct Sender {
 }
 
 impl Sender {
-    /// Creates a sender whose next packet has this number.
+    /// Creates the sending state of a stream whose next packet has the sequence number `next`.
     pub(super) fn new(stream: StreamId, next: u64, log: SendLog) -> Self {
         let (framer, tally) = (Framer::default(), TopicTally::default());
         let (load, keeper) = (LoadMeter::default(), Keeper::default());
@@ -123,8 +123,8 @@ impl Sender {
         self.framer.push(draft, now);
     }
 
-    /// Takes out the waiting bytes, in pieces. Returns each piece with the position of the first
-    /// message that starts in it.
+    /// Drains the queued messages as chunks of bytes, each with the offset of the first message
+    /// that starts in it.
     pub(super) fn take_waiting(&mut self) -> Vec<(u16, Bytes)> {
         let mut pieces = Vec::new();
         while self.framer.bytes() > 0 {
@@ -145,15 +145,15 @@ impl Sender {
         self.framer.bytes()
     }
 
-    /// Whether a busy sender keeps the bytes beyond one packet for its next burst. It does if they
-    /// are few and not urgent: a second datagram wakes up all receivers again.
+    /// Whether queued bytes that exceed one packet may wait for the next burst. They may if they
+    /// are few and not urgent, since a second datagram wakes all receivers again.
     pub(super) fn rest_may_wait(&self, packet_bytes: usize) -> bool {
         let is_short = self.waiting() < packet_bytes / 4 * 5;
         is_short && packet_bytes >= LARGE_BYTES && !self.stream.topic.is_for_all()
     }
 
-    /// Cuts and signs the next burst, of at most `bytes_max` bytes or one packet; each packet has
-    /// at most `packet_bytes`, proof included.
+    /// Packs queued messages into a signed burst of at most `bytes_max` bytes, but at least one
+    /// packet. Each packet has at most `packet_bytes`, including its proof.
     pub(super) fn next_burst(
         &mut self,
         round: u32,
@@ -280,14 +280,15 @@ pub(super) struct Pacer {
     overtakes_at: Instant,
 }
 
-/// A busy sender signs this often, so that the messages in between share a signature: to check one
-/// costs each receiver more than all else that it does for a message.
+/// The interval between a busy sender's signatures. Messages in between share one, since verifying
+/// a signature costs a receiver more than all its other work on a message.
 const SIGNATURE_TIME: Duration = Duration::from_millis(2);
 /// Number of signatures in quick succession before messages are delayed for batching. At 500
 /// messages a second or fewer, none is.
 const SIGNATURES_AT_ONCE: u32 = 16;
-/// The signing interval's factor grows once a signature covers this many messages times the factor
-/// squared, down to 125 Hz, since each signature also wakes all receivers.
+/// The batch size threshold for signing less often, since each signed burst wakes all receivers. An
+/// interval stretched by a factor k grows once a signature covers k² times this many messages,
+/// until signing is down to 125 Hz.
 const MESSAGES_SHARED: u32 = 4;
 const TIMES_MAX: u32 = 4;
 /// After this many messages were delayed for batching in vain, batching stops, since the publisher
@@ -500,7 +501,8 @@ mod tests {
         assert!((125..200).contains(&signed(125)), "at higher rates there are fewer");
     }
 
-    /// The publisher sends each message only after an answer to the one before.
+    /// Batching gains nothing if the publisher awaits a reply to each message, so few of its
+    /// messages should be delayed.
     #[test]
     fn the_pacer_rarely_delays_messages_when_batching_gains_nothing() {
         let mut pacer = Pacer::new(1000, 100, Instant::START);
@@ -518,7 +520,8 @@ mod tests {
         assert!((1..30).contains(&waits), "{waits}");
     }
 
-    /// A backlog's bursts are full, so they do not wait for each other.
+    /// Full bursts are signed without delay, and must not add up to a longer batching delay for the
+    /// message after them.
     #[test]
     fn the_last_message_of_a_backlog_waits_at_most_one_signing_interval() {
         let mut pacer = Pacer::new(1000, 100, Instant::START);

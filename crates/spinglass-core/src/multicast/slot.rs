@@ -22,7 +22,8 @@ pub(super) enum Slot {
     Lost,
     /// The packet is not requested, since it is outside the subscriber's sample of the topic.
     PassedOver,
-    /// The packet is not requested, since the stream's data rate exceeded this member's ceiling.
+    /// The packet is not requested, since the stream's data rate exceeded this member's
+    /// receive-rate cap.
     Thinned,
 }
 
@@ -35,8 +36,8 @@ pub(super) struct Hole {
     pub(super) since_round: u32,
     /// When the packet was last requested.
     pub(super) asked: Option<Instant>,
-    /// The member asked first, and when; no time if it was asked again, since an answer may then be
-    /// to either request.
+    /// The first member asked for the missing packet, and when. The time is cleared if that member
+    /// is asked again, since a reply may then answer either request.
     pub(super) first: Option<(SocketAddr, Option<Instant>)>,
     /// How long the answer to the last request may take.
     pub(super) answer_within: Duration,
@@ -85,11 +86,12 @@ pub(super) struct Accepted {
 pub(super) enum Next {
     /// A received packet that is ready for delivery, with its sequence number.
     Packet(u64, Held),
-    /// A run of packets given up: the first, and how many.
+    /// Consecutive packets that were declared lost: the first sequence number, and their count.
     Lost {
         from: u64,
         packets: u64,
-        /// The lost packets that were not requested, since the stream was too busy.
+        /// How many of the lost packets were never requested, because the stream exceeded this
+        /// member's receive-rate cap.
         thinned: u64,
     },
     /// Packets that are skipped because they are outside the subscriber's sample of the topic.
@@ -105,8 +107,8 @@ pub(super) struct Holding {
     pub(super) long: u32,
     /// Rounds for which long-term bufferers hold a packet while another member catches up.
     pub(super) longest: u32,
-    /// Bytes that must be released before the buffers have space to hold packets for `longest`
-    /// rounds.
+    /// Bytes that must be freed before the buffers have space to hold packets longer for a member
+    /// that is catching up.
     pub(super) excess_bytes: usize,
 }
 

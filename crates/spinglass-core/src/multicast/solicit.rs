@@ -32,14 +32,14 @@ const FAR_SENDER_ASKED_BY: u64 = 64;
 
 /// Extra rounds allowed for the answer to a repair request when a saturated path drops packets.
 const QUEUED_ROUNDS: u32 = 4;
-/// Behind a full path, the wait for a late packet is this many times as long: the packets of a
-/// stream come through several parents' queues.
+/// The factor by which the wait for a late packet grows behind a saturated path, since a stream's
+/// packets pass through the queues of several tree parents.
 const QUEUED_WAITS: u32 = 4;
 /// At low loss, this many retries of a repair request go to a single member before two are asked at
 /// once.
 const TRIES_ALONE: u16 = 2;
-/// The time between two full requests for packets of a busy stream. The answers to a whole round's
-/// requests would overflow the socket that has just lost them.
+/// The pause between two maximum-size repair requests for a busy stream. Without it, the repairs of
+/// a whole round would overflow the socket that has just dropped those packets.
 const SOLICIT_PAUSE: Duration = Duration::from_millis(1);
 
 impl Multicast {
@@ -74,8 +74,8 @@ impl Multicast {
         (expected_answer(address, cx) / 4 * 5 + queued).max(self.config.solicit_retry)
     }
 
-    /// How long an answer is waited for before another member is asked: a little more each time,
-    /// never more than a round, unless answers take that long.
+    /// Returns how long to wait for a repair before asking another member. The wait grows with each
+    /// attempt, up to one round or the expected reply time, whichever is longer.
     fn retry_after(&self, hole: &Hole) -> Duration {
         let first = hole.answer_within;
         let more = first / 4 * u32::from(hole.tries.saturating_sub(1));
@@ -226,9 +226,9 @@ impl Multicast {
         self.solicit_sender(id, &overdue, cx);
     }
 
-    /// Returns up to `capacity` missing packets to request now, newest first, and when the next is
-    /// due. A member that catches up in order picks the oldest. At most `limit` may be in backoff
-    /// or of a delayed stream.
+    /// Returns up to `capacity` missing packets to request now, and when the next request is due.
+    /// Prefers the newest, or the oldest while catching up in order. At most `limit` of them may be
+    /// in backoff or belong to a delayed stream.
     fn due_holes(
         &self,
         stream: &Stream,

@@ -64,13 +64,14 @@ pub(super) struct Stream {
     pub(super) id: StreamId,
     base: u64,
     slots: VecDeque<Slot>,
-    /// The packets whose slots are [`Slot::Held`].
+    /// The stream's buffered packets, whose slots are marked [`Slot::Held`].
     runs: HeldRuns,
     next: u64,
     idle: u64,
     trim: u64,
     holes: BTreeMap<u64, Hole>,
-    /// Puts messages together for the application, if it is to get them.
+    /// Reassembles messages from the stream's packets; `None` if they are not delivered to the
+    /// application.
     pub(super) assembler: Option<Assembler>,
     /// Nothing is delivered before this round: partners may still announce older packets.
     pub(super) discover_until_round: Option<u32>,
@@ -80,9 +81,10 @@ pub(super) struct Stream {
     pub(super) pause: Duration,
     /// The last round in which a new packet arrived or a packet was missing.
     pub(super) active_round: u32,
-    /// Until this round, a member catches up with the stream: old packets are held for longer.
+    /// The round until which the stream's old packets are buffered longer, because a member is
+    /// catching up.
     pub(super) awaited_until: u32,
-    /// The last round in which a retained packet came that was missing.
+    /// The last round in which one of the stream's missing retained packets was recovered.
     fetched_round: u32,
     /// Bytes that may still be delivered in this round.
     pub(super) credit: usize,
@@ -103,8 +105,8 @@ pub(super) struct Stream {
     sieve: Sieve,
     /// The sampling fraction before its last increase, which still applies to earlier packets.
     rating_change: Option<RatingChange>,
-    /// Selects the messages for the application, from packet `deliver_from` on: [`NOTHING`] while
-    /// all packets that came are old.
+    /// The filter that selects the messages to deliver, from the sequence number `deliver_from` on.
+    /// That number is [`NOTHING`] while all received packets are too old to deliver.
     pub(super) delivered: Sieve,
     pub(super) deliver_from: u64,
     /// The round in which the stream was created or revived.
@@ -117,9 +119,10 @@ pub(super) struct Stream {
     pub(super) resumes: Option<Position>,
     /// Whether delivery starts with retained packets, and none has been delivered yet.
     pub(super) begins: bool,
-    /// A lost packet from this one on is a gap, even if it is no longer retained.
+    /// The sequence number from which every lost packet must be reported as a gap, even if it is no
+    /// longer retained.
     pub(super) owed_from: u64,
-    /// Whether the application has asked for its retained messages.
+    /// Whether the application has requested the stream's retained messages.
     pub(super) is_replayed: bool,
     pub(super) suspended: Option<Box<Suspended>>,
     /// The stream's counters.
@@ -177,7 +180,7 @@ impl Stream {
         }
     }
 
-    /// One above the highest number known to exist.
+    /// Returns one past the stream's highest known sequence number.
     pub(super) fn high(&self) -> u64 {
         self.base.saturating_add(self.slots.len() as u64)
     }
@@ -200,7 +203,7 @@ impl Stream {
         self.dropped
     }
 
-    /// The first number that was neither delivered nor given up.
+    /// Returns the first sequence number that was neither delivered nor declared lost.
     pub(super) const fn next(&self) -> u64 {
         self.next
     }
@@ -299,8 +302,8 @@ impl Stream {
         }
     }
 
-    /// Adds a new, verified packet that [`wants`](Self::wants) asked for. It is `age` rounds old
-    /// if it is the newest.
+    /// Stores a verified packet that [`wants`](Self::wants) found to be new. `age` is its age in
+    /// rounds, assuming that it is the stream's newest.
     pub(super) fn accept(
         &mut self,
         header: &PacketHeader,
@@ -453,7 +456,8 @@ impl Stream {
         self.rating_change.iter_mut().for_each(|rating_change| rating_change.end_at(first));
     }
 
-    /// Neither delivers nor asks for packets below this one.
+    /// Skips the packets below the sequence number `first`, so that they are neither delivered nor
+    /// requested.
     pub(super) fn skip_to(&mut self, first: u64) {
         self.deliver_from = self.deliver_from.max(first);
         let later = self.holes.split_off(&first);
@@ -462,7 +466,8 @@ impl Stream {
         }
     }
 
-    /// Continues live delivery, if a replay has passed all packets below `reached`.
+    /// Resumes live delivery if the replay of retained messages, now at the sequence number
+    /// `reached`, has caught up with it.
     pub(super) fn end_replay(&mut self, reached: u64) {
         if let Some(live) = self.suspended.take_if(|live| live.next <= reached)
             // If both hold the start of a message, it is the same one.
@@ -472,7 +477,8 @@ impl Stream {
         }
     }
 
-    /// Whether a packet is so far ahead that the stream would begin anew.
+    /// Whether `sequence` is too far ahead to track all packets before it as missing, so that the
+    /// stream would skip ahead.
     pub(super) fn would_jump(&self, sequence: u64) -> bool {
         sequence.saturating_sub(HOLES_PER_PACKET_MAX) > self.high()
     }
@@ -487,7 +493,8 @@ impl Stream {
         (self.base, self.next, self.idle, self.trim) = (until, until, until, until);
     }
 
-    /// Extends the stream downwards, to packets that a partner says it still has.
+    /// Extends the receive window back to the sequence number `low`, to fetch older packets that a
+    /// peer still holds.
     pub(super) fn discover(&mut self, low: u64, now: Instant, round: u32) {
         let start = low.max(self.base.saturating_sub(HOLES_PER_PACKET_MAX));
         if self.discover_until_round.is_none() || start >= self.base || self.next != self.base {
@@ -629,7 +636,8 @@ impl Stream {
         }
     }
 
-    /// Waits anew for a missing packet, which a parent is about to resend.
+    /// Restarts the deadline of a missing packet that a parent in the multicast tree is about to
+    /// resend.
     pub(super) fn await_resend(&mut self, sequence: u64, now: Instant, round: u32) {
         if let Some(hole) =
             self.holes.get_mut(&sequence).filter(|it| now.since(it.since) < RESEND_TIME_MAX)
@@ -658,8 +666,8 @@ impl Stream {
         self.give_up_while(old)
     }
 
-    /// Whether the oldest missing packet is retained, and the last progress is younger than so many
-    /// rounds.
+    /// Whether the oldest missing packet is a retained one, and its recovery started or progressed
+    /// within the last `rounds` rounds.
     pub(super) fn awaits_retained(&self, round: u32, rounds: u32) -> bool {
         self.holes.first_key_value().is_some_and(|(first, hole)| {
             let progress = hole.since_round.max(self.fetched_round);
@@ -672,10 +680,10 @@ impl Stream {
         sequence >= self.newest.end.saturating_sub(self.newest.retained().into())
     }
 
-    /// Gives up packets lost in an outage after requesting them briefly, and returns how many. A
-    /// packet already old when found missing indicates an outage. Otherwise a few missing packets
-    /// that are not in transit get only `rounds`, since outages inflate the measured loss and so
-    /// the usual deadline.
+    /// Declares missing packets lost early, and returns how many. After an outage, indicated by a
+    /// packet that was already old when found missing, they are requested only briefly. Otherwise,
+    /// if few are missing and none is in transit, they expire after `rounds`: the usual deadline
+    /// depends on the measured loss, which outages inflate.
     pub(super) fn give_up_stale(&mut self, round: u32, rounds: u32) -> u64 {
         let is_due = |hole: &Hole| round.saturating_sub(hole.since_round) >= STALE_ROUNDS;
         let is_outage = self.holes.values().take_while(|it| is_due(it)).any(|it| it.is_kept);
@@ -801,14 +809,14 @@ impl Stream {
         (self.idle, self.trim) = (self.idle.min(from), self.trim.min(from));
     }
 
-    /// The round in which the packet came that [`release_oldest`](Self::release_oldest) would
-    /// release.
+    /// Returns the arrival round of the oldest delivered packet still buffered, which
+    /// [`release_oldest`](Self::release_oldest) frees next.
     pub(super) fn oldest_round(&self) -> Option<u32> {
         self.runs.first().filter(|run| run.range().start < self.next).map(|run| run.head().round)
     }
 
-    /// Releases the oldest delivered packets before their time, to make room for so many bytes: at
-    /// least one packet, and at most one run.
+    /// Evicts the oldest delivered packets from the buffer to free `bytes` bytes: at least one
+    /// packet, and at most one stored batch.
     pub(super) fn release_oldest(&mut self, bytes: usize, pool: &mut Pool) -> Released {
         let mut released = Released::default();
         let until = self.runs.first().map_or(0, |run| {
@@ -831,7 +839,8 @@ impl Stream {
         self.slots.len() > WINDOW_PACKETS
     }
 
-    /// All packets that the node counts as buffered: held ones, and dropped ones.
+    /// Returns the count and size of the stream's buffered packets, including discarded ones that
+    /// the node has not yet deducted from its total.
     pub(super) fn all_held(&self) -> Released {
         let mut all = self.dropped;
         self.runs.iter().for_each(|run| all.add(run));

@@ -17,8 +17,8 @@ use crate::interest::rating::{Rating, Share, Sieve};
 use crate::multicast::delivery::{Consumer, Layer};
 use crate::timer::Timer;
 
-/// Digests that a subscriber gets in a round from senders that do not subscribe, on average at
-/// most.
+/// The cap on the average number of digests that a subscriber receives per round from publishers
+/// that do not subscribe themselves.
 const DIGESTS_PER_SUBSCRIBER: usize = 16;
 
 impl Multicast {
@@ -98,9 +98,10 @@ impl Multicast {
         layer.map_or(Consumer::Application, Consumer::Layer)
     }
 
-    /// Resets streams for a new subscription to `only`, or by pattern. Streams not received so far
-    /// are forgotten, so that they start afresh. Those relayed for others are delivered from now
-    /// on, unless their topics await matching or all their packets are old.
+    /// Prepares streams for a new subscription to the topic `only`, or for a wildcard subscription
+    /// if `None`. Streams not received so far are forgotten, so that they start afresh. Streams
+    /// that were only relayed are delivered from now on, unless their topics await pattern matching
+    /// or all their packets are old.
     pub(super) fn meet_anew(&mut self, only: Option<TopicId>, cx: &mut Cx<'_>) {
         for id in self.streams_of_others(only) {
             let waits = self.is_unresolved(id.topic);

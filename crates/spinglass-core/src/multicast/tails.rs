@@ -31,7 +31,8 @@ use crate::wire::outbox::Content;
 
 /// Maximum number of immediate, unbatched announcements of a stream's newest packet per round.
 const SINGLES_PER_ROUND: u32 = 16;
-/// Streams that are announced together at the start of a round. Others wait for the next.
+/// Maximum number of streams whose last packet is announced at the start of one round. Further ones
+/// wait for the next round.
 const BATCHED_PER_ROUND: usize = 8192;
 /// How often a quiet stream's last packet is announced in quick succession, if packet loss is high
 /// or unknown.
@@ -130,7 +131,7 @@ fn waits_for_path(id: StreamId, to: SocketAddr, cx: &Cx<'_>) -> bool {
 }
 
 impl Multicast {
-    /// Streams that fit a digest while no packets are missing.
+    /// Returns how many streams fit in one digest if none has missing packets.
     fn digest_streams(&self) -> usize {
         (self.packet_bytes / ENTRY_BYTES_MAX).clamp(DIGEST_STREAMS_MIN, DIGEST_STREAMS_MAX)
     }
@@ -162,7 +163,8 @@ impl Multicast {
         }
     }
 
-    /// Has a stream announced again from the next round on, since its subscribers have changed.
+    /// Restarts the announcements of a stream's last packet from the next round on, since its
+    /// subscribers have changed.
     pub(super) fn repeat_tail(&mut self, id: StreamId, now: Instant) {
         let Some(stream) = self.streams.peek_mut(&id).filter(|_| !self.config.tail_wait.is_zero())
         else {
@@ -175,8 +177,9 @@ impl Multicast {
         }
     }
 
-    /// Whether a stream's packets flow through a tree without long pauses or loss. They wait in its
-    /// forwarders' sockets, so announcements and repairs would overtake them.
+    /// Whether a stream flows steadily through a multicast tree, without long pauses or loss. Its
+    /// packets then queue in the forwarders' sockets, so announcements and repairs would overtake
+    /// them.
     pub(super) fn is_flowing(&self, stream: &Stream) -> bool {
         self.config.dissemination == Dissemination::Trees
             && stream.load().bytes_per_second() > LIGHT_RATE
@@ -184,9 +187,9 @@ impl Multicast {
             && self.loss.is_little()
     }
 
-    /// The silence after which a stream's last packet is announced. It is longer at low loss if
-    /// packets usually follow within half a round: they reveal losses, and announcing each pause
-    /// would cost more than they do.
+    /// Returns how long a stream must be idle before its last packet is announced. The wait is
+    /// longer if loss is low and packets usually follow within half a round, since the next packet
+    /// reveals a loss more cheaply.
     fn quiet_after(&self, stream: &Stream) -> Duration {
         let (wait, round) = (self.config.tail_wait, self.config.round);
         if stream.upstream.delays(self.round) {

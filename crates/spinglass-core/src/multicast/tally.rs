@@ -17,14 +17,15 @@ const FORGOTTEN_AT_ONCE: usize = TOPICS_MAX / 8;
 /// evicted because over a thousand others have ended streams.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TopicTally {
-    /// Whether messages are delivered to the application.
+    /// Whether this member subscribes to the topic, so that its messages are delivered to the
+    /// application.
     pub subscribed: bool,
     /// The fraction of the topic's messages that is subscribed to; [`Rating::NONE`] if none are
     /// delivered.
     pub rating: Rating,
     /// The number of other members' streams currently tracked on the topic.
     pub streams: usize,
-    /// Messages published here.
+    /// The number of messages that this member published on the topic.
     pub messages_published: u64,
     /// Bytes of the messages published here.
     pub bytes_published: u64,
@@ -32,7 +33,7 @@ pub struct TopicTally {
     pub packets_received: u64,
     /// Bytes of the packets accepted from other members.
     pub bytes_received: u64,
-    /// Messages delivered here.
+    /// The number of the topic's messages delivered to this member's application.
     pub messages_delivered: u64,
     /// Bytes of the messages delivered here.
     pub bytes_delivered: u64,
@@ -84,7 +85,7 @@ impl TopicTally {
     }
 }
 
-/// Counters of ended streams.
+/// The accumulated traffic counters of streams that have ended, by topic.
 #[derive(Debug, Default)]
 pub(super) struct Past(BTreeMap<TopicId, TopicTally>);
 

@@ -28,7 +28,8 @@ use crate::table::{NewFunction, ZonePath};
 use crate::time::Now;
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// Defines [`Call`]. A row has the call's name, its arguments, and a function that makes it.
+/// Defines [`Call`], the enum of a node's recordable API calls. Each entry has a name, arguments,
+/// and a function that executes the call.
 ///
 /// The `released` calls have entries of their own in recordings. An `added` one is recorded as its
 /// number and its [arguments](Argument), in order. Neither may ever change.
@@ -39,7 +40,8 @@ macro_rules! calls {
             $($number:literal $Added:ident $({ $($value:ident: $Value:ty),* })? => $run:expr,)*
         }
     ) => {
-        /// A call to a node, with its arguments. The method of [`Node`] documents each.
+        /// An API call to a node, with its arguments. Each variant is documented by the
+        /// corresponding method of [`Node`].
         #[derive(Debug, Clone, PartialEq, Eq)]
         pub(crate) enum Call<'a> {
             $($Name $({ $($argument: $Type),* })?,)*
@@ -55,8 +57,8 @@ macro_rules! calls {
                 }
             }
 
-            /// Encodes a call from the `added` list as its number and arguments. Empty for
-            /// `released` calls, which have their own recording entries.
+            /// Encodes an API call as its number and arguments. Empty for the calls of earlier
+            /// versions (`released`), which have their own recording entries.
             pub(crate) fn encode_added(&self) -> Vec<u8> {
                 let mut bytes = Vec::new();
                 match self {
@@ -82,7 +84,7 @@ macro_rules! calls {
     };
 }
 
-/// Makes a call and drops its result.
+/// Runs the API call `make` on `node` and discards its result.
 fn make<T>(node: &mut Node, now: Now, make: impl FnOnce(&mut Node, Now) -> T) {
     drop(make(node, now));
 }

@@ -58,7 +58,8 @@ impl Node {
         self.config.get().link.datagram_bytes - OVERHEAD_BYTES - FRAME_HEADER_BYTES
     }
 
-    /// Whether this is an unsigned datagram's frame that leaves no room for this member's record.
+    /// Whether `frame` carries an unsigned point-to-point payload that is too large to share a
+    /// datagram with this member's record.
     pub(super) fn is_large_unsigned(&self, frame: &[u8]) -> bool {
         frame.first() == Some(&UNSIGNED) && frame.len() > self.introduced_bytes_max()
     }
@@ -68,7 +69,8 @@ impl Node {
         self.control_bytes_max() - (LONG_HEADER_BYTES + FRAME_HEADER_BYTES + RECORD_BYTES_MAX)
     }
 
-    /// The size up to which a packet usually leaves room for a request for an acknowledgment.
+    /// Returns the largest packet size that usually leaves space for an acknowledgment request in
+    /// the same datagram.
     pub(super) fn small_packet_bytes_max(&self) -> usize {
         self.introduced_bytes_max() / 4 * 3
     }
@@ -224,7 +226,7 @@ fn signed(recipient: MemberId, payload: &[u8]) -> Vec<u8> {
     [SIGNING_DOMAIN, &recipient.0, payload].concat()
 }
 
-/// The body of a direct datagram's frame.
+/// The frame body of a signed point-to-point datagram: its recipient, signature and payload.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct SignedDirect<'a> {
     to: MemberId,

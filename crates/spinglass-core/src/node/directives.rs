@@ -35,9 +35,10 @@ use crate::wire::outbox::{Content, Route};
 /// The topic on which directives are published, in addition to the table. Only the signed directive
 /// in a message counts, so every member may publish on it.
 pub const DIRECTIVES_TOPIC: &str = "spinglass/orders";
-/// The former name of [`DIRECTIVES_TOPIC`].
+/// The former name of [`DIRECTIVES_TOPIC`], the topic that carries fleet-wide commands.
 pub const ORDERS_TOPIC: &str = DIRECTIVES_TOPIC;
-/// Automatic rotations are delayed at random, by up to the interval divided by this.
+/// Automatic group key rotations are delayed at random, by up to the rotation interval divided by
+/// this.
 const ROTATION_SPREAD: u64 = 8;
 
 /// A node's state for fleet-wide commands (directives) and group key rotation, apart from the
@@ -45,17 +46,18 @@ const ROTATION_SPREAD: u64 = 8;
 #[derive(Debug)]
 pub(super) struct Directives {
     pub(super) epochs: Epochs,
-    /// The id of [`DIRECTIVES_TOPIC`].
+    /// The id of [`DIRECTIVES_TOPIC`], the topic that carries fleet-wide commands.
     pub(super) topic: TopicId,
-    /// Lists of revocations and rules that came as objects and were applied; at most one for each
-    /// directive.
+    /// The downloaded objects whose revocation lists or access rules have been applied; at most one
+    /// per directive.
     objects_heeded: BTreeSet<ObjectName>,
     /// The address of a known member that has sent something under a key that this one lacks.
     behind: Option<SocketAddr>,
     /// The state of the join handshake, both for obtaining the group key and for giving it to
     /// newcomers.
     pub(super) handshake: Handshake,
-    /// The time of this member's next automatic rotation; `None` if not drawn yet, or off.
+    /// When this member next rotates the group key automatically; `None` if that is off or not
+    /// scheduled yet.
     next_rotation: Option<Instant>,
 }
 
@@ -108,7 +110,8 @@ impl Node {
         self.input(now, |node| node.give(directive, now))
     }
 
-    /// The former name of [`give_directive`](Self::give_directive).
+    /// Publishes a signed fleet-wide command. This is the former name of
+    /// [`give_directive`](Self::give_directive).
     ///
     /// # Errors
     /// As there.
@@ -264,7 +267,8 @@ impl Node {
         }
     }
 
-    /// Applies the directives that came since the last call; `from` sent them.
+    /// Applies the fleet-wide commands (directives) received since the last call. `from` is the
+    /// member that sent them.
     pub(super) fn heed_directives(&mut self, from: Option<MemberId>, now: Now) {
         if self.trust.is_none() {
             return;
@@ -298,7 +302,7 @@ impl Node {
         }
     }
 
-    /// Ends directives whose time is over.
+    /// Stops applying the fleet-wide commands (directives) that have expired.
     pub(super) fn let_directives_lapse(&mut self, now: Now) {
         if self.trust.is_some() && self.table.directives().any(|row| row.lapses_ms().is_some()) {
             self.heed_standing(now);
@@ -485,7 +489,8 @@ impl Node {
         self.handshake_if_locked_out(behind);
     }
 
-    /// Draws the time of the next automatic rotation, so that members do not all rotate at once.
+    /// Picks a random time for the next automatic group key rotation, so that members do not all
+    /// rotate at once.
     fn draw_rotation(&mut self, now: Instant) -> Option<Instant> {
         let every = self.config.get().link.rotate_every;
         let nanos = u64::try_from(every.as_nanos()).unwrap_or(u64::MAX);
@@ -496,7 +501,7 @@ impl Node {
         Some(now + every + Duration::from_nanos(spread))
     }
 
-    /// Rotates the link key, if that is due and no other member has done it.
+    /// Rotates the group's encryption key, if that is due and no other member has done it.
     pub(super) fn rotate_if_due(&mut self, now: Now) {
         let due = self.directives.as_ref().and_then(|directives| directives.next_rotation);
         if due.is_some_and(|due| due <= now.monotonic) {
@@ -509,7 +514,8 @@ impl Node {
 
     // --- bodies that are too long for a directive
 
-    /// Applies lists of revocations and rules that came as objects; returns the missing objects.
+    /// Applies the revocation lists and access rules that directives refer to, once they are
+    /// downloaded. Returns the objects still to be downloaded.
     pub(super) fn heed_objects(&mut self, now: Now) -> Vec<ObjectName> {
         let directives: Vec<(Directive, ObjectName)> = self.table.directive_objects().collect();
         let mut awaited = Vec::new();

@@ -27,7 +27,8 @@ impl Node {
         });
     }
 
-    /// Turns fast rejoin on or off. It is for members that a quorum may depend on.
+    /// Turns on or off fast rejoin, which returns a removed member to the group soon after a
+    /// partition heals. It is for members that a quorum may depend on.
     ///
     /// By default, a member that was removed stays out for about as long as it was unreachable, so
     /// that a flapping machine does not disturb the group, and lost members are contacted rarely.

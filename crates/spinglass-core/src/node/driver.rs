@@ -136,7 +136,8 @@ impl Driver {
         self.node.handle_timeout(now);
     }
 
-    /// Makes any call, and drops its result. Calls with a result have methods of their own below.
+    /// Records and executes an API call on the node, discarding its result. Calls with a result
+    /// also have their own methods.
     pub fn call(&mut self, now: Now, call: compat::Call<'_>) {
         let now = self.node.date(now);
         if let Some(recorder) = &mut self.recorder {
@@ -145,7 +146,8 @@ impl Driver {
         call.make(&mut self.node, now);
     }
 
-    /// Records and makes a call, including those that `compat::Call` cannot express.
+    /// Records and executes an API call on the node, even one that the backward-compatible
+    /// `compat::Call` cannot express.
     fn make(&mut self, now: Now, call: Call<'_>) {
         let now = self.note(now, || call.clone());
         call.make(&mut self.node, now);
@@ -285,7 +287,8 @@ impl Driver {
         self.node.set_summary(now, zone, name, function)
     }
 
-    /// Offers a summary function: see [`Node::offer_summary`].
+    /// Installs a summary function as a default, unless the zone has or had one of this name: see
+    /// [`Node::offer_summary`].
     ///
     /// # Errors
     /// As [`Node::offer_summary`]; nothing changed.
@@ -317,7 +320,8 @@ impl Driver {
         self.node.give_directive(now, directive)
     }
 
-    /// The former name of [`give_directive`](Self::give_directive).
+    /// Publishes a signed fleet-wide command. This is the former name of
+    /// [`give_directive`](Self::give_directive).
     ///
     /// # Errors
     /// As there.
@@ -427,7 +431,8 @@ impl Driver {
         self.make(now, Call::SetAddress { address });
     }
 
-    /// Asks another member how this one is reached: see [`Node::ask_path`].
+    /// Asks another member to report or test this member's external address: see
+    /// [`Node::ask_path`].
     pub fn ask_path(&mut self, now: Now, whom: SocketAddr, question: PathQuestion) {
         self.make(now, Call::AskPath { whom, question });
     }

@@ -27,8 +27,8 @@ impl Node {
         if self.equivocators.holds(member) { Err(Reject::Quarantined) } else { Ok(()) }
     }
 
-    /// Refuses the member with this key if it was proven to equivocate. Costs nothing while no
-    /// member was proven.
+    /// Returns an error if the member with this public key was proven to equivocate. Skips hashing
+    /// the key while no equivocator is known.
     pub(super) fn check_equivocator_of(&mut self, key: &PublicKey) -> Result<(), Reject> {
         if self.equivocators.is_empty() {
             return Ok(());

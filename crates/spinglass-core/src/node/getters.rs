@@ -118,8 +118,9 @@ impl Node {
         self.members.address_of(member)
     }
 
-    /// The region of a known member that lies within this member's region, or around it. Neither
-    /// member's row fits the other's tables, so the two never see each other.
+    /// Returns a known member's region that is an ancestor or descendant of this member's region.
+    /// Members of such nested regions cannot store each other's table rows, so they never see each
+    /// other.
     #[must_use]
     pub fn region_in_the_way(&self) -> Option<&ZonePath> {
         let own = self.table.region();
@@ -135,9 +136,9 @@ impl Node {
         self.table.agents_in_all()
     }
 
-    /// Whether messages may reach this member seconds late: no probe of the table's last round was
-    /// answered in time, most paths have a long queue, or a full path towards this member is narrow
-    /// or drops packets.
+    /// Whether congestion may delay messages to this member by seconds. That is so if all probes of
+    /// the last table round timed out, most paths have a long queue, or a saturated incoming path
+    /// has little bandwidth or drops packets.
     #[must_use]
     pub const fn is_link_congested(&self) -> bool {
         self.detector.probes_time_out() || self.multicast.is_link_full
@@ -157,7 +158,8 @@ impl Node {
         self.detector.doubted().collect()
     }
 
-    /// The [doubted](Self::doubted) agents whose silence no packet loss explains.
+    /// Returns the [suspected](Self::doubted) agents that have missed more probes than packet loss
+    /// explains.
     #[must_use]
     pub fn silent(&self) -> BTreeSet<RowKey> {
         self.detector.silent().collect()
@@ -210,7 +212,7 @@ impl Node {
         self.multicast.gathering()
     }
 
-    /// Whether a packet is known to exist, but has not arrived. For checkers.
+    /// Whether a packet is known to exist, but has not arrived. Intended for invariant checks.
     #[must_use]
     pub fn is_missing(&self, stream: &StreamId, sequence: Sequence) -> bool {
         self.multicast.is_missing(stream, sequence.0)

@@ -19,9 +19,9 @@ use crate::wire::link::{Boot, Opened};
 use crate::wire::outbox::Content;
 
 impl Node {
-    /// Reads the member record, perhaps after a certificate chain, that starts a datagram from an
-    /// unknown process start (boot). Returns whether to read on: not after a lone chain, which is
-    /// sent if both do not fit.
+    /// Processes the optional certificate chain and the member record that start a datagram from an
+    /// unknown sender process. Returns whether to read further frames: `false` if the chain came
+    /// alone, because both did not fit.
     pub(super) fn on_first_frames(
         &mut self,
         reader: &mut Reader<'_>,

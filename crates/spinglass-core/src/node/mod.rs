@@ -191,9 +191,10 @@ pub struct Node {
     /// Leaf hashes of a batch; kept between batches only to reuse the memory.
     hashes: Vec<Hash>,
     stats: Stats,
-    /// Start of the first round, from which all others follow.
+    /// The start time of the first multicast gossip round, from which all later rounds are
+    /// scheduled.
     first_round: Instant,
-    /// Start of the table's first round.
+    /// The start time of the membership table's first gossip round.
     first_table_round: Instant,
     who_is_left: u32,
     paths: Paths,
@@ -201,7 +202,7 @@ pub struct Node {
     direct: Option<Box<direct::Received>>,
     /// Tracks which paths carry jumbo datagrams; present only if the host allows them.
     jumbo: Option<Box<JumboPaths>>,
-    /// The port for answers to this member, if they are not to go to its address.
+    /// The alternative port at which this member receives replies; `None` for its usual address.
     reply_port: Option<NonZeroU16>,
     reply_ports: reply::ReplyPorts,
     forgery_limiter: forgery_limiter::ForgeryLimiter,
@@ -488,7 +489,7 @@ impl Node {
         self.deliveries.poll()
     }
 
-    /// The next events, if they are a batch of messages.
+    /// Removes and returns the next events for the application, if they form a batch of messages.
     fn poll_batch(&mut self) -> Option<MessageBatch> {
         self.deliveries.poll_batch()
     }

@@ -22,7 +22,7 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
-    /// The member to answer, if its address is known.
+    /// Returns the datagram's sender as a destination for replies, if its address is known.
     pub(crate) fn peer(&self) -> Option<Peer> {
         let Self { member: id, port, .. } = *self;
         self.address.map(|address| Peer { id, address, port })
@@ -36,6 +36,6 @@ pub(crate) struct Peer {
     pub(crate) id: MemberId,
     /// The address in the member's signed record, to which answers go.
     pub(crate) address: SocketAddr,
-    /// The port for answers, if not that of the address.
+    /// The port at which the peer wants replies, if it differs from its advertised port.
     pub(crate) port: Option<ReplyPort>,
 }

@@ -32,9 +32,9 @@ impl Node {
         });
     }
 
-    /// Asks the member at `whom` from which address it sees this member's socket, or to have
-    /// another member send there. The question leaves by the host's own socket;
-    /// [`path_answer`](Self::path_answer) returns the answer.
+    /// Asks the member at `whom` to report this member's external address, or to test it through a
+    /// third member. The request is sent from the host's own socket;
+    /// [`path_answer`](Self::path_answer) returns the reply.
     pub fn ask_path(&mut self, now: Now, whom: SocketAddr, question: PathQuestion) {
         self.input(now, |node| {
             node.paths.ask(question, whom);
@@ -42,7 +42,8 @@ impl Node {
         });
     }
 
-    /// The answer to the last [`ask_path`](Self::ask_path), if it has come.
+    /// Returns the reply to the last reachability request ([`ask_path`](Self::ask_path)), if it has
+    /// arrived.
     #[must_use]
     pub const fn path_answer(&self) -> Option<PathAnswer> {
         self.paths.received()

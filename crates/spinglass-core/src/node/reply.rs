@@ -33,9 +33,9 @@ use crate::wire::frame::ReplyPort;
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::{Content, Route};
 
-/// How long a port is valid after it was announced: hosts read it for at least so long after they
-/// last announced it. A guess: long enough for datagrams under way, too short for an attacker to
-/// find the port by trying all.
+/// How long a reply port stays valid, and its host keeps listening on it, after its last
+/// announcement. The value is an estimate: long enough for datagrams in transit, and too short for
+/// an attacker's port scan.
 pub const REPLY_PORT_LIFE: Duration = Duration::from_secs(5);
 /// Maximum number of members whose reply ports are remembered: more than exchange packets and
 /// probes with this one. When full, the oldest announcement is evicted.
@@ -100,7 +100,8 @@ impl Node {
         whom.into_iter().for_each(|to| cx.outbox.later(to, Content::ReplyPort));
     }
 
-    /// The port for answers to this member, if they are not to go to its address.
+    /// Returns the alternative port at which this member receives replies; `None` for its usual
+    /// address.
     #[must_use]
     pub const fn reply_port(&self) -> Option<NonZeroU16> {
         self.reply_port

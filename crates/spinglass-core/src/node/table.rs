@@ -91,8 +91,8 @@ impl Node {
         })
     }
 
-    /// Offers a summary function: installs it unless the zone has one of this name, or had one that
-    /// was removed. Any function that is installed under this name supersedes it.
+    /// Installs a summary function as a default, unless the zone has one of this name or had one
+    /// that was removed. An explicitly installed function of this name supersedes it.
     ///
     /// A host repeats this now and then for as long as the function is wanted, and so may all
     /// others: one of them acts. Its text must fit a row.
@@ -291,7 +291,8 @@ pub(super) fn new_table(
     Table::new(config.table.clone(), agent_refreshes, own, seeds, rng.fork("table"), crypto)
 }
 
-/// The start of the table's first round: at a random phase.
+/// Picks the start time of the membership table's first gossip round, at random within one round
+/// from `now`.
 pub(super) fn first_round(config: &Config, now: Instant, rng: &Prng) -> Instant {
     let nanos = u64::try_from(config.table.round.as_nanos()).unwrap_or(u64::MAX);
     now + Duration::from_nanos(rng.fork("table phase").below(nanos.max(1)))

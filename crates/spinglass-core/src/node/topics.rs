@@ -116,8 +116,8 @@ impl Node {
         self.input(now, |node| node.multicast.replay(topic, &mut cx!(node, now.monotonic)));
     }
 
-    /// The retained packets of idle streams that a pattern may match. A [replay](Self::replay) does
-    /// not reach them, since they were evicted at the limit on streams.
+    /// Returns, as gaps, the retained packets that were evicted at the stream limit from topics
+    /// that `pattern` may match. A [replay](Self::replay) cannot deliver them.
     #[must_use]
     pub fn evicted_retained(&self, pattern: &Pattern) -> Vec<Gap> {
         let mut gaps = self.multicast.evicted_retained();
@@ -314,9 +314,9 @@ impl Node {
         self.input(now, |node| node.multicast.stretch(topic, times));
     }
 
-    /// Has this node give up packets of a topic within five rounds if it missed them in an outage.
-    /// By default it asks for them for 60 rounds or more, and delivers no later message of their
-    /// sender meanwhile. This suits protocols that retransmit by themselves, such as consensus.
+    /// Limits the repair of a topic's packets missed in an outage to five rounds, for protocols
+    /// that retransmit by themselves, such as consensus. By default the node requests them for 60
+    /// rounds or more, and delays their sender's later messages meanwhile.
     pub fn skip_stale(&mut self, now: Now, topic: TopicId) {
         self.input(now, |node| node.multicast.skip_stale(topic));
     }
@@ -328,8 +328,8 @@ impl Node {
         }
     }
 
-    /// Updates the subscriptions in this member's row, if they may have changed. Members without
-    /// subscriptions say so, too, once they had time to subscribe.
+    /// Publishes this member's subscriptions in its table row if they may have changed. An empty
+    /// set is published too, once the member has had time to subscribe.
     pub(super) fn maintain_interest(&mut self, round: u32) {
         let is_due = match self.multicast.subscription_count() <= FEW_SUBSCRIPTIONS {
             true => round.is_multiple_of(INTEREST_ROUNDS),

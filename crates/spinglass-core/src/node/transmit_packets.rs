@@ -56,7 +56,8 @@ enum Source {
     /// The stream's packets in this half-open range of sequence numbers, as far as they are still
     /// buffered.
     Stream(u64, u64),
-    /// The packets queued for this address, up to the one that exceeds this many bytes.
+    /// The packets queued for this address, up to and including the first that exceeds the given
+    /// byte budget.
     Queue(SocketAddr, u64),
 }
 
@@ -312,9 +313,9 @@ impl Node {
         Some(Taken { unsealed: Some(frames), ..taken })
     }
 
-    /// The topic name to send with one of a stream's first packets, if that was queued and patterns
-    /// may need the name. A saturated link may lose all replies to a name request, whereas the
-    /// packet is resent.
+    /// Returns the topic name to attach to one of a stream's first packets, if the packet was
+    /// queued and wildcard subscribers may need the name. A saturated link may lose all replies to
+    /// a name request, whereas the packet is resent.
     fn text_to_attach(&self, Batch { flow, source, .. }: Batch) -> Option<Arc<str>> {
         let Source::Queue(to, _) = source else { return None };
         let first = self.path_table.windows()?.flow(to, &flow)?.packets.front();

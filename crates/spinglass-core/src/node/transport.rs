@@ -94,8 +94,8 @@ impl Node {
         );
     }
 
-    /// The copies of this member's packets that wait for a congested path, or for its
-    /// acknowledgment.
+    /// Returns how many copies of this member's packets are queued on congested paths or await an
+    /// acknowledgment there.
     #[must_use]
     pub fn queued_packets(&self) -> usize {
         let Some(windows) = self.path_table.windows() else { return 0 };

@@ -67,7 +67,7 @@ pub enum Domain {
     Leaf,
     /// An inner node of a packet burst's Merkle tree: two child hashes, concatenated (32 bytes).
     Node,
-    /// A public key, giving a [`MemberId`].
+    /// A member's public key, hashed to give its [`MemberId`].
     Member,
     /// A topic's name, hashed to give a [`TopicId`](crate::TopicId).
     Topic,
@@ -81,7 +81,8 @@ pub enum Domain {
     Line,
     /// A piece of an object, as a leaf of the object's hash tree.
     Piece,
-    /// Two hashes of an object's tree, side by side (32 bytes), or its size and topmost node (20).
+    /// An inner node of an object's Merkle tree (two hashes, 32 bytes), or the input of its root
+    /// hash (size and top node, 20 bytes).
     Object,
     /// A member's own certificate, in DER, or its whole chain.
     Certificate,
@@ -130,7 +131,7 @@ pub trait Crypto: Send {
         generation: u32,
     ) -> Option<LinkKey>;
 
-    /// Forgets a key that [`link_key`](Self::link_key) gave out.
+    /// Discards a datagram encryption key that [`link_key`](Self::link_key) derived.
     fn forget(&mut self, key: LinkKey);
 
     /// Encrypts `frames` in place and returns the authentication tag. `header` is authenticated,
@@ -204,7 +205,7 @@ pub trait Crypto: Send {
         Err(Refusal::UnknownIssuer)
     }
 
-    /// Whether a chain that verified at `wall_s` has been revoked.
+    /// Whether a certificate chain that was valid at Unix time `wall_s` has been revoked.
     fn is_revoked(&mut self, _chain: &Chain, _wall_s: u64) -> bool {
         false
     }

@@ -36,15 +36,15 @@ pub const DIRECTIVES_MAX: usize = 64;
 /// are sent as an object.
 pub(crate) const BODY_BYTES_MAX: usize = 560;
 
-/// Name of the directive that gives the group a new link key.
+/// The row name of the fleet-wide command that rotates the group's encryption key.
 pub(crate) const KEY: &str = "key";
 /// The row name of the fleet-wide command that restricts multicast to unicast trees.
 pub(crate) const PATH: &str = "path";
 /// The row name of the fleet-wide command that replaces the access rules.
 pub(crate) const RULES: &str = "rules";
-/// Name of the directive to drop rows that were signed before it.
+/// The row name of the fleet-wide command that drops all table rows signed before it.
 pub(crate) const CLEAR: &str = "clear";
-/// Prefix of the names of directives with lists of revocations.
+/// The prefix of the row names of fleet-wide commands that carry certificate revocation lists.
 const REVOKED: &str = "revoked-";
 /// The prefix of the row names of fleet-wide commands that ban members.
 const BANNED: &str = "quarantine-";
@@ -88,7 +88,8 @@ pub enum Directive {
 pub enum Body {
     /// The payload is stored inline in the directive's table row.
     Here(Bytes),
-    /// The body is stored as an object, since it does not fit the directive.
+    /// The payload is too large for the directive's table row, and is downloaded separately as this
+    /// object.
     Object(ObjectName),
 }
 
@@ -97,9 +98,9 @@ pub enum Body {
 pub enum NewDirective {
     /// Generate a new group key, and move all members to it.
     Rotate,
-    /// Have all members apply a list of revocations: an X.509 CRL in DER.
+    /// Apply a certificate revocation list (an X.509 CRL in DER) at all members.
     Revoke(Bytes),
-    /// A ban: have all members ignore these members, for a time or until the directive is lifted.
+    /// Ban the matching members, so that all others ignore them until the ban expires or is lifted.
     Quarantine {
         /// The names of the members to ignore.
         who: NamePattern,
@@ -108,11 +109,12 @@ pub enum NewDirective {
     },
     /// Lift a ban.
     Release(NamePattern),
-    /// Have all members spread packets along trees alone; `false`: by their settings again.
+    /// Restrict all members to multicasting over unicast trees; `false` restores their configured
+    /// method.
     Trees(bool),
-    /// Have all members apply these rules; `None`: those in their configurations again.
+    /// Replace the access rules of all members; `None` restores their configured rules.
     Rules(Option<Policy>),
-    /// Have all members drop all rows of the table that were signed until now.
+    /// Drop all table rows signed until now, at every member.
     Clear,
 }
 
@@ -126,17 +128,17 @@ pub enum DirectiveError {
     NotCertified,
     /// The access rules do not allow this member to give the directive.
     Denied(Denied),
-    /// The group is moving to a new key.
+    /// A rotation of the group key is already in progress.
     UnderWay,
     /// The list of revocations is malformed, or this member holds too many lists.
     List(Refusal),
-    /// The configuration has no rules that say which members may change the rules.
+    /// No access rules are configured, so no member is authorized to replace the rules.
     NoRules,
     /// No directive in force matches the one that was to be withdrawn.
     NoSuchOrder,
     /// This member's `Crypto` implementation cannot generate a new group key.
     NoKey,
-    /// The table refused the directive.
+    /// The directive's row could not be stored in the membership table.
     Table(SetError),
 }
 
@@ -165,13 +167,13 @@ impl fmt::Display for DirectiveError {
 
 impl core::error::Error for DirectiveError {}
 
-/// The former name of [`Directive`].
+/// The former name of [`Directive`], a signed fleet-wide command.
 pub type Order = Directive;
-/// The former name of [`NewDirective`].
+/// The former name of [`NewDirective`], a fleet-wide command to be signed and published.
 pub type NewOrder = NewDirective;
-/// The former name of [`DirectiveError`].
+/// The former name of [`DirectiveError`], the reason why a fleet-wide command was not published.
 pub type OrderError = DirectiveError;
-/// The former name of [`DIRECTIVES_MAX`].
+/// The former name of [`DIRECTIVES_MAX`], the limit on stored fleet-wide commands.
 pub const ORDERS_MAX: usize = DIRECTIVES_MAX;
 
 fn name(text: &str) -> Name {
@@ -268,8 +270,8 @@ fn set_body(builder: &mut RowBuilder, here: &str, body: &Body) {
     }
 }
 
-/// The action that the rules must allow a member, so that it may give, replace or lift the
-/// directive of this name.
+/// Returns the permission that a member needs to issue, replace or withdraw the directive named
+/// `id`.
 pub(crate) fn right(id: &str) -> Action<'static> {
     match id {
         KEY => Action::Rotate,

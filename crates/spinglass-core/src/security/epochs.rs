@@ -34,14 +34,15 @@ const SWITCH_DOUBLINGS_PER_ROUND: u32 = 3;
 /// Rounds (5 s) for which the previous group key is still accepted, for datagrams in transit and
 /// members that learned of the rotation late.
 const GRACE_ROUNDS: u32 = 50;
-/// Maximum number of members that wait for a key which this member still awaits itself; further
-/// ones ask again.
+/// Maximum number of peers' group key requests deferred until this member has the key itself.
+/// Further requesters must retry.
 const WAITING_MAX: usize = 64;
 /// Maximum number of group key requests answered per round: each takes a signature check and an
 /// encryption, some 10 ms in all.
 const GIVEN_PER_ROUND: u32 = 64;
 
-/// Keeps a request's signature from being valid for any other kind of message.
+/// The domain separation tag that keeps a group key request's signature from being valid for other
+/// messages.
 const ASK_DOMAIN: &[u8] = b"spinglass key ask v1";
 
 /// A signed request for one generation (epoch) of the group key.
@@ -65,7 +66,7 @@ pub struct KeyGive {
     pub sealed: SealedKey,
 }
 
-/// The bytes that a request's signature covers, and that its answer authenticates.
+/// Returns the bytes that a group key request's signature covers, and that the reply authenticates.
 fn context(epoch: u32, offer: &Offer, asker: MemberId) -> Vec<u8> {
     let mut bytes = Vec::with_capacity(ASK_DOMAIN.len() + 52);
     bytes.put(ASK_DOMAIN);
@@ -158,7 +159,8 @@ pub(crate) struct Epochs {
     own: MemberId,
     /// The generation number of the group key with which this member encrypts.
     current: u32,
-    /// The number of the next epoch, if one was announced, and this member's progress.
+    /// The generation number of the next group key, if one was announced, and this member's
+    /// progress in switching to it.
     next: Option<(u32, Next)>,
     /// Epochs whose keys are still held, and the round in which each is forgotten.
     old: Vec<(u32, u32)>,
@@ -315,7 +317,8 @@ impl Epochs {
         true
     }
 
-    /// The answers to members that waited for a key, once this member has it.
+    /// Builds the replies to the group key requests that were deferred until this member had the
+    /// key.
     pub(crate) fn take_waiting(&mut self, crypto: &mut dyn Crypto) -> Vec<(Asker, KeyGive)> {
         let number = self.newest();
         let waiting = core::mem::take(&mut self.waiting);

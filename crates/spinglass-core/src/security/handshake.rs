@@ -49,16 +49,17 @@ pub(crate) const WELCOME_CHAIN_BYTES_MAX: usize = STRANGER_BYTES_MAX - 185;
 /// A member starts a join handshake after this many gossip rounds (2 s) without a datagram that it
 /// could decrypt.
 const LOCKED_ROUNDS: u32 = 20;
-/// For this many rounds (a minute), a member that started without a group key adopts a first-epoch
-/// key from any certified member, even if others already share its own. Members that start together
-/// each generate a random key, which no directive confirms. Later, only a member with the right to
-/// rotate may change the group's key.
+/// The grace period, in rounds (a minute), in which a member that started without a group key
+/// adopts a first-epoch key from any certified member, even if its own is already shared. Members
+/// that start together need it, since each generates a random key that no directive confirms.
+/// Later, changing the key requires the right to rotate it.
 const YOUNG_ROUNDS: u32 = 600;
-/// Minimum number of rounds between two opening requests.
+/// Minimum number of rounds between two requests that open a join handshake.
 const RETRY_ROUNDS: u32 = 5;
 /// Rounds after which a member's cookies change; it accepts the previous ones for as long again.
 const COOKIE_ROUNDS: u32 = 100;
-/// Maximum number of opening requests answered per round: 64 datagrams of 34 bytes.
+/// Maximum number of requests to open a join handshake that are answered per round: 64 datagrams of
+/// 34 bytes.
 const COOKIES_PER_ROUND: u32 = 64;
 /// Maximum number of key requests (petitions) per round whose certificate chain and signature are
 /// verified: about 5 ms of work.
@@ -102,9 +103,9 @@ pub enum Strange {
 /// A request for the group's key.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Petition {
-    /// The nonce of the opening request.
+    /// The nonce of the request that opened the join handshake.
     pub nonce: Nonce,
-    /// The cookie that answered the opening request.
+    /// The address validation cookie that the joining member received earlier in the handshake.
     pub cookie: Hash,
     /// The rank of the group key that the joining member currently holds.
     pub rank: Rank,
@@ -241,7 +242,7 @@ impl Strange {
         })
     }
 
-    /// Appends the datagram to an empty buffer.
+    /// Writes the join handshake datagram to `buffer`, which must be empty.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u8(VERSION | STRANGER);
         match self {
@@ -295,7 +296,7 @@ pub(crate) struct Handshake {
     last_seen: Option<u32>,
     /// The number of rounds to wait after `last_seen` before starting a join handshake.
     patience: u32,
-    /// The round of the last opening request.
+    /// The round in which this member last started a join handshake.
     started: u32,
     /// The round in which this member last started a reverse handshake with a peer that had asked
     /// it for the group key.
@@ -416,8 +417,8 @@ impl Handshake {
         may.then(|| Strange::Cookie(nonce, self.cookie((from, nonce), 0, crypto)))
     }
 
-    /// Whether a petition's cookie is right for its address, and the round's budget allows checking
-    /// it.
+    /// Whether to verify a group key request: its cookie must match the source address, and this
+    /// round's budget must not be spent.
     pub(crate) fn may_verify(
         &mut self,
         from: SocketAddr,
@@ -430,7 +431,7 @@ impl Handshake {
         is_its && take_one(&mut self.petitions_left)
     }
 
-    /// The knock that a datagram from this address with this number answers, if any.
+    /// Returns the pending join handshake with this peer address and nonce, if any.
     pub(crate) fn asked(&mut self, from: SocketAddr, nonce: Nonce) -> Option<&mut Asked> {
         self.asked.as_mut().filter(|asked| asked.to == from && asked.nonce == nonce)
     }

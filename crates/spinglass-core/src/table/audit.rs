@@ -33,7 +33,8 @@ const FALSE_ROUNDS: u32 = 3;
 /// Rounds for which audits of a zone's summary pause after an agent or child zone joins, leaves or
 /// restarts. Tables differ for up to half this time while a removal spreads or a partition heals.
 const SETTLE_ROUNDS: u32 = 60;
-/// Rounds by which a zone's row may be late before it counts as abandoned.
+/// Rounds by which the refresh of a zone's summary row may be overdue before the row counts as
+/// abandoned.
 const LATE_ROUNDS: u32 = 5;
 /// Upper and lower bounds on the number of peers that must hold the same table before a false zone
 /// summary is reported early.
@@ -55,15 +56,15 @@ pub(super) struct Audit {
     /// The change count, at the last audit, of the rows and functions from which the zone's summary
     /// is computed.
     changes: u32,
-    /// The round in which the last change was seen.
+    /// The round in which the audit last saw the zone's table change.
     since: u32,
     /// Number of arrivals, departures and restarts, and the round in which the last one was seen.
     moves: u32,
     moved: u32,
-    /// Agents whose table was the same when they were last seen, since the last change. Stored as
-    /// hashes of their addresses to save memory.
+    /// The peers whose copy of the zone's table matched the local one at their latest comparison
+    /// since it changed. Stored as hashes of their addresses to save memory.
     agreed: Vec<u32>,
-    /// Whether an agent with another table was seen in this round.
+    /// Whether a peer's copy of the zone's table differed from the local one in this round.
     is_contradicted: bool,
     /// The agents that published mismatching summaries. Boxed, since there usually are none.
     disputes: Option<Box<Disputes>>,
@@ -146,8 +147,8 @@ impl Table {
         }
     }
 
-    /// The issuer of the row of the zone at this depth, if the row came after round `since` and
-    /// differs from the summary of the zone's table.
+    /// Returns the publisher of the zone summary at `depth`, if that summary arrived after round
+    /// `since` and differs from the locally computed one.
     fn differs(&mut self, depth: usize, since: u32) -> Option<MemberId> {
         let row = &self.own_zone(depth).filter(|line| line.last_seen > since)?.row;
         let changes = self.compared_changes(depth);

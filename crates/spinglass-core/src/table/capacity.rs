@@ -6,8 +6,8 @@ use super::row::{Kind, TableRow};
 use super::{ATTRIBUTE_BYTES_MAX, Table};
 use crate::interest;
 
-/// Extra table entries, for functions and departed members, number the row limit divided by this,
-/// and at least `SPARE_LINES_MIN`.
+/// The divisor of a table's row limit that gives its spare capacity for summary functions and
+/// departed members. That capacity is at least `SPARE_LINES_MIN` rows.
 const SPARE_ONE_IN: usize = 4;
 const SPARE_LINES_MIN: usize = 1024;
 /// Rounds between two scans for agents that run an older release. Such an agent still counts for

@@ -21,7 +21,8 @@ impl Table {
         self.levels.iter().take(1).flat_map(Level::directives)
     }
 
-    /// The former name of [`directives`](Self::directives).
+    /// Returns the table rows of all known fleet-wide commands. This is the former name of
+    /// [`directives`](Self::directives).
     pub fn orders(&self) -> impl Iterator<Item = &Arc<TableRow>> {
         self.directives()
     }

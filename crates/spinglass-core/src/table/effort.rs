@@ -12,8 +12,8 @@ use crate::rng::Prng;
 const ONE_PPM: u64 = 1_000_000;
 /// The maximum factor by which packet loss may increase the gossip fan-out, in parts per million.
 const EFFORT_MAX_PPM: u64 = 3 * ONE_PPM;
-/// A gossip exchange is assumed to succeed as often as this many probes, of two datagrams each, are
-/// all answered.
+/// The number of probes, of two datagrams each, whose joint success rate models that of one gossip
+/// exchange.
 ///
 /// Two stand for a comparison, and one more for passing on what it found. With two, the last of
 /// 15,625 agents received an update after 1.7 times the clean rounds at a loss of 15 %; with three,
@@ -57,8 +57,7 @@ impl Effort {
 mod tests {
     use super::*;
 
-    /// Returns the mean number of attempts to which a loss-free count of four is scaled at the loss
-    /// rate `lost_ppm`.
+    /// Returns the mean gossip fan-out at the loss rate `lost_ppm`, if it is four without loss.
     fn average(lost_ppm: u32) -> f64 {
         let (mut effort, mut rng) = (Effort::new(), Prng::new(1));
         (0..200).for_each(|_| effort.note(lost_ppm));

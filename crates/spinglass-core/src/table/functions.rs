@@ -255,7 +255,8 @@ fn is_proved(function: &InForce, lines: &[&Line]) -> bool {
     bounds.peek().is_some() && lines.iter().all(follows)
 }
 
-/// Adds an attribute if there is room for it.
+/// Adds an attribute to a zone's summary row, or fails if it needs more than the `left` bytes that
+/// remain.
 fn put(
     builder: &mut RowBuilder,
     left: &mut usize,

@@ -53,7 +53,7 @@ pub(super) struct BytesLeft {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Use {
     Inventory,
-    /// Rows that another agent lacks.
+    /// Table rows sent during reconciliation, because a peer lacks them.
     Rows,
     News,
 }
@@ -72,7 +72,8 @@ impl BytesLeft {
         self.take(Use::News, bytes.len() + FRAME_HEADER_BYTES)
     }
 
-    /// Whether this many bytes may be sent; if so, they count as spent.
+    /// Charges `bytes` to the round's gossip budgets for this kind of traffic. Returns `false`,
+    /// charging nothing, if they do not fit.
     pub(super) fn take(&mut self, what: Use, bytes: usize) -> bool {
         let is_comparing = what != Use::News;
         let fits = bytes <= self.all
@@ -501,8 +502,8 @@ fn send_inventories(
     all_sent
 }
 
-/// Whether an agent with this digest holds too little of a large table for a comparison to be worth
-/// it.
+/// Whether a peer's digest shows that it holds almost none of a large zone table, so that a full
+/// comparison is not worthwhile.
 fn is_newcomer(level: &Level, theirs: &[u32; PARTS]) -> bool {
     // Rows of agents that have left introduce nobody.
     let is_large = level.children().nth(MANY_LINES).is_some();
@@ -524,7 +525,7 @@ struct Pieces<'a> {
     /// The key range's table entries, split at the entry where the listing starts.
     before: &'a [Line],
     after: &'a [Line],
-    /// The next range of keys to cover.
+    /// The next range of row keys whose versions are to be listed.
     next: Option<(RowKey, RowKey)>,
     /// The keys below the listing's starting point, which are covered last by wrapping around.
     wrap: Option<(RowKey, RowKey)>,

@@ -154,8 +154,9 @@ impl Table {
         self.round < SEARCH_ROUNDS && (!knows_any && self.has_seeds() || finds_stranger)
     }
 
-    /// Sends the own row to every agent of a small region, after its subscriptions have changed.
-    /// Rumours miss some agents for a round or two, and a sender among those would skip this one.
+    /// Sends this agent's row directly to every agent of a small region after its subscriptions
+    /// change. Gossip misses some agents for a round or two, and publishers among them would not
+    /// send to this agent.
     pub(super) fn announce_interest(&mut self, cx: &mut TableCx<'_>) {
         if self.join.syncs_left > SYNC_ROUNDS / 2 || !core::mem::take(&mut self.has_new_interest) {
             return;

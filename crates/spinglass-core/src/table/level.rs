@@ -113,7 +113,8 @@ impl Level {
         self.lines.iter().filter(|line| line.row.kind().is_child() && !line.row.is_removed())
     }
 
-    /// Rows of functions that apply from this zone down.
+    /// Iterates over the rows of the summary functions installed in this zone, which also apply to
+    /// all zones below it.
     pub(crate) fn functions(&self) -> impl Iterator<Item = &Arc<TableRow>> {
         let rows = self.lines.iter().map(|line| &line.row);
         rows.filter(|row| row.kind() == Kind::Function && !row.is_removed())
@@ -228,7 +229,7 @@ impl Level {
         Some(line)
     }
 
-    /// Removes the rows that `is_it` selects, and remembers nothing of their versions, which might
+    /// Removes the rows that `is_it` selects without leaving tombstones, since their versions might
     /// be too high for any honest row to supersede.
     pub(crate) fn take(&mut self, is_it: impl Fn(&Line) -> bool) -> Vec<Line> {
         let (taken, others) = core::mem::take(&mut self.lines).into_iter().partition(is_it);

@@ -98,7 +98,7 @@ use gossip::BytesLeft;
 use joining::Join;
 use level::Level;
 
-/// Attributes that the agent sets itself.
+/// The names of the reserved row attributes, which the agent maintains and users cannot set.
 pub(crate) const RESERVED: [&str; 6] = ["id", "contacts", "nmembers", "depth", CAPPED, TOPICS];
 /// Name of the attribute that ranks candidates for zone representative, lowest first: 1 for an
 /// agent that caps its receive rate, -1 for one that should precede agents of an older release.
@@ -122,7 +122,7 @@ pub(crate) struct TableCx<'a> {
 /// Why an attribute or a function can't be set. Nothing has changed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SetError {
-    /// The agent sets this attribute itself.
+    /// The attribute is reserved: only the agent itself may set it.
     Reserved(Name),
     /// The row would be too large.
     TooLarge {
@@ -226,13 +226,13 @@ pub struct Table {
     summaries: Summaries,
     /// For each enclosing zone, root first, the state for detecting a false summary row.
     audits: Vec<Audit>,
-    /// Rounds that this agent has run. Those slept through don't count, so that others don't look
-    /// silent.
+    /// The number of table gossip rounds that this agent has run. Rounds missed while it was paused
+    /// do not count, so that peers do not appear unresponsive.
     round: u32,
     /// Whether this agent's row is out of date and must be issued.
     own_changed: bool,
-    /// Factor on `refresh_rounds` and `silent_rounds` for agents' rows: more than one if a failure
-    /// detector reports who is alive.
+    /// The multiplier for the refresh interval and expiry timeout of agents' rows. It exceeds 1 if
+    /// a failure detector tracks liveness.
     agent_refreshes: u32,
     /// Offset of this agent's refresh, so that agents don't all refresh in the same round.
     refresh_phase: u32,
@@ -248,7 +248,7 @@ pub struct Table {
     /// The last round in which the region contained an agent of an older release, which can track
     /// only a fixed number of streams.
     released_round: Option<u32>,
-    /// Agents whose last rows were dropped, some time after they had left.
+    /// Departed agents whose final table rows have since been dropped.
     departed: Vec<(MemberId, Incarnation)>,
     /// Whether the region has yet to be sent this agent's changed subscriptions.
     has_new_interest: bool,
@@ -260,7 +260,8 @@ pub struct Table {
     bytes_left: BytesLeft,
     effort: Effort,
     seeds: Seeds,
-    /// Addresses of agents that the table lacks, to compare tables with once.
+    /// Addresses of discovered agents that are not in the table yet, each queued for one gossip
+    /// exchange.
     strangers: VecDeque<SocketAddr>,
     /// Addresses of representatives whose zones fell silent; used like seeds.
     remembered: Vec<SocketAddr>,
@@ -405,8 +406,8 @@ impl Table {
         }
     }
 
-    /// Installs a summary function in a zone of the path, or replaces the one of this name.
-    /// `object` holds its text if that [does not fit a row](Self::fits_row).
+    /// Installs or replaces a summary function in a zone that encloses this agent. `object` holds
+    /// its SQL if that [does not fit in a row](Self::fits_row).
     ///
     /// # Errors
     /// The name, text or lifetime is not valid, the zone is not on the path, or the table is full.

@@ -16,8 +16,8 @@ use crate::rng::Prng;
 use crate::table::object::ObjectName;
 
 impl Table {
-    /// A few random agents that may have an object: a contact of a row that names it, an agent of
-    /// the region, and a contact of any row.
+    /// Picks up to three random agents to ask for an object: one listed in a table row that refers
+    /// to the object, one of this region, and one listed in any row.
     pub(crate) fn choose_holders(&self, name: &ObjectName, rng: &mut Prng) -> Vec<SocketAddr> {
         let rows = || self.levels.iter().flat_map(Level::children).map(|line| &line.row);
         let naming = rows().filter(|row| names(row, name)).flat_map(|row| row.contacts());
@@ -67,7 +67,7 @@ impl Table {
         }
     }
 
-    /// Drops functions that have lapsed: they are no longer applied or passed on.
+    /// Drops expired summary functions, which are then neither evaluated nor gossiped.
     pub(super) fn drop_lapsed(&mut self, wall_ms: u64) {
         let forget = self.round.saturating_add(self.config.gone_rounds);
         for level in &mut self.levels {

@@ -21,7 +21,7 @@ pub struct ZonePath(Arc<str>);
 /// The reason why a string is not a valid zone path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PathError {
-    /// More than [`REGION_BYTES_MAX`] bytes.
+    /// The zone path is longer than [`REGION_BYTES_MAX`] bytes.
     TooLong,
     /// The zone path has more than [`DEPTH_MAX`] segments.
     TooDeep,

@@ -23,11 +23,12 @@ use super::row::{Draft, Kind, RowKey, TableRow, Version, contacts};
 use super::{NewFunction, SetError, Table, TableCx};
 use crate::id::Incarnation;
 
-/// Rounds that a representative waits per higher-ranked one before publishing a zone's summary, and
-/// the age at which that row counts as quiet. Gossip takes about this long to deliver another
-/// representative's row.
+/// Rounds that a representative delays publishing a zone's summary for each representative ranked
+/// ahead of it: about the time that gossip needs to deliver theirs. A summary this old also no
+/// longer counts as recently updated.
 const STAGGER_ROUNDS: u32 = 3;
-/// Refresh periods after which a zone's row counts as abandoned.
+/// The number of refresh periods without an update after which a zone's summary row counts as
+/// abandoned.
 const STALE_REFRESHES: u32 = 2;
 /// The longest name of a function, in bytes.
 const FUNCTION_NAME_BYTES_MAX: usize = 64;
@@ -76,7 +77,8 @@ impl Table {
         (self.address, self.own_changed) = (address, true);
     }
 
-    /// The agent's incarnation in the table: that of its record, or a later one.
+    /// Returns the incarnation number of this agent's table row, which is at least that of its
+    /// member record.
     pub(crate) const fn incarnation(&self) -> Incarnation {
         self.version.incarnation
     }
@@ -247,7 +249,7 @@ impl Table {
         }
     }
 
-    /// This agent's position among a zone's contacts.
+    /// Returns this agent's index in a zone's list of representatives, if it is one of them.
     pub(super) fn rank(&self, contacts: &[SocketAddr]) -> Option<usize> {
         contacts.iter().position(|contact| *contact == self.address)
     }

@@ -46,7 +46,8 @@ pub(crate) enum Route {
     /// The query must be forwarded to the zone of this row: the child of the deepest common
     /// ancestor that contains the target.
     Toward(Arc<TableRow>),
-    /// The zone does not exist: this is the first zone missing on the way to it.
+    /// The queried zone does not exist. The value is the shortest prefix of its path that is
+    /// missing.
     Nowhere(ZonePath),
 }
 
@@ -119,7 +120,8 @@ impl Table {
         }
     }
 
-    /// The child zones of the path's zone at `depth`, other than the one that the agent is in.
+    /// Iterates over the rows of the child zones of the enclosing zone at `depth`, except the child
+    /// that contains this agent.
     pub(crate) fn child_zones(&self, depth: usize) -> impl Iterator<Item = &Arc<TableRow>> {
         let own = self.zone_keys.get(depth + 1);
         let level = self.levels.get(depth);
@@ -133,19 +135,20 @@ impl Table {
         self.summaries.in_force(&self.levels, depth)
     }
 
-    /// The region's agents as a query sees them, each with its region and its age in milliseconds.
+    /// Returns the SQL input row of each agent in the region, including the region column, with the
+    /// row's age in milliseconds.
     pub(crate) fn hosts(&self) -> Vec<(Row, u64)> {
         self.agents().map(|row| (self.as_host(row), self.age_ms(row))).collect()
     }
 
-    /// This agent's row as a query sees it.
+    /// Returns this agent's input row for SQL queries: its attributes plus the region column.
     #[must_use]
     pub fn own_host(&self) -> Option<Row> {
         self.own_row().map(|row| self.as_host(row))
     }
 
-    /// The row of an agent of the region as a query sees it: its attributes, and columns that are
-    /// computed.
+    /// Converts the table row of an agent in this region into an input row for SQL queries: its
+    /// attributes plus the region column.
     fn as_host(&self, row: &TableRow) -> Row {
         let region = Value::text(self.region.as_str());
         RowBuilder::from(row.attributes()).with(region_column(), region).build()
@@ -179,8 +182,8 @@ impl Table {
     }
 }
 
-/// Selects the summary functions that computed `zone_row`, whose outputs can therefore be trusted
-/// to rule the zone out of a query.
+/// Returns the summary functions that were used to compute `zone_row`. Only their outputs can be
+/// trusted when deciding that a query may skip the zone.
 pub(crate) fn proving<'a>(functions: &'a [InForce], zone_row: &Row) -> Vec<&'a Function> {
     let made = functions.iter().filter(|function| function.made(zone_row));
     made.map(|function| &function.function).collect()

@@ -14,17 +14,18 @@ use crate::event::{DownReason, Event, Member};
 use crate::id::{Incarnation, MemberId};
 use crate::interest;
 
-/// Maximum number of addresses kept of representatives whose zones fell silent.
+/// Maximum number of addresses remembered for the representatives of zones whose rows were dropped
+/// from the membership table.
 const REMEMBERED_MAX: usize = 64;
-/// Maximum number of addresses kept of agents that the region lost: the latest ones, which may be
-/// dead or out of reach.
+/// Maximum number of addresses remembered for agents that were dropped from the region, and may be
+/// dead or only unreachable. The most recent are kept.
 const ABSENT_MAX: usize = 16;
-/// The average number of attempts that a whole region makes per [`REJOIN_ROUNDS`] to contact lost
-/// agents. A few heal a partition; more would cost a large region with many dead agents more than
-/// its failure detector does.
+/// The average number of attempts per [`REJOIN_ROUNDS`], across a whole region, to contact
+/// unreachable agents. A few suffice to heal a partition. In a large region with many dead agents,
+/// more would cause more traffic than the failure detector.
 const ABSENT_CALLS: usize = 4;
-/// Rounds that an agent must have been lost before gossip tries its address again. After a shorter
-/// absence, the failure detector readmits it.
+/// The number of gossip rounds after an agent was dropped from the region before its address is
+/// tried again. After a shorter absence, the failure detector readmits it.
 const ABSENT_ROUNDS: u32 = 60;
 
 impl Table {
@@ -67,7 +68,8 @@ impl Table {
         self.agents().count()
     }
 
-    /// Events about agents of the region since the last call.
+    /// Drains the membership events about this region's agents that have accumulated since the last
+    /// call.
     pub(crate) fn take_events(&mut self) -> Vec<Event> {
         core::mem::take(&mut self.events)
     }
@@ -101,7 +103,7 @@ impl Table {
         self.events.extend(after.and_then(member).map(Event::MemberUp));
     }
 
-    /// The region's agents, by rising key.
+    /// Iterates over the table rows of this region's agents, in ascending key order.
     pub(crate) fn agents(&self) -> impl Iterator<Item = &Arc<TableRow>> + Clone {
         let lines = self.levels.last().into_iter().flat_map(|level| level.lines());
         let rows = lines.map(|line| &line.row);
@@ -130,7 +132,8 @@ impl Table {
         }
     }
 
-    /// Stops issuing rows: the region removed this agent in its current incarnation.
+    /// Stops publishing this agent's table rows, because the region has removed its current
+    /// incarnation from the membership.
     pub(crate) const fn suspend(&mut self) {
         self.is_suspended = true;
     }
@@ -140,7 +143,8 @@ impl Table {
         self.is_suspended
     }
 
-    /// Begins a new incarnation in the table, after the region removed the last one.
+    /// Increments this agent's incarnation number and resumes publishing its table row, after the
+    /// region has removed the previous incarnation.
     pub(crate) const fn begin_new_incarnation(&mut self) {
         let incarnation = Incarnation(self.version.incarnation.0.saturating_add(1));
         self.version = Version { incarnation, counter: 0 };
@@ -162,8 +166,8 @@ impl Table {
         core::mem::take(&mut self.departed)
     }
 
-    /// Remembers the contacts of a dropped row: they may only be out of reach, and no other agent
-    /// may know of them. Agents that left are not remembered.
+    /// Remembers the addresses in a dropped table row, since their agents may only be unreachable,
+    /// and no other agent may know of them. Agents that left gracefully are not remembered.
     pub(super) fn remember(&mut self, row: &TableRow) {
         let contacts = row.contacts();
         match row.kind() {

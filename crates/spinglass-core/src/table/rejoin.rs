@@ -22,7 +22,8 @@ impl Table {
         self.rejoins_fast
     }
 
-    /// Known addresses that are missing from the table, to compare tables with in this round.
+    /// With fast rejoin, picks known addresses that are missing from the membership table as gossip
+    /// partners for this round.
     pub(super) fn choose_missing(&mut self) -> Vec<SocketAddr> {
         if !self.rejoins_fast {
             return Vec::new();

@@ -11,8 +11,8 @@ use super::Table;
 use super::level::{Level, Line};
 use super::row::{Kind, RowKey, TableRow};
 
-/// Agents per level that are notified of a silent zone. They probe it themselves, and notify
-/// others.
+/// The number of agents, at each level of the zone hierarchy, that are notified of an unresponsive
+/// zone. They probe the zone themselves, and notify others.
 const NOTIFIED: usize = 3;
 /// A remote zone with at most this many agents is probed by the failure detector, since a few
 /// crashes could silence it.

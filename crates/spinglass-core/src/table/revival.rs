@@ -24,8 +24,8 @@ impl Inventory {
 }
 
 impl Table {
-    /// If `sender` offers a summary of its own zone that is no newer than a version dropped here,
-    /// reports that version back so that the zone can exceed it.
+    /// Notifies `sender` if its own zone's summary row is no newer than a version that this agent
+    /// has dropped, so that the zone can republish the row with a higher version.
     pub(crate) fn report_dropped(
         &mut self,
         row: &UnverifiedRow<'_>,
@@ -57,8 +57,8 @@ impl Table {
         }
     }
 
-    /// Notifies `to` if the row `key` was dropped here at version `listed` or higher, and returns
-    /// whether it was.
+    /// Notifies the peer `to` if this agent has dropped the table row `key` at version `listed` or
+    /// higher. Returns whether that is the case.
     fn report(
         &mut self,
         to: SocketAddr,

@@ -23,11 +23,11 @@ use crate::security::crypto::{Crypto, Domain, Hash, PublicKey, Signature};
 use crate::table::object::ObjectName;
 use crate::wire::{Malformed, Put, Reader};
 
-/// Maximum bytes of a row, signature included: with its frame, seal and its sender's record it fits
-/// a datagram of 1,200 bytes.
+/// Maximum size of a signed table row, in bytes. With framing, encryption overhead and the sender's
+/// member record, it fits in a 1,200-byte datagram.
 pub const ROW_BYTES_MAX: usize = 900;
-/// Maximum bytes of a row's attributes, for any zone and version: kind 1, zone 65, key 32, version
-/// 20, time 8, flags 1, the attributes' count 2, signature 64.
+/// Maximum size of a table row's attributes, in bytes. It leaves room for the other fields at their
+/// largest: kind 1, zone 65, key 32, version 20, time 8, flags 1, attribute count 2, signature 64.
 pub const ATTRIBUTE_BYTES_MAX: usize = ROW_BYTES_MAX - 193;
 
 /// Prefix of the signed bytes, so that a row's signature is valid for nothing else.
@@ -35,20 +35,24 @@ const SIGNING_DOMAIN: &[u8] = b"spinglass row v1";
 const SIGNATURE_BYTES: usize = 64;
 /// The flag that marks a table row as a tombstone: its agent left, or its function was removed.
 const FLAG_REMOVED: u8 = 1;
-/// The highest number of a [`Kind`]. Rows with higher ones come from later versions.
+/// The highest wire code of a row [`Kind`] that this build knows. Higher codes come from newer
+/// protocol versions.
 const LAST_KIND: u8 = 3;
 
 /// The subject of a table row: an agent, a zone's summary, a summary function or a fleet-wide
 /// directive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
-    /// An agent, in its region's table; issued by the agent.
+    /// A row that describes one agent, which publishes it in its region's table.
     Agent,
-    /// A child zone, in its parent's table; issued by a representative of the child.
+    /// A row that summarizes a zone. One of the zone's representatives publishes it in the parent
+    /// zone's table.
     Zone,
-    /// A summary function, in the table of the topmost zone that it applies to.
+    /// A row that defines a summary function, stored in the table of the topmost zone that it
+    /// applies to.
     Function,
-    /// A [`Directive`](crate::security::directives::Directive), in the root's table.
+    /// A row that holds a fleet-wide [`Directive`](crate::security::directives::Directive), stored
+    /// in the root zone's table.
     Order,
 }
 
@@ -68,7 +72,8 @@ pub struct RowKey(pub u64);
 /// The version of a row: the newer row has the higher one.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Version {
-    /// The agent's incarnation. 0 for zones, functions and directives, which have several issuers.
+    /// The incarnation number of the agent that the row describes. It is 0 in zone, function and
+    /// directive rows, which have several publishers.
     pub incarnation: Incarnation,
     /// The update counter. An agent increments its own; for rows with several publishers, it is the
     /// highest that the publisher had seen, plus one.
@@ -102,7 +107,8 @@ pub struct TableRow {
     /// often.
     contacts: Box<[SocketAddr]>,
     members: usize,
-    /// Text and lifetime of a function; lifetime of a directive.
+    /// The SQL and expiry time parsed from a summary function's row, or only the expiry time from a
+    /// directive's row.
     terms: Terms,
 }
 
@@ -142,7 +148,7 @@ impl Draft {
         }
     }
 
-    /// Signs the row. `None`: it is larger than [`ROW_BYTES_MAX`].
+    /// Signs the table row. Returns `None` if the result would exceed [`ROW_BYTES_MAX`].
     pub(crate) fn sign(self, crypto: &mut dyn Crypto) -> Option<TableRow> {
         let issuer = crypto.public_key();
         let mut encoded = Vec::with_capacity(ROW_BYTES_MAX);
@@ -215,8 +221,8 @@ impl TableRow {
         self.member
     }
 
-    /// Time of issue by its issuer's clock, in milliseconds since the Unix epoch: to be shown, not
-    /// compared.
+    /// Returns when the row was published, in Unix milliseconds by its publisher's clock. This is
+    /// for display, not for comparison.
     #[must_use]
     pub const fn issued_ms(&self) -> u64 {
         self.draft.issued_ms
@@ -229,7 +235,7 @@ impl TableRow {
         self.draft.is_removed
     }
 
-    /// The row's attributes.
+    /// Returns the named attribute values that this table row holds.
     #[must_use]
     pub const fn attributes(&self) -> &Row {
         &self.draft.attributes
@@ -274,7 +280,7 @@ impl TableRow {
         self.terms.lapses_ms
     }
 
-    /// Whether this is a function or a directive that has lapsed.
+    /// Whether this row holds a summary function or directive whose TTL has expired.
     #[must_use]
     pub fn has_lapsed(&self, wall_ms: u64) -> bool {
         self.lapses_ms().is_some_and(|lapses| lapses <= wall_ms)
@@ -300,14 +306,16 @@ impl TableRow {
         &self.encoded
     }
 
-    /// Whether this row replaces `other`, of the same line. Two rows of one version come from a
-    /// dishonest issuer, or from two representatives at once: the same one wins everywhere.
+    /// Whether this row replaces `other`, which has the same key. Equal versions, from a dishonest
+    /// publisher or two concurrent representatives, are ordered by hash, so that the same row wins
+    /// everywhere.
     #[must_use]
     pub fn supersedes(&self, other: &Self) -> bool {
         (self.version(), self.hash) > (other.version(), other.hash)
     }
 
-    /// Whether this row has the same content as `other`, of the same line.
+    /// Whether this row has the same attributes, incarnation and tombstone flag as `other`, which
+    /// has the same key.
     pub(crate) fn says_same(&self, other: &Self) -> bool {
         self.is_removed() == other.is_removed()
             && self.version().incarnation == other.version().incarnation
@@ -362,7 +370,7 @@ impl<'a> UnverifiedRow<'a> {
         self.bytes
     }
 
-    /// Appends the row, encoded from its parsed fields.
+    /// Re-encodes the table row from its parsed fields, and appends it to `buffer`.
     pub fn encode(&self, buffer: &mut Vec<u8>) {
         self.draft.encode(&self.issuer, buffer);
         let signature = self.bytes.last_chunk::<SIGNATURE_BYTES>();
@@ -407,13 +415,14 @@ impl<'a> UnverifiedRow<'a> {
         self.draft.issued_ms
     }
 
-    /// Whether this is a function that has lapsed.
+    /// Whether this row holds a summary function whose TTL has expired.
     pub(crate) fn has_lapsed(&self, wall_ms: u64) -> bool {
         let lapses = text::lapses_ms(&self.draft.attributes, self.draft.issued_ms);
         self.draft.kind == Kind::Function && lapses.is_some_and(|lapses| lapses <= wall_ms)
     }
 
-    /// The row of line `key`, if its issuer signed it.
+    /// Checks the publisher's signature, and returns the verified row with the table key `key`, or
+    /// `None` if the signature is invalid.
     pub fn verify(self, key: RowKey, crypto: &mut dyn Crypto) -> Option<TableRow> {
         let (body, signature) = self.bytes.split_last_chunk::<SIGNATURE_BYTES>()?;
         let signed = signed_bytes(body);
@@ -428,7 +437,8 @@ impl RowKey {
         Self(u64::from_le_bytes(*first))
     }
 
-    /// The key of a zone, function or directive in the table of `zone`.
+    /// Derives the row key of the named child zone, summary function or directive in the table of
+    /// `zone`.
     pub(crate) fn of_name(
         kind: Kind,
         zone: &ZonePath,

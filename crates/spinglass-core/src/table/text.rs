@@ -20,7 +20,7 @@ const SQL: &str = "sql";
 /// Name of the row attribute that refers to the object holding a summary function's SQL, when that
 /// is too long for the row.
 const OBJECT: &str = "object";
-/// Attribute with the lifetime in milliseconds, from the row's issue on.
+/// Name of the row attribute that holds the TTL, in milliseconds from the row's publication.
 const TTL_MS: &str = "lasts_ms";
 
 /// The SQL and optional TTL of a summary function to be installed in a zone.
@@ -28,7 +28,8 @@ const TTL_MS: &str = "lasts_ms";
 pub struct NewFunction<'a> {
     /// The function's SQL text, at most [`Function::SQL_BYTES_MAX`] bytes.
     pub sql: &'a str,
-    /// Lifetime, in whole milliseconds; `None`: until the function is removed or replaced.
+    /// The summary function's TTL, in whole milliseconds. With `None`, it stays until it is removed
+    /// or replaced.
     pub lasts: Option<Duration>,
 }
 
@@ -58,10 +59,11 @@ impl NewFunction<'_> {
     }
 }
 
-/// Content of a function's row: its text or the object with it, and the time at which it lapses.
+/// The parsed content of a summary function's row: its SQL, or the name of the object that holds
+/// the SQL, and its expiry time.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Terms {
-    /// The function, if its text is in the row and this build understands it.
+    /// The parsed summary function, if its SQL is inline in the row and this build can parse it.
     pub(super) function: Option<Function>,
     pub(super) object: Option<ObjectName>,
     /// When the function or directive expires, in Unix milliseconds, or `None` if it has no TTL.
@@ -87,7 +89,8 @@ impl Terms {
     }
 }
 
-/// Time at which a function or a directive lapses. With an invalid lifetime it lapses at once.
+/// Returns the expiry time of a summary function or directive, in Unix milliseconds. An invalid TTL
+/// makes it expire at once.
 pub(super) fn lapses_ms(attributes: &Row, issued_ms: u64) -> Option<u64> {
     let lasts = attributes.get(TTL_MS)?.as_int().and_then(|lasts| u64::try_from(lasts).ok());
     Some(issued_ms.saturating_add(lasts.unwrap_or(0)))

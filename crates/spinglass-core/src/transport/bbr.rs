@@ -19,7 +19,7 @@ use super::flight::Sample;
 use super::rtt::{GRANULARITY, RTT_WITHOUT_QUEUE};
 use crate::time::Instant;
 
-/// The first window and the smallest one, in datagrams.
+/// The initial congestion window, in datagrams. `WINDOW_MIN` is the minimum.
 pub(crate) const WINDOW_INITIAL: u64 = 12;
 const WINDOW_MIN: u64 = 2;
 /// The congestion window, in datagrams, that an application-limited path may reach. A light stream
@@ -28,11 +28,12 @@ const WINDOW_LIGHT: u64 = 48;
 /// The congestion window during BBR startup, in datagrams, while the window is full and
 /// acknowledgments arrive promptly: two full bursts.
 const WINDOW_PROMPT: u64 = 256;
-/// Pacing gains, in per cent.
+/// The pacing rate during BBR startup, in per cent of the estimated bandwidth. The next two gains
+/// apply while probing up and down.
 const STARTUP_GAIN: u64 = 277;
 const UP_GAIN: u64 = 125;
 const DOWN_GAIN: u64 = 75;
-/// Round trips without growth that end the startup.
+/// The number of round trips without bandwidth growth after which BBR leaves startup.
 const PLATEAU_ROUNDS: u8 = 3;
 /// The number of round trips between two bandwidth probes. `DOWN_ROUNDS_MAX` limits those spent
 /// draining a probe's queue.
@@ -46,7 +47,8 @@ const ROUND_MIN: Duration = Duration::from_millis(10);
 pub(super) const ACK_ALLOWANCE: Duration = Duration::from_millis(50);
 /// The most bytes that `ACK_ALLOWANCE` may add to the congestion window: half of a socket buffer.
 const ALLOWANCE_BYTES_MAX: u64 = 2 << 20;
-/// The time after which the shortest round trip is measured again, and for how long.
+/// The interval after which BBR remeasures the minimum round-trip time. `PROBE_RTT_TIME` is how
+/// long it measures.
 const MIN_RTT_TTL: Duration = Duration::from_secs(10);
 const PROBE_RTT_TIME: Duration = Duration::from_millis(200);
 /// BBR re-enters startup after the network path has been neither the bottleneck nor congested for
@@ -78,7 +80,7 @@ enum Phase {
     ProbeRtt(Duration, Option<Instant>),
 }
 
-/// The observations of one round trip.
+/// The delivery rate, delay and loss that BBR has observed during one round trip.
 #[derive(Debug)]
 struct Round {
     start: Instant,
@@ -88,7 +90,8 @@ struct Round {
     is_path_limited: bool,
     is_window_full: bool,
     has_loss: bool,
-    /// Whether the round began when the receiver answered after a stall.
+    /// Whether this BBR measurement round began with the receiver's first acknowledgment after a
+    /// stall.
     follows_stall: bool,
     /// Whether this round's delay and loss may stem from a socket buffer rather than the network,
     /// because a host stalled or was busy.
@@ -122,14 +125,15 @@ pub(super) struct Bbr {
     /// The bandwidth estimate, in bytes per second, when it last grew during startup or when the
     /// last probe began.
     rate_before: u64,
-    /// Probes in a row that have found more capacity, and no sign of congestion.
+    /// The number of consecutive bandwidth probes that found more capacity and no sign of
+    /// congestion.
     clear_probes: u8,
     min_rtt: Option<Duration>,
     min_rtt_seen: Instant,
     smoothed_rtt: Duration,
     latest_rtt: Duration,
     window: u64,
-    /// Bytes that were acknowledged since the loss rate was last computed, and the lost ones.
+    /// The bytes acknowledged and the bytes lost since the loss rate was last computed.
     loss_sample: (u64, u64),
     loss_ppm: Option<u64>,
     /// The number of consecutive samples in which loss stayed high despite pacing: see
@@ -182,7 +186,7 @@ impl Bbr {
         self.rates[0].max(self.rates[1])
     }
 
-    /// The share of bytes that were lost lately, in parts per million.
+    /// Returns the path's recent loss rate by bytes, in parts per million.
     pub(super) fn loss_ppm(&self) -> Option<u32> {
         self.loss_ppm.and_then(|ppm| u32::try_from(ppm).ok())
     }
@@ -193,7 +197,8 @@ impl Bbr {
         self.phase != Phase::Startup && now.since(self.limited) <= RESTART_AFTER
     }
 
-    /// The round trip without queues; zero before the first sample.
+    /// Returns the path's minimum round-trip time, which excludes queueing delay, or zero before
+    /// the first sample.
     pub(super) fn min_rtt(&self) -> Duration {
         self.min_rtt.unwrap_or_default()
     }
@@ -208,7 +213,7 @@ impl Bbr {
         self.min_rtt.map(|min| self.latest_rtt > min + min / 8 + 2 * ROUND_MIN)
     }
 
-    /// Bytes that may be in flight.
+    /// Returns the congestion window: the number of bytes that may be in flight.
     pub(super) fn window(&self) -> u64 {
         match self.phase {
             Phase::ProbeRtt(..) => {
@@ -254,7 +259,8 @@ impl Bbr {
         bytes_in(self.min_rtt(), self.bandwidth())
     }
 
-    /// The window that the measured rate and round trip justify.
+    /// Computes a congestion window, in bytes: twice the bandwidth-delay product, plus an allowance
+    /// for delayed acknowledgments.
     pub(super) fn estimated_window(&self) -> u64 {
         // The estimate of that wait includes a link's queue, if all paths share one.
         let wait = if self.has_much_loss() { Duration::ZERO } else { 2 * self.socket_delay };
@@ -262,7 +268,7 @@ impl Bbr {
             + bytes_in(ACK_ALLOWANCE + wait, self.bandwidth()).min(ALLOWANCE_BYTES_MAX)
     }
 
-    /// Notes that data waits although the pacing rate would let it leave.
+    /// Records that the congestion window, rather than pacing, is holding data back.
     pub(super) const fn on_window_full(&mut self) {
         self.round.is_window_full = true;
     }
@@ -430,7 +436,8 @@ impl Bbr {
         round.has_loss || self.has_much_loss() || self.was_late() == Some(true)
     }
 
-    /// The window that a path may have during its startup, whatever its estimate.
+    /// Returns the congestion window, in bytes, that a path may use during BBR startup regardless
+    /// of its bandwidth estimate.
     fn light_window(&self, rtt: Duration, is_path_limited: bool) -> u64 {
         let [light, prompt] = [WINDOW_LIGHT, WINDOW_PROMPT].map(|count| count * self.datagram);
         match (self.phase, self.is_prompt(rtt)) {
@@ -446,8 +453,8 @@ impl Bbr {
         }
     }
 
-    /// Whether the path shows neither a queue nor loss. Its window then suffices: pacing would only
-    /// split bursts, which costs processor time.
+    /// Whether the path shows neither queueing delay nor much loss. The congestion window alone
+    /// then suffices, and pacing would only cost CPU time by splitting bursts.
     fn is_prompt(&self, rtt: Duration) -> bool {
         rtt < 2 * ACK_ALLOWANCE && !self.has_much_loss()
     }
@@ -461,8 +468,9 @@ impl Bbr {
         self.is_loss_random && (self.phase == Phase::Startup || is_clear)
     }
 
-    /// Whether the round trip is too short to hide a queue, and overload detection has ruled out a
-    /// policer. Such a path may randomly lose more than a bandwidth probe compensates for.
+    /// Whether the path's loss is random: its round trip is too short to include queueing, and
+    /// overload detection has ruled out a traffic policer. Such loss may exceed the extra rate of a
+    /// bandwidth probe.
     fn is_near_with_random_loss(&self) -> bool {
         self.is_loss_random && self.smoothed_rtt <= RTT_WITHOUT_QUEUE
     }
@@ -471,7 +479,7 @@ impl Bbr {
         self.loss_ppm.is_some_and(|ppm| ppm >= LITTLE_LOSS_PPM)
     }
 
-    /// Whether more was lost than chance explains.
+    /// Whether the path has lost more bytes than random loss explains, which indicates congestion.
     fn has_congestion_loss(&self) -> bool {
         let (acknowledged, lost) = self.loss_sample;
         !self.ignores_loss()
@@ -498,7 +506,8 @@ impl Bbr {
         self.rates = self.rates.map(|known| known.min(rate));
     }
 
-    /// Ends the phases that wait for a queue to drain.
+    /// Advances the BBR phases that wait for a network queue to drain, once few enough bytes are in
+    /// flight.
     fn follow_flight(&mut self, sample: &Sample, now: Instant) {
         let has_drained = sample.in_flight <= self.product() + WINDOW_MIN * self.datagram;
         match self.phase {
@@ -528,7 +537,7 @@ pub(super) fn bytes_in(time: Duration, rate: u64) -> u64 {
     u64::try_from(time.as_nanos() * u128::from(rate) / 1_000_000_000).unwrap_or(u64::MAX)
 }
 
-/// The rate of so many bytes in a time, in bytes per second.
+/// Returns the rate, in bytes per second, of transferring `bytes` in `time`.
 pub(super) fn rate_of(bytes: u64, time: Duration) -> u64 {
     let nanos = time.as_nanos().max(1);
     u64::try_from(u128::from(bytes) * 1_000_000_000 / nanos).unwrap_or(u64::MAX)

@@ -17,7 +17,7 @@ use super::macroflow::Macroflow;
 use super::overload::LinkOverload;
 use super::spacer::NARROW_RATE;
 
-/// The rate at which a path regains its initial credit, in bytes per second.
+/// The rate at which a path's send credit refills towards its initial value, in bytes per second.
 const TRICKLE_RATE: u64 = 512;
 /// The interval at which one datagram may be sent despite exhausted send credit, shared among all
 /// of a member's blocked paths.
@@ -30,8 +30,9 @@ const PRIOR_BYTES: u64 = 8 << 10;
 /// The most bytes with overdue acknowledgments that one path adds to the overall loss rate. It is
 /// small, since the peer may be dead.
 const OVERDUE_BYTES_MAX: u64 = 1 << 10;
-/// A member's network paths divide among them the initial send credit and refill rate of this many
-/// paths. Each gets at least `SHARED_PERCENT_MIN` per cent of one path's.
+/// Limits the initial send credit and refill rate of all of a member's paths together to this
+/// multiple of one path's amount. Each path still gets `SHARED_PERCENT_MIN` per cent of that
+/// amount.
 const SHARED_PATHS: u64 = 2;
 const SHARED_PERCENT_MIN: u64 = 6;
 /// The queueing delay above which redundant gossip backs off, before the queue overflows: the
@@ -44,13 +45,14 @@ pub(crate) enum Class {
     /// Traffic that must get through: application data, retransmission requests and membership
     /// table gossip.
     Essential,
-    /// Digests and announcements. Most of them report nothing new to receivers, so they yield
-    /// first: a link that they fill would lose data, and need yet more of them.
+    /// Low-priority gossip: digests and announcements, which rarely contain news. It is throttled
+    /// first, since a link saturated with it would lose data, and so need even more gossip.
     Redundant,
 }
 
 impl Class {
-    /// The loss beyond which credit shrinks, in per cent. Radio links lose up to 20 at any rate.
+    /// Returns the loss rate, in per cent, above which this traffic class's send credit shrinks.
+    /// Radio links lose up to 20 % regardless of load.
     const fn tolerated_loss(self) -> u64 {
         match self {
             Self::Essential => 28,
@@ -58,7 +60,7 @@ impl Class {
         }
     }
 
-    /// The credit of an unused path, in bytes.
+    /// Returns this traffic class's initial send credit on an unused path, in bytes.
     const fn initial_credit(self) -> u64 {
         match self {
             Self::Essential => 4 << 10,
@@ -78,20 +80,21 @@ pub(super) struct Credit {
     /// The time accrued towards `PERSIST_INTERVAL` since the path last sent without credit, scaled
     /// down by the number of blocked paths.
     persisted: Duration,
-    /// Bytes of member records sent ahead of packets: those not yet charged, and those charged
-    /// since the last acknowledgment.
+    /// Two byte counts of the member records sent ahead of data packets: those not yet charged to
+    /// the send credit, and those charged since the last acknowledgment.
     introduced: (u64, u64),
     datagram: u64,
     min_rtt: Duration,
     /// The bytes of redundant gossip, and the total bytes, covered by the last acknowledgment that
     /// showed loss.
     last_loss: (u64, u64),
-    /// Whether the path needs no credit: see [`RTT_LOCAL`](super::rtt::RTT_LOCAL).
+    /// Whether the path is on the local network, and so needs no send credit: see
+    /// [`RTT_LOCAL`](super::rtt::RTT_LOCAL).
     pub(super) is_local: bool,
-    /// Whether the path has received the credit for a first window of data.
+    /// Whether the path has been granted send credit for an initial congestion window of data.
     is_granted: bool,
-    /// Whether the path may send one more datagram when its credit next runs out, because it has
-    /// had ample credit since the last such exception.
+    /// Whether the path may send one extra datagram when its send credit next runs out. It earns
+    /// this whenever its credit exceeds the initial value.
     is_forgiven: bool,
 }
 
@@ -152,8 +155,9 @@ impl Credit {
         self.introduced.1 += introduced;
     }
 
-    /// Defers the charge for member records sent ahead of a packet until the packet is sent.
-    /// Otherwise they could use up its credit, and be due again before more accrues.
+    /// Records `bytes` of member records sent ahead of a packet, to be charged to the send credit
+    /// with that packet. Charged at once, they could use up the packet's credit, and need resending
+    /// before more accrues.
     pub(super) const fn on_introduction(&mut self, bytes: u64) {
         self.introduced.0 += bytes;
     }
@@ -266,18 +270,19 @@ impl Credit {
     }
 }
 
-/// The recent loss on all paths of a member that are not local.
+/// Recent loss statistics, aggregated over all of a member's paths that leave the local network.
 #[derive(Debug, Default)]
 pub(super) struct CommonLoss {
     pub(super) macroflow: Macroflow,
     pub(super) overload: LinkOverload,
     acknowledged: u64,
     delivered: u64,
-    /// Bytes whose acknowledgments are overdue. A link that is very full lets few of those pass.
+    /// The bytes whose acknowledgments are overdue. They hint at loss, since a badly congested link
+    /// delivers few acknowledgments.
     overdue: u64,
     /// The number of non-local network paths as of the last round, plus those added since.
     paths: u64,
-    /// The number of paths whose data waits for credit.
+    /// The number of network paths whose queued data is blocked by exhausted send credit.
     starved: u64,
 }
 
@@ -310,8 +315,8 @@ impl CommonLoss {
         self.paths > SHARED_PATHS && self.delivered <= bytes_in(MEMORY, NARROW_RATE)
     }
 
-    /// Whether acknowledgments alone show a [notable](Self::is_notable) loss. Overdue ones may be
-    /// those of dead or hostile members.
+    /// Whether the loss across all paths is [notable](Self::is_notable) even without counting
+    /// overdue acknowledgments, which may be due to dead or hostile members rather than the link.
     pub(super) fn is_of_link(&self) -> bool {
         Self { overdue: 0, ..*self }.is_notable()
     }
@@ -326,8 +331,8 @@ impl CommonLoss {
         self.percent() > Class::Essential.tolerated_loss()
     }
 
-    /// Whether the loss rate across all paths exceeds half the tolerance of redundant gossip. One
-    /// saturated path among several may then carry no such gossip.
+    /// Whether the loss rate across all paths exceeds half the rate at which low-priority gossip is
+    /// throttled. One saturated path among several may then be carrying no such gossip.
     pub(super) fn is_notable(&self) -> bool {
         self.percent() > Class::Redundant.tolerated_loss() / 2
     }

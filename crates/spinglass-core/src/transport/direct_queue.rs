@@ -11,7 +11,7 @@ use crate::table::object::PIECE_BYTES;
 use crate::time::Instant;
 use crate::wire::frame::FRAME_HEADER_BYTES;
 
-/// Maximum number of waiting datagrams. Further ones are dropped.
+/// Maximum number of unicast datagrams queued for one peer. Further ones are dropped.
 const DATAGRAMS_MAX: usize = 1024;
 
 /// Returns the bytes that congestion control charges for an encoded frame, equally at the sender
@@ -61,7 +61,7 @@ impl Unicast {
     }
 }
 
-/// A number of bytes for each kind of traffic.
+/// The queued bytes of each class of unicast traffic: signed, unsigned and urgent.
 #[derive(Debug, Clone, Copy, Default)]
 struct Sizes {
     signed: u64,
@@ -81,7 +81,7 @@ impl Sizes {
 
 #[derive(Debug, Default)]
 pub(super) struct DirectQueue {
-    /// The entries, the urgent ones first, and when each was added.
+    /// The queued unicast entries, urgent ones first, each with the time at which it was queued.
     entries: VecDeque<(Unicast, Instant)>,
     bytes: Sizes,
     /// Unicast bytes that may be sent before yielding to multicast again: as many as the last
@@ -123,7 +123,7 @@ impl DirectQueue {
         self.turn = bytes;
     }
 
-    /// Adds an entry. Returns `false` if the queue is full.
+    /// Adds an entry to the unicast send queue. Returns `false` if the queue is full.
     pub(super) fn push(&mut self, entry: Unicast, now: Instant) -> bool {
         let has_room = self.entries.len() < DATAGRAMS_MAX;
         if has_room {
@@ -146,7 +146,7 @@ impl DirectQueue {
         Some(entry)
     }
 
-    /// Drops the datagrams that were added before this time.
+    /// Drops the unicast datagrams that were queued before `oldest`.
     pub(super) fn expire(&mut self, oldest: Instant) {
         self.entries.retain(|(entry, since)| {
             *self.bytes.of(entry.traffic()) -= if *since < oldest { entry.cost() } else { 0 };

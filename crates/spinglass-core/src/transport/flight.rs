@@ -14,13 +14,15 @@ use super::unconfirmed::LISTS_MAX;
 use crate::id::StreamId;
 use crate::time::Instant;
 
-/// Maximum number of unanswered requests. When full, the second oldest is forgotten.
+/// Maximum number of outstanding acknowledgment requests tracked per path. When full, the second
+/// oldest is forgotten.
 const REQUESTS_MAX: usize = LISTS_MAX + 64;
 /// Maximum number of acknowledgment requests that are presumed lost but remembered in case their
 /// answer comes late. When full, the oldest is dropped.
 const OVERTAKEN_MAX: usize = 32;
 
-/// A rate is measured over this time at least: a shaper lets shorter bursts pass at any rate.
+/// The minimum interval over which the delivery rate is measured, since a traffic shaper lets
+/// shorter bursts pass unthrottled.
 const SAMPLE_TIME: Duration = Duration::from_millis(10);
 /// The minimum interval over which the delivery rate of the first burst after an idle period is
 /// measured. Such a burst only hints that the path is fast.
@@ -38,7 +40,7 @@ pub(super) struct Sample {
     pub(super) rate: u64,
     /// Bytes that are no longer in flight, lost or not.
     pub(super) acknowledged: u64,
-    /// The acknowledged bytes that are of [`Class::Redundant`].
+    /// The acknowledged bytes that were low-priority gossip ([`Class::Redundant`]).
     pub(super) redundant: u64,
     /// Bytes that reached the receiver since the previous sample. Reordering can make this exceed
     /// `acknowledged`.
@@ -58,7 +60,7 @@ pub(super) struct Sample {
     /// How long no acknowledgment arrived while this request was outstanding. Earlier unanswered
     /// requests are excluded: a paused receiver would have answered them, so they were lost.
     pub(super) stall: Duration,
-    /// Whether the rate is that of the first bytes after a pause.
+    /// Whether this delivery rate was measured on the first burst after an idle period.
     pub(super) is_after_pause: bool,
 }
 
@@ -72,11 +74,13 @@ struct Delivery {
     sent_at: Instant,
 }
 
-/// The point from which a rate is measured.
+/// The starting point of a delivery rate sample: an earlier acknowledgment, or the end of an idle
+/// period.
 #[derive(Debug, Clone, Copy)]
 enum Base {
     Delivery(Delivery),
-    /// Measure from the end of an idle period. Holds that time and the total bytes sent before it.
+    /// The delivery rate is measured from the end of an idle period. Holds that time and the total
+    /// bytes sent before it.
     Pause(Instant, u64),
 }
 
@@ -93,8 +97,8 @@ struct Request {
     is_path_limited: bool,
 }
 
-/// Requests that counted as unanswered because a later one was answered first. A late answer undoes
-/// that, as in RFC 3708: else jitter would look like loss.
+/// Acknowledgment requests that were presumed lost because a later one was answered first. A late
+/// answer reverses this, as in RFC 3708, so that jitter does not look like loss.
 #[derive(Debug)]
 struct Overtaken {
     numbers: VecDeque<u64>,
@@ -176,12 +180,12 @@ impl Flight {
         self.sent - self.acknowledged
     }
 
-    /// The bytes in flight that are not of [`Class::Redundant`].
+    /// Returns the bytes in flight, excluding low-priority gossip ([`Class::Redundant`]).
     pub(super) const fn essential_bytes(&self) -> u64 {
         self.bytes() - (self.redundant.0 - self.redundant.1)
     }
 
-    /// Whether all bytes are known to have arrived, or to be lost.
+    /// Whether every byte sent on the path is known to be either delivered or lost.
     pub(super) const fn is_settled(&self) -> bool {
         self.sent == self.acknowledged && self.sent <= self.delivered + self.lost
     }
@@ -214,7 +218,7 @@ impl Flight {
         self.requests.front().map(|request| request.at)
     }
 
-    /// The number of unanswered requests that were sent before a time.
+    /// Returns the number of outstanding acknowledgment requests that were sent before `time`.
     pub(super) fn requests_before(&self, time: Instant) -> usize {
         self.requests.partition_point(|request| request.at < time)
     }
@@ -223,7 +227,7 @@ impl Flight {
         !self.requests.is_empty()
     }
 
-    /// The position of the last open request that names a stream.
+    /// Returns the index of the newest outstanding acknowledgment request that asks about `stream`.
     pub(super) fn last_naming(&self, stream: StreamId) -> Option<usize> {
         self.requests.iter().rposition(|request| request.stream == Some(stream))
     }

@@ -66,19 +66,22 @@ pub(crate) struct Delay {
     pub(crate) rounds: u8,
     /// Whether the congested path upstream is dropping packets of the stream.
     pub(crate) drops: bool,
-    /// Whether some packets wait for so long that repairs overtake them.
+    /// Whether some of the stream's packets are queued upstream for so long that retransmissions
+    /// arrive before them.
     pub(crate) is_long: bool,
-    /// Whether packets wait for the receiver itself, which should delegate some of its forwarding.
+    /// Whether packets are queued because the receiver itself is too slow, so that it should
+    /// delegate some of its forwarding.
     pub(crate) is_behind: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Ack {
     pub(crate) number: u64,
-    /// Bytes of data that have come from the member that asks, since its first request.
+    /// The total bytes of data received from the requester since its first acknowledgment request.
     pub(crate) received: u64,
     pub(crate) subtree: Subtree,
-    /// Whether datagrams wait in the member's sockets. Delay and loss are then not the path's.
+    /// Whether the acknowledging member has a backlog of unread datagrams. Delay and loss are then
+    /// due to its host rather than the network.
     pub(crate) is_busy: bool,
     /// Whether the acknowledging member asks to be sent batches of consecutive packets (runs) as
     /// fragments.
@@ -102,11 +105,12 @@ pub(crate) struct Answer {
     /// The peer's total of received bytes and its downstream subscriber counts. `None` from agents
     /// of older releases, which report neither.
     pub(crate) counts: Option<(u64, Subtree)>,
-    /// Whether datagrams wait in the sockets at either end.
+    /// Whether the sender or the receiver has a backlog of unread datagrams in its sockets.
     pub(crate) is_busy: bool,
 }
 
-/// The subscribers that get a stream through a member, itself included.
+/// The subscriber counts of a member's subtree in a stream's multicast tree, including the member
+/// itself.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Subtree {
     pub(crate) subscribers: u32,
@@ -118,9 +122,9 @@ impl Subtree {
     /// The sentinel subscriber count reported by a member that has no packet of the stream.
     pub(crate) const UNKNOWN: Self = Self { subscribers: u32::MAX, blocked: 0 };
 
-    /// Returns the number of blocked subscribers, reduced by however much the reported subtree
-    /// exceeds `most` members. Members with different views may count each other as children, and
-    /// would otherwise report the same blocked subscriber in a loop.
+    /// Returns the number of subscribers blocked by congestion, minus any excess of the reported
+    /// subtree size over `most`. This keeps a count from circulating among members whose different
+    /// views make them each other's children.
     pub(super) const fn blocked_among(self, most: u32) -> u32 {
         self.blocked.saturating_sub(self.subscribers.saturating_sub(most))
     }

@@ -10,7 +10,7 @@ use super::credit::Class;
 use crate::time::Instant;
 use crate::wire::outbox::{Content, Envelope};
 
-/// Maximum number of messages of one class. Further ones are dropped.
+/// Maximum number of gossip messages queued per path and traffic class. Further ones are dropped.
 const MESSAGES_MAX: usize = 1024;
 /// How long gossip may wait for send credit: `SHORT_WAIT` if it is repeated anyway, otherwise
 /// `LONG_WAIT`, which gives a high-latency path time to build up credit.
@@ -36,7 +36,8 @@ impl GossipQueue {
         }
     }
 
-    /// Adds a message. Returns `false` if the queue is full.
+    /// Queues a gossip message until the path has send credit. Returns `false` if the queue is
+    /// full.
     pub(super) fn push(&mut self, class: Class, mut envelope: Envelope, now: Instant) -> bool {
         let queue = self.queue(class);
         if let Content::Solicit(request) = &mut envelope.content {
@@ -78,7 +79,7 @@ impl GossipQueue {
         self.essential.retain(|(envelope, _)| !is_of_table(envelope));
     }
 
-    /// Drops the messages that have waited for too long.
+    /// Drops the queued gossip messages that have expired.
     pub(super) fn expire(&mut self, now: Instant) {
         for queue in [&mut self.essential, &mut self.redundant] {
             queue.retain(|(_, until)| now < *until);

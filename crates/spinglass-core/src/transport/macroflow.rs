@@ -51,8 +51,8 @@ const UNANSWERED_MAX: usize = 4;
 const UNANSWERED_PPM: i64 = 600_000;
 const MILLION: i64 = 1_000_000;
 
-/// Moving averages of loss. They count samples and not time, since each member of a crowded link
-/// has few.
+/// Moving averages of packet loss. They are weighted per sample rather than by time, since each
+/// member on a congested link gets few samples.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Loss {
     bytes_ppm: i64,
@@ -101,10 +101,11 @@ impl Loss {
     }
 }
 
-/// The kinds of traffic. Each has a rate of its own, so that none starves another.
+/// The kinds of traffic under the rate limit shared by lossy paths. Each has its own rate, so that
+/// none starves another.
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Kind {
-    /// Data, and requests for an acknowledgment.
+    /// Traffic that consists of application data and acknowledgment requests.
     Data,
     Gossip(Class),
 }
@@ -127,7 +128,7 @@ pub(super) struct Macroflow {
     /// The rate limit shared by all lossy paths, in bytes per second, or `None` while there is
     /// none.
     rate: Option<u64>,
-    /// The bytes that were sent in about the last [`RESPONSE_TIME`].
+    /// The bytes sent on lossy paths during roughly the last [`RESPONSE_TIME`].
     sent: u64,
     /// For each traffic kind, the time until which earlier sends have used up its rate allowance.
     spent_until: [Instant; 3],

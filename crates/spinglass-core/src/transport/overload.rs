@@ -14,8 +14,9 @@ use super::rtt::RTT_WITHOUT_QUEUE;
 use super::window::CONGESTION_TTL;
 use crate::time::Instant;
 
-/// Evidence is a log-likelihood ratio, in hundredths. These are ln(40/20) for a lost datagram,
-/// ln(60/80) for one that arrives, and ln(64/36) for a request, which has two ways to be lost.
+/// The overload score added for a lost datagram: the log-likelihood ratio ln(40/20), in hundredths.
+/// `ARRIVED` is ln(60/80), and `UNANSWERED` is ln(64/36), since either a request or its reply can
+/// be lost.
 const LOST: i64 = 69;
 const ARRIVED: i64 = -29;
 const UNANSWERED: i64 = 57;
@@ -29,8 +30,8 @@ const INITIAL_EVIDENCE: i64 = 700;
 /// The maximum absolute score of an overload test, which lets the test react to a change within a
 /// few dozen datagrams.
 const EVIDENCE_MAX: i64 = 1_400;
-/// The recently delivered bytes needed for each point that the overload score may fall below zero.
-/// Without this reserve, false alarms per second would grow with the rate.
+/// The overload detector's score may fall one point below zero per this many recently delivered
+/// bytes. Without that margin, false alarms would grow more frequent with the send rate.
 const BYTES_PER_RESERVE: u64 = 100;
 /// A path whose overload score is more than this far below zero counts as healthy, regardless of
 /// loss on other paths.
@@ -39,7 +40,8 @@ const HEALTHY_RESERVE: i64 = 500;
 /// addition to its recently delivered bytes.
 const ADVANCE_DATAGRAMS: u64 = 8;
 const DATAGRAM_BYTES_INITIAL: u64 = 100;
-/// An answer that is late by this time, and an eighth of the round trip for jitter, shows a queue.
+/// The extra acknowledgment delay that indicates queueing in the network. An eighth of the round
+/// trip is added for jitter.
 const QUEUE_DELAY_MIN: Duration = Duration::from_millis(10);
 
 fn has_queued(sample: &Sample, min_rtt: Duration) -> bool {
@@ -79,8 +81,8 @@ pub(super) struct LinkOverload {
     test: Cusum<LINK_THRESHOLD>,
     /// The time until which the link is remembered to have shown loss together with queueing delay.
     queue_until: Instant,
-    /// Until when a confirmed overload counts. Sending less ends the loss, but leaves the link as
-    /// narrow as it was.
+    /// The time until which the link counts as overloaded once that was confirmed. This outlasts
+    /// the loss, since sending less ends the loss without adding capacity.
     confirmed_until: Instant,
 }
 
@@ -110,7 +112,8 @@ impl LinkOverload {
         self.test.is_positive || self.is_confirmed(now)
     }
 
-    /// Whether an overload is likely, or evidence for one is building up behind a queue.
+    /// Whether the link is probably overloaded, or shows both queueing delay and some evidence of
+    /// overload.
     pub(super) fn is_suspected(&self, now: Instant) -> bool {
         self.is_likely(now) || now < self.queue_until && self.test.sum > 0
     }
@@ -211,7 +214,8 @@ impl PathOverload {
             || self.test.sum >= -HEALTHY_RESERVE && link.is_some_and(|link| link.is_likely(now))
     }
 
-    /// The bytes that may be in flight without credit, unless an overload is likely.
+    /// Returns how many bytes may be in flight without send credit, as long as the path does not
+    /// seem overloaded.
     pub(super) const fn advance(&self) -> u64 {
         ADVANCE_DATAGRAMS * self.datagram_bytes + self.test.delivered
     }

@@ -28,9 +28,10 @@ use crate::wire::outbox::{Content, Envelope, Post};
 const RECORDS_MAX: usize = 256;
 /// The time after which the round-trip measurements of an unused network path are discarded.
 const RECORD_TTL: Duration = Duration::from_secs(600);
-/// Maximum number of unanswered probes that are timed. When full, the oldest is forgotten.
+/// Maximum number of outstanding probes whose send time is kept for round-trip measurement. When
+/// full, the oldest is forgotten.
 const PROBES_MAX: usize = 64;
-/// The least time between two requested probes of one path.
+/// The minimum interval between two on-demand round-trip probes of one path.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 /// The minimum spacing of on-demand round-trip probes across all paths, averaged over one
 /// [`REFRESH_INTERVAL`].
@@ -42,11 +43,12 @@ const SETTLED_SAMPLES: u8 = 8;
 /// `QUEUE_TTL`.
 const LONG_QUEUE: Duration = Duration::from_millis(500);
 const QUEUE_TTL: Duration = Duration::from_secs(10);
-/// If so many paths are measured and none has a queue, the unmeasured ones probably have none.
+/// The number of measured paths, all without queueing delay, from which unmeasured paths are
+/// assumed to have none either.
 const REPRESENTATIVE_PATHS: usize = 4;
 /// The number of recent probes over which a path's probe loss rate is averaged.
 const LOSS_PROBES: u32 = 32;
-/// Round trips differ by this much because of the scheduler alone.
+/// The tolerance for scheduling jitter when round-trip times are compared.
 const NOISE: Duration = Duration::from_millis(5);
 
 /// Round-trip estimates and congestion windows for the network paths to peers. Allocated on first
@@ -63,13 +65,14 @@ struct Paths {
     is_in_use: bool,
     /// The time until which earlier on-demand probes have used up the probe rate limit.
     spent_until: Instant,
-    /// Whether this member's own sockets overflow. Delay and loss are then not those of its paths.
+    /// Whether this member's own sockets are overflowing. Delay and loss are then due to the host
+    /// rather than the network.
     is_overloaded: bool,
     median: Option<Duration>,
     usual: Duration,
     longest: Duration,
     has_long_queue: bool,
-    /// The number of requested probes so far.
+    /// The total number of on-demand round-trip probes so far.
     requested: u64,
     windows: Option<Box<Windows>>,
 }
@@ -78,15 +81,16 @@ struct Paths {
 struct Record {
     rtt: Option<Rtt>,
     samples: u8,
-    /// Whether each answer is followed by another probe, until the estimate has settled.
+    /// Whether the path is probed again after each reply, until its round-trip estimate is stable.
     is_measured: bool,
-    /// When the first sample was taken, until a later probe or request has confirmed it.
+    /// When the path's first round-trip sample was taken, or `None` once a later probe or request
+    /// has confirmed it.
     unconfirmed_since: Option<Instant>,
     /// An unconfirmed round-trip sample that exceeded the path's timeout, and when it was taken.
     outlier: Option<(Duration, Instant)>,
-    /// When the path last got a sample, or a requested probe was sent.
+    /// When the path's round trip was last sampled, or an on-demand probe was last sent on it.
     used: Option<Instant>,
-    /// When the probe or request was sent that gave the last sample.
+    /// The send time of the probe or request that gave the path's latest round-trip sample.
     answered: Instant,
     /// The share of recent probes that got no answer, in parts per million.
     probe_loss_ppm: u32,
@@ -124,7 +128,8 @@ impl PathTable {
         self.0.as_ref()?.records.get(&to)?.rtt
     }
 
-    /// Whether the last answers on most paths have waited in a long queue, as of the last round.
+    /// Whether the latest replies on most network paths showed long queueing delay, as of the last
+    /// gossip round.
     pub(crate) fn has_long_queue(&self) -> bool {
         self.0.as_ref().is_some_and(|paths| paths.has_long_queue)
     }
@@ -171,12 +176,14 @@ impl PathTable {
         self.windows().is_some_and(|windows| windows.has_overloaded_link(now))
     }
 
-    /// The round trip of all but the slowest eighth of the paths, as of the last round.
+    /// Returns the round-trip time that seven eighths of the paths do not exceed, as of the last
+    /// gossip round.
     pub(crate) fn usual(&self) -> Duration {
         self.0.as_ref().map_or(Duration::ZERO, |paths| paths.usual)
     }
 
-    /// The round trip of the slowest path, as of the last round. One sample alone does not count.
+    /// Returns the longest round-trip time of any path, as of the last gossip round. Estimates
+    /// based on a single sample are ignored.
     pub(crate) fn longest(&self) -> Duration {
         self.0.as_ref().map_or(Duration::ZERO, |paths| paths.longest)
     }
@@ -201,7 +208,8 @@ impl PathTable {
         }
     }
 
-    /// The congestion windows, if any data was sent or acknowledged lately.
+    /// Returns the congestion windows of all paths, or `None` if no data was sent or acknowledged
+    /// recently.
     pub(crate) fn windows(&self) -> Option<&Windows> {
         self.0.as_ref()?.windows.as_deref()
     }
@@ -210,7 +218,7 @@ impl PathTable {
         self.0.as_mut()?.windows.as_deref_mut()
     }
 
-    /// The congestion windows, created if necessary.
+    /// Returns the congestion windows of all paths, allocating that state on first use.
     pub(crate) fn open_windows(&mut self, datagram_bytes: usize) -> &mut Windows {
         let windows = &mut self.0.get_or_insert_default().windows;
         windows.get_or_insert_with(|| Box::new(Windows::new(datagram_bytes)))
@@ -329,8 +337,8 @@ impl PathTable {
         }
     }
 
-    /// Probes a path for a caller that needs the path's timeout: it also gets the further probes
-    /// that settle a new estimate, or confirm a longer round trip.
+    /// Probes the round trip to `to` for a caller that needs a reliable timeout. Further probes
+    /// follow until a new estimate is stable, or an increase is confirmed.
     pub(crate) fn measure(&mut self, to: SocketAddr, now: Instant, outbox: &mut Post<'_>) {
         self.refresh(to, now, outbox);
         if let Some(record) = self.0.as_mut().and_then(|paths| paths.records.get_mut(&to)) {
@@ -484,8 +492,8 @@ mod tests {
             self.table.expected(address(port))
         }
 
-        /// Measures a path, and answers each probe after the next of these times. Returns the
-        /// number of probes.
+        /// Simulates measuring a path's round trip, answering each probe after the next of
+        /// `delays`. Returns the number of probes.
         fn measure(&mut self, mut delays: impl Iterator<Item = u64>) -> usize {
             self.now = self.now + REFRESH_INTERVAL;
             self.table.measure(address(1), self.now, &mut self.outbox.post(None));

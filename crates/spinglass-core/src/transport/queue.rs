@@ -63,7 +63,7 @@ pub(crate) struct Queued {
     pub(crate) sequence: u64,
     pub(crate) packet: Held,
     pub(crate) role: Role,
-    /// When the packet began to wait: for the path, or for an acknowledgment.
+    /// When the packet began waiting, either to be sent or to be acknowledged.
     pub(super) since: Instant,
     resends: u8,
 }
@@ -94,7 +94,7 @@ pub(crate) struct Flow {
     bytes: u64,
     /// When the flow's backlog began to exceed its limit, or `None` if it is within the limit.
     long_since: Option<Instant>,
-    /// The most bytes that the flow has had.
+    /// The flow's peak backlog, in bytes.
     peak: u64,
     is_dropping: bool,
     has_dropped: bool,
@@ -136,7 +136,7 @@ pub(super) struct Limit {
     /// The backlog allowed for the whole path, in bytes. A flow is over the limit if it holds more
     /// than an equal share.
     pub(super) bytes: u64,
-    /// For how long a flow may exceed the limit.
+    /// How long a flow's backlog may exceed the queue limit before its packets are dropped.
     pub(super) grace: Duration,
     /// The time beyond `grace` for which a burst may keep growing a flow's backlog, unless the flow
     /// has dropped packets before.
@@ -291,7 +291,8 @@ impl FairQueue {
         }
     }
 
-    /// Removes a stream's forwarded packets below a number.
+    /// Removes a stream's packets with sequence numbers below `until` from those queued for
+    /// forwarding.
     pub(super) fn skip(&mut self, stream: StreamId, until: u64) {
         let id = FlowId::new(stream, PacketKind::Spread);
         if let Some(Ok(count) | Err(count)) = self.flow(&id).map(|flow| flow.position(until)) {
@@ -314,7 +315,8 @@ impl FairQueue {
         }
     }
 
-    /// Drops forwarded packets and repairs that were added before these times. Returns how many.
+    /// Drops forwarded packets queued before the time `forwarded`, and retransmissions queued
+    /// before `repairs`. Returns how many were dropped.
     pub(super) fn expire(&mut self, forwarded: Instant, repairs: Instant) -> u64 {
         let mut dropped = 0;
         self.flows.retain(|id, flow| {

@@ -7,12 +7,14 @@ use core::time::Duration;
 pub const RTT_MAX: Duration = Duration::from_secs(4);
 /// The round trip that is assumed of a path to another region until it is measured.
 pub(crate) const RTT_INITIAL: Duration = Duration::from_millis(333);
-/// A path is local if it has answered within this time. A request and its answer take longer on
-/// any link that gossip could fill, so loss on it is random, or that of a socket.
+/// The round-trip time up to which a path counts as being on the local network. Any link slow
+/// enough for gossip to saturate takes longer, so loss on a local path is random or due to socket
+/// overflow.
 pub(super) const RTT_LOCAL: Duration = Duration::from_millis(1);
-/// An answer within this time has met no full queue: those of routers hold 10 ms or more.
+/// The round-trip time up to which a path cannot include a full router queue, which would add 10 ms
+/// or more.
 pub(super) const RTT_WITHOUT_QUEUE: Duration = Duration::from_millis(5);
-/// The precision of timers.
+/// The assumed timer granularity, which is the minimum margin in a round-trip timeout.
 pub(super) const GRANULARITY: Duration = Duration::from_millis(1);
 
 /// The round-trip time of a path.
@@ -53,12 +55,14 @@ impl Rtt {
         Duration::from_micros(self.min.into())
     }
 
-    /// Whether the path has answered within [`RTT_LOCAL`].
+    /// Whether the path is on the local network: its minimum round-trip time is at most
+    /// [`RTT_LOCAL`].
     pub(crate) fn is_local(&self) -> bool {
         self.min() <= RTT_LOCAL
     }
 
-    /// Whether the path answers within [`RTT_WITHOUT_QUEUE`] at present.
+    /// Whether the path's current round-trip time is too short to include a full network queue: at
+    /// most [`RTT_WITHOUT_QUEUE`].
     pub(super) fn has_no_queue(&self) -> bool {
         self.expected() <= RTT_WITHOUT_QUEUE
     }
@@ -69,7 +73,7 @@ impl Rtt {
         Duration::from_micros(self.latest.into())
     }
 
-    /// The moving average of the samples.
+    /// Returns the smoothed round-trip time: the moving average of the samples.
     #[must_use]
     pub fn smoothed(&self) -> Duration {
         Duration::from_micros(self.smoothed.into())
@@ -81,12 +85,13 @@ impl Rtt {
         self.smoothed() + self.margin()
     }
 
-    /// The time by which the last sample has exceeded the shortest one.
+    /// Returns the estimated queueing delay: the latest round-trip time minus the minimum one.
     pub(super) fn queueing_delay(&self) -> Duration {
         Duration::from_micros((self.latest - self.min).into())
     }
 
-    /// The time by which an answer may be later than the average.
+    /// Returns the timeout's margin above the smoothed round-trip time: four times the variation,
+    /// but at least the timer granularity.
     pub(crate) fn margin(&self) -> Duration {
         (Duration::from_micros(self.variation.into()) * 4).max(GRANULARITY)
     }

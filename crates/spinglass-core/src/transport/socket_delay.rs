@@ -10,7 +10,7 @@ use crate::time::Instant;
 
 #[derive(Debug, Default)]
 pub(super) struct SocketDelay {
-    /// When the latest answered request of any path was sent.
+    /// The send time of the latest acknowledgment request that was answered, across all paths.
     answered: Instant,
     /// When the receive socket last became non-empty, or `None` if it has been drained.
     pub(super) busy_since: Option<Instant>,

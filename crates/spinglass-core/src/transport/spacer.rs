@@ -12,7 +12,7 @@ use core::time::Duration;
 use super::bbr::{rate_of, time_for};
 use crate::time::Instant;
 
-/// The rate of the narrowest link in the operating range, in bytes per second.
+/// The bandwidth of the slowest supported network link, in bytes per second.
 pub(super) const NARROW_RATE: u64 = 32_000;
 /// The longest delay that spacing may add to a datagram. The send rate is raised as needed to stay
 /// within it.
@@ -62,7 +62,7 @@ impl Spacer {
 mod tests {
     use super::*;
 
-    /// The milliseconds after which each datagram of a burst leaves.
+    /// Queues a burst of datagrams for spacing, and returns each one's send time in milliseconds.
     fn departures(datagrams: u16) -> Vec<u128> {
         let (mut spacer, address) = (Spacer::default(), |port| ([127, 0, 0, 1], port).into());
         (0..datagrams).for_each(|port| spacer.push(address(port), &[0; 292], Instant::START));

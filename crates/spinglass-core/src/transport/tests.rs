@@ -44,7 +44,7 @@ struct Member {
     now: Instant,
     rng: Prng,
     received: BTreeMap<SocketAddr, u64>,
-    /// Acknowledgments that arrive in the next round.
+    /// The simulated acknowledgments to deliver in the next round.
     answers: Vec<(SocketAddr, Answer)>,
 }
 

@@ -25,8 +25,8 @@ use crate::time::Instant;
 use crate::wire::frame::{PacketKind, ReplyPort, Role};
 use crate::wire::outbox::Envelope;
 
-/// Maximum number of windows, and of members whose bytes are counted. When full, the one that was
-/// used least recently is forgotten.
+/// Maximum number of per-peer congestion windows, and of per-peer counters of received bytes. When
+/// full, the least recently used is evicted.
 const PATHS_MAX: usize = 256;
 /// Maximum bytes in the queues of all paths. Further packets are dropped, unless they are urgent.
 const QUEUED_BYTES_MAX: u64 = 64 << 20;
@@ -56,7 +56,8 @@ pub(crate) struct Windows {
     /// and gossip, respectively.
     turns: [Option<SocketAddr>; 2],
     last_round: Option<Instant>,
-    /// Bytes that have come from each member that asks for acknowledgments, and when it last did.
+    /// For each member that requests acknowledgments, the total bytes received from it and the time
+    /// of its last request.
     received: BTreeMap<MemberId, (u64, Instant)>,
     requests: u64,
     /// An upper bound on the total bytes queued for all paths.
@@ -69,18 +70,19 @@ pub(crate) struct Windows {
 /// The next action that congestion control requires, and the peer that it concerns.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Due {
-    /// Send about this many bytes of a flow.
+    /// Send this peer about the given number of bytes from the given queued flow.
     Send(SocketAddr, FlowId, u64),
     /// Send the first unicast datagram queued for this peer.
     SendDirect(SocketAddr),
-    /// Ask for an acknowledgment.
+    /// Send an acknowledgment request to this peer.
     Request(SocketAddr),
     /// Nothing is due now. Poll again at the given time, if any.
     Wait(Option<Instant>),
 }
 
 impl Due {
-    /// Whether this step forwards packets, or sends a request that must not overtake those.
+    /// Whether this action forwards multicast packets, or sends an acknowledgment request, which
+    /// must not overtake them.
     pub(crate) fn is_forwarding(self) -> bool {
         match self {
             Self::Send(_, flow, _) => flow.kind() == PacketKind::Spread,
@@ -142,7 +144,8 @@ impl Windows {
         (self.windows.entry(to).or_insert_with(new), &self.common)
     }
 
-    /// The window of a path that is about to carry data.
+    /// Returns the congestion window for `to`, creating it if necessary, and marks the path as
+    /// carrying data.
     fn window(&mut self, to: SocketAddr, now: Instant) -> &mut Window {
         let (window, _) = self.path(to, now);
         window.begin_data(now);
@@ -166,7 +169,7 @@ impl Windows {
         self.windows.entry(to).and_modify(|window| window.note_lag(socket_delay, now));
     }
 
-    /// Notes that other traffic has shown a path to be local.
+    /// Marks the path to `to` as being on the local network, as measured by other traffic.
     pub(super) fn set_local(&mut self, to: SocketAddr) {
         self.windows.entry(to).and_modify(|window| window.credit.is_local = true);
     }
@@ -220,12 +223,13 @@ impl Windows {
         self.common.macroflow.end_limit();
     }
 
-    /// Whether both loss and a queue have lately shown a link to be overloaded.
+    /// Whether packet loss together with queueing delay has recently confirmed that a network link
+    /// is overloaded.
     pub(super) fn has_overloaded_link(&self, now: Instant) -> bool {
         self.common.overload.is_confirmed(now)
     }
 
-    /// The packets that were dropped since the last call.
+    /// Returns the number of packets dropped from the send queues since the last call.
     pub(crate) fn take_dropped(&mut self) -> u64 {
         core::mem::take(&mut self.dropped)
     }
@@ -445,7 +449,7 @@ impl Windows {
         core::iter::once(to).chain(others).take(DESTINATIONS_MAX).collect()
     }
 
-    /// Removes the first packets of a flow.
+    /// Dequeues the first `count` packets of a flow after they were sent to `to`.
     pub(crate) fn pop(&mut self, to: SocketAddr, flow: FlowId, count: usize, now: Instant) {
         let bytes = self.windows.get_mut(&to).map_or(0, |window| window.pop(flow, count, now));
         self.queued = self.queued.saturating_sub(bytes);
@@ -465,7 +469,8 @@ impl Windows {
         self.busy.extend(window.unconfirmed(now).map(|_| to));
     }
 
-    /// Removes a stream's waiting packets below a number. Their receiver has got them from others.
+    /// Removes a stream's packets with sequence numbers below `until` from the send queue for `to`,
+    /// which has received them from other members.
     pub(crate) fn skip(&mut self, to: SocketAddr, stream: StreamId, until: u64) {
         self.windows.entry(to).and_modify(|window| window.queue.skip(stream, until));
     }
@@ -561,7 +566,8 @@ impl Windows {
         Some(sample.sent_at)
     }
 
-    /// Notes since when this member's socket has not been empty.
+    /// Records when this member's receive socket last became non-empty, or `None` if it has been
+    /// drained.
     pub(crate) const fn set_busy_since(&mut self, since: Option<Instant>) {
         self.socket_delay.busy_since = since;
     }
@@ -579,14 +585,15 @@ impl Windows {
         self.common.is_notable()
     }
 
-    /// Whether a path that is not local is congested, and still answers.
+    /// Whether any path that leaves the local network is congested while its receiver is still
+    /// responsive.
     pub(crate) fn has_congested_link(&self, now: Instant) -> bool {
         self.windows
             .values()
             .any(|it| !it.credit.is_local && it.is_congested(now) && it.answers(now))
     }
 
-    /// Whether a quarter of the paths that answer, and are not local, are lossy.
+    /// Whether at least a quarter of the responsive paths that leave the local network are lossy.
     pub(crate) fn has_lossy_link(&self) -> bool {
         let now = self.last_round.unwrap_or_default();
         let is_recent =
@@ -595,13 +602,13 @@ impl Windows {
         4 * remote.clone().filter(|it| it.is_lossy()).count() >= remote.count().max(1)
     }
 
-    /// Whether the paths that are not local may share a narrow link: they are many, deliver little,
-    /// and have lost much lately.
+    /// Whether the non-local paths seem to share one low-bandwidth link: there are many, with low
+    /// throughput and high recent loss.
     pub(crate) fn is_narrow(&self, now: Instant) -> bool {
         now < self.narrow_until
     }
 
-    /// Whether a path is congested, and not local.
+    /// Whether the path to `to` leaves the local network and is congested.
     pub(crate) fn is_congested_link(&self, to: SocketAddr, now: Instant) -> bool {
         self.get(to).is_some_and(|it| !it.credit.is_local && it.is_congested(now))
     }
@@ -659,7 +666,8 @@ impl Windows {
         self.get(to).is_some_and(|window| window.lags(now))
     }
 
-    /// Whether a stream's packets wait for a path, and if so, whether some are dropped.
+    /// Returns `Some` if congestion holds a stream's packets in the send queue for `to`. The value
+    /// is whether packets are also being dropped.
     pub(crate) fn delays(&self, to: SocketAddr, stream: StreamId) -> Option<bool> {
         let window = self.get(to)?;
         let (queue, flow) = (&window.queue, FlowId::new(stream, PacketKind::Spread));
@@ -698,7 +706,7 @@ impl Windows {
         self.received.entry(from).and_modify(|(total, _)| *total += bytes);
     }
 
-    /// The bytes that have come from a member since its first request.
+    /// Returns the total bytes received from a member since its first acknowledgment request.
     pub(crate) fn received(&mut self, from: MemberId, now: Instant) -> u64 {
         if self.received.len() >= PATHS_MAX && !self.received.contains_key(&from) {
             let oldest = self.received.iter().min_by_key(|(_, (_, asked))| *asked);

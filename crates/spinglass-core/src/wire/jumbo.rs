@@ -14,7 +14,7 @@ use super::link::OVERHEAD_BYTES;
 use super::outbox::{Content, Post};
 use super::{Malformed, Put as _, Reader};
 
-/// Packets in a jumbo datagram.
+/// The number of ordinary packets that fit in one jumbo datagram.
 pub(crate) const JUMBO_PACKETS: usize = 7;
 /// Size in bytes of the largest jumbo datagram, which holds the payload of seven 1,200-byte
 /// datagrams. MTU probes have the same size.
@@ -25,7 +25,8 @@ const PADDING_BYTES: usize =
 /// The number of rounds after an acknowledged MTU probe during which jumbo datagrams may be sent to
 /// that peer.
 const LEASE_ROUNDS: u32 = 3;
-/// Packets to a destination between two probes at least, so that probes add under 3 %.
+/// The minimum number of packets sent to a destination between two MTU probes, which keeps the
+/// probes' overhead under 3 %.
 const PACKETS_PER_PROBE: u64 = 256;
 /// Maximum number of times that unanswered MTU probes double the probe interval, which caps it at
 /// 2^8 rounds.
@@ -34,7 +35,7 @@ const DOUBLINGS_MAX: u32 = 8;
 /// ordinary datagrams.
 const PATHS_MAX: usize = 256;
 
-/// A probe or its acknowledgment, with the round in which the probe was sent.
+/// An MTU probe or its acknowledgment. Both carry the gossip round in which the probe was sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum MtuFrame {
     Probe(u32),
@@ -73,9 +74,10 @@ pub(crate) struct JumboPaths {
 
 #[derive(Debug, Default)]
 struct Path {
-    /// The round in which packets were last sent.
+    /// The gossip round in which packets were last sent to this destination.
     used: u32,
-    /// The round of the last probe, and the packets sent since.
+    /// The gossip round of the last MTU probe to this destination. `packets` counts the packets
+    /// sent since.
     probed: u32,
     packets: u64,
     unanswered: u32,
@@ -88,7 +90,7 @@ impl JumboPaths {
         all.iter().all(|to| self.paths.get(to).is_some_and(|path| round < path.lease_end))
     }
 
-    /// Counts packets that were sent, and queues the probes that are due.
+    /// Counts the packets sent to each destination, and queues any MTU probes that are due.
     pub(crate) fn on_sent(
         &mut self,
         all: &[SocketAddr],
@@ -118,7 +120,7 @@ impl JumboPaths {
         }
     }
 
-    /// Forgets destinations that are no longer used.
+    /// Discards the MTU probing state of destinations that have long been idle.
     pub(crate) fn on_round(&mut self, round: u32) {
         self.paths.retain(|_, path| round.saturating_sub(path.used) < 1 << DOUBLINGS_MAX);
     }

@@ -45,13 +45,14 @@ pub const SHORT_HEADER_BYTES: usize = 16;
 pub const LONG_HEADER_BYTES: usize = 44;
 /// Maximum size of a datagram's unencrypted header, in bytes.
 pub const HEADER_BYTES_MAX: usize = LONG_HEADER_BYTES;
-/// Bytes that a short header and the tag add to a datagram's frames.
+/// The per-datagram overhead of the short header and the authentication tag, in bytes.
 pub const OVERHEAD_BYTES: usize = SHORT_HEADER_BYTES + TAG_BYTES;
 
-/// Marks a long header in the version byte.
+/// The bit in a datagram's version byte that indicates the long header format.
 const LONG: u8 = 0x80;
-/// The confidentiality limits of AES-GCM (RFC 9001, appendix B.1): datagrams that one key may seal
-/// if none exceeds [`SMALL_BYTES_MAX`], and if they have up to 2^16 bytes.
+/// The number of datagrams of up to [`SMALL_BYTES_MAX`] that one key may encrypt within AES-GCM's
+/// confidentiality limit (RFC 9001, appendix B.1). `LARGE_DATAGRAMS_MAX` applies to those of up to
+/// 2^16 bytes.
 const SMALL_DATAGRAMS_MAX: u64 = 1 << 28;
 const LARGE_DATAGRAMS_MAX: u64 = 1 << 23;
 const SMALL_BYTES_MAX: usize = 1 << 11;
@@ -202,7 +203,8 @@ pub struct Link {
     /// An index into `met`, keyed by the first four bytes of each `BootName`.
     positions: Index,
     follower: Follower,
-    /// The last datagram that was refused because its key is missing or does not fit.
+    /// The header of the last datagram that could not be decrypted because the key was missing or
+    /// wrong.
     refused: Option<Refused>,
     strangers: Strangers,
 }
@@ -264,7 +266,8 @@ impl Link {
         self.is_spent_at(usize::MAX)
     }
 
-    /// Whether the key must be renewed, for datagrams of at most this size.
+    /// Whether the encryption key has been used so often that it must be renewed, assuming
+    /// datagrams of at most `datagram_bytes`.
     pub(crate) const fn is_spent_at(&self, datagram_bytes: usize) -> bool {
         self.counter >= renewal_threshold(datagram_bytes)
     }
@@ -315,7 +318,8 @@ impl Link {
         }
     }
 
-    /// Members that keep sending under keys that this one does not have.
+    /// Returns the senders that persistently encrypt their datagrams with a group key that this
+    /// member lacks.
     pub(crate) fn strangers(&self, round: u32) -> impl Iterator<Item = Stranger> + '_ {
         self.strangers.persistent(round)
     }
@@ -342,8 +346,8 @@ impl Link {
         self.begin(false, buffer)
     }
 
-    /// Starts a datagram under another epoch's key, for a receiver that lacks the newest. `None`:
-    /// that key was forgotten.
+    /// Starts a datagram to be encrypted with the group key of `epoch`, for a receiver that lacks
+    /// the newest key. Returns `None` if that epoch's key is no longer held.
     pub fn begin_under(
         &mut self,
         epoch: Epoch,
@@ -374,7 +378,8 @@ impl Link {
         Begun { start, frames: buffer.len(), counter, key }
     }
 
-    /// Seals what was appended to `buffer` since [`begin`](Self::begin).
+    /// Encrypts the frames appended to `buffer` since [`begin`](Self::begin), and appends the
+    /// authentication tag.
     pub fn seal(&self, begun: &Begun, buffer: &mut Vec<u8>, crypto: &mut dyn Crypto) {
         let (head, frames) = buffer.split_at_mut(begun.frames);
         let (_, header) = head.split_at(begun.start);
@@ -582,8 +587,8 @@ mod tests {
         assert_eq!(Header::parse(&[2; 60]), Err(Reject::Version));
     }
 
-    /// RFC 9001 bounds an attacker's advantage, 2 (q l)^2 / 2^128 for q packets of l blocks, by
-    /// 2^-57. So q l must not exceed 2^35.
+    /// Keys must be renewed before q packets of l blocks reach q l = 2^35. Beyond that, an
+    /// attacker's advantage, 2 (q l)^2 / 2^128, exceeds RFC 9001's bound of 2^-57.
     #[test]
     fn a_key_is_renewed_within_the_confidentiality_limit() {
         for bytes in [1200, 2048, 2049, 9000, 65_507] {

@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 use core::fmt;
 use core::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
-/// The bytes are malformed.
+/// The error returned when bytes do not follow the wire format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Malformed;
 
@@ -24,7 +24,7 @@ impl fmt::Display for Malformed {
 
 impl core::error::Error for Malformed {}
 
-/// Whether two lists of types have none in common.
+/// Whether two lists of wire type codes have no code in common.
 pub(crate) const fn are_disjoint(mut ones: &[u8], others: &[u8]) -> bool {
     while let [one, more @ ..] = ones {
         let mut rest = others;
@@ -52,7 +52,7 @@ impl<'a> Reader<'a> {
         Self { rest: bytes }
     }
 
-    /// Whether everything was read.
+    /// Whether the reader has consumed all its input.
     #[must_use]
     pub const fn is_empty(&self) -> bool {
         self.rest.is_empty()
@@ -172,7 +172,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Appends values to bytes. The counterpart of [`Reader`].
+/// Encodes wire values by appending them to a byte buffer. [`Reader`] decodes them.
 pub trait Put {
     /// Appends raw bytes, without a length prefix.
     fn put(&mut self, bytes: &[u8]);

@@ -27,8 +27,8 @@ use crate::wire::jumbo::MtuFrame;
 /// Maximum number of waiting control messages. When full, the oldest is dropped: gossip repeats
 /// itself.
 const CONTROL_MAX: usize = 4096;
-/// Maximum number of waiting runs of packets. When full, the oldest repair is dropped: it will be
-/// requested again.
+/// Maximum number of packet ranges queued for sending. When full, the oldest retransmission is
+/// dropped, since it will be requested again.
 const PACKETS_MAX: usize = 16_384;
 /// The initial buffer capacity for a control message's encoded frames, in bytes. Most messages are
 /// shorter.
@@ -48,8 +48,8 @@ pub(crate) struct Route {
     pub(crate) to: Option<SocketAddr>,
     /// The reply port that the destination asked for, which overrides the port in `to`.
     pub(crate) port: Option<ReplyPort>,
-    /// The epoch under whose key it is sealed, if not the current one: the destination may lack
-    /// newer keys.
+    /// The group key epoch with which to encrypt the message, if not the current one, since the
+    /// destination may lack newer keys.
     pub(crate) epoch: Option<Epoch>,
 }
 
@@ -90,7 +90,7 @@ pub(crate) enum Content {
     Announce,
     /// A gossip digest that lists the packets held of all active streams.
     Digest,
-    /// A digest of one stream that went quiet.
+    /// A gossip digest that announces the newest packets of one stream that has gone idle.
     Tail(StreamId),
     /// Announces the newest packets of the listed idle streams, limited to those to which the
     /// destination subscribes.
@@ -110,7 +110,7 @@ pub(crate) enum Content {
     /// A request to acknowledge the bytes received so far. Its send time is recorded to measure the
     /// round trip.
     AckRequest,
-    /// A member's certificates, and its record if there is room.
+    /// A member's certificate chain, sent with its signed member record if the datagram has room.
     Certificate(MemberId),
     /// An unencrypted datagram of the join handshake, to or from a member that lacks the group key.
     Strange(Box<Strange>),
@@ -154,7 +154,8 @@ impl Content {
         }
     }
 
-    /// Whether the content is a forwarded packet, or a request that must not overtake those.
+    /// Whether this message is a forwarded multicast packet, or an acknowledgment request, which
+    /// must not overtake such packets.
     pub(crate) fn is_forwarding(&self) -> bool {
         match self {
             Self::Frames { bytes, .. } => bytes.first() == Some(&SPREAD),
@@ -162,8 +163,8 @@ impl Content {
         }
     }
 
-    /// Whether the content may be answered, so that the port for answers is worth sending with it.
-    /// Messages that fill their datagrams have no room for that.
+    /// Whether this message may get a reply, and so should carry this member's reply port. Messages
+    /// that fill their datagrams have no room for the port.
     pub(crate) const fn asks(&self) -> bool {
         match self {
             Self::Frames { asks, .. } => *asks,
@@ -183,7 +184,7 @@ impl Content {
 /// time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Way {
-    /// To the group, by IP multicast.
+    /// Send the packets to the group by IP multicast.
     Multicast,
     /// Forward along the publisher's multicast tree. With `zones_only`, forward only between zones,
     /// since IP multicast covers each region.
@@ -197,9 +198,9 @@ pub(crate) enum Way {
     /// Send to the top of the region's multicast tree, because the member at its root missed these
     /// packets.
     Crown,
-    /// To one member, as a repair.
+    /// Retransmit the packets to one member by unicast.
     Repair(SocketAddr),
-    /// To the region by IP multicast, as a repair.
+    /// Retransmit the packets to the whole region by IP multicast.
     RepairMulticast,
 }
 
@@ -248,7 +249,8 @@ impl Outbox {
         self.control.pop_front()
     }
 
-    /// Adds packets to send, joined to the last run if they continue it.
+    /// Queues a range of packets for sending, merging it with the last queued range if the two are
+    /// adjacent.
     fn packets(&mut self, run: Run) {
         let Run { stream, way, from, until, port } = run;
         if let Some(last) = self.runs.back_mut()
@@ -276,7 +278,8 @@ impl Outbox {
         self.runs.remove(oldest);
     }
 
-    /// The next run of packets to send. It stays in the queue until it [was sent](Self::sent).
+    /// Returns the next range of packets to send. It stays queued until it is [marked as
+    /// sent](Self::sent).
     pub(crate) fn first_run(&self) -> Option<Run> {
         self.runs.front().copied()
     }
@@ -300,7 +303,8 @@ impl Outbox {
         }
     }
 
-    /// Frees the memory of empty queues: an agent sends for a moment, and then waits.
+    /// Frees the memory of empty send queues, since an agent sends in short bursts and is otherwise
+    /// idle.
     pub(crate) fn rest(&mut self) {
         if self.control.is_empty() {
             self.control = VecDeque::new();
@@ -320,7 +324,8 @@ pub(crate) struct Post<'a> {
 }
 
 impl Post<'_> {
-    /// Reborrows the outbox for a part of this input's work.
+    /// Reborrows this outbox handle, so that it can be passed to another function that handles the
+    /// same input.
     pub(crate) const fn reborrow(&mut self) -> Post<'_> {
         Post { outbox: self.outbox, asker: self.asker }
     }
@@ -329,12 +334,12 @@ impl Post<'_> {
         self.asker.filter(|asker| asker.address == to)?.port
     }
 
-    /// Sends frames that want no answer, in one datagram.
+    /// Queues frames that expect no reply, to be sent to `to` in one datagram.
     pub(crate) fn send(&mut self, to: SocketAddr, frames: &[Frame<'_>]) {
         self.later(to, Content::of(frames, false));
     }
 
-    /// Sends frames that want an answer, in one datagram.
+    /// Queues frames that expect a reply, to be sent to `to` in one datagram.
     pub(crate) fn ask(&mut self, to: SocketAddr, frames: &[Frame<'_>]) {
         self.later(to, Content::of(frames, true));
     }

@@ -13,10 +13,10 @@ use std::path::{Path, PathBuf};
 use spinglass_core::Prng;
 use spinglass_core::record::Entry;
 
-/// Mutations of each file that one test run tries.
+/// The number of random mutations of each fuzz corpus file that one test run tries.
 const MUTATIONS: usize = 20_000;
-/// Mutations of each input of the member target: fewer, since each run takes a thousand times as
-/// long.
+/// The number of mutations per input for the fuzz target that runs a whole member. It is lower than
+/// for other targets, since each run takes a thousand times as long.
 const LIVES: usize = 3000;
 
 type Body = fn(&[u8]);
@@ -47,8 +47,8 @@ fn corpus() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../fuzz/corpus")
 }
 
-/// A target's corpus: names and bytes, in the order of the names. Those that start with `seed-` are
-/// part of the repository; a fuzzer that runs locally leaves others.
+/// Returns the name and content of each file in a fuzz target's corpus, sorted by name. Files named
+/// `seed-*` are in the repository; others come from local fuzzing.
 fn files(target: &str) -> Vec<(String, Vec<u8>)> {
     let directory = fs::read_dir(corpus().join(target)).expect("each target has a corpus");
     let mut paths: Vec<PathBuf> =

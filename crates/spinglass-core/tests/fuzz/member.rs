@@ -17,7 +17,7 @@ use spinglass_core::{
     Node, Now, Start, Transmit,
 };
 
-/// Maximum number of operations carried out per input: more would only be slow.
+/// Maximum number of operations executed per fuzz input. More would only slow the fuzzer down.
 const OPERATIONS_MAX: usize = 256;
 /// Fuzz opcodes up to this value advance the clock by that many milliseconds. Higher values are
 /// other operations.
@@ -157,7 +157,8 @@ impl Run {
         self.driver.handle_datagrams(self.now(), &mut [datagram]);
     }
 
-    /// Carries out the input's next operation; `None` at its end.
+    /// Executes the next operation encoded in the fuzz input. Returns `None` at the end of the
+    /// input.
     fn step(&mut self, reader: &mut Reader<'_>) -> Option<()> {
         let now = self.now();
         let topic = self.driver.node_mut().topic("fuzz");
@@ -196,7 +197,8 @@ impl Run {
     }
 }
 
-/// Runs a member through an input's operations; returns the number of messages delivered to it.
+/// Executes the operations encoded in a fuzz input on a new member, and returns the number of
+/// messages delivered to it.
 pub fn member_messages(bytes: &[u8]) -> usize {
     let mut run = Run::new();
     let mut reader = Reader::new(bytes);

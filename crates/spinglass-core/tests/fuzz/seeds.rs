@@ -213,7 +213,7 @@ fn about_questions() -> Vec<(&'static str, About)> {
     ]
 }
 
-/// Encodes an `About` message as a frame's type and body.
+/// Encodes a query protocol message as its frame type followed by its body.
 fn about_bytes(message: &About) -> Vec<u8> {
     let framed = bytes(|buffer| frame::put_query(message, buffer));
     let (head, body) = framed.split_at(3);
@@ -302,8 +302,8 @@ fn all_frames() -> Vec<u8> {
     })
 }
 
-/// An input of the member target: frames that arrive, calls of the application, and time between
-/// them.
+/// Builds a seed input for fuzzing a whole member, which mixes incoming frames, API calls and clock
+/// advances.
 fn a_life() -> Vec<u8> {
     let frames = |frames: &[u8], buffer: &mut Vec<u8>| {
         buffer.put_u8(FRAMES);
@@ -446,7 +446,7 @@ fn entries() -> Vec<Entry<'static>> {
     ]
 }
 
-/// An input of the member target in which the application makes every call.
+/// Builds a seed input for fuzzing a whole member, which makes every API call.
 fn calls() -> Vec<u8> {
     let entries = table_entries().into_iter().chain(entries());
     bytes(|buffer| {
@@ -480,7 +480,7 @@ fn contents() -> Vec<u8> {
     })
 }
 
-/// A policy with a rule of every kind.
+/// Builds a sample access policy with a rule of every kind.
 fn a_policy() -> Policy {
     let rule = |effect, who: &[&str], what: &[&str]| Rule {
         effect,

@@ -54,7 +54,8 @@ impl Stream {
         assert!(self.group.messages(index) == self.sent, "at {index}");
     }
 
-    /// Packets per datagram at node 1, rounded, in half a second of a fast stream.
+    /// Publishes at a high rate for half a second, and returns the rounded mean number of packets
+    /// per datagram that node 1 received.
     fn packets_per_datagram(&mut self) -> u64 {
         let before = self.stats(1);
         self.bursts(25, 64);
@@ -64,7 +65,8 @@ impl Stream {
     }
 }
 
-/// Changes the frames of a datagram in flight, as a member with the link's key can.
+/// Tampers with the frames of a datagram in flight and recomputes its authentication tag, as any
+/// member with the key could.
 pub(super) fn reseal(group: &mut Group, at: usize, change: impl FnOnce(&mut [u8])) {
     let (_, from, datagram) = &mut group.flying[at];
     let sealer = usize::from(from.port()) - 1000;
@@ -201,8 +203,8 @@ fn jumbo_datagrams_follow_the_path_mtu_and_starve_no_receiver() {
     }
 }
 
-/// Unless the old stream gives up buffer space, the new one would lose its recent packets, and its
-/// receivers would report overload.
+/// A stream that has filled the packet buffers must yield space to a new one. Otherwise the new
+/// stream would lose its recent packets, and its receivers would report overload.
 #[test]
 fn a_stream_that_has_filled_the_buffers_makes_room_for_a_new_one() {
     let mut config = Config { fixed_pace: true, ..Config::lan() };

@@ -92,8 +92,8 @@ fn fragments_of_packet_batches_are_reassembled_in_any_arrival_order() {
     }
 }
 
-/// The other receivers got only fragments, so they must rebuild each packet's authenticity proof in
-/// order to retransmit it.
+/// Receivers that got a packet batch only as fragments must rebuild each packet's authenticity
+/// proof to retransmit it to a member that lost a fragment.
 #[test]
 fn a_lost_fragment_is_repaired_by_other_receivers() {
     let mut stream = Stream::clean(4, 64);

@@ -16,7 +16,8 @@ impl Eager {
         Self { group, topic, sent: 0 }
     }
 
-    /// Publishes for a millisecond; returns the sender's rate.
+    /// Publishes as fast as possible for one simulated millisecond, and returns the publisher's
+    /// current rate limit.
     fn step(&mut self) -> u64 {
         let (now, message) = (self.group.now(), Bytes::from_static(&[7; 4096]));
         while self.group.nodes[0].0.publish(now, self.topic, message.clone().into()).is_ok() {

@@ -2,7 +2,7 @@
 
 use super::*;
 
-/// Bytes that an idle link passes at once.
+/// The burst size of the simulated link's token bucket, in bytes.
 const BURST_BYTES: usize = 32 << 10;
 /// The combined size of a datagram's Ethernet, IP and UDP headers, in bytes.
 const HEADER_BYTES: usize = 42;

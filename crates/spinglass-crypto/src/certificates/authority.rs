@@ -27,23 +27,24 @@ use super::revocations::{REVOCATIONS_BYTES_MAX, assemble};
 use super::{Certificate, CertificateError, Revocations};
 use crate::keys::{SigningKey, random};
 
-/// Time before its issue at which a certificate becomes valid, in seconds: clocks differ.
+/// The number of seconds by which a new certificate's validity is backdated, to allow for clock
+/// skew.
 pub const BACKDATED_S: u64 = 300;
-/// Time from a list of revocations to its promised successor, in seconds: a year. Spinglass's
-/// members use a list until they get a newer one.
+/// The time from a certificate revocation list's issue to its `nextUpdate`, in seconds: a year.
+/// Spinglass members use a list until they get a newer one.
 const NEXT_UPDATE_S: u64 = 365 * 86_400;
 
 const COMMON_NAME: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.4.3");
 const SERVER_AUTH: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.6.1.5.5.7.3.1");
 const CLIENT_AUTH: ObjectIdentifier = ObjectIdentifier::new_unwrap("1.3.6.1.5.5.7.3.2");
-/// The most bytes of a domain's or zone's name in a certifier's common name; X.520 allows 64 in
-/// all.
+/// Maximum bytes of a domain or zone name within a CA certificate's common name, which X.520 limits
+/// to 64 in total.
 const LABEL_BYTES_MAX: usize = 40;
 
 /// The issue time and duration that determine a new certificate's validity period.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Lifetime {
-    /// The time of issue, in seconds since 1970.
+    /// The time at which the certificate is issued, in Unix seconds.
     pub now: u64,
     /// How long the certificate is valid, in seconds. It never outlasts the issuer's certificate.
     pub seconds: u64,
@@ -102,7 +103,8 @@ impl Authority {
         Ok(Self { key, certificate, above: Vec::new() })
     }
 
-    /// An authority from its chain of certificates, its own first, and its key.
+    /// Creates a certificate authority from its private key and its certificate chain, which starts
+    /// with its own certificate.
     ///
     /// # Errors
     /// The chain is empty, its first certificate has another key, or that certificate may not issue
@@ -182,8 +184,8 @@ impl Authority {
         }
     }
 
-    /// The PEM file of a certificate that this authority issued, followed by the certifiers above
-    /// it without the root.
+    /// Returns the PEM chain for a certificate that this authority issued: that certificate, then
+    /// the intermediate CA certificates, without the root.
     #[must_use]
     pub fn chain_pem(&self, issued: &Certificate) -> String {
         let own = Some(&self.certificate).filter(|own| !own.is_root());
@@ -242,7 +244,7 @@ impl Authority {
     }
 }
 
-/// The first [`LABEL_BYTES_MAX`] bytes of a name, which is ASCII.
+/// Truncates an ASCII name to [`LABEL_BYTES_MAX`] bytes, for use in a certificate's common name.
 fn short(name: &str) -> &str {
     name.get(..LABEL_BYTES_MAX).unwrap_or(name)
 }

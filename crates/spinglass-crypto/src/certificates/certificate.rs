@@ -127,7 +127,7 @@ impl Certificate {
         }
     }
 
-    /// Whether the certificate belongs to a certifier (`CA:TRUE`).
+    /// Whether this is a CA certificate (`CA:TRUE`).
     #[must_use]
     pub const fn is_certifier(&self) -> bool {
         self.is_certifier
@@ -147,7 +147,7 @@ impl Certificate {
         &self.uris
     }
 
-    /// The member that the certificate names.
+    /// Returns the SPIFFE ID of the member that this certificate identifies.
     ///
     /// # Errors
     /// It belongs to a certifier, may not sign messages, or does not have exactly one valid name.
@@ -199,7 +199,8 @@ pub(crate) fn pem(label: &str, der: &[u8]) -> String {
     der::pem::encode_string(label, LineEnding::LF, der).expect("the label is legal, the size small")
 }
 
-/// Reads a file of certificates in PEM, the member's or the root's first.
+/// Loads a certificate chain from a PEM file, which starts with the member's certificate or the
+/// root's.
 ///
 /// # Errors
 /// The file can't be read, holds no certificate or more than a chain may have, or one of them is
@@ -258,7 +259,7 @@ pub(crate) fn public_key_pem(key: &PublicKey) -> String {
     pem("PUBLIC KEY", &der)
 }
 
-/// An Ed25519 public key as certificates hold it.
+/// Wraps an Ed25519 public key in an X.509 `SubjectPublicKeyInfo`.
 pub(super) fn spki(key: &PublicKey) -> der::Result<SubjectPublicKeyInfo<Any, BitString>> {
     Ok(SubjectPublicKeyInfo {
         algorithm: x509_cert::spki::AlgorithmIdentifier { oid: ED25519, parameters: None },

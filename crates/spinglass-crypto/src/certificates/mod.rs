@@ -53,7 +53,7 @@ pub enum CertificateError {
         /// The `-----BEGIN` line with which the expected PEM block starts.
         begin: &'static str,
     },
-    /// A certificate in a file is refused.
+    /// A certificate read from a file was rejected as invalid.
     #[error("{path}: {refusal}")]
     Refused {
         /// The path of the file that contains the rejected certificate.
@@ -94,7 +94,8 @@ pub enum CertificateError {
     /// issue.
     #[error("a member's certificate issues nothing: use a root's or a zone certifier's")]
     NotAnAuthority,
-    /// The name lies outside the authority's zone.
+    /// The name for which a certificate was requested is outside the zone for which this authority
+    /// may issue.
     #[error("{name} lies outside {scope}, the zone of this authority")]
     OutsideScope {
         /// The SPIFFE ID or scope for which a certificate was requested.
@@ -119,7 +120,7 @@ pub enum CertificateError {
         /// The certificate's issuer.
         issuer: String,
     },
-    /// Something that can't be encoded, such as a year after 9999.
+    /// A value cannot be encoded in X.509, such as a year after 9999.
     #[error("it cannot be encoded as X.509: {0}")]
     Encoding(#[from] der::Error),
 }

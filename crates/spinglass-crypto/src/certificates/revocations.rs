@@ -71,13 +71,13 @@ impl Revocations {
         pem("X509 CRL", &self.der)
     }
 
-    /// The issuer's name, as the list gives it.
+    /// Returns the issuer name stated in the certificate revocation list.
     #[must_use]
     pub fn issuer(&self) -> String {
         self.inner.tbs_cert_list.issuer.to_string()
     }
 
-    /// The time of issue, in seconds since 1970.
+    /// Returns when the certificate revocation list was issued, in Unix seconds.
     #[must_use]
     pub fn this_update(&self) -> u64 {
         self.inner.tbs_cert_list.this_update.to_unix_duration().as_secs()
@@ -119,7 +119,7 @@ impl fmt::Debug for Revocations {
     }
 }
 
-/// Encodes a signed object. `algorithm` is an identifier in DER.
+/// Encodes a signed X.509 object from its content, its DER algorithm identifier and its signature.
 pub(super) fn assemble(content: &[u8], algorithm: &[u8], signature: &[u8]) -> der::Result<Vec<u8>> {
     Signed {
         content: AnyRef::from_der(content)?,

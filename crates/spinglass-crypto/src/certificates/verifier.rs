@@ -28,7 +28,7 @@ use webpki::{
 
 use super::{Certificate, CertificateError, Revocations};
 
-/// Verifies members' chains in one trust domain.
+/// A verifier for the certificate chains of one trust domain's members.
 #[derive(Debug)]
 pub struct Verifier {
     domain: TrustDomain,
@@ -76,7 +76,7 @@ impl Verifier {
         Ok(())
     }
 
-    /// Adds a list of revocations.
+    /// Adds a certificate revocation list to the verifier.
     ///
     /// Each verification checks the list's signature against the issuer in the chain at hand. A
     /// forged list does no harm but takes a place: a host that accepts lists from strangers must
@@ -95,9 +95,9 @@ impl Verifier {
         Ok(())
     }
 
-    /// Adds a list of revocations while the verifier is in use. A list that an anchor or one of
-    /// `certifiers`, in DER, has signed replaces older ones of the same issuer. A list is ignored
-    /// if the verifier holds it already, or holds a newer one.
+    /// Adds a certificate revocation list to a verifier in use, unless it already holds that list
+    /// or a newer one. If a trust anchor or one of the DER certificates in `certifiers` signed the
+    /// list, it replaces that issuer's older lists.
     ///
     /// # Errors
     /// As [`add_revocations`](Self::add_revocations).
@@ -142,7 +142,8 @@ impl Verifier {
         &self.domain
     }
 
-    /// Checks that each certificate of a path, from the anchor down, lies in its issuer's zone.
+    /// Checks that each certificate in a chain, from the trust anchor down, is within the zone to
+    /// which its issuer is restricted.
     fn check_path(
         &self,
         anchor: &Certificate,

@@ -17,7 +17,7 @@ use spinglass_core::crypto::Hash;
 use super::lanes::{IV, with_schedule};
 use super::side_by_side::{Block, Chaining, Run, SideBySide, hash};
 
-/// The kernels of this module that the processor supports, the widest first.
+/// Returns the x86 SIMD hash kernels that this processor supports, widest first.
 #[expect(unsafe_code, reason = "functions compiled for certain processors are unsafe to call")]
 pub(super) fn detect() -> [Option<SideBySide>; 2] {
     // SAFETY: the kernel is returned only if the processor has the features it is compiled for.
@@ -57,7 +57,8 @@ fn eight(key: &[u32; 8], messages: &[&[u8]], hashes: &mut Vec<Hash>) {
     run.finish(&unsafe { std::mem::transmute::<[__m256i; 8], [[u32; 8]; 8]>(chained) }, hashes);
 }
 
-/// Half a round for four columns or diagonals at once: [`lanes::mix`] with one word of each.
+/// Applies half of BLAKE3's mixing function ([`lanes::mix`]) to four columns or diagonals at once,
+/// with one message word for each.
 macro_rules! half_round {
     (
         $state:ident, $rotate:ident, $right:literal, $left:literal,

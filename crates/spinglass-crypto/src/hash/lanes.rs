@@ -11,7 +11,8 @@ use super::side_by_side::Block;
 /// The first words of SHA-256's initial state, as in BLAKE3's specification, section 2.2.
 pub(super) const IV: [u32; 4] = [0x6A09_E667, 0xBB67_AE85, 0x3C6E_F372, 0xA54F_F53A];
 
-/// Calls a macro with the order in which each of the seven rounds mixes in a block's words.
+/// Invokes a macro with BLAKE3's message schedule: the order of a block's words in each of the
+/// seven rounds.
 macro_rules! with_schedule {
     ($rounds:ident) => {
         $rounds!(
@@ -27,7 +28,7 @@ macro_rules! with_schedule {
 }
 pub(super) use with_schedule;
 
-/// Mixes a block's words into the state of each lane.
+/// Runs the BLAKE3 compression function on one block in each SIMD lane.
 #[inline(always)]
 pub(super) fn compress<const LANES: usize>(
     chained: &mut [[u32; LANES]; 8],

@@ -40,13 +40,13 @@ pub(super) struct SideBySide {
     /// The number of SIMD lanes, which is the most messages that one call can hash.
     pub(super) lanes: usize,
     kernel: Kernel,
-    /// The kernel for calls that fill at most half of the lanes.
+    /// The hash kernel for batches of messages that fill at most half of the SIMD lanes.
     narrow: Kernel,
 }
 
 impl SideBySide {
-    /// The widest kernels that this processor supports, detected once. `None` if it has none:
-    /// messages are then hashed one by one.
+    /// Returns the widest SIMD hash kernels that this processor supports, detected once. With
+    /// `None`, messages are hashed one by one.
     pub(super) fn detect() -> Option<Self> {
         static BEST: LazyLock<Option<SideBySide>> = LazyLock::new(|| SideBySide::all().next());
         *BEST
@@ -89,7 +89,7 @@ pub(super) fn hash<const LANES: usize>(key: &[u32; 8], messages: &[&[u8]], hashe
     run.finish(&state.chained, hashes);
 }
 
-/// The chaining values of one or two chunks. `W` holds one word of each lane.
+/// The BLAKE3 chaining values for messages of one or two chunks. `W` holds one word per SIMD lane.
 pub(super) struct Chaining<W> {
     pub(super) chained: [W; 8],
     key: [W; 8],
@@ -109,7 +109,8 @@ impl<W: Copy> Chaining<W> {
         }
     }
 
-    /// Ends the second chunk, and returns the block of the chunks' parent.
+    /// Finishes the second BLAKE3 chunk, and returns the parent node's block, which consists of
+    /// both chunks' chaining values.
     #[inline(always)]
     pub(super) const fn parent(&mut self) -> [W; 16] {
         let [a, b, c, d, e, f, g, h] = self.first_chunk;
@@ -118,13 +119,14 @@ impl<W: Copy> Chaining<W> {
     }
 }
 
-/// Messages with the same number of blocks, one per lane. Spare lanes repeat the last message.
+/// A batch of messages with the same number of blocks, to be hashed with one per SIMD lane. Unused
+/// lanes repeat the last message.
 #[derive(Debug)]
 pub(super) struct Run<'a, const LANES: usize> {
     messages: [&'a [Block]; LANES],
     /// The last block of each message, padded.
     last: [Block; LANES],
-    /// The number of blocks in each message before the last one.
+    /// The number of full BLAKE3 blocks that precede each message's padded final block.
     pub(super) whole: usize,
     count: usize,
 }
@@ -150,7 +152,7 @@ impl<'a, const LANES: usize> Run<'a, LANES> {
         })
     }
 
-    /// Block number `at` of each message.
+    /// Returns the BLAKE3 input block with index `at` of each message in the batch.
     #[inline(always)]
     pub(super) fn blocks(&self, at: usize) -> [&Block; LANES] {
         let mut blocks = self.last.each_ref();
@@ -162,7 +164,8 @@ impl<'a, const LANES: usize> Run<'a, LANES> {
         blocks
     }
 
-    /// The number of compressions: one per block, and one for the parent of two chunks.
+    /// Returns the number of BLAKE3 compressions per message: one per block, plus one for the
+    /// parent node if there are two chunks.
     #[inline(always)]
     pub(super) const fn steps(&self) -> usize {
         self.whole + if self.whole < CHUNK_BLOCKS { 1 } else { 2 }
@@ -180,7 +183,8 @@ impl<'a, const LANES: usize> Run<'a, LANES> {
         ((at / CHUNK_BLOCKS) as u32, KEYED_HASH | start | end | root)
     }
 
-    /// Appends the hashes. `chained` has a row for each word and a column for each message.
+    /// Extracts each message's hash from the final chaining values, and appends it to `hashes`.
+    /// `chained` has a row per word and a column per message.
     #[inline(always)]
     pub(super) fn finish(&self, chained: &[[u32; LANES]; 8], hashes: &mut Vec<Hash>) {
         let [a, b, c, d, ..] = chained;
@@ -225,8 +229,8 @@ mod tests {
     use super::*;
     use crate::hash::{hash_one, words};
 
-    /// Tests the kernels that this processor supports, and the portable one with the number of
-    /// lanes that it has on narrower and wider processors.
+    /// Compares the scalar hash with each SIMD kernel that this processor supports, and with the
+    /// portable kernel at 1, 4, 8 and 16 lanes.
     #[test]
     fn every_simd_kernel_matches_the_scalar_hash_for_all_lengths_and_batch_sizes() {
         let bytes: Vec<u8> = (0..LANE_BYTES * 2).map(|at| (at * 7 + at / 251) as u8).collect();

@@ -22,7 +22,7 @@ pub fn node(spread: Spread) -> Node {
     Node::new(Instant::START, config, Box::new(crypto(0)), Boot([0; 12])).expect("valid settings")
 }
 
-/// Seals frames as docs/reference/wire.md says.
+/// Encrypts `frames` into an ad hoc datagram from node 1, as specified in docs/reference/wire.md.
 pub fn sealed(counter: u8, frames: &[u8]) -> Vec<u8> {
     let (mut crypto, mut salt, mut frames) = (crypto(1), [0; 16], frames.to_vec());
     salt[..12].fill(1);

@@ -18,7 +18,8 @@ fn frame(kind: u8, parts: &[&[u8]]) -> Vec<u8> {
     [vec![kind, parts.concat().len() as u8], parts.concat()].concat()
 }
 
-/// Frames of each kind about a stream of node 1, whose packets `signer` signs.
+/// Builds sample ad hoc frames of each kind for a stream of node 1, with packets signed by node
+/// `signer`.
 fn frames(signer: u8) -> Vec<Vec<u8>> {
     let record = [&crypto(1).public_key().0[..], &[1; 12], b"\x01t"].concat();
     let hash = crypto(1).hash(Domain::Line, &record).0;

@@ -11,7 +11,7 @@ use spinglass_core::identity::{Scope, SpiffeId, TrustDomain};
 use spinglass_crypto::SigningKey;
 use spinglass_crypto::certificates::{Authority, Lifetime, parse_chain};
 
-/// Mutations of each file that one test run tries.
+/// The number of random mutations of each fuzz corpus file that one test run tries.
 const MUTATIONS: usize = 5000;
 
 fn corpus() -> PathBuf {

@@ -9,7 +9,7 @@ use std::path::Path;
 use spinglass_core::Prng;
 use spinglass_crypto::{GroupKeys, SigningKey};
 
-/// Mutations of each file that one test run tries.
+/// The number of random mutations of each fuzz corpus file that one test run tries.
 const MUTATIONS: usize = 5000;
 
 #[test]

@@ -16,7 +16,7 @@ use super::{capture, member};
 const LONG: u8 = 0x81;
 const SHORT: u8 = 0x01;
 const STRANGE: u8 = 0x41;
-/// The port of the certified member that begins without the group's key.
+/// The UDP port of the captured member that starts with a certificate but without the group key.
 const NEWCOMER: u16 = 7730;
 
 /// The frame types and datagram counts found in one packet capture.
@@ -28,13 +28,13 @@ struct Found {
     strange: BTreeSet<u8>,
     /// The number of datagrams encrypted under a rotated group key, which the test cannot decrypt.
     later: usize,
-    /// Datagrams of a member that has not got the group's key yet.
+    /// The number of captured datagrams from a member that had not yet received the group key.
     foreign: usize,
     opened: usize,
 }
 
-/// Opens all datagrams of a capture. Each frame must encode back to the bytes that it was read
-/// from: then members of the release would read it, too.
+/// Decrypts the datagrams in a packet capture from an earlier release. Each frame must re-encode to
+/// the same bytes, which shows that the earlier release can read this build's encoding.
 fn open_all(name: &str) -> Found {
     let mut crypto = member("n4");
     let (mut boots, mut found) = (BTreeMap::new(), Found::default());

@@ -19,8 +19,8 @@ fn released(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/released").join(name)
 }
 
-/// Reads a key file of the release. Key files must not be readable by others, which git does not
-/// remember.
+/// Loads a key file of the earlier release's fixtures through a private temporary copy. Key files
+/// must not be readable by others, and git does not preserve that permission.
 fn private<T>(name: &str, load: impl FnOnce(&Path) -> T) -> T {
     use std::os::unix::fs::PermissionsExt as _;
     // Tests may run side by side in one process.

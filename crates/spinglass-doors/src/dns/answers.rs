@@ -26,13 +26,14 @@ pub(super) enum Found {
     Domain,
     /// The name denotes a service, and these are its instances that clients may use.
     Instances(Vec<Arc<Instance>>),
-    /// The addresses of a machine.
+    /// The DNS name resolves to these IP addresses of a machine.
     Addresses(Vec<IpAddr>),
-    /// Nothing: there is no such name.
+    /// The queried DNS name does not exist.
     NoName,
-    /// The name is in another domain.
+    /// The queried DNS name is outside the served domain.
     Foreign,
-    /// The answer is temporarily unknown, as when a region does not answer.
+    /// The DNS name cannot be resolved at the moment, for example because a region does not
+    /// respond.
     Unknown,
 }
 

@@ -19,7 +19,8 @@ pub struct Clients {
     networks: Vec<IpNet>,
     rate: u64,
     window_start: Option<Instant>,
-    /// Queries admitted in this window, by client and in all.
+    /// The number of DNS queries admitted from each client in the current rate-limit window. The
+    /// next field is their total.
     counts: BTreeMap<IpAddr, u64>,
     total: u64,
 }

@@ -96,7 +96,7 @@ struct Resolver {
     random: AtomicU64,
 }
 
-/// Serves every client that reaches the sockets, by UDP and TCP, until the task ends.
+/// Serves DNS over UDP and TCP to any client, until the returned future is dropped.
 pub async fn serve(udp: UdpSocket, tcp: TcpListener, node: Weak<Node>, settings: Settings) {
     serve_agent(udp, tcp, Agent::new(node), settings, None).await;
 }

@@ -25,14 +25,14 @@ pub(super) enum Asked {
         /// Selects only instances in this zone.
         zone: Option<ZonePath>,
     },
-    /// The address of a machine in a zone, or in this region.
+    /// A lookup of a machine's address by name, in the given zone or else in this agent's region.
     Node(String, Option<ZonePath>),
-    /// The address that the name itself encodes.
+    /// A DNS name that directly encodes the IP address to which it resolves.
     Address(IpAddr),
-    /// A name between the domain and others, such as `service`: it has no records, and exists if
-    /// its zone does (RFC 8020).
+    /// An empty non-terminal DNS name, such as `service`: it has no records, and exists if its zone
+    /// does (RFC 8020).
     Between(Option<ZonePath>),
-    /// There is no such name.
+    /// A DNS name that matches no supported form, and so does not exist.
     Nothing,
 }
 

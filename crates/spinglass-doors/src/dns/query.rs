@@ -15,7 +15,7 @@ const OPT: u16 = 41;
 pub(super) const OPT_BYTES: usize = 11;
 const CLASS_IN: u16 = 1;
 const CLASS_ANY: u16 = 255;
-/// The types IXFR, AXFR, MAILB and MAILA.
+/// The unsupported DNS query types: IXFR, AXFR, MAILB and MAILA.
 const UNSUPPORTED_TYPES: std::ops::RangeInclusive<u16> = 251..=254;
 
 /// A DNS response code (RCODE), including the extended code BADVERS.
@@ -30,7 +30,7 @@ pub(super) enum Code {
     BadVers = 16,
 }
 
-/// A client's OPT record.
+/// The EDNS parameters from a DNS query's OPT record.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Edns {
     pub(super) udp_bytes: u16,
@@ -53,7 +53,8 @@ fn word(bytes: &[u8], at: usize) -> Option<u16> {
     Some(u16::from_be_bytes(*bytes.get(at..)?.first_chunk()?))
 }
 
-/// The length of the name at the start of these bytes.
+/// Returns the length of the encoded DNS name at the start of `bytes`, or `None` if it is
+/// malformed.
 fn name_bytes(bytes: &[u8], may_point: bool) -> Option<usize> {
     let mut at = 0;
     while at < NAME_BYTES_MAX {
@@ -85,7 +86,7 @@ impl<'a> Query<'a> {
         Some(query)
     }
 
-    /// Returns the type and class of the only question.
+    /// Parses the sections of a DNS query, and returns the type and class of its single question.
     fn read_sections(&mut self, mut rest: &'a [u8]) -> Option<(u16, u16)> {
         let count = |at| word(self.header, at).map_or(0, usize::from);
         let (questions, others, additional) = (count(4), count(6) + count(8), count(10));

@@ -122,8 +122,8 @@ impl Resolver {
         Found::Instances(plan.owner(partition).map(instance).map(Arc::new).into_iter().collect())
     }
 
-    /// The usable instances in the order in which clients should try them: a greater weight comes
-    /// first more often.
+    /// Returns a service's usable instances in the order in which clients should try them: a random
+    /// order that favours higher weights.
     fn chosen(&self, all: &Instances, tag: Option<&str>) -> Vec<Arc<Instance>> {
         let has_tag = |it: &&Arc<Instance>| tag.is_none_or(|tag| it.service.has_tag(tag));
         let tagged: Vec<_> = all.iter().filter(has_tag).cloned().collect();
@@ -145,7 +145,8 @@ impl Resolver {
     }
 }
 
-/// The answer for a service, given its usable instances and all known ones.
+/// Determines the result of a DNS service lookup from the service's `usable` instances and `all`
+/// its known ones.
 fn conclude(usable: Vec<Arc<Instance>>, all: &Instances, is_partial: bool) -> Found {
     let is_pending = || all.iter().any(|it| it.service.reason == Service::NOT_CHECKED);
     if usable.is_empty() && (is_partial || is_pending()) {
@@ -171,7 +172,8 @@ async fn datacenter(table: &Table, zone: &ZonePath) -> Result<ZonePath, TableErr
     Ok(if zone.depth() == 1 && is_own { region } else { zone.clone() })
 }
 
-/// The addresses of a zone's machines with this name, or else with this host name.
+/// Looks up the addresses of the machines in `zone` whose agent name, or failing that host name, is
+/// `name`.
 async fn machine(table: &Table, name: &str, zone: &ZonePath) -> Result<Found, TableError> {
     let (quoted, length) = (name.replace('\'', "''"), name.chars().count());
     let ends = |column| format!("LOWER(SUBSTR({column}, -{length})) = '{quoted}'");

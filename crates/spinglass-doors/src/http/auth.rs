@@ -47,7 +47,8 @@ impl FromRequestParts<Api> for Authenticated {
     }
 }
 
-/// Compares in constant time, so that the time does not show how much of a token is right.
+/// Compares two API tokens in constant time, so that timing does not reveal how much of a guess is
+/// correct.
 fn is_same(token: &str, given: &str) -> bool {
     let differs = token.bytes().zip(given.bytes()).fold(0, |sum, (a, b)| sum | (a ^ b));
     token.len() == given.len() && differs == 0

@@ -11,7 +11,7 @@ use super::{Api, Problem};
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Selection {
-    /// Selects only addresses that begin with this text.
+    /// Restricts the list of bans to addresses that begin with this prefix.
     #[serde(default)]
     prefix: String,
     limit: Option<usize>,
@@ -22,7 +22,7 @@ pub(super) struct Bans {
     /// Whether the `spinglass guard` process, which bans clients that guess passwords, is connected
     /// to the agent.
     running: bool,
-    /// The number of matches, including those beyond the limit.
+    /// The number of matching bans, including those omitted from the response because of its limit.
     total: usize,
     bans: Vec<BanInfo>,
 }

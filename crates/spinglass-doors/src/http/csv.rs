@@ -10,9 +10,10 @@ use serde_json::Value as Json;
 
 use super::Problem;
 
-/// Makes spreadsheets read UTF-8 instead of the system's code page.
+/// The byte-order mark that starts a CSV response, so that spreadsheets read it as UTF-8 instead of
+/// the system's code page.
 const BYTE_ORDER_MARK: char = '\u{feff}';
-/// Characters that begin a formula, and their full-width forms.
+/// Characters that make a spreadsheet treat a cell as a formula, including their full-width forms.
 const FORMULA_SIGNS: [char; 8] = ['=', '+', '-', '@', '＝', '＋', '－', '＠'];
 /// Characters that a spreadsheet may treat as cell boundaries, despite quoting, if it does not
 /// expect commas as separators.
@@ -38,7 +39,7 @@ pub(super) fn require_complete(truncated: bool, missing: Option<&str>) -> Result
     Err(Problem::new(status, format!("{reason}; partial=true accepts an incomplete result")))
 }
 
-/// A response with a line of column names, and a line for each row.
+/// Builds a CSV response with a header line of column names, and one line per row.
 pub(super) fn response<'a>(
     columns: &[String],
     rows: impl Iterator<Item = impl Iterator<Item = &'a Json>>,
@@ -68,7 +69,8 @@ fn field(value: &Json) -> String {
     }
 }
 
-/// Quotes a text, and puts an apostrophe before each sign that could begin a formula.
+/// Quotes a CSV field, and inserts an apostrophe before each character that could begin a
+/// spreadsheet formula.
 fn quote(text: &str) -> String {
     let (mut out, mut may_begin_cell) = (String::from('"'), true);
     for it in text.chars() {

@@ -32,7 +32,8 @@ pub(super) struct Discovery {
     resource_names: Vec<String>,
 }
 
-/// Answers Envoy's `REST` form of endpoint discovery. The answer comes when something has changed.
+/// Serves Envoy's `REST` endpoint discovery as a long poll, which responds when the endpoints
+/// change.
 pub(super) async fn endpoints(
     State(api): State<Api>,
     asked: Result<Json<Discovery>, JsonRejection>,
@@ -66,7 +67,7 @@ pub(super) async fn assignments(
     Ok(Value::Array(all).to_string())
 }
 
-/// A cluster's endpoints: a group for each region, the nearest first.
+/// Builds an Envoy cluster's load assignment, with its endpoints grouped by region, nearest first.
 fn assignment(name: &str, instances: &[Arc<Instance>]) -> Value {
     let mut groups = BTreeMap::<(usize, String), Vec<Value>>::new();
     for it in instances {

@@ -24,11 +24,11 @@ pub struct Knobs {
 }
 
 impl Knobs {
-    /// The maximum of each setting: a member that never wakes is dead, and if all packets are lost,
-    /// there is nothing to see.
+    /// The maximum of each fault-injection setting. A member that is always paused is simply dead,
+    /// and total packet loss would leave nothing to observe.
     pub const MOST: Self = Self { sleepers: 1.0, asleep: 0.95, loss: 0.5 };
 
-    /// Checks that no setting exceeds its maximum.
+    /// Checks that each fault-injection setting is between 0 and its maximum.
     ///
     /// # Errors
     /// A setting does; the text names it and its maximum.
@@ -53,7 +53,7 @@ impl Knobs {
 pub struct Moment {
     /// Seconds since the experiment began.
     pub at: f64,
-    /// The rate at which the sender should publish.
+    /// The demo experiment's target publish rate, in messages per second.
     pub offered: f64,
     /// The delivery rate of the slowest receiver that is never paused, in messages per second.
     /// `None` if there is no such receiver.
@@ -74,11 +74,11 @@ pub struct Moment {
 pub struct Status {
     /// The number of members in the demo experiment, including the publisher.
     pub members: usize,
-    /// The number of members that are asleep now.
+    /// The number of members that the demo experiment currently subjects to intermittent pauses.
     pub sleepers: usize,
     /// The fault-injection settings that the demo experiment currently uses.
     pub knobs: Knobs,
-    /// The maximum of each setting.
+    /// The maximum allowed value of each fault-injection setting.
     pub most: Knobs,
     /// The measurements of the most recent time intervals, oldest first.
     pub moments: Vec<Moment>,
@@ -88,7 +88,7 @@ pub struct Status {
 /// its settings.
 #[derive(Debug, Clone)]
 pub struct Experiment {
-    /// The experiment's state and results.
+    /// The channel on which the demo experiment reports its state and measurements.
     pub told: watch::Receiver<Status>,
     /// The channel on which the HTTP server sends changed settings to the demo experiment.
     pub knobs: watch::Sender<Knobs>,

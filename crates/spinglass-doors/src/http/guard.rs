@@ -19,10 +19,11 @@ use axum::response::{IntoResponse as _, Response};
 
 use super::problem::Problem;
 
-/// The browser's statement of how the requesting page relates to this server.
+/// The `Sec-Fetch-Site` header, in which a browser states how the requesting page's origin relates
+/// to this server.
 const FETCH_SITE: HeaderName = HeaderName::from_static("sec-fetch-site");
 const RESOURCE_POLICY: HeaderName = HeaderName::from_static("cross-origin-resource-policy");
-/// Paths whose answers have no data of the fleet, and to which other sites may link.
+/// The URL paths of static files. They contain no fleet data, so other sites may link to them.
 const STATIC_PATHS: [&str; 4] = ["/", "/console.css", "/console.js", "/openapi.json"];
 
 /// The address where a proxy serves the console, such as `https://fleet.example.org`, with a path
@@ -83,7 +84,8 @@ impl fmt::Display for Origin {
     }
 }
 
-/// Refuses requests that name a foreign host, and requests from other origins' pages.
+/// Rejects HTTP requests whose `Host` header names an unknown host, or that come from another
+/// origin's web page.
 pub(super) async fn only_known_callers(
     State(proxied): State<std::sync::Arc<[Origin]>>,
     request: Request,
@@ -130,7 +132,7 @@ fn check(path: &str, headers: &HeaderMap, proxied: &[Origin]) -> Result<(), Stri
         .into())
 }
 
-/// The host without its port.
+/// Strips the port, if any, from a `host:port` string.
 fn name_of(host: &str) -> &str {
     match host.rsplit_once(':') {
         Some((name, port)) if port.bytes().all(|byte| byte.is_ascii_digit()) => name,
@@ -145,8 +147,8 @@ fn is_loopback(host: &str) -> bool {
         || bare.parse().is_ok_and(|address: IpAddr| address.is_loopback())
 }
 
-/// Corrects a request's address if a proxy kept the path under which it serves the console, or
-/// added slashes at the start. `None` if the address is right already.
+/// Strips a reverse proxy's path prefix and extra leading slashes from a request URI. Returns
+/// `None` if there is nothing to strip.
 pub(super) fn own_address(uri: &Uri, proxied: &[Origin]) -> Option<Uri> {
     let path = uri.path();
     let below = |origin: &Origin| {

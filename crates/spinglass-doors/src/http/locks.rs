@@ -35,7 +35,7 @@ pub(super) async fn list(
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Options {
-    /// Wait while another caller holds the lock.
+    /// Whether the request waits while another caller holds the lock.
     #[serde(default)]
     wait: bool,
 }
@@ -68,7 +68,7 @@ pub(super) async fn acquire(
 /// Holds a distributed lock for an HTTP client, and releases it when the connection closes.
 struct Holder {
     guard: Option<Guard>,
-    /// A channel whose sender is dropped when the server stops.
+    /// A shutdown signal: the channel's sender is dropped when the HTTP server stops.
     server: watch::Receiver<()>,
 }
 

@@ -127,7 +127,7 @@ struct Reason {
     reason: String,
 }
 
-/// The label for an alarm's kind.
+/// The metric label that holds an alarm's kind.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct AlarmKind {
     kind: &'static str,
@@ -167,7 +167,7 @@ struct GroupTopic {
     topic: String,
 }
 
-/// A gauge's name, its description, and the function that reads it of an ordered group.
+/// The name, help text and accessor of a gauge that is exported per ordered group.
 type GroupGauge = (&'static str, &'static str, fn(&GroupInfo) -> i64);
 
 /// The name, help text and accessor of each gauge that is exported per ordered group.
@@ -283,7 +283,7 @@ struct Zone {
     zone: String,
 }
 
-/// A gauge's name, its description, and the function that reads it of a path.
+/// The name, help text and accessor of a gauge that is exported per network path.
 type PathGauge = (&'static str, &'static str, fn(&PathInfo) -> Option<f64>);
 
 const PATH_GAUGES: [PathGauge; 4] = [

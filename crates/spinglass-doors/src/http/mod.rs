@@ -74,9 +74,10 @@ use refusals::ExplainedErrors;
 /// The HTTP server's limits on the number of connections, and on the time to send a request.
 #[derive(Debug, Clone, Copy)]
 struct Limits {
-    /// Maximum number of connections.
+    /// Maximum number of concurrent HTTP connections.
     connections: usize,
-    /// How long a client may take to send a request, at first and after each answer.
+    /// How long an HTTP client may take to send a request, after connecting and after each
+    /// response.
     request_within: Duration,
 }
 
@@ -88,10 +89,11 @@ const BODY_BYTES_MAX: usize = 1 << 20;
 /// Maximum number of concurrent long-poll requests that wait for a change in service instances.
 const WAITS_MAX: usize = 32;
 
-/// Options of [`serve_agent`]. By default clients may only read.
+/// Options of the HTTP API server, for [`serve_agent`]. By default, clients may only read.
 #[non_exhaustive]
 pub struct Options {
-    /// Whether the agent has seeds: it is then ready only when it has met another agent.
+    /// Whether the agent has seed addresses. If so, it reports ready only after contact with
+    /// another agent.
     pub has_seeds: bool,
     /// The API token that HTTP clients need for write requests. It may be replaced while the server
     /// runs.
@@ -104,7 +106,8 @@ pub struct Options {
     pub dns: Counts,
     /// The demo's fault-injection experiment that the web console displays and controls, if any.
     pub experiment: Option<Experiment>,
-    /// A second listener, for other machines and containers. Every request there needs the token.
+    /// An additional HTTP listener for other machines and containers, on which every request needs
+    /// the API token.
     pub remote: Option<TcpListener>,
 }
 
@@ -143,7 +146,7 @@ struct Api {
     closed: watch::Receiver<()>,
 }
 
-/// Serves the API and the console until the task ends.
+/// Serves the HTTP API and the web console until the returned future is dropped.
 pub async fn serve_agent(listener: TcpListener, agent: Agent, mut options: Options) {
     let (_open, closed) = watch::channel(());
     let remote = options.remote.take();
@@ -230,7 +233,8 @@ pub async fn serve_health(listener: TcpListener, agent: Agent, has_seeds: bool, 
     serve_within(LIMITS, listener, router, Arc::default()).await;
 }
 
-/// The routes for supervisors and Prometheus.
+/// Builds the router for `/healthz`, `/readyz` and `/metrics`, which process supervisors and
+/// Prometheus poll.
 fn health() -> Router<Api> {
     Router::new()
         .route("/healthz", get(read::health))
@@ -250,7 +254,7 @@ async fn serve_within(
     accept(listener, connections, handle).await;
 }
 
-/// Answers one connection's requests.
+/// Serves the HTTP requests on one TCP connection.
 async fn serve_connection(
     stream: TcpStream,
     router: Router,
@@ -323,7 +327,8 @@ mod tests {
 
     use super::*;
 
-    /// With a limit of two, two silent connections keep a third one waiting until they are closed.
+    /// With a limit of two HTTP connections, a third must wait until two idle ones time out and are
+    /// closed.
     #[tokio::test]
     async fn silent_connections_time_out_and_free_their_slots() {
         let limits = Limits { connections: 2, request_within: Duration::from_millis(300) };

@@ -11,7 +11,8 @@ use spinglass_agent::broker::{Broker, BrokerStats, ClientInfo};
 
 use super::{Api, Problem};
 
-/// The number of listed clients: by default, and at most.
+/// The default number of MQTT clients in one listing. `LIMIT_MAX` is the most that a request may
+/// ask for.
 const LIMIT_DEFAULT: usize = 1000;
 const LIMIT_MAX: usize = 10_000;
 
@@ -28,7 +29,8 @@ pub(super) struct Selection {
 pub(super) struct Clients {
     /// Whether the agent serves MQTT.
     running: bool,
-    /// The number of matches, including those beyond the limit.
+    /// The number of matching MQTT clients, including those omitted from the response because of
+    /// its limit.
     total: usize,
     clients: Vec<ClientInfo>,
 }
@@ -46,7 +48,7 @@ pub(super) async fn clients(
     Ok(Json(Clients { running: broker.is_some(), total, clients }))
 }
 
-/// Adds the broker's metrics.
+/// Adds the MQTT broker's metrics to `registry`.
 pub(super) fn register_metrics(registry: &mut Registry, stats: &BrokerStats) {
     let gauges = [
         ("mqtt_agents", "Reachable agents that serve MQTT, including this one", stats.agents),

@@ -16,7 +16,7 @@ use super::sse::{self, SseEvent};
 use super::streams::stream_permit;
 use super::{Api, Problem};
 
-/// Lists the ordered groups that the agent is in.
+/// Lists the totally ordered multicast groups of which this agent is a member.
 pub(super) async fn list(State(api): State<Api>) -> Result<Json<Vec<GroupInfo>>, Problem> {
     Ok(Json(api.agent.ordered_groups()?))
 }

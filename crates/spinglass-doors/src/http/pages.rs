@@ -6,7 +6,7 @@ use axum::response::{IntoResponse, Response};
 const HTML: &str = include_str!("../console/index.html");
 const STYLE: &str = include_str!("../console/console.css");
 const SCRIPT: &str = include_str!("../console/console.js");
-/// The interface's description in OpenAPI's format.
+/// The OpenAPI description of the HTTP API.
 const OPENAPI: &str = include_str!("openapi.json");
 /// The console's Content Security Policy, which allows only its own scripts and styles, and forbids
 /// framing. The hash permits the inline script that redirects `/console` to `/console/` behind a

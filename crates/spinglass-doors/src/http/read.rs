@@ -176,7 +176,7 @@ pub(super) async fn own_zones(State(api): State<Api>) -> Result<Json<Vec<ZoneInf
     Ok(Json(api.agent.zones(None).await?))
 }
 
-/// Selects a row of a zone. Without `of` the answer has all rows.
+/// Query parameters that select one row of a zone's table. Without `of`, the response has all rows.
 #[derive(Debug, Deserialize)]
 pub(super) struct OfRow {
     #[serde(default)]
@@ -243,7 +243,7 @@ pub(super) async fn query(
     Ok(csv::response(columns, rows))
 }
 
-/// Selects the zone whose functions are listed.
+/// Query parameters that select the zone whose summary functions are listed.
 #[derive(Debug, Deserialize)]
 pub(super) struct OfZone {
     #[serde(default)]
@@ -274,7 +274,7 @@ pub(super) async fn explain(
     Ok(Json(api.agent.explain_summary(&zone, &sql).await?))
 }
 
-/// Selects the events since a time.
+/// Query parameters that restrict the agent's history to the events since a given time.
 #[derive(Debug, Deserialize)]
 pub(super) struct Since {
     #[serde(default)]

@@ -163,7 +163,7 @@ fn answer(status: StatusCode, received: &[u8]) -> Vec<u8> {
     .into_bytes()
 }
 
-/// Explains why a request can't be read.
+/// Returns an explanation of why the `received` HTTP request could not be parsed.
 fn why(status: StatusCode, received: &[u8]) -> String {
     match status {
         StatusCode::URI_TOO_LONG => return "the address is too long".into(),

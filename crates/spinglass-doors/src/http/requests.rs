@@ -64,7 +64,7 @@ pub(super) async fn request(
     Ok((headers, reply.payload).into_response())
 }
 
-/// JSON in printable ASCII, for a header.
+/// Serializes JSON with everything but printable ASCII escaped, for use in an HTTP header.
 fn ascii_json(value: &Value) -> String {
     let escape = |unit: u16| match u8::try_from(unit) {
         Ok(byte @ b' '..=b'~') => char::from(byte).to_string(),

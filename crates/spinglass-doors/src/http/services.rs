@@ -47,7 +47,8 @@ pub(super) struct Selected {
     /// If set, lists all instances in this zone, instead of only those that local clients should
     /// use.
     zone: Option<String>,
-    /// The version that the client has: the last answer's `ETag`.
+    /// The version of the instance list that the client already has: the `ETag` of its last
+    /// response.
     after: Option<String>,
     /// How many seconds to wait for the instance list's version to differ from `after`.
     #[serde(default)]
@@ -164,7 +165,7 @@ pub(super) async fn put(
     Ok(Json(api.agent.add_service(&caller, &name, declaration).await?))
 }
 
-/// Selects one of several instances on this machine.
+/// Query parameters that select, by port, one of a service's instances on this machine.
 #[derive(Debug, Deserialize)]
 pub(super) struct Which {
     port: Option<u16>,

@@ -42,12 +42,13 @@ impl SseEvent {
         Self(format!("event: {kind}\n{}", Self::message(data).0))
     }
 
-    /// A block without data. Clients dispatch no event for it, but remember its id.
+    /// Creates a server-sent event block without data. Clients dispatch no event for it, but
+    /// remember its id.
     pub(super) const fn empty() -> Self {
         Self(String::new())
     }
 
-    /// Adds an id. The id is empty if it would contain a character that ends its line.
+    /// Sets the server-sent event's id. An id that contains a line break or NUL is sent as empty.
     pub(super) fn with_id(self, id: &str) -> Self {
         let id = if id.contains(['\n', '\r', '\0']) { "" } else { id };
         Self(format!("{}id: {id}\n", self.0))

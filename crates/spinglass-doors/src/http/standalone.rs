@@ -18,18 +18,20 @@ use crate::dns::Counts;
 
 /// The configuration of the HTTP API server, for programs that embed a node without an `Agent`.
 pub struct Settings {
-    /// Whether the agent has seeds: it is then ready only when it has met another agent.
+    /// Whether the agent has seed addresses. If so, it reports ready only after contact with
+    /// another agent.
     pub has_seeds: bool,
     /// The API token that HTTP clients need for write requests. It may be replaced while the server
     /// runs.
     pub token: watch::Receiver<Option<String>>,
     /// Whether unauthenticated write requests are allowed when no token is configured.
     pub is_open: bool,
-    /// Called with the name of each attribute that a client sets.
+    /// A callback that receives the name of each attribute that an HTTP client sets in the agent's
+    /// row.
     pub claims: Claims,
     /// The demo's fault-injection experiment that the web console displays and controls, if any.
     pub experiment: Option<Experiment>,
-    /// The fleet's store, if it is served.
+    /// The fleet's key-value store to expose over HTTP, if any.
     pub store: Option<Store>,
     /// The registry of this agent's own service instances, or `None` if it may not register any.
     pub keeper: Option<Registry>,
@@ -80,7 +82,8 @@ pub async fn serve_recorded(
     tokio::join!(serve_agent(listener, agent.clone(), options), agent.record_history());
 }
 
-/// Like [`serve_health`], for a program that has a node but no `Agent`.
+/// Serves only the health and metrics endpoints, like [`serve_health`], for a program that has a
+/// node but no `Agent`.
 pub async fn serve_metrics(listener: TcpListener, node: Weak<Node>, has_seeds: bool, dns: Counts) {
     serve_health(listener, Agent::new(node), has_seeds, dns).await;
 }

@@ -27,7 +27,7 @@ fn write_problem(error: Error) -> Problem {
     }
 }
 
-/// The query of a route that has no parameters.
+/// An empty set of URL query parameters, which makes a route reject any that are given.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct NoParameters {}
@@ -60,7 +60,7 @@ pub(super) struct Selected {
     from: Option<u64>,
 }
 
-/// Lists keys, or streams their changes.
+/// Lists the key-value store's keys with a prefix or, with `watch=true`, streams their changes.
 pub(super) async fn list(
     State(api): State<Api>,
     selected: Result<Query<Selected>, QueryRejection>,

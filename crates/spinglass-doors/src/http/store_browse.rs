@@ -10,9 +10,9 @@ use spinglass_agent::types::EntryInfo;
 use super::store::NoParameters;
 use super::{Api, Problem};
 
-/// Maximum number of keys in a page.
+/// Maximum number of keys in one page of a key-value store listing.
 const PAGE_KEYS: usize = 200;
-/// Maximum number of bytes of each value in a page.
+/// Maximum number of bytes shown of each value in a paged listing of the key-value store.
 const PREVIEW_BYTES: usize = 128;
 
 /// The response body of `/v1/store`: the key-value store's availability and fault tolerance.
@@ -20,7 +20,8 @@ const PREVIEW_BYTES: usize = 128;
 pub(super) struct Status {
     availability: &'static str,
     detail: String,
-    /// Whether this agent has a replica, so that a listing needs no transfer.
+    /// Whether this agent holds a replica of the key-value store, and so can list keys without
+    /// fetching them from other agents.
     replica: bool,
     keepers: usize,
     tolerated_failures: usize,
@@ -40,7 +41,7 @@ pub(super) async fn status(
     }))
 }
 
-/// Selects a page of keys.
+/// Query parameters that select one page of the key-value store's keys.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub(super) struct Selection {
@@ -52,21 +53,21 @@ pub(super) struct Selection {
     internal: bool,
 }
 
-/// The response of `/v1/store/keys`.
+/// The response body of `/v1/store/keys`: one page of keys, with previews of their values.
 #[derive(Debug, Default, Serialize)]
 pub(super) struct Page {
     keys: Vec<Preview>,
-    /// The number of keys in all pages.
+    /// The total number of matching keys, across all pages of the listing.
     total: usize,
     more: bool,
 }
 
-/// A key with the start of its value.
+/// An entry of the key-value store, with its value truncated for a listing.
 #[derive(Debug, Serialize)]
 struct Preview {
     #[serde(flatten)]
     entry: EntryInfo,
-    /// The size of the whole value.
+    /// The size of the key's value before truncation, in bytes.
     bytes: usize,
 }
 

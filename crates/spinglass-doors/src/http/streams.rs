@@ -27,7 +27,7 @@ use super::{Api, Problem};
 /// Maximum number of concurrent long-lived HTTP responses, such as event streams and WebSocket
 /// connections.
 pub(super) const STREAMS_MAX: usize = 48;
-/// Minimum interval between two events about changes of the table.
+/// Minimum interval between two server-sent events that report changes of the membership table.
 const CHANGES_EVERY: Duration = Duration::from_millis(500);
 
 /// Reserves one of the slots for long-lived HTTP responses, or fails with 429 if all are taken.
@@ -156,7 +156,8 @@ fn of_event(event: &Event) -> Option<SseEvent> {
     })
 }
 
-/// Describes the messages that an event reports as missed. `None` for other events.
+/// Formats the amount lost in a subscription's lag or gap event, such as `3 messages`. Returns
+/// `None` for other events.
 pub(super) fn missed(event: &Event) -> Option<String> {
     match event {
         Event::Lagged(lagged) => Some(format!("{} messages", lagged.messages)),

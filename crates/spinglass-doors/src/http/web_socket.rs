@@ -49,7 +49,7 @@ const REASON_BYTES_MAX: usize = 123;
 /// tolerated, since the ping may be queued behind them.
 const BACKLOG_BYTES: usize = 64 << 10;
 
-/// The timing of pings, and the limit after which a connection is closed.
+/// The ping interval and inactivity timeout of a WebSocket connection.
 #[derive(Debug, Clone, Copy)]
 struct Timeouts {
     /// The time between two pings. Proxies close quiet connections: nginx after 60 s.
@@ -107,12 +107,13 @@ pub(super) async fn web_socket(
     Ok((StatusCode::SWITCHING_PROTOCOLS, headers).into_response())
 }
 
-/// The format of messages to the client.
+/// The format in which a topic's messages are sent to a WebSocket client.
 #[derive(Debug)]
 enum Form {
     /// Each WebSocket frame contains only the message's payload.
     Plain,
-    /// An object with the payload, the sender, the headers and this topic.
+    /// Each WebSocket frame is a JSON object with the message's payload, sender and headers, and
+    /// the given topic.
     Json(String),
 }
 
@@ -154,11 +155,12 @@ impl Shared {
     }
 }
 
-/// The code and the reason in a connection's last frame.
+/// The status code and reason of a WebSocket close frame.
 #[derive(Debug)]
 struct Closing(CloseCode, String);
 
-/// Sends events and publishes the client's messages, until either side ends the connection.
+/// Sends a subscription's events to a WebSocket client, and publishes the client's messages, until
+/// either side closes the connection.
 async fn serve_connection<S>(
     socket: WebSocketStream<S>,
     (events, form): (BoxStream<'_, Event>, Form),
@@ -185,7 +187,8 @@ async fn serve_connection<S>(
     let _late = timeout(Duration::from_secs(1), good_bye).await;
 }
 
-/// Sends messages, and pings in between. Ends when nothing more can be written.
+/// Writes a subscription's messages and periodic pings to a WebSocket, until nothing more can be
+/// written.
 async fn write_frames<S>(
     sink: &mut SplitSink<WebSocketStream<S>, Message>,
     (events, form): (BoxStream<'_, Event>, Form),

@@ -99,7 +99,7 @@ pub(super) fn draft(message: Bytes, given: &HeaderMap) -> Result<Draft, Problem>
     Ok(draft)
 }
 
-/// Publishes the request's body, which may be any bytes.
+/// Publishes the HTTP request's body, which may be arbitrary bytes, as a message on a topic.
 pub(super) async fn publish(
     State(api): State<Api>,
     Authenticated(caller): Authenticated,

@@ -11,7 +11,7 @@ use super::packet::Reason::NotAuthorized;
 use super::users::{Proof, User, Users};
 use super::workers::Workers;
 
-/// The conditions under which clients may connect.
+/// The MQTT server's access settings: its user accounts and TLS requirements.
 #[derive(Debug, Clone, Default)]
 #[non_exhaustive]
 pub struct Access {
@@ -28,7 +28,7 @@ pub struct Access {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Encryption {
-    /// The transports that [`Access`] allows.
+    /// The listener accepts plaintext, TLS or both, as the server's [`Access`] settings allow.
     #[default]
     AsConfigured,
     /// Only connections without TLS.
@@ -99,7 +99,7 @@ impl Grant {
         Ok(grant)
     }
 
-    /// The user's name and rights.
+    /// Returns the MQTT client's user name and rights. A client without a user has all rights.
     pub(super) fn identity(&self) -> (Option<String>, Rights) {
         match &self.user {
             Some((user, _)) => (Some(user.name.clone()), user.rights.clone()),

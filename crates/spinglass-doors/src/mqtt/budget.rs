@@ -57,7 +57,8 @@ pub(super) struct Account {
 }
 
 impl Account {
-    /// Whether the connection may read beyond [`FREE_BYTES`] now. Evicts others to make room.
+    /// Whether the shared receive-memory budget lets this MQTT connection buffer more than
+    /// [`FREE_BYTES`] now. May evict other connections to make room.
     pub(super) fn may_grow(&self, now: Instant) -> bool {
         let ledger = &mut *self.budget.lock();
         while ledger.total >= BYTES_MAX
@@ -74,7 +75,8 @@ impl Account {
         true
     }
 
-    /// Records the bytes that the connection holds. Returns false if it was evicted.
+    /// Charges this MQTT connection's buffered bytes to the shared memory budget. Returns `false`
+    /// if the connection was evicted.
     pub(super) fn charge(&mut self, bytes: usize, now: Instant, waker: &Waker) -> bool {
         if bytes < FREE_BYTES {
             self.release();

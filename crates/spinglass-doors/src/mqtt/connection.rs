@@ -30,7 +30,7 @@ const REPLY_BYTES_MAX: usize = 8 << 10;
 /// How long a closing connection waits for the broker in order to send its last acknowledgements.
 const LAST_COMMIT_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// A connection after its CONNACK.
+/// An established MQTT client connection, whose CONNECT has been accepted.
 pub(super) struct Connection {
     transport: Transport,
     input: Input,
@@ -71,7 +71,8 @@ impl Connection {
         }
     }
 
-    /// Serves the client to the end. Rare steps are boxed, to keep an idle connection's task small.
+    /// Serves the MQTT client until its connection ends. Rarely used futures are boxed, to keep an
+    /// idle connection's task small.
     pub(super) async fn run(mut self: Box<Self>, mut grant: Grant) {
         let Err(end) = self.serve(&mut grant).await;
         Box::pin(self.close(end)).await;

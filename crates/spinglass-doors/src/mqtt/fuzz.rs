@@ -7,7 +7,7 @@ use super::packet::{
 };
 use super::transport::Frames;
 
-/// Reads `bytes` as packets of both versions, and as WebSocket frames.
+/// Fuzz target: parses `bytes` as MQTT 3.1.1 packets, as MQTT 5 packets, and as WebSocket frames.
 ///
 /// # Panics
 /// A message changes when it is encoded and decoded, or frames depend on how they are split.

@@ -9,18 +9,19 @@ use spinglass_agent::broker::{Client, Message, Refusal};
 use super::packet::{Encoder, Fault, Packet, Reason, Subscribe, Version, kind};
 use super::{End, Server};
 
-/// The longest topic that an alias stores. The broker accepts no longer one.
+/// Maximum length, in bytes, of a topic stored under an MQTT topic alias. The broker accepts no
+/// longer topics.
 const ALIASED_BYTES_MAX: usize = 255;
 /// The number of a SUBSCRIBE packet's topic filters that are handled before yielding to other
 /// tasks, since each may search the retained messages.
 const FILTERS_PER_TURN: usize = 16;
 
-/// The protocol state of one connection.
+/// The MQTT protocol state of one client connection.
 pub(super) struct Handler {
     pub(super) server: Arc<Server>,
     pub(super) client: Client,
     pub(super) encoder: Encoder,
-    /// Replies that have not been passed to the transport.
+    /// Encoded MQTT replies that have not yet been passed to the transport for sending.
     pub(super) replies: Vec<u8>,
     address: SocketAddr,
     aliases: BTreeMap<u16, Arc<str>>,

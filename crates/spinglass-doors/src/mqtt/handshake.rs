@@ -27,7 +27,8 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum size of an MQTT CONNECT packet, in bytes: enough for the largest will message.
 const CONNECT_BYTES_MAX: usize = 80 << 10;
 
-/// Admits a client, or refuses it and closes its connection.
+/// Performs the handshake with a new MQTT client. If the client is refused, closes the socket and
+/// returns `None`.
 pub(super) async fn run(
     server: Arc<Server>,
     stream: TcpStream,

@@ -17,7 +17,7 @@ const PAUSE: Duration = Duration::from_millis(250);
 /// Bytes that are received, but not handled yet.
 pub(super) struct Input {
     bytes: Vec<u8>,
-    /// The offset of the next packet.
+    /// The offset of the next unhandled MQTT packet in the receive buffer.
     start: usize,
     packet_bytes_max: usize,
     account: Account,

@@ -49,18 +49,18 @@ pub use self::users::{InvalidUsers, Users};
 use self::workers::Workers;
 use crate::http::Origin;
 
-/// The default of [`Options::connections_max`].
+/// The default limit on concurrently connected MQTT clients ([`Options::connections_max`]).
 pub const CONNECTIONS_MAX: usize = 20_000;
-/// The default of [`Options::handshakes_max`].
+/// The default limit on concurrent MQTT handshakes ([`Options::handshakes_max`]).
 pub const HANDSHAKES_MAX: usize = 1024;
-/// The kind of the alarm about the connection limit.
+/// The name of the alarm raised when MQTT clients are refused at the connection limit.
 const FULL_ALARM: &str = "mqtt_connections";
 /// How long the connection limit alarm stays active after the last refusal.
 const FULL_ALARM_TIME: Duration = Duration::from_secs(60);
 /// How long a stopping server waits for its connections to close.
 const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Settings of [`serve`].
+/// The MQTT server's access settings and connection limits, for [`serve`].
 #[derive(Debug)]
 #[non_exhaustive]
 pub struct Options {
@@ -101,8 +101,8 @@ pub async fn serve(
     serve_all(async { vec![(listener, Encryption::AsConfigured)] }, agent, options, stop).await;
 }
 
-/// Like [`serve`], on several listeners. They are awaited once the broker is ready, so that a load
-/// balancer's TCP check need not pass before.
+/// Serves MQTT like [`serve`], but on several listeners. The `listeners` future is awaited only
+/// once the broker is ready, so that a load balancer's TCP check can fail until then.
 pub async fn serve_all(
     listeners: impl Future<Output = Vec<(TcpListener, Encryption)>>,
     agent: Agent,
@@ -130,7 +130,7 @@ pub async fn serve_all(
         timeout(CLOSE_TIMEOUT, async { while connections.join_next().await.is_some() {} }).await;
 }
 
-/// The state that connections share.
+/// The state shared by all connections of an MQTT server.
 struct Server {
     broker: Broker,
     options: Options,

@@ -12,10 +12,11 @@ use toml::Spanned;
 
 use super::password::PasswordHash;
 
-/// The longest user name.
+/// Maximum length of an MQTT user name, in bytes.
 const NAME_BYTES_MAX: usize = 255;
 
-/// A mistake in a file of users. It does not quote the line, which may hold a password.
+/// An error in the MQTT users file. It does not quote the offending line, which may hold a
+/// password.
 #[derive(Debug, thiserror::Error)]
 #[error("line {line}: {message}")]
 pub struct InvalidUsers {
@@ -51,7 +52,7 @@ struct Entry {
     max_retained_bytes: Option<usize>,
 }
 
-/// The place of a mistake in the file, and its description.
+/// The byte range and description of an error in the MQTT users file.
 type Mistake = (Range<usize>, String);
 
 impl Entry {

@@ -7,7 +7,7 @@ use tokio::sync::Semaphore;
 
 use super::packet::Fault;
 
-/// The most jobs that run at a time.
+/// Maximum number of cryptographic jobs for MQTT handshakes that run concurrently.
 const JOBS_MAX: usize = 2;
 
 /// Runs the cryptography of handshakes on blocking threads, in order of arrival. The limit on

@@ -15,20 +15,22 @@ use super::form::{self, First};
 
 /// Maximum size of a client's message: a statement and its parameters.
 pub(super) const MESSAGE_BYTES_MAX: usize = 1 << 20;
-/// Maximum size of a client's first message.
+/// Maximum size of a PostgreSQL client's startup message, in bytes.
 const STARTUP_BYTES_MAX: usize = 10_000;
 /// The number of bytes to read at a time.
 const READ_BYTES: usize = 8 << 10;
 /// The write timeout: how long a client may leave pending output unread before the write fails.
 const TAKEN_WITHIN: Duration = Duration::from_secs(30);
 
-/// The bytes that were read and not yet passed on: complete messages, then an incomplete one.
+/// A buffer of a SQL client's input that awaits the protocol decoder: complete messages, possibly
+/// followed by a partial one.
 #[derive(Debug, Default)]
 struct Messages {
     bytes: BytesMut,
-    /// The number of bytes in complete and well-formed messages.
+    /// The number of buffered bytes that belong to complete, validated messages.
     whole: usize,
-    /// Whether the startup message has come: later messages begin with a type.
+    /// Whether the PostgreSQL startup message has arrived, after which every message begins with a
+    /// type byte.
     has_begun: bool,
     /// Whether the first authentication message has arrived. The format of later ones depends on
     /// the authentication mechanism.

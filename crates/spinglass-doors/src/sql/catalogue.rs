@@ -10,13 +10,14 @@ use super::functions::{DATABASE, SCHEMA, SERVER_VERSION};
 use super::live::{Shape, Source};
 use super::types::typed;
 
-/// The first OID that is not PostgreSQL's own.
+/// The first OID for user-defined objects. PostgreSQL reserves the lower ones.
 const FIRST_OID: i64 = 16_384;
 const PUBLIC_OID: i64 = 2200;
 const CATALOG_OID: i64 = 11;
 const INFORMATION_OID: i64 = 13_000;
 const OWNER_OID: i64 = 10;
-/// The OID of `array_recv`. Other receive functions add the OID of their type to it.
+/// The OID of `array_recv` in the emulated PostgreSQL catalogue. Every other receive function's OID
+/// is this plus the OID of its type.
 const RECEIVE_OID: i64 = 8000;
 
 /// Types that clients may look up: name, OID, size in bytes (-1 if it varies), category, OID of the
@@ -67,7 +68,7 @@ const LONG_NAMES: [(&str, &str); 13] = [
     ("time", "time without time zone"),
     ("timetz", "time with time zone"),
 ];
-/// Settings that clients read, with their values if no client has set them.
+/// The names and default values of the PostgreSQL settings that this server emulates.
 const SETTINGS: [(&str, &str); 57] = [
     ("application_name", ""),
     ("array_nulls", "on"),
@@ -128,7 +129,7 @@ const SETTINGS: [(&str, &str); 57] = [
     ("xmloption", "content"),
 ];
 
-/// Tables of the catalogue that have rows, with their columns.
+/// The names and column definitions of the emulated PostgreSQL catalogue tables that contain rows.
 const FILLED: [(&str, &str); 21] = [
     ("pg_catalog.pg_namespace", "oid OID, nspname NAME, nspowner OID, nspacl TEXT"),
     (
@@ -435,7 +436,7 @@ fn tables() -> impl Iterator<Item = (&'static str, &'static str)> {
     FILLED.into_iter().chain(EMPTY)
 }
 
-/// Creates the catalogue's tables.
+/// Creates the emulated PostgreSQL catalogue tables in a SQLite connection.
 pub(super) fn create(connection: &Connection) -> Result<()> {
     let mut text = String::new();
     for (name, columns) in FILLED {

@@ -35,7 +35,8 @@ pub(super) enum Change {
     Keys(Vec<KeyChange>),
 }
 
-/// Attributes of the agent's own row, as set by a transaction.
+/// The uncommitted attribute values that a transaction has set in this agent's membership table
+/// row.
 pub(super) type Own = BTreeMap<String, Value>;
 
 /// A transaction's changes, in order.

@@ -28,7 +28,7 @@ use super::{Access, Server};
 /// How long a client may take to log in.
 const LOGIN_WITHIN: Duration = Duration::from_secs(10);
 
-/// Serves a client until it leaves.
+/// Logs a SQL client in, and serves it until it disconnects.
 ///
 /// # Errors
 /// The connection broke.

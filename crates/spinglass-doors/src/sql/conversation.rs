@@ -31,7 +31,8 @@ use super::types::{self, fields};
 /// The most bytes in a statement's text.
 const STATEMENT_BYTES_MAX: usize = 64 << 10;
 
-/// Settings of which the client is notified when they change. Some clients use them to read times.
+/// The session settings whose changes are reported to the SQL client. Some clients need them to
+/// parse timestamps.
 const REPORTED: [&str; 6] = [
     "application_name",
     "client_encoding",
@@ -164,7 +165,7 @@ impl Conversation {
         Ok(self.be_ready().await?)
     }
 
-    /// Sends the warnings and notices that belong to the answer.
+    /// Sends the session's pending warnings and notices to the SQL client.
     pub(super) async fn remark(&mut self) -> io::Result<()> {
         for remark in self.session.remarks.drain(..) {
             self.socket.feed(remark.into()).await?;

@@ -46,7 +46,7 @@ pub(super) use vtab::Configured;
 
 /// Maximum number of statements that run at a time.
 const STATEMENTS_MAX: usize = 4;
-/// Maximum number of bytes in a statement's rows.
+/// Maximum total size of one SQL statement's result rows, in bytes.
 const RESULT_BYTES_MAX: usize = 16 << 20;
 /// Maximum number of bytes in result rows that wait to be sent, across all clients.
 /// `KEPT_BYTES_MAX` is the limit for cursors.
@@ -72,7 +72,8 @@ const OPERATIONS_PER_CHECK: i32 = 2000;
 const NICE: i32 = 10;
 /// Maximum memory of SQLite, in bytes.
 const HEAP_BYTES_MAX: usize = 64 << 20;
-/// SQLite's limits: lengths in bytes, the rest as SQLite counts them.
+/// The run-time limits set on each SQLite connection. Lengths are in bytes, and the others in
+/// SQLite's own units.
 const LIMITS: [(Limit, i32); 9] = [
     (Limit::SQLITE_LIMIT_LENGTH, 1 << 20),
     (Limit::SQLITE_LIMIT_SQL_LENGTH, 1 << 20),
@@ -96,7 +97,8 @@ pub(super) struct Job {
     pub(super) parameters: Vec<Cell>,
     /// Whether the user has write permission.
     pub(super) may_change: bool,
-    /// Whether only the columns are needed, not the rows.
+    /// Whether the statement is only being described, so that its result columns are needed but not
+    /// its rows.
     pub(super) describes: bool,
     /// The statement stops after this many rows.
     pub(super) rows_max: usize,
@@ -120,7 +122,7 @@ pub(super) struct Outcome {
     pub(super) changes: Vec<Change>,
     /// Settings that the statement changes.
     pub(super) configured: Vec<Configured>,
-    /// The permit for the memory of the rows, released with them.
+    /// The semaphore permit that reserves memory for the result rows until they are dropped.
     pub(super) capacity: Option<OwnedSemaphorePermit>,
 }
 
@@ -138,7 +140,7 @@ impl Outcome {
 pub(super) struct Engine {
     live: Arc<Live>,
     idle: Mutex<Vec<Worker>>,
-    /// Whether connections stay open for later statements.
+    /// Whether SQLite connections are pooled for reuse by later statements.
     is_pooled: bool,
     capacity: Arc<Semaphore>,
     sent: Arc<Semaphore>,
@@ -164,12 +166,14 @@ impl Engine {
         Self { live, idle: Mutex::default(), is_pooled: true, capacity, sent, kept }
     }
 
-    /// Closes each connection after its statement, so that an idle engine holds none.
+    /// Disables pooling, so that each SQLite connection is closed after its statement and an idle
+    /// engine holds none.
     pub(super) fn without_pool(self) -> Self {
         Self { is_pooled: false, ..self }
     }
 
-    /// The columns that a statement may name, among the tables that are known so far.
+    /// Returns the columns that a SQL statement can refer to, based on the cached table
+    /// definitions.
     pub(super) fn columns_of(&self, statement: &[Token]) -> Columns {
         Columns::of(statement, &self.live.known_shapes())
     }
@@ -242,7 +246,8 @@ fn give_way() {
 struct Worker {
     connection: Connection,
     desk: Arc<Desk>,
-    /// The tables that all statements share. The catalogue lists these.
+    /// The table definitions common to all statements, which the emulated PostgreSQL catalogue
+    /// lists.
     shared: Arc<Vec<Shape>>,
     /// The tables created in this connection: the shared ones, plus any extra columns that the last
     /// statement needed.
@@ -566,7 +571,7 @@ fn check_nesting(statement: &[Token]) -> Result<(), PgError> {
     Ok(())
 }
 
-/// Whether a statement asks which tables exist, not what they contain.
+/// Whether a statement queries the PostgreSQL catalogue (`pg_*` or `information_schema`).
 fn is_about_catalogue(statement: &[Token]) -> bool {
     let catalogue = |pair: &[Token]| {
         let [token, next] = pair else { return false };
@@ -578,7 +583,8 @@ fn is_about_catalogue(statement: &[Token]) -> bool {
     last || statement.windows(2).any(catalogue)
 }
 
-/// Whether SQLite or the catalogue lacks something that the statement uses.
+/// Whether an error may mean that the statement uses something that SQLite or the emulated
+/// catalogue lacks. Interruptions and size errors do not.
 fn is_unknown(error: &rusqlite::Error) -> bool {
     !matches!(error.sqlite_error_code(), Some(ErrorCode::OperationInterrupted | ErrorCode::TooBig))
 }

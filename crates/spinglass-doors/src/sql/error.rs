@@ -11,7 +11,8 @@ use super::catalogue::type_name;
 
 /// Maximum characters of a client's text that an error quotes.
 const TEXT_LETTERS_MAX: usize = 100;
-/// Marks a table whose source is unavailable. SQLite passes on only the text of a table's error.
+/// The error message prefix that marks a virtual table's data source as unavailable. It is needed
+/// because SQLite passes on only an error's text.
 const UNAVAILABLE: &str = "the table is unavailable: ";
 
 /// Formats an agent error for a virtual table to return to SQLite. Outages and timeouts get the
@@ -117,7 +118,7 @@ impl From<Remark> for PgWireBackendMessage {
     }
 }
 
-/// An error with its code, as PostgreSQL's appendix A lists them.
+/// An error for a SQL client, with a SQLSTATE code from appendix A of the PostgreSQL manual.
 #[derive(Debug, Clone, thiserror::Error)]
 #[error("{message}")]
 pub(super) struct PgError {

@@ -29,7 +29,7 @@ use super::types::{fields, guessed, list, parameter};
 
 /// The maximum length of the name of a prepared statement or a portal, in bytes.
 const NAME_BYTES_MAX: usize = 1024;
-/// The type of a `Sync` message.
+/// The type byte of the PostgreSQL protocol's `Sync` message.
 const SYNC: u8 = b'S';
 
 impl Conversation {
@@ -308,8 +308,8 @@ fn read(
     }
 }
 
-/// Reads format codes. Without a code all values are texts, and a single code applies to all
-/// values.
+/// Interprets a PostgreSQL client's text or binary format codes. No code means text for all values,
+/// and a single code applies to all.
 fn formats(codes: Vec<i16>) -> Format {
     match codes[..] {
         [] => Format::UnifiedText,

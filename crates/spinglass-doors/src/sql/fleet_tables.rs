@@ -14,8 +14,8 @@ use super::keys::TABLE;
 use super::live::{Condition, Shape, Source};
 use super::types::{Holds, cell};
 
-/// The index of `kv.value`. Like the two name columns below, it is costly, so it is filled only if
-/// the statement uses it.
+/// The column index of `value` in the `kv` table. Like the name columns declared next, it is
+/// costly, so it is filled only if the statement uses it.
 const VALUE: usize = 1;
 const HOLDER_NAME: usize = 4;
 const SEQUENCER_NAME: usize = 8;
@@ -40,7 +40,8 @@ pub(super) enum FleetTable {
     Items,
 }
 
-/// The names and columns of the fleet tables.
+/// Returns the definitions of the SQL tables for fleet state other than membership, such as keys
+/// and locks.
 pub(super) fn shapes() -> Vec<Shape> {
     let shape = |name: &str, source, columns: &[(&str, Holds)]| {
         let columns = columns.iter().map(|(name, holds)| ((*name).to_owned(), *holds)).collect();

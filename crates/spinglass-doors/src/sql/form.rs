@@ -3,8 +3,8 @@
 //! `pgwire` trusts the lengths and counts inside messages, and panics if they lead beyond the
 //! message. So no such message may reach it.
 
-/// The code that a cancel request carries in place of the protocol version. The two codes below
-/// request encryption.
+/// The code that a PostgreSQL cancel request carries in place of the protocol version. The next two
+/// constants are the codes of encryption requests.
 const CANCEL: u32 = 80_877_102;
 const TLS: u32 = 80_877_103;
 const KERBEROS: u32 = 80_877_104;

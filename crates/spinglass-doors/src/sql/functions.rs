@@ -31,7 +31,8 @@ const REGEX_BYTES_MAX: usize = 1 << 18;
 pub(super) const DATABASE: &str = "spinglass";
 pub(super) const SCHEMA: &str = "public";
 
-/// The most changes that the functions of one statement add to its transaction.
+/// Maximum number of writes that SQL functions such as `pg_notify` may add to the transaction in
+/// one statement.
 const CHANGES_MAX: usize = 10_000;
 
 /// Functions that return a constant text or NULL, whatever their arguments.

@@ -107,7 +107,7 @@ const SAME: [&str; 13] = [
     "nullif",
     "sum",
 ];
-/// Types that may precede a text, as in `date '2026-11-28'`.
+/// The type names that may prefix a string literal, as in `date '2026-11-28'`.
 const BEFORE_TEXTS: [&str; 5] = ["date", "interval", "time", "timestamp", "timestamptz"];
 /// Keywords and operators whose result is a boolean.
 const TRUTHS: [&str; 24] = [
@@ -265,7 +265,7 @@ fn items(statement: &[Token]) -> Vec<&[Token]> {
     items
 }
 
-/// Tokens outside all parentheses and CASEs.
+/// Iterates over the SQL tokens outside all parentheses and `CASE` expressions, with their indices.
 fn at_depth_0(tokens: &[Token]) -> impl DoubleEndedIterator<Item = (usize, &Token)> {
     let mut depth = 0_usize;
     let outside: Vec<(usize, &Token)> = tokens
@@ -586,7 +586,7 @@ pub(super) fn number(parameter: &Token) -> Option<usize> {
     number.parse::<usize>().ok()?.checked_sub(1)
 }
 
-/// The type that [`note_types`] has written into a parameter.
+/// Returns the declared type that [`note_types`] appended to a parameter token, as in `$1::int4`.
 fn noted(parameter: &Token) -> Option<Type> {
     named(&[Token::word(parameter.text.split_once("::")?.1)])
 }

@@ -8,8 +8,8 @@ pub(super) enum Kind {
     Word,
     /// A name in double quotes, which are part of the token.
     Quoted,
-    /// A text in single quotes, in SQLite's form: inner quotes are doubled, and there are no
-    /// escapes.
+    /// A single-quoted string literal in SQLite's syntax: inner quotes are doubled, and there are
+    /// no escapes.
     Text,
     Number,
     /// A parameter placeholder, such as `$1`.
@@ -51,7 +51,8 @@ impl Token {
         matches!(self.kind, Kind::Word | Kind::Quoted)
     }
 
-    /// The name or text without its quotes; any other token unchanged.
+    /// Returns the token's text, with identifiers and string literals unquoted, and unquoted words
+    /// in lowercase.
     pub(super) fn bare(&self) -> String {
         let inside = |quote: char, doubled: &str| {
             let inner = self.text.strip_prefix(quote).and_then(|text| text.strip_suffix(quote));
@@ -237,7 +238,8 @@ impl Lexer<'_> {
         self.push(Kind::Quoted, text, bytes);
     }
 
-    /// Reads `$1`, or `$tag$ a text $tag$`.
+    /// Reads a parameter placeholder such as `$1`, or a dollar-quoted string such as `$tag$ text
+    /// $tag$`.
     fn dollar(&mut self) {
         let rest = self.rest;
         let digits = rest[1..].find(|it: char| !it.is_ascii_digit()).unwrap_or(rest.len() - 1);

@@ -39,7 +39,8 @@ impl Listener {
         Ok(Self { subscription: agent.subscribe(filter, Wanted::live())?, filter: filter.into() })
     }
 
-    /// Puts messages into a mailbox until the task is aborted or the client is gone.
+    /// Spawns a task that forwards the subscription's messages to the SQL session's notification
+    /// queue, until it is aborted or the client disconnects.
     pub(super) fn forward(mut self, mailbox: Mailbox) -> AbortHandle {
         let task = tokio::spawn(async move {
             while let Some(event) = self.subscription.next().await {

@@ -36,7 +36,8 @@ use super::changes::Own;
 use super::fleet_tables::{self, FleetTable};
 use super::types::{Holds, cell};
 
-/// Maximum number of attributes that become columns. Later ones do not.
+/// Maximum number of row attributes that are exposed as SQL columns. Further attributes get no
+/// column.
 const ATTRIBUTES_MAX: usize = 500;
 /// The fixed leading columns of the tables that list a zone's rows. The server computes them, so
 /// they hide attributes of the same names.
@@ -151,7 +152,7 @@ impl Live {
         Self { is_passive: true, ..self }
     }
 
-    /// Fills the table `events` until the node is gone.
+    /// Records membership events in the SQL table `events` until the node shuts down.
     pub(super) async fn record_events(self: Arc<Self>) {
         let Ok(mut subscription) = self.node().map(|node| events::subscribe(&node)) else { return };
         while let Some(event) = subscription.next().await {
@@ -163,7 +164,7 @@ impl Live {
         self.agent.node().map_err(|error| error.to_string())
     }
 
-    /// Blocks until a call to the node is done.
+    /// Blocks the current thread until an asynchronous call to the node completes.
     pub(super) fn wait<T>(&self, future: impl Future<Output = T>) -> T {
         self.runtime.block_on(future)
     }
@@ -473,7 +474,7 @@ fn member_row(member: MemberInfo) -> Vec<Cell> {
 /// A counter of a topic: its name, and the function that reads it.
 type TopicCount = (&'static str, fn(&TopicInfo) -> u64);
 
-/// The counters among the columns of `topics`.
+/// The name and accessor of each counter column in the SQL table `topics`.
 const TOPIC_COUNTS: [TopicCount; 8] = [
     ("senders", |topic| topic.senders as u64),
     ("messages_published", |topic| topic.messages_published),
@@ -553,8 +554,8 @@ async fn summaries(agent: &Agent) -> spinglass_agent::Result<Vec<Vec<Cell>>> {
     Ok(rows)
 }
 
-/// The rows of a zone's table: the zone's path, the row's name, whether it is the agent itself or
-/// its child zone, the age in seconds, and the attributes.
+/// Converts a zone's membership rows to SQL rows. Each has the zone's path, the row's name, whether
+/// it describes this agent or a zone that contains it, its age in seconds, and its attributes.
 fn zone_rows<'a>(
     shape: &'a Shape,
     zone: &'a Zone,

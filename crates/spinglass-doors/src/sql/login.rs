@@ -44,7 +44,7 @@ const SALT_BYTES: usize = 16;
 const KEY_BYTES: usize = 32;
 /// The object identifier of a subject's common name (X.520).
 const COMMON_NAME: ObjectIdentifier = ObjectIdentifier::new_unwrap("2.5.4.3");
-/// Maximum number of users in a file.
+/// Maximum number of accounts in the SQL users file.
 const USERS_MAX: usize = 1000;
 
 /// An error from reading or parsing the file of SQL users.
@@ -242,7 +242,7 @@ impl Sessions {
 
 /// The way in which a client logs in.
 pub(super) enum Login {
-    /// Any user name is accepted.
+    /// The client logs in without authentication, under any user name.
     Open { sessions: Sessions },
     /// The client logs in with a certificate that names this user.
     Certified { name: String, sessions: Sessions },

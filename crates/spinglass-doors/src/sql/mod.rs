@@ -87,13 +87,16 @@ impl fmt::Debug for Access {
     }
 }
 
-/// Settings of [`serve`]. Programs build it as a literal, so it must not gain fields.
+/// The SQL server's settings, for [`serve`]. Callers use a struct literal, so adding a field would
+/// be a breaking change.
 pub struct Settings {
-    /// Users and certificate; a change while the server runs applies to later logins.
+    /// The SQL server's user accounts and TLS certificate. Changes at run time apply to later
+    /// logins.
     pub access: watch::Receiver<Access>,
     /// Whether clients have write access when no users file is configured.
     pub is_open: bool,
-    /// Called with the name of each attribute that a client sets.
+    /// A callback that receives the name of each attribute that a SQL client sets in the agent's
+    /// row.
     pub claims: Claims,
     /// The fleet's key-value store to expose through SQL, if any.
     pub store: Option<Store>,
@@ -105,7 +108,7 @@ impl fmt::Debug for Settings {
     }
 }
 
-/// The state that connections share.
+/// The state shared by all connections of the SQL server.
 struct Server {
     agent: Agent,
     live: Arc<Live>,
@@ -122,15 +125,16 @@ impl fmt::Debug for Server {
     }
 }
 
-/// As [`serve_agent`], for a program that has a node but no [`Agent`].
+/// Serves SQL clients like [`serve_agent`], for a program that has a node but no [`Agent`].
 pub async fn serve(listener: TcpListener, node: Weak<Node>, settings: Settings) {
     let Settings { access, is_open, claims, store } = settings;
     let agent = Agent::new(node).with_store(store).with_attribute_observer(claims);
     serve_agent(listener, agent, access, is_open).await;
 }
 
-/// Serves clients until the task ends, which also ends their connections. A change of `access`
-/// applies to later logins. Without a file of users, clients may write only if `is_open`.
+/// Serves PostgreSQL clients until the returned future is dropped, which also closes their
+/// connections. Changes to `access` apply to later logins. Without a users file, clients may write
+/// only if `is_open`.
 pub async fn serve_agent(
     listener: TcpListener,
     agent: Agent,

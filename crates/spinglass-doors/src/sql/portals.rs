@@ -40,7 +40,7 @@ pub(super) struct Wanted {
 
 /// The memory that a statement's tokens take, in bytes.
 pub(super) fn bytes_of(tokens: &[Token]) -> usize {
-    /// The least memory that the allocator uses for a text.
+    /// The minimum size of a string's heap allocation, in bytes, assumed for memory accounting.
     const TEXT_BYTES_LEAST: usize = 16;
     tokens.iter().map(|it| size_of::<Token>() + it.text.len().max(TEXT_BYTES_LEAST)).sum()
 }
@@ -158,7 +158,8 @@ impl Portals {
         self.by_name.clear();
     }
 
-    /// Closes all portals from this number on: those created since a savepoint.
+    /// Closes the portals created since a savepoint: those whose sequence number is at least
+    /// `number`.
     pub(super) fn go_back(&mut self, number: u64) {
         self.by_name.retain(|_, it| it.number < number);
     }

@@ -46,7 +46,7 @@ impl ClientQuota {
         Self { own, all: all.clone() }
     }
 
-    /// Reserves memory for this many bytes.
+    /// Reserves `bytes` from both this SQL client's memory quota and the global one.
     ///
     /// # Errors
     /// The client, or all clients together, have reached the limit.

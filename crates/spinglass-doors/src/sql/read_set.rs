@@ -33,7 +33,7 @@ struct Reads {
     /// The revision at which each key was first read, indexed by the key's hash to save memory. At
     /// worst, a collision makes a commit fail.
     keys: HashMap<u64, Position>,
-    /// The highest revision at the first scan of the table.
+    /// The highest key revision seen in the transaction's first full scan of the `kv` table.
     scan: Option<Position>,
 }
 

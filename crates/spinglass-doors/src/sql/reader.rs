@@ -80,7 +80,7 @@ impl Reader {
         Self { engine: Engine::new(Arc::clone(&live)).without_pool(), live }
     }
 
-    /// Fills the table `events` until the node is gone.
+    /// Records membership events in the SQL table `events` until the node shuts down.
     pub(crate) async fn record_events(&self) {
         Arc::clone(&self.live).record_events().await;
     }

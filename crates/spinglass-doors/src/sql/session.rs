@@ -217,7 +217,7 @@ impl Session {
 
     // --- verbs
 
-    /// Runs a statement. Its changes are made when the transaction commits.
+    /// Executes a SQL statement. Its writes are deferred until the transaction commits.
     pub(super) async fn perform(
         &mut self,
         verb: &Verb,

@@ -128,7 +128,7 @@ impl Parsed {
         verb(with_colons(without_database(tokens))).map(Self::new)
     }
 
-    /// The query for SQLite, if there is one.
+    /// Returns the query that SQLite must run to execute this statement, if any.
     pub(super) const fn query(&self) -> Option<&Arc<Vec<Token>>> {
         match &self.verb {
             Verb::Query(query)
@@ -372,7 +372,7 @@ fn value_of(tokens: &[Token]) -> String {
     value
 }
 
-/// Parses what a transaction may do, such as `ISOLATION LEVEL SERIALIZABLE, READ ONLY`.
+/// Parses a list of transaction modes, such as `ISOLATION LEVEL SERIALIZABLE, READ ONLY`.
 fn modes(tokens: &[Token]) -> Result<Modes, PgError> {
     let words = tokens.iter().filter(|it| it.kind != Kind::Comma).map(Token::bare);
     let text = words.collect::<Vec<_>>().join(" ");

@@ -82,7 +82,8 @@ const TABLES: [&str; 3] = ["json_each", "json_tree", "pg_rows"];
 const AFTER_TABLES: [&str; 8] =
     ["where", "group", "order", "having", "limit", "union", "select", "on"];
 
-/// Translates a statement for SQLite. `columns` looks up the type of a column.
+/// Translates a PostgreSQL statement into SQLite's dialect. `columns` looks up the type of a
+/// column.
 pub(super) fn translated(statement: &[Token], columns: &Columns<'_>) -> String {
     let words = casts::with_words(statement, columns);
     let statement = words.as_deref().unwrap_or(statement);
@@ -100,7 +101,7 @@ fn written(statement: &[Token]) -> String {
 struct Translator<'a> {
     rest: &'a [Token],
     out: Vec<Token>,
-    /// Whether the translation is in a list of tables: after FROM, and before WHERE.
+    /// Whether the translator is currently inside the table list of a `FROM` clause.
     names_tables: bool,
 }
 
@@ -109,7 +110,7 @@ impl Translator<'_> {
         self.rest = self.rest.get(count..).unwrap_or(&[]);
     }
 
-    /// Whether the next tokens are these words and signs.
+    /// Whether the next SQL tokens match `words`, ignoring case.
     fn sees(&self, words: &[&str]) -> bool {
         let mut rest = self.rest.iter();
         words.iter().all(|word| rest.next().is_some_and(|it| it.text.eq_ignore_ascii_case(word)))
@@ -303,14 +304,16 @@ impl Translator<'_> {
         self.say(Kind::Close, ")");
     }
 
-    /// Whether the next token begins a table.
+    /// Whether the next SQL token can start a table reference, because it follows `FROM`, `JOIN`,
+    /// `LATERAL` or a comma.
     fn begins_table(&self) -> bool {
         self.out.last().is_some_and(|it| {
             it.kind == Kind::Comma || ["from", "join", "lateral"].iter().any(|word| it.is(word))
         })
     }
 
-    /// Translates `(query) AS name(a, b)`. SQLite only names the columns of a query after WITH.
+    /// Translates a subquery with column aliases, `(query) AS name(a, b)`. SQLite accepts such
+    /// aliases only in a `WITH` clause.
     fn subquery(&mut self) {
         let (query, length) = self.parenthesis();
         let after = self.rest.get(length..).unwrap_or(&[]);
@@ -376,7 +379,7 @@ impl Translator<'_> {
         self.say(Kind::Word, &text);
     }
 
-    /// Translates `x[1]`, an element of an array.
+    /// Translates a PostgreSQL array subscript such as `x[1]` into a function call for SQLite.
     fn subscript(&mut self) {
         let (inside, length) = self.parenthesis();
         self.take(length);
@@ -387,7 +390,7 @@ impl Translator<'_> {
         self.say(Kind::Word, &text);
     }
 
-    /// Translates `x::type`.
+    /// Translates the PostgreSQL cast `x::type` into a SQLite expression.
     fn cast(&mut self) {
         self.take(1);
         let to = self.type_name();
@@ -442,10 +445,11 @@ fn ends_table(token: &Token) -> bool {
     AFTER_TABLES.iter().chain(&joins).chain(&ends).any(|word| token.is(word))
 }
 
-/// The most casts in a row that belong to one operand.
+/// Maximum number of chained `::` casts that are treated as part of one SQL operand.
 const CASTS_MAX: usize = 8;
 
-/// The index at which the last operand of the output begins, with its casts.
+/// Returns the token index at which the last SQL operand in `out` begins, treating `x::type` as one
+/// operand.
 pub(super) fn operand_with_casts(out: &[Token]) -> usize {
     let mut begin = operand(out);
     for _ in 0..CASTS_MAX {
@@ -458,7 +462,7 @@ pub(super) fn operand_with_casts(out: &[Token]) -> usize {
     begin
 }
 
-/// The index at which the last operand of the output begins.
+/// Returns the token index at which the last SQL operand in `out` begins.
 fn operand(out: &[Token]) -> usize {
     let Some(last) = out.last() else { return 0 };
     let mut at = out.len() - 1;

@@ -67,8 +67,9 @@ impl Holds {
         }
     }
 
-    /// The type in SQLite's declaration of the column. It determines how values compare, and the
-    /// result of [`typed`]. If empty, SQLite converts no values.
+    /// Returns the type name with which the column is declared in SQLite. It determines how values
+    /// compare, and the PostgreSQL type that [`typed`] reports. An empty name disables SQLite's
+    /// conversions.
     pub(super) const fn declared(self) -> &'static str {
         match self {
             Self::Bool => "BOOLEAN",
@@ -106,7 +107,7 @@ pub(super) fn typed(declared: &str) -> Option<Type> {
     })
 }
 
-/// Converts a value for SQLite, in which times and lists are texts.
+/// Converts an attribute value to a SQLite value. Timestamps and lists become text.
 pub(super) fn cell(value: &Value) -> Cell {
     match value {
         Value::Null => Cell::Null,
@@ -140,7 +141,8 @@ pub(super) fn value(cell: &Cell, of: &Type) -> Value {
     }
 }
 
-/// The type of a column without a declared one, from its values.
+/// Infers the PostgreSQL type of a result column from its values, for a column without a declared
+/// type.
 pub(super) fn seen<'a>(cells: impl Iterator<Item = &'a Cell>) -> Option<Type> {
     let mut found = None;
     for cell in cells {

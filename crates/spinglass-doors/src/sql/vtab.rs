@@ -49,7 +49,8 @@ const COST_HERE: f64 = 100.0;
 /// Number of bits in SQLite's mask of used columns; the last bit stands for all further columns.
 const COLUMN_MASK_BITS: usize = 64;
 
-/// State that the tables of one SQLite connection share: the live table, and the running statement.
+/// The state shared by one SQLite connection's virtual tables: the agent's live data, and the
+/// running statement's state.
 #[derive(Debug)]
 pub(super) struct Desk {
     pub(super) live: Arc<Live>,
@@ -61,7 +62,8 @@ pub(super) struct Desk {
 pub(super) struct Run {
     /// The time until which the statement may wait for other agents.
     pub(super) deadline: Instant,
-    /// The deadline for fetching items, including the fetch before the statement is prepared.
+    /// The deadline for fetching rows of the `items` table. It also covers the prefetch before the
+    /// statement is prepared.
     pub(super) items_deadline: Instant,
     /// Warnings and notices for the client.
     pub(super) remarks: Vec<Remark>,
@@ -145,7 +147,7 @@ pub(super) fn load(connection: &Connection, desk: Arc<Desk>) -> Result<()> {
     connection.create_module(c"spinglass", &MODULE, Some(desk))
 }
 
-/// The SQL statement that creates a table of this shape.
+/// Returns the `CREATE VIRTUAL TABLE` statement for the table definition `shape`.
 pub(super) fn creation(shape: &Shape) -> String {
     format!("CREATE VIRTUAL TABLE public.{} USING spinglass", quoted_name(&shape.name))
 }
@@ -252,7 +254,7 @@ struct LiveCursor<'vtab> {
     shape: Arc<Shape>,
     rows: Arc<Rows>,
     at: usize,
-    /// The decoded fields of the current item.
+    /// The lazily decoded fields of the cursor's current row in the `items` table.
     fields: OnceCell<Row>,
     table: PhantomData<&'vtab LiveTable>,
 }

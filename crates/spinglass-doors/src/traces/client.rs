@@ -17,7 +17,7 @@ use tokio_rustls::rustls::crypto::aws_lc_rs;
 use tokio_rustls::rustls::version::TLS13;
 use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 
-/// How long the collector may take to answer.
+/// The timeout for a request to the OTLP trace collector.
 const ANSWER_WITHIN: Duration = Duration::from_secs(10);
 /// Maximum size of the collector's response body, which only reports how many spans were accepted.
 const ANSWER_BYTES_MAX: usize = 64 << 10;

@@ -26,15 +26,15 @@ use tokio::time::MissedTickBehavior;
 use client::Client;
 use path::Paths;
 
-/// The interval at which spans are sent.
+/// The interval at which finished trace spans are exported to the collector.
 const SEND_EVERY: Duration = Duration::from_secs(2);
-/// Maximum number of spans in a request.
+/// Maximum number of trace spans in one export request.
 const BATCH_SPANS: usize = 512;
-/// Maximum number of batches that wait for the collector: a few megabytes.
+/// Maximum number of batches of trace spans queued for export, which amounts to a few megabytes.
 const BATCHES_MAX: usize = 8;
 /// How long to wait after a failed export before sending the next batch of spans.
 const PAUSE: Duration = Duration::from_secs(10);
-/// The collector's path for traces, by the specification.
+/// The URL path at which a collector receives traces, as defined by the OTLP specification.
 const TRACES_PATH: &str = "/v1/traces";
 
 /// Settings for exporting the traces of sampled messages to an OTLP collector.
@@ -79,7 +79,8 @@ impl fmt::Display for Collector {
     }
 }
 
-/// Traces messages, and sends the spans to the collector, until the node is gone.
+/// Traces sampled messages, and exports their spans to the OTLP collector, until the node shuts
+/// down.
 pub async fn export_spans(node: Weak<Node>, settings: Settings) {
     let Some((sightings, paths, resource)) = begin(&node, settings.one_in).await else { return };
     let (batches, queue) = mpsc::channel(BATCHES_MAX);
@@ -103,7 +104,8 @@ async fn begin(node: &Weak<Node>, one_in: NonZeroU32) -> Option<(Sightings, Path
     Some((sightings, Paths::new(node.id()), resource))
 }
 
-/// Collects spans in batches, until the node is gone.
+/// Builds spans from the node's trace events, and queues them in batches for export, until the node
+/// shuts down.
 async fn gather(mut sightings: Sightings, mut paths: Paths, batches: mpsc::Sender<Vec<SpanData>>) {
     let mut tick = tokio::time::interval(SEND_EVERY);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
@@ -125,7 +127,8 @@ async fn gather(mut sightings: Sightings, mut paths: Paths, batches: mpsc::Sende
     }
 }
 
-/// Queues a batch. Returns the number of spans that were dropped because the queue is full.
+/// Queues a batch of trace spans for export. Returns the number of spans dropped because the queue
+/// is full.
 fn refused(batches: &mpsc::Sender<Vec<SpanData>>, batch: &[SpanData]) -> usize {
     if batches.try_send(batch.to_vec()).is_ok() { 0 } else { batch.len() }
 }

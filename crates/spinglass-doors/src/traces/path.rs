@@ -145,7 +145,8 @@ impl Paths {
         span
     }
 
-    /// A span of this member, by OpenTelemetry's conventions for messaging.
+    /// Builds this member's span for a traced message, following OpenTelemetry's messaging
+    /// conventions.
     fn span(
         &self,
         followed: Followed,

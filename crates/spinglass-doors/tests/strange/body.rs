@@ -15,7 +15,7 @@ use tokio::runtime::Runtime;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
-/// The number of inputs between two checks that the listeners still accept clients.
+/// The number of fuzz inputs between two checks that the servers still accept clients.
 const LOOK_EVERY: u64 = 64;
 /// How long a server may stay silent, without closing, after the client stops sending. It allows
 /// for a statement that computes or waits for other agents.
@@ -34,7 +34,7 @@ struct Doors {
     sql: SocketAddr,
     /// The address of a second SQL server, which requires a password.
     guarded: SocketAddr,
-    /// The listeners are open as long as these values live.
+    /// The runtime and node, held only to keep the servers under test running.
     _serving: (Runtime, Arc<Node>),
 }
 
@@ -102,8 +102,8 @@ fn users() -> Users {
     users
 }
 
-/// Sends the bytes, waits this long for the beginning of an answer, and closes the sending side.
-/// Returns all that comes until the server closes the connection.
+/// Sends `bytes` to a server, waits up to `wait` for a response to begin, and half-closes the
+/// connection. Returns everything received until the server closes it.
 fn say(door: SocketAddr, bytes: &[u8], wait: Duration) -> Vec<u8> {
     let mut stream = TcpStream::connect(door).expect("server should accept");
     // A server may close before it has read everything.
@@ -166,8 +166,8 @@ pub fn http(bytes: &[u8]) {
     assert!(answer.is_empty() || answer.starts_with(b"HTTP/1."), "{answer:?}");
 }
 
-/// Sends bytes to the SQL server. The first byte selects the client: one before its login, one
-/// after it, one that must give a password, or one whose statement has a typed parameter.
+/// Fuzz target: sends `bytes` to the SQL server. The first byte selects whether the rest is sent
+/// before login, after login, during password authentication, or as a typed parameter.
 pub fn sql(bytes: &[u8]) {
     look_now_and_then();
     let Some((first, rest)) = bytes.split_first() else { return };
@@ -189,7 +189,8 @@ const WITH_PARAMETER: [&str; 6] = [
     "SELECT $1::text, $1::timestamptz, $1::date, $1::int[]",
     "UPDATE self SET value = $1",
 ];
-/// Types whose values have a format of their own: the OID of the type, and that of its array.
+/// The PostgreSQL types with their own value format whose parameters are fuzzed, each as its OID
+/// and the OID of its array type.
 const TYPES: [(i32, i32); 18] = [
     (16, 1000),
     (17, 1001),

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use body::{message, query};
 use spinglass_core::Prng;
 
-/// Mutations of each file that one test run tries.
+/// The number of random mutations of each fuzz corpus file that one test run tries.
 const MUTATIONS: usize = 500;
 
 /// The limit for the process's peak memory, in KiB: no input may cost much.

@@ -13,7 +13,8 @@ use ratatui::widgets::canvas::{Canvas, Context, Line};
 
 use super::{Picture, TITLES};
 
-/// The terminal, which gets its former content back when this is dropped.
+/// A guard for full-screen terminal output, which restores the terminal's previous content when
+/// dropped.
 pub(super) struct Screen(Terminal<CrosstermBackend<Stdout>>);
 
 impl Screen {

@@ -21,7 +21,7 @@ const PAGE: &str = include_str!("page.html");
 /// one.
 const BEFORE: u32 = 5;
 const AFTER: u32 = 20;
-/// The time for which the terminal shows a simulated second.
+/// The real time for which the terminal animation displays each simulated second.
 const SHOWN: Duration = Duration::from_millis(125);
 const TITLES: [&str; 2] = ["without gossip", "with gossip"];
 
@@ -31,7 +31,8 @@ pub(crate) enum Adhoc {
     Demo(AdhocDemo),
 }
 
-/// One second of the animation. Node 0 sends, and the following nodes are the members.
+/// One frame of the ad hoc network animation, covering a simulated second. Node 0 is the sender,
+/// and the receiving members come next.
 #[derive(Debug, Serialize)]
 struct Picture {
     places: Vec<(f64, f64)>,

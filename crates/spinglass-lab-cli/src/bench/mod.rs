@@ -14,7 +14,7 @@ use crate::plan::group_size;
 use crate::search::Sender;
 use crate::testbed::Network;
 
-/// The benchmarks.
+/// The subcommands of `spinglass bench`, which benchmark multicast and raw UDP.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Bench {
     /// Throughput, latency, processor time and bytes of the multicast, compared with raw UDP

@@ -18,11 +18,11 @@ use crate::testbed::{Network, Testbed};
 pub(super) struct Limit {
     /// The number of processes in the benchmark, including the sender.
     pub(super) members: usize,
-    /// Bytes per message.
+    /// The size of each benchmark message, in bytes.
     pub(super) size: usize,
-    /// Bytes per datagram.
+    /// The size of each UDP datagram in the benchmark, in bytes.
     pub(super) datagram_bytes: usize,
-    /// The way packets are sent: by multicast or one by one.
+    /// How the benchmark sent its packets: by IP multicast, or by unicast to each receiver.
     pub(super) mode: &'static str,
     /// Messages per second that arrived at the slowest receiver.
     pub(super) messages_per_second: f64,
@@ -34,7 +34,7 @@ pub(super) struct Limit {
     pub(super) seconds: f64,
 }
 
-/// How long to wait for the last datagrams.
+/// How long the UDP benchmark waits for in-flight datagrams after the sender has finished.
 const SETTLE_TIME: Duration = Duration::from_millis(200);
 
 /// Measures raw UDP throughput and CPU cost from one sender to all other processes of `testbed`,

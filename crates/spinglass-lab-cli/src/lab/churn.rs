@@ -7,7 +7,7 @@ use spinglass_sim::scenario::churn::{Parameters, Period, Report, run};
 use crate::output::{Format, Verdict, table};
 use crate::plan::share;
 
-/// Options of `lab churn`.
+/// Command-line options of `spinglass lab churn`, which simulates agents joining and leaving.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -15,7 +15,8 @@ use spinglass_lab::scenario::{Extent, built_in, parse};
 
 use crate::output::{Format, Verdict, table};
 
-/// Options of `lab run`.
+/// Command-line options of `spinglass lab run`, which runs an experiment described by a scenario
+/// file.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -21,7 +21,7 @@ use spinglass_crypto::{GroupKeys, RealCrypto, SigningKey};
 
 use crate::output::{Format, Verdict};
 
-/// Options of `lab hostile`.
+/// Command-line options of `spinglass lab hostile`, which feeds damaged datagrams to a member.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Example:

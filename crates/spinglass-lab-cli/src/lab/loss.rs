@@ -19,7 +19,7 @@ pub(super) struct Experiment {
     pub(super) members: usize,
     /// The sender's publishing rate, in messages per second.
     pub(super) rate: f64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub(super) size: usize,
     /// The packet loss rates to test, from 0 to 1, with one run each. Every receiver drops this
     /// fraction.

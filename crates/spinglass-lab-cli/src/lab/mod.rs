@@ -32,7 +32,7 @@ use crate::network::Mode;
 use crate::output::{Format, Verdict};
 use crate::plan::{group_size, share};
 
-/// The experiments.
+/// The subcommands of `spinglass lab`, each of which runs one experiment.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Lab {
     /// Run a scenario: one of the papers' figures, with older protocols for comparison
@@ -91,7 +91,8 @@ pub(crate) enum Lab {
     Insiders(insiders::Insiders),
 }
 
-/// Options of `lab perturb`.
+/// Command-line options of `spinglass lab perturb`, which measures throughput while some members
+/// are paused.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -129,7 +130,7 @@ pub(crate) struct Perturb {
     seed: u64,
 }
 
-/// Options of `lab loss`.
+/// Command-line options of `spinglass lab loss`, which measures delivery under packet loss.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -163,8 +164,8 @@ pub(crate) struct Loss {
 }
 
 impl Lab {
-    /// Whether the experiment runs processes or nodes on sockets, and waits for them. All others
-    /// only compute.
+    /// Whether the experiment uses real processes or sockets, rather than only simulation or
+    /// computation.
     pub(crate) const fn is_real(&self) -> bool {
         match self {
             Self::Perturb(options) => options.real,

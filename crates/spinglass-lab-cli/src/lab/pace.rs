@@ -10,7 +10,7 @@ use spinglass_sim::scenario::pace::{
 use crate::output::{Format, Verdict, table};
 use crate::plan::{group_size, share};
 
-/// The standard that found paces are compared with.
+/// The baseline against which `lab pace` compares the send rate that flow control settles on.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum Reference {
     /// The best fixed rate of the same group
@@ -21,7 +21,7 @@ enum Reference {
     Nothing,
 }
 
-/// The answers of hostile members to senders' questions.
+/// The flow-control feedback that simulated hostile members give to senders.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum Said {
     /// Claim to be overloaded
@@ -32,7 +32,7 @@ enum Said {
     Nothing,
 }
 
-/// Options of `lab pace`.
+/// Command-line options of `spinglass lab pace`, which simulates flow control.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -115,8 +115,8 @@ pub(crate) struct Pace {
     seed: u64,
 }
 
-/// Returns the parser for `--size`: from 20 bytes, which leaves room for a message's numbers, to 1
-/// MiB.
+/// Returns the parser for the `--size` option, which accepts message sizes from 20 bytes (room for
+/// the numbers embedded in each test message) to 1 MiB.
 fn message_size() -> impl TypedValueParser<Value = u32> {
     clap::value_parser!(u32).range(20..=1 << 20)
 }

@@ -9,7 +9,8 @@ use spinglass_sim::scenario::quantile;
 use super::seeds::{Chosen, failure};
 use crate::output::{Format, Verdict};
 
-/// Options of `lab partition`.
+/// Command-line options of `spinglass lab partition`, which simulates recovery from a network
+/// partition.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -45,7 +46,8 @@ struct Report {
     /// The number of runs in which the network partition followed region boundaries, and in which
     /// it split regions.
     cuts: [u64; 2],
-    /// The number of seeds in which the system converged after the partition.
+    /// The number of simulation runs in which the fleet converged after the network partition
+    /// healed.
     whole: u64,
     /// Median seconds from the end of the partition until convergence.
     whole_seconds_median: f64,

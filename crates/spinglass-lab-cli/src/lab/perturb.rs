@@ -22,7 +22,7 @@ pub(super) struct Experiment {
     pub(super) members: usize,
     /// The sender's publishing rate, in messages per second.
     pub(super) rate: f64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub(super) size: usize,
     /// The number of 500 ms throughput samples evaluated per run.
     pub(super) samples: usize,
@@ -34,7 +34,8 @@ pub(super) struct Experiment {
     pub(super) seed: u64,
 }
 
-/// The sequencer's part in a group with total order.
+/// Whether the sequencer of a totally ordered group is among the members that the experiment
+/// pauses.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(super) enum Sequencer {
     /// It is healthy
@@ -49,7 +50,8 @@ const BIN: Duration = Duration::from_millis(500);
 const SETTLE_TIME: Duration = Duration::from_secs(2);
 /// The wait between runs, in which previously paused members catch up on missed messages.
 pub(super) const REST_TIME: Duration = Duration::from_secs(3);
-/// The second series of runs pauses one in this many members; the first pauses a single member.
+/// The divisor of the group size that gives the number of paused members in the experiment's second
+/// series of runs. The first series pauses a single member.
 const QUARTER: usize = 4;
 
 /// The throughput, latency and losses measured for one number of paused members and one pause
@@ -66,7 +68,7 @@ pub(super) struct Run {
     /// `median_variation` is their median.
     pub(super) worst_variation: f64,
     pub(super) median_variation: f64,
-    /// The longest time that a message took to a healthy member.
+    /// The maximum delivery latency at any member that was not paused, in milliseconds.
     slowest_ms: f64,
     healthy_gaps: u64,
     /// The number of messages that healthy members missed without a gap notice. An ordered group
@@ -96,7 +98,8 @@ struct Report {
     runs: Vec<Run>,
 }
 
-/// Minimum mean rate of a healthy member, as a share of the offered one.
+/// The pass threshold for each healthy member's mean receive rate, as a fraction of the sender's
+/// rate.
 pub(super) const RATE_SHARE_MIN: f64 = 0.99;
 /// The highest coefficient of variation of a healthy member's throughput at which the experiment
 /// passes.

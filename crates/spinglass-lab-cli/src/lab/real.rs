@@ -16,7 +16,8 @@ use crate::output::{Format, Verdict, table};
 use crate::plan::{group_size, share};
 use crate::processes::{Launcher, Processes, Program, check_theirs};
 
-/// Options of `lab real`.
+/// Command-line options of `spinglass lab real`, which compares messaging systems in network
+/// namespaces.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -54,7 +55,8 @@ pub(crate) struct Real {
     size: Option<usize>,
 }
 
-/// The scenarios.
+/// The scenario that `lab real` measures with real processes: a paused member, packet loss or
+/// latency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize)]
 #[serde(rename_all = "lowercase")]
 enum Scenario {
@@ -73,7 +75,7 @@ struct Run {
     /// The varied parameter: the fraction of time that one member was paused, or the fraction of
     /// packets lost.
     x: f64,
-    /// At members that are not stopped, the share of messages that arrived.
+    /// The fraction of messages delivered to the members that were never paused.
     delivered: f64,
     /// The fraction of messages received by the worst unpaused member. In the `figure1` scenario,
     /// its fraction of the offered rate.

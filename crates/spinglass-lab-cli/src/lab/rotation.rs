@@ -8,7 +8,7 @@ use super::seeds::Chosen;
 use crate::output::{Format, Verdict, table};
 use crate::plan::group_size;
 
-/// Options of `lab rotation`.
+/// Command-line options of `spinglass lab rotation`, which simulates key rotation under traffic.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -9,7 +9,8 @@ use super::scale;
 use crate::output::{Format, Verdict, table};
 use crate::plan::share;
 
-/// Options of `lab rounds`.
+/// Command-line options of `spinglass lab rounds`, which counts the gossip rounds that a table
+/// update takes to spread.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

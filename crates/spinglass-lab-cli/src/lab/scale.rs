@@ -11,8 +11,8 @@ use super::rounds::Rounds;
 use crate::output::{Format, Verdict, table};
 use crate::processes::resident;
 
-/// The simulated fleet sizes, in agents. The largest fills three levels of zones, and four zones of
-/// the fourth.
+/// The simulated fleet sizes, in agents. The largest consists of four full three-level zone trees
+/// under one root.
 const AGENTS: [usize; 4] = [1 << 10, 10 << 10, 100 << 10, 1 << 20];
 /// The branching factor of the simulated zone tree. Zones of 32 to 64 children cost least.
 const ZONE: usize = 64;
@@ -28,8 +28,8 @@ struct Size {
     /// after the last update.
     built_bytes_per_agent: f64,
     bytes_per_agent: f64,
-    /// The growth of memory per agent since the smallest system, relative to the growth of the
-    /// logarithm of the number of agents: 1 is logarithmic growth.
+    /// The growth of memory per agent from the smallest simulated fleet to this one, divided by the
+    /// growth of log(agents). A value of 1 means logarithmic scaling.
     growth_over_log: f64,
     /// The number of table rows per agent. The simulator shares one copy of each row among all
     /// agents.

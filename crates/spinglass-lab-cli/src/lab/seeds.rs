@@ -8,7 +8,8 @@ use clap::Args;
 
 use crate::output::Format;
 
-/// The first of several seeds, or a single one.
+/// The command-line options that select a simulation's random seeds: the start of a range, or a
+/// single seed.
 #[derive(Debug, Args)]
 pub(crate) struct Chosen {
     /// The first seed
@@ -38,17 +39,18 @@ pub(super) struct Runs<R> {
     pub(super) failures: Vec<R>,
 }
 
-/// Number of failing seeds after which [`Chosen::run`] stops: one is enough to begin with, a few
-/// show a pattern.
+/// The number of failed simulation runs after which [`Chosen::run`] tries no further random seeds.
+/// A few failures suffice to show a pattern.
 const FAILURES_MAX: usize = 3;
 
 impl Chosen {
-    /// Whether there is only one seed, which is then reported in full.
+    /// Whether `--seed` selects a single simulation run, which is then reported in full.
     pub(super) const fn is_single(&self) -> bool {
         self.seed.is_some()
     }
 
-    /// Runs the seeds one by one, and stops when [`FAILURES_MAX`] of them have failed.
+    /// Runs the simulation once per random seed, and stops early after [`FAILURES_MAX`] failed
+    /// runs.
     ///
     /// # Errors
     /// There is no seed to run.

@@ -155,7 +155,7 @@ pub(super) fn loss(options: &Loss, format: Format) -> Result<Verdict> {
     Ok(reports.iter().all(|report| report.silent == 0).into())
 }
 
-/// Options of `lab analysis`.
+/// Command-line options of `spinglass lab analysis`, which checks the mathematical gossip models.
 #[derive(Debug, Args)]
 pub(crate) struct Analysis {
     /// Simulated groups per table row; each follows 16 messages
@@ -231,8 +231,9 @@ pub(super) fn analysis(options: &Analysis, format: Format) -> Result<Verdict> {
     Ok(good.into())
 }
 
-/// The minimum expected number of missing (member, message) pairs for a round to be compared with
-/// the model, since misses cluster by message.
+/// The minimum number of missed deliveries that the model must predict for a gossip round to be
+/// compared with the simulation. Smaller samples are too noisy, since misses of one message are
+/// correlated.
 const EXPECTED_MIN: f64 = 20.0;
 
 /// Whether a simulated gossip round's miss rate matches the model, or its sample is too small to
@@ -313,7 +314,8 @@ fn describe_analysis(report: &AnalysisReport) -> String {
     text
 }
 
-/// Options of `lab bimodality`.
+/// Command-line options of `spinglass lab bimodality`, which checks that a message reaches almost
+/// all members or almost none.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Example:
@@ -336,7 +338,8 @@ pub(crate) struct Bimodality {
     seed: u64,
 }
 
-/// Measures how often a message reaches neither almost all members nor almost none.
+/// Runs `lab bimodality`: simulates multicasts and counts those that reach between 10 % and 90 % of
+/// the members, rather than almost all or almost none.
 ///
 /// # Errors
 /// Standard output can't be written.
@@ -359,7 +362,7 @@ pub(super) fn bimodality(options: &Bimodality, format: Format) -> Result<Verdict
     Ok((report.between == 0 && report.silent == 0).into())
 }
 
-/// Options of `lab wan`.
+/// Command-line options of `spinglass lab wan`, which simulates broadcasts over wide-area links.
 #[derive(Debug, Args)]
 pub(crate) struct Wan {
     /// Number of members
@@ -410,7 +413,8 @@ pub(super) fn wan(options: &Wan, format: Format) -> Result<Verdict> {
     Ok(reports.iter().all(|report| report.incomplete == 0).into())
 }
 
-/// Options of `lab flat`.
+/// Command-line options of `spinglass lab flat`, which checks that the cost per member stays
+/// constant as the group grows.
 #[derive(Debug, Args)]
 pub(crate) struct Flat {
     /// Group sizes
@@ -474,7 +478,7 @@ pub(super) fn flat(options: &Flat, format: Format) -> Result<Verdict> {
     Ok(Verdict::Good)
 }
 
-/// Options of `lab speed`.
+/// Command-line options of `spinglass lab speed`, which measures the simulator's speed.
 #[derive(Debug, Args)]
 pub(crate) struct Speed {
     /// Number of members
@@ -503,7 +507,8 @@ pub(super) fn speed(options: &Speed, format: Format) -> Result<Verdict> {
     Ok(Verdict::Good)
 }
 
-/// Options of `lab determinism`.
+/// Command-line options of `spinglass lab determinism`, which checks that simulations are
+/// reproducible.
 #[derive(Debug, Args)]
 pub(crate) struct Determinism {
     /// How many times to run the seed
@@ -514,7 +519,8 @@ pub(crate) struct Determinism {
     seed: u64,
 }
 
-/// Runs one seed many times, and compares the traces.
+/// Checks that the simulator is deterministic, by running it repeatedly with one random seed and
+/// comparing the traces.
 ///
 /// # Errors
 /// Standard output can't be written.
@@ -529,7 +535,7 @@ pub(super) fn determinism(options: &Determinism, format: Format) -> Result<Verdi
     Ok((report.equal == report.runs).into())
 }
 
-/// Options of `lab sim`.
+/// Command-line options of `spinglass lab sim`, which runs fault-injection simulations.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

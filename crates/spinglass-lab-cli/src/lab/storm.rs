@@ -9,7 +9,7 @@ use spinglass_sim::scenario::storm::{Parameters, Report, run};
 use crate::output::{Format, Verdict, table};
 use crate::plan::{group_size, share};
 
-/// Options of `lab storm`.
+/// Command-line options of `spinglass lab storm`, which simulates a surge in the message rate.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -7,7 +7,7 @@ use spinglass_sim::scenario::suspicion::{Detector, Parameters, Report, run};
 
 use crate::output::{Format, Verdict, table};
 
-/// Options of `lab suspicion`.
+/// Command-line options of `spinglass lab suspicion`, which compares failure detectors.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

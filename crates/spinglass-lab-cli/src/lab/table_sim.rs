@@ -8,7 +8,8 @@ use spinglass_sim::table_swarm::{TableSwarmReport, table_swarm};
 use super::seeds::{Chosen, Run, Runs, failure};
 use crate::output::{Format, Verdict};
 
-/// Options of `lab table-sim`.
+/// Command-line options of `spinglass lab table-sim`, which injects faults into a simulated
+/// membership table.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

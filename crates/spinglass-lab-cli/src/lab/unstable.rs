@@ -6,7 +6,8 @@ use spinglass_sim::scenario::unstable::{Parameters, Report, Trouble, run};
 
 use crate::output::{Format, Verdict, table};
 
-/// Options of `lab unstable`.
+/// Command-line options of `spinglass lab unstable`, which simulates agents that crash, flap or
+/// lose datagrams.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -57,7 +57,8 @@ struct Hostile {
     socket: UdpSocket,
     start: std::time::Instant,
     badboy: Option<Badboy>,
-    /// The number of members that the core must know before it reports that it is ready.
+    /// The number of members that this process must discover before it reports to the experiment's
+    /// controller that it is ready.
     awaited: Option<usize>,
 }
 

@@ -15,7 +15,8 @@ use spinglass_cli_common::member::{Orders, emit, node, payload, report_failure, 
 use crate::credentials;
 use protocol::Setup;
 
-/// Runs a member until its standard input ends.
+/// Runs one member process of an experiment, following the controller's commands until standard
+/// input closes.
 ///
 /// # Errors
 /// Something failed, which has been reported to the controller.

@@ -16,14 +16,15 @@ use super::protocol::{Counters, Order, Report, Setup, Tally};
 use super::{Orders, send_report};
 use crate::clock::monotonic_ns;
 
-/// The size of the socket's buffer, for a receiver that is not scheduled for a moment; the kernel
-/// caps it.
+/// The requested UDP socket buffer size, large enough to absorb packets while the receiver is
+/// briefly descheduled. The kernel may cap it.
 const SOCKET_BUFFER_BYTES: usize = 8 << 20;
 /// Maximum number of bytes in one offloaded send: the largest UDP datagram.
 const SEND_BYTES_MAX: usize = 65_507;
-/// The number of buffers for one offloaded receive.
+/// The number of buffers passed to one batched UDP receive call.
 const RECEIVE_BUFFERS: usize = quinn_udp::BATCH_SIZE;
-/// Bytes of each buffer: the most that receive offload merges.
+/// The size of each UDP receive buffer: the most bytes that generic receive offload (GRO) can
+/// coalesce.
 const RECEIVE_BYTES: usize = 65_535;
 
 /// Runs a raw UDP sender or receiver, the benchmark's baseline without any protocol, until the

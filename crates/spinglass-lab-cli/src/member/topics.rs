@@ -68,7 +68,8 @@ fn name(topic: usize) -> String {
     format!("topic/{topic}")
 }
 
-/// Picks random topics of other senders, and subscribes to them.
+/// Subscribes this benchmark member to a random selection of the topics on which other members
+/// publish.
 fn take(node: &Node, setup: &Setup, topics: Topics) -> Result<Vec<Taken>> {
     let mut rng = Prng::new(setup.index as u64).fork("topics");
     let others = (0..topics.count).filter(|topic| topic % topics.members.max(1) != setup.index);

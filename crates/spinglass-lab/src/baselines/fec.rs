@@ -11,14 +11,15 @@ use std::time::Duration;
 
 use crate::stage::{Cx, Kind, Protocol};
 
-/// Bytes of a request, and of the header before data.
+/// The size in bytes of a repair request, and also of a data packet's header.
 const CONTROL_BYTES: usize = 40;
 /// How long a receiver waits for packets in flight before it requests more parity packets.
 const ASK_AFTER: Duration = Duration::from_millis(5);
 /// The maximum random delay added to `ASK_AFTER`, so that another receiver's request can suppress
 /// this one's.
 const ASK_WITHIN: Duration = Duration::from_millis(20);
-/// Time for which the sender collects requests before it answers.
+/// How long the sender collects receivers' repair requests for a block before it sends parity
+/// packets.
 const GATHER: Duration = Duration::from_millis(30);
 /// How long a receiver waits before repeating its request for a block that is still incomplete.
 const ASK_AGAIN: Duration = Duration::from_millis(100);
@@ -28,7 +29,8 @@ const ASK_AGAIN: Duration = Duration::from_millis(100);
 pub struct Settings {
     /// The number of data messages in each FEC block.
     pub block: u64,
-    /// Parities sent with a block before any request.
+    /// The number of parity packets sent proactively with each FEC block, before any receiver
+    /// requests more.
     pub ahead: u64,
 }
 
@@ -44,23 +46,23 @@ pub enum Message {
         /// The payload size in bytes.
         bytes: usize,
     },
-    /// A receiver lacks parts of a block.
+    /// A receiver's request for more parity packets, because it cannot decode a block yet.
     Lacks {
         /// The number of the block that the receiver cannot decode yet.
         block: u64,
         /// How many more packets the receiver needs to decode the block.
         parts: u64,
     },
-    /// The sender has finished sending parts of this block and of all before it.
+    /// Announces that the sender has sent the packets of this FEC block and of all earlier ones.
     Sent(u64),
 }
 
 /// The timers of the forward error correction baseline.
 #[derive(Debug, Clone, Copy)]
 pub enum Timer {
-    /// Ask for the missing parts of a block.
+    /// Fires when a receiver should request the packets that it lacks to decode this FEC block.
     Ask(u64),
-    /// Answer the requests for a block.
+    /// Fires when the sender should answer the collected repair requests for this FEC block.
     Answer(u64),
 }
 
@@ -85,9 +87,10 @@ pub struct Fec {
     parts_sent: BTreeMap<u64, u64>,
     asked: BTreeMap<u64, u64>,
     parities: u64,
-    /// Only at receivers: incomplete blocks.
+    /// The FEC blocks that this receiver cannot decode yet, by block number. Empty at the sender.
     open: BTreeMap<u64, Open>,
-    /// All blocks below this number are complete or in `open`.
+    /// The number of the first FEC block not tracked yet. Earlier blocks are either complete or
+    /// listed in `open`.
     next: u64,
     whole: u64,
 }
@@ -109,13 +112,14 @@ impl Fec {
         }
     }
 
-    /// Number of complete blocks.
+    /// Returns the number of FEC blocks for which this member has received enough packets to decode
+    /// them.
     #[must_use]
     pub const fn whole(&self) -> u64 {
         self.whole
     }
 
-    /// Number of parities sent.
+    /// Returns the number of parity packets that this member has sent.
     #[must_use]
     pub const fn parities(&self) -> u64 {
         self.parities
@@ -134,7 +138,7 @@ impl Fec {
         cx.multicast(CONTROL_BYTES, Message::Sent(block));
     }
 
-    /// Number of missing parts of a block.
+    /// Returns how many more packets this receiver needs to decode an FEC block.
     fn lacks(&self, block: u64) -> u64 {
         self.open.get(&block).map_or(0, |open| self.settings.block - open.parts.len() as u64)
     }

@@ -99,7 +99,7 @@ impl Hierarchy {
         Self { shape, bytes, above, below, waiting: 0, waiting_most: 0 }
     }
 
-    /// The most messages that have waited to be forwarded.
+    /// Returns the peak length of this member's queue of messages to forward.
     #[must_use]
     pub const fn waiting_most(&self) -> usize {
         self.waiting_most
@@ -133,7 +133,8 @@ impl Hierarchy {
         }
     }
 
-    /// Forwards waiting messages, as long as the group below accepts them.
+    /// Forwards queued messages to the group that this member heads, until that group accepts no
+    /// more.
     fn send_on(&mut self, cx: &mut Cx<'_, Self>) {
         let bytes = self.bytes;
         let mut taken = true;

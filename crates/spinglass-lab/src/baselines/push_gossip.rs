@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use crate::stage::{Cx, Kind, Protocol};
 
-/// Bytes of the header before a message.
+/// The size of a gossip message's header, in bytes.
 const HEADER_BYTES: usize = 24;
 
 /// One group member running the push gossip baseline: it forwards each new message once to `fanout`
@@ -15,7 +15,8 @@ const HEADER_BYTES: usize = 24;
 pub struct PushGossip {
     members: usize,
     fanout: usize,
-    /// Received messages: all below `before`, and those in `heard`.
+    /// The sequence number below which all messages have been received. Later ones are recorded in
+    /// `heard`.
     before: u64,
     heard: BTreeSet<u64>,
     sent: u64,

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use crate::stage::{Cx, Kind, Protocol};
 
-/// Bytes of a status message, and of the header before data.
+/// The size in bytes of a receiver's status report, and also of a data packet's header.
 const CONTROL_BYTES: usize = 40;
 /// Time between two status messages of a receiver.
 pub const STATUS_EVERY: Duration = Duration::from_millis(100);
@@ -19,7 +19,7 @@ pub const STATUS_EVERY: Duration = Duration::from_millis(100);
 const MULTICAST_FROM: usize = 3;
 /// Most messages by which the sender may be ahead of its receivers.
 const WINDOW: u64 = 256;
-/// Most messages covered by a status: the bits of its bitmap.
+/// The maximum number of messages that a receiver's status report covers, with one bit for each.
 const STATUS_SPAN: u64 = 256;
 
 /// The wire messages of the repair tree baseline, which is modelled on RMTP.
@@ -52,7 +52,8 @@ pub enum Timer {
     /// Send a status report to the repair server or, at the sender, announce the next sequence
     /// number.
     Status,
-    /// Send the requested repairs.
+    /// Fires when a repair server should retransmit the messages that its children reported
+    /// missing.
     Repair,
 }
 

@@ -16,7 +16,7 @@ use spinglass_sim::queue::nanos;
 
 use crate::stage::{Cx, Kind, Protocol};
 
-/// Bytes of a request, of a session message, and of the header before data.
+/// The size in bytes of an SRM repair request, of a session message, and of a data packet's header.
 const CONTROL_BYTES: usize = 40;
 /// Time between session messages, +-10 %.
 const SESSION_EVERY: Duration = Duration::from_secs(1);
@@ -34,20 +34,21 @@ pub enum Timers {
     /// Fixed timer parameters, named as in the SRM paper: C1 = C2 = 2 for requests, and D1 = D2 = 1
     /// for repairs.
     Plain,
-    /// Adapted to the number of duplicates, and to the delay of requests and repairs.
+    /// Timer parameters that adapt to the observed delays and duplicates of requests and repairs.
     Adaptive,
 }
 
 /// The wire messages of the Scalable Reliable Multicast (SRM) baseline.
 #[derive(Debug, Clone, Copy)]
 pub enum Message {
-    /// A message of the source, or a repair.
+    /// An application message: either the source's original or a retransmission.
     Data {
         /// The message's sequence number in the source's stream.
         sequence: u64,
         /// The payload size in bytes.
         bytes: usize,
-        /// For a repair, the distance between its sender and the requester.
+        /// For a retransmission, the network delay between its sender and the requester. `None` for
+        /// an original.
         repair: Option<Duration>,
     },
     /// A multicast request to retransmit a missing message.
@@ -84,7 +85,7 @@ pub struct Srm {
     topology: Arc<Topology>,
     /// One more than the highest sequence number known to exist.
     next: u64,
-    /// Sizes of the messages held, by number.
+    /// The sizes of the messages that this member buffers, by sequence number.
     held: BTreeMap<u64, usize>,
     delivered: u64,
     wanted: BTreeMap<u64, Wanted>,
@@ -223,7 +224,8 @@ impl Srm {
         }
     }
 
-    /// Sets a timer to answer, unless an answer is pending or was sent just now.
+    /// Schedules the retransmission of a requested message, unless one is already scheduled or was
+    /// sent recently.
     fn prepare_answer(&mut self, from: usize, sequence: u64, cx: &mut Cx<'_, Self>) {
         let busy = |answer: &Answer| answer.stamp.is_some() || cx.now < answer.hold_until;
         if self.answers.get(&sequence).is_some_and(busy) {
@@ -288,8 +290,8 @@ struct Pace {
     c2: f64,
     c1_max: f64,
     c2_max: f64,
-    /// The moving average of duplicate requests or repairs. `delay` is that of their delay, in
-    /// multiples of the network distance.
+    /// The moving average of the number of duplicate requests or repairs. The `delay` field
+    /// averages their delay, in multiples of the network distance.
     duplicates: f64,
     delay: f64,
 }
@@ -312,7 +314,8 @@ impl Pace {
         self.delay += EWMA * (delay - self.delay);
     }
 
-    /// Adapts the parameters before a new timer is set.
+    /// Adapts SRM's timer parameters to the recent duplicate counts and delays. Called before a new
+    /// timer is set.
     fn begin(&mut self) {
         if self.duplicates >= 1.0 {
             self.change(0.1, 0.5);

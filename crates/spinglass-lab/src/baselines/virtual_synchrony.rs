@@ -18,7 +18,7 @@ use crate::stage::{Cx, Kind, Protocol};
 const SENDER: usize = 0;
 /// Bytes of a control message.
 const CONTROL_BYTES: usize = 60;
-/// Time after which a member repeats a request.
+/// The retry interval of a member's request for missing messages.
 const NAK_EVERY: Duration = Duration::from_millis(50);
 /// The interval at which an acknowledgement is repeated, up to `ACKS_AGAIN` times.
 const ACK_EVERY: Duration = Duration::from_millis(50);
@@ -31,7 +31,8 @@ const REPAIRS_MAX: u64 = 32;
 /// Flow control, stability and failure detection parameters of the virtual synchrony baseline.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Settings {
-    /// Most bytes that may be unacknowledged by any member.
+    /// The flow control window: the most bytes that the sender may have sent beyond the slowest
+    /// member's acknowledgement.
     pub window_bytes: usize,
     /// Bytes received after which a receiver acknowledges.
     pub ack_bytes: usize,
@@ -73,7 +74,8 @@ pub struct View {
     pub members: Arc<[usize]>,
     /// Number of messages that all members have when the view begins.
     cut: u64,
-    /// A member that has every message below `cut`, from which the others request those they lack.
+    /// A member that has all messages from before this view, so that the others can request those
+    /// they lack from it.
     holder: usize,
 }
 
@@ -95,7 +97,8 @@ pub enum Message {
     Ack {
         /// The number of the acknowledging member's current view.
         view: u64,
-        /// Bytes consumed since the view began.
+        /// The number of bytes that the acknowledging member has consumed in the current membership
+        /// view.
         bytes: u64,
     },
     /// Requests missing messages.
@@ -155,7 +158,8 @@ pub enum Timer {
     /// Resend an acknowledgement, unless a newer one was sent. Holds the acknowledged byte count
     /// and the number of repeats left.
     Ack(u64, u32),
-    /// Repeat a flush, or the request to join.
+    /// Fires when the coordinator should repeat its flush request, or an excluded member its join
+    /// request.
     Again,
 }
 
@@ -176,12 +180,13 @@ pub struct VirtualSynchrony {
     joiners: BTreeSet<usize>,
     /// Whether sending is stopped until the view changes.
     is_blocked: bool,
-    /// At the coordinator of a change: members that have flushed, and the messages that they have.
+    /// While this member coordinates a view change: the members that have confirmed the flush, and
+    /// how many messages each has.
     flushed: Option<BTreeMap<usize, u64>>,
     /// The announced next view, whose installation waits until all messages of the current view
     /// have arrived.
     coming: Option<View>,
-    /// Sizes of the messages held, by number.
+    /// The sizes of the messages that this member buffers, by sequence number.
     held: BTreeMap<u64, usize>,
     /// All messages below this number have arrived.
     received: u64,
@@ -263,7 +268,7 @@ impl VirtualSynchrony {
 
     // --- sending
 
-    /// Sends queued messages, within the window of every member.
+    /// Multicasts queued messages while every member's flow control window has room.
     fn pump(&mut self, cx: &mut Cx<'_, Self>) {
         while let Some(bytes) = self.waiting.front().copied() {
             let counted = (bytes + self.settings.overhead_bytes) as u64;
@@ -311,7 +316,8 @@ impl VirtualSynchrony {
         self.install_if_whole(cx);
     }
 
-    /// Acknowledges the bytes consumed; repeats it up to `again` times if there is no newer one.
+    /// Acknowledges the consumed bytes to the sender, and schedules up to `again` repeats, which a
+    /// newer acknowledgement cancels.
     fn acknowledge(&self, again: u32, cx: &mut Cx<'_, Self>) {
         let (view, bytes) = (self.view.number, self.acked_bytes);
         cx.send(SENDER, CONTROL_BYTES, Message::Ack { view, bytes });

@@ -17,13 +17,13 @@ const OURS: &str = "Spinglass";
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Known {
-    /// Children per zone, by level.
+    /// The branching factor at each level of the zone tree.
     pub branching: Vec<usize>,
     /// The number of agents that gossip on behalf of each zone.
     pub contacts: usize,
-    /// Share of messages lost.
+    /// The fraction of gossip messages that the simulated network loses.
     pub loss: f64,
-    /// Rounds until the update reaches the last agent.
+    /// The reference result: the number of gossip rounds until an update reaches the last agent.
     pub last: f64,
 }
 
@@ -39,7 +39,7 @@ pub struct Astrolabe {
     /// The branching factors (children per zone) to simulate, each with the second-largest fleet
     /// size in `agents`.
     pub branching: Vec<usize>,
-    /// Numbers of representatives per zone.
+    /// The values to simulate for the number of agents that gossip on behalf of each zone.
     pub representatives: Vec<usize>,
     /// The datagram loss rates to simulate, as fractions.
     pub loss: Vec<f64>,
@@ -55,7 +55,7 @@ pub struct Astrolabe {
 const BRANCHING: usize = 25;
 const REPRESENTATIVES: usize = 3;
 
-/// The varied parameter, appended to the protocol's name.
+/// The label suffixes that show which parameter a series of runs varies.
 const VARIED: [&str; 5] = [", agents", ", branching", ", representatives", ", loss", ", crashes"];
 
 impl Astrolabe {
@@ -65,7 +65,7 @@ impl Astrolabe {
         format!("{MODEL}: {}, {contacts} contacts, {:.0} % lost", shape.join(" x "), loss * 100.0)
     }
 
-    /// Number of agents when another parameter varies.
+    /// Returns the fleet size for runs that vary a parameter other than the size.
     fn usual(&self) -> usize {
         self.agents.iter().rev().nth(1).or_else(|| self.agents.first()).copied().unwrap_or(0)
     }

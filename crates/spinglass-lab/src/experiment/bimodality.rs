@@ -38,7 +38,7 @@ pub struct Bimodality {
     pub messages: u64,
     /// The size of the groups in which Spinglass runs with only pull-based repair enabled.
     pub pull_members: usize,
-    /// Number of groups that repair only by pull.
+    /// The number of independent groups to simulate with only pull-based repair enabled.
     pub pull_groups: usize,
     /// Rounds to run in each group that repairs only by pull.
     pub pull_rounds: usize,

@@ -30,7 +30,8 @@ const HOLDERS_MEMBERS: usize = 64;
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Buffers {
-    /// Mean numbers of members that should hold a message.
+    /// The values to simulate for the expected number of members that buffer each message
+    /// long-term.
     pub bufferers: Vec<f64>,
     /// The group size in the Monte Carlo simulation of hash-based buffering.
     pub drawn_members: usize,
@@ -43,16 +44,17 @@ pub struct Buffers {
     pub members: Vec<usize>,
     /// The duration of each measurement under load, in simulated seconds.
     pub seconds: u64,
-    /// Messages per second.
+    /// The publishing rate, in messages per second.
     pub rate: u64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub bytes: usize,
     /// The random seeds of the Monte Carlo runs. The runs under load use only the first.
     pub seeds: Vec<u64>,
 }
 
 impl Buffers {
-    /// Counts the holders of one message, long after all members received it.
+    /// Publishes one message in a simulated group, and counts the members that still buffer it long
+    /// after all received it.
     fn holders(&self, job: &Job) -> Measured {
         let mut config = Config::lan();
         config.multicast.dissemination = Dissemination::Multicast;

@@ -14,13 +14,13 @@ use crate::stage::{Audience, Costs, Stage, Wires};
 /// beyond it are skipped.
 const ARREARS_MAX: Duration = Duration::from_secs(1);
 
-/// The load on a group, and the hosts' processing times.
+/// The rate and size of published messages, and the simulated hosts' processing time per datagram.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Load {
-    /// Messages per second.
+    /// The publishing rate, in messages per second.
     pub rate: u64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub bytes: usize,
     /// The processing time per datagram, in microseconds, on hosts of the paper's era. This cost of
     /// acknowledgements makes virtual synchrony's saturation point depend on the group size.
@@ -55,7 +55,7 @@ pub(super) struct Classic {
     pub members: usize,
     /// The parameters of the virtual synchrony protocol that every member runs.
     pub settings: Settings,
-    /// The hosts' processing times.
+    /// The time that a simulated host takes to process a datagram.
     pub costs: Costs,
     /// The intermittently paused members: each one's index, and the fraction of time slots in which
     /// it is paused.
@@ -64,9 +64,9 @@ pub(super) struct Classic {
     pub loss: f64,
     /// Largest additional delay of a datagram.
     pub delay: Duration,
-    /// Messages per second.
+    /// The publishing rate, in messages per second.
     pub rate: u64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub bytes: usize,
     /// The number of throughput samples to take after the warm-up.
     pub samples: usize,
@@ -77,7 +77,7 @@ pub(super) struct Classic {
 /// The throughput and membership changes measured in one run of a virtually synchronous group.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Seen {
-    /// Messages per second at the measured member.
+    /// The throughput samples of the measured member, in messages delivered per second.
     pub throughput: Summary,
     /// Number of view changes at the sender.
     pub views: u64,

@@ -19,7 +19,8 @@ use crate::stage::{Costs, Nobody, Stage, Wires};
 const HYBRID: &str = "parities on request";
 const OURS: &str = "Spinglass";
 
-/// Time before the Spinglass measurement, in which members measure their distances.
+/// The warm-up time before Spinglass is measured, in which members estimate their network distances
+/// to each other.
 const WARM_UP: Duration = Duration::from_secs(10);
 /// The required probability that every receiver can decode a block when all parity packets are sent
 /// proactively.
@@ -43,9 +44,9 @@ pub struct Fec {
     pub loss: f64,
     /// The random seeds with which each configuration is run.
     pub seeds: Vec<u64>,
-    /// Messages per second.
+    /// The publishing rate, in messages per second.
     pub rate: u64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub bytes: usize,
 }
 

@@ -39,7 +39,8 @@ pub struct Figure1 {
     pub seeds: Vec<u64>,
     /// The number of 500 ms throughput samples per run.
     pub samples: usize,
-    /// The load, and the hosts' processing times.
+    /// The rate and size of published messages, and the simulated hosts' processing time per
+    /// datagram.
     pub load: Load,
 }
 

@@ -28,14 +28,14 @@ const OURS: &str = "Spinglass";
 const STEADY: &str = ", steady source";
 const RANDOM: &str = ", random source";
 
-/// Time before the measurement.
+/// The warm-up time before measurement starts.
 const WARM_UP: Duration = Duration::from_secs(5);
-/// Time for the last messages to arrive.
+/// How long the simulation continues after publishing ends, so that the last messages can arrive.
 const SETTLE: Duration = Duration::from_secs(5);
 /// The limit on hops when following a member's parents to the source. It ends the walk if a tree
 /// that changed mid-run has a cycle.
 const LEVELS_MAX: u32 = 64;
-/// The sampling interval for tracing Spinglass messages, to find the trees' shape.
+/// One in this many Spinglass messages is traced, to reconstruct the dissemination trees.
 const FOLLOWED_ONE_IN: NonZeroU32 = NonZeroU32::new(16).unwrap();
 
 /// Settings of the experiment that measures how bursty a stream becomes as it is forwarded down a
@@ -50,13 +50,14 @@ pub struct Figure2 {
     pub levels: u32,
     /// The random seeds with which each configuration is run.
     pub seeds: Vec<u64>,
-    /// Seconds per run.
+    /// The duration of each run, in simulated seconds.
     pub seconds: u64,
-    /// The load, and the hosts' processing times.
+    /// The rate and size of published messages, and the simulated hosts' processing time per
+    /// datagram.
     pub load: Load,
     /// Share of datagrams lost, in parts per million.
     pub loss_ppm: u32,
-    /// Share of 100 ms slots in which one member of each group sleeps.
+    /// The fraction of 100 ms time slots in which one member of each group is paused.
     pub asleep: f64,
 }
 
@@ -122,7 +123,7 @@ impl Figure2 {
         Source { mean, is_random, rng: Prng::new(job.seed).fork("source") }
     }
 
-    /// The sleeping members: the last one of each group.
+    /// Returns the members that are intermittently paused: the last one of each group.
     fn sleepers(&self) -> impl Iterator<Item = usize> {
         (1..self.shape().members()).filter(|member| self.sleeps(*member))
     }
@@ -236,7 +237,8 @@ impl Figure2 {
     }
 }
 
-/// The member from which each member got most packets.
+/// Infers each member's parent in the dissemination tree: the peer from which it received the most
+/// packets.
 fn above(world: &World, watch: &Watch) -> BTreeMap<usize, usize> {
     let id = |member: usize| world.node(member).map(spinglass_core::Node::id);
     let index: BTreeMap<MemberId, usize> =

@@ -19,7 +19,8 @@ const OURS: &str = "Spinglass";
 /// The label suffix of runs on a star topology instead of a tree.
 const STAR: &str = ", star";
 
-/// Time before the measurement, in which members measure their distances.
+/// The warm-up time before measurement starts, in which members estimate their network distances to
+/// each other.
 const WARM_UP: Duration = Duration::from_secs(60);
 
 /// A metric's name, and the function that reads it from a member's `Stats`.
@@ -34,13 +35,13 @@ pub struct Figure3 {
     pub members: Vec<usize>,
     /// The random seeds with which each configuration is run.
     pub seeds: Vec<u64>,
-    /// Seconds per run.
+    /// The duration of each run, in simulated seconds.
     pub seconds: u64,
-    /// Messages per second.
+    /// The publishing rate, in messages per second.
     pub rate: u64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub bytes: usize,
-    /// Number of levels of links in the tree.
+    /// The depth of the simulated network's tree topology, in links.
     pub levels: u32,
     /// Loss per link, in parts per million.
     pub loss_ppm: u32,

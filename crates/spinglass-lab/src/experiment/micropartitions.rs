@@ -15,7 +15,7 @@ use crate::report::{Bar, Plot, Report, Series};
 
 const CLASSIC: &str = "virtual synchrony";
 const OURS: &str = "Spinglass";
-/// Missing pings after which a member is suspected.
+/// The number of missed pings after which a member is suspected of having failed.
 const MISSING_PINGS: u32 = 3;
 
 /// Settings of the experiment that measures throughput and view changes of virtual synchrony as its
@@ -27,15 +27,17 @@ pub struct Micropartitions {
     pub members: Vec<usize>,
     /// Seconds of silence after which a member is suspected.
     pub patience: Vec<f64>,
-    /// Share of 100 ms slots in which the slow member sleeps.
+    /// The fraction of 100 ms time slots in which the group's one slow member is paused.
     pub slow_asleep: f64,
-    /// Share of slots in which the other members sleep, except the sender and the measured member.
+    /// The fraction of time slots in which each ordinary member is paused. It does not apply to the
+    /// slow member, the sender or the measured member.
     pub others_asleep: f64,
     /// The random seeds with which each configuration is run.
     pub seeds: Vec<u64>,
     /// The number of 500 ms throughput samples per run.
     pub samples: usize,
-    /// The load, and the hosts' processing times.
+    /// The rate and size of published messages, and the simulated hosts' processing time per
+    /// datagram.
     pub load: Load,
 }
 

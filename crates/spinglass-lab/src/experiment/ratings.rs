@@ -14,7 +14,8 @@ use crate::models::ratings::{self, Class};
 use crate::report::{Bar, Plot, Report, Series};
 
 const DRAWN: &str = "gravitational gossip";
-/// Gravitational gossip with a controller (Adaptive Gravitational Gossip).
+/// The label of the runs of Adaptive Gravitational Gossip, in which a feedback controller corrects
+/// the gossip rates.
 const ADAPTIVE: &str = "adaptive gravitational gossip";
 /// The label of the runs with the real Spinglass protocol, in which a packet's sequence number
 /// determines which members receive it.
@@ -27,8 +28,8 @@ const RECEIVED: &str = "received";
 const LATER: &str = "later";
 /// How long to keep simulating after the last message: longer than any repair takes.
 const SETTLE: Duration = Duration::from_secs(5);
-/// The index of the member class used to calibrate the gossip rate. It is the second, because the
-/// first receives nearly every message.
+/// The index of the member class whose delivery fraction calibrates the gossip rate. The first
+/// class is unsuitable, as it receives nearly every message.
 const FITTED: usize = 1;
 
 /// Settings of the gravitational gossip experiment, in which each class of members should receive a
@@ -41,7 +42,7 @@ pub struct Ratings {
     pub ratings: Vec<f64>,
     /// The number of members in each rating class.
     pub members_each: usize,
-    /// Rounds of gossip about a message.
+    /// The number of rounds for which each message is gossiped.
     pub rounds: u32,
     /// The number of messages simulated in each step of calibrating the gossip rate.
     pub fit_messages: u32,
@@ -53,11 +54,13 @@ pub struct Ratings {
     pub loss: f64,
     /// The loss rate in the second phase of each run, for both the gossip model and Spinglass.
     pub later_loss: f64,
-    /// Messages between two corrections by the controller.
+    /// The number of messages between two corrections of the gossip rates by the adaptive
+    /// controller.
     pub window_messages: u32,
     /// The number of times that the adaptive controller corrects the gossip rates.
     pub windows: u32,
-    /// Share of the error that one correction removes.
+    /// The adaptive controller's gain: the fraction of the measured error that each correction
+    /// removes.
     pub gain: f64,
     /// The random seeds with which each protocol is run.
     pub seeds: Vec<u64>,

@@ -27,7 +27,7 @@ const PUSH: &str = "push gossip";
 /// The warm-up time before a baseline protocol is measured. Its members know each other from the
 /// start.
 const WARM_UP: Duration = Duration::from_secs(10);
-/// Receivers that each repair server serves.
+/// The number of receivers per repair server in the repair tree baseline.
 const SERVED_EACH: usize = 32;
 /// Messages per block of FEC.
 const BLOCK: u64 = 20;
@@ -51,11 +51,11 @@ pub struct Scaling {
     /// The random seeds with which each configuration is run. Groups of over 2,000 members use only
     /// the first.
     pub seeds: Vec<u64>,
-    /// Seconds per run.
+    /// The duration of each run, in simulated seconds.
     pub seconds: u64,
-    /// Messages per second.
+    /// The publishing rate, in messages per second.
     pub rate: u64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub bytes: usize,
     /// Share of datagrams lost.
     pub loss: f64,

@@ -14,8 +14,8 @@ use crate::report::{Bar, Plot, Report, Series};
 
 const CLASSIC: &str = "virtual synchrony";
 const OURS: &str = "Spinglass";
-/// The label suffix of runs in which a quarter of the members pause intermittently. Those for delay
-/// and loss follow.
+/// The label suffix of runs in which a quarter of the members pause intermittently. The next two
+/// constants label runs with delay and with loss.
 const SLEEPERS: &str = ", a quarter sleeps";
 const DELAYS: &str = ", delays";
 const LOSSES: &str = ", losses";
@@ -28,7 +28,8 @@ const TROUBLES: [&str; 3] = [SLEEPERS, DELAYS, LOSSES];
 pub struct Troubles {
     /// The group sizes to simulate, in members.
     pub members: Vec<usize>,
-    /// Shares of 100 ms slots in which a quarter of the members sleep.
+    /// The values to simulate for the fraction of 100 ms time slots in which a quarter of the
+    /// members are paused.
     pub asleep: Vec<f64>,
     /// Largest additional delays of datagrams, in milliseconds.
     pub delay_ms: Vec<f64>,
@@ -38,7 +39,8 @@ pub struct Troubles {
     pub seeds: Vec<u64>,
     /// The number of 500 ms throughput samples per run.
     pub samples: usize,
-    /// The load, and the hosts' processing times.
+    /// The rate and size of published messages, and the simulated hosts' processing time per
+    /// datagram.
     pub load: Load,
 }
 

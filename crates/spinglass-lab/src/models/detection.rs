@@ -20,8 +20,8 @@ pub struct Gossip {
 }
 
 impl Gossip {
-    /// The probability that a single gossip message informs one more member of a counter that
-    /// `know` members know.
+    /// Returns the probability that one gossip message spreads a heartbeat counter to a new member,
+    /// given that `know` members already have it.
     fn grows(&self, know: usize) -> f64 {
         let (n, alive) = (self.members as f64, (self.members - self.failed) as f64);
         know as f64 / n * (alive - know as f64) / (n - 1.0) * self.arrives

@@ -3,7 +3,8 @@
 
 use super::{binomial, log_factorials};
 
-/// More parities than any group in these experiments needs.
+/// The most parity packets per block that the model considers. No group in these experiments needs
+/// as many.
 const PARITIES_MAX: u64 = 400;
 
 /// For each count of parity packets, the probability that one receiver can decode a block of
@@ -21,16 +22,16 @@ fn enough(block: u64, loss: f64) -> Vec<f64> {
         .collect()
 }
 
-/// Mean parities per message that a group needs, if the sender sends as many as the neediest
-/// receiver lacks.
+/// Returns the expected number of parity packets per data message, if the sender sends as many as
+/// the receiver with the most losses needs.
 #[must_use]
 pub fn needed(receivers: usize, block: u64, loss: f64) -> f64 {
     let n = receivers as f64;
     enough(block, loss).iter().map(|one| 1.0 - one.powf(n)).sum::<f64>() / block as f64
 }
 
-/// Parities per message to send ahead, without any requests, so that a block is complete everywhere
-/// with probability `target`.
+/// Returns the number of parity packets per data message to send proactively, so that all receivers
+/// can decode a block with probability `target`.
 #[must_use]
 pub fn needed_ahead(receivers: usize, block: u64, loss: f64, target: f64) -> f64 {
     let n = receivers as f64;
@@ -39,8 +40,8 @@ pub fn needed_ahead(receivers: usize, block: u64, loss: f64, target: f64) -> f64
     count as f64 / block as f64
 }
 
-/// Mean number of repetitions of a message that is sent to all, without parities, until the last
-/// member has it.
+/// Returns the expected number of multicast retransmissions of a message until every receiver has
+/// it, without forward error correction.
 #[must_use]
 pub fn needed_again(receivers: usize, loss: f64) -> f64 {
     let n = receivers as f64;

@@ -25,13 +25,13 @@ pub struct Class {
 /// The measurements of a gossip simulation for one class of members, averaged per member.
 #[derive(Debug, Clone, Copy, Default, PartialEq)]
 pub struct Seen {
-    /// Share of messages received.
+    /// The mean fraction of published messages that a member of this class received.
     pub received: f64,
     /// The mean number of gossip messages that a member received per published message.
     pub heard: f64,
     /// The mean number of gossip messages that a member sent per published message.
     pub sent: f64,
-    /// Standard deviation of the gaps between received messages, over their mean.
+    /// The coefficient of variation of the intervals between the messages that a member received.
     pub variation: f64,
 }
 
@@ -43,12 +43,12 @@ pub struct Ratings {
     pub classes: Vec<Class>,
     /// For each class, the relative weight with which its members are chosen as gossip targets.
     pub susceptibility: Vec<f64>,
-    /// Rounds of gossip about a message.
+    /// The number of rounds for which each message is gossiped.
     pub rounds: u32,
     /// The gossip messages per round that a member with rating 1 would send. Each member sends in
     /// proportion to its rating.
     pub gossip: f64,
-    /// Share of gossip lost.
+    /// The fraction of gossip messages that the simulated network loses.
     pub loss: f64,
 }
 

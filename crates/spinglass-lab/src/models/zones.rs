@@ -7,7 +7,8 @@ use spinglass_core::Prng;
 /// The zone hierarchy and loss rate of the Astrolabe paper's gossip model.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Tree {
-    /// Children per zone by level, from the root; the last ones are agents.
+    /// The branching factor at each level of the zone tree, from the root down. The children at the
+    /// last level are agents.
     pub branching: Vec<usize>,
     /// The number of agents that gossip on behalf of each zone. At the leaves, an agent is its own
     /// only contact.
@@ -16,16 +17,16 @@ pub struct Tree {
     pub loss_ppm: u32,
 }
 
-/// Rounds until agents knew of an update.
+/// The number of gossip rounds that an update took to reach the agents: the maximum and the mean.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub struct Rounds {
-    /// Rounds until the last agent knew.
+    /// The number of gossip rounds until the update reached the last agent.
     pub last: f64,
-    /// Mean rounds over the agents.
+    /// The mean number of gossip rounds until the update reached an agent.
     pub mean: f64,
 }
 
-/// Rounds after which a run stops.
+/// The maximum number of gossip rounds in one simulated run.
 const ROUNDS_MAX: u32 = 400;
 
 impl Tree {
@@ -58,7 +59,8 @@ impl Tree {
         Rounds { last: round.into(), mean: sum as f64 / agents as f64 }
     }
 
-    /// Draws each zone's contacts, by level, from the contacts of its children.
+    /// Randomly picks the agents that gossip on behalf of each zone from those of its child zones.
+    /// Returns them by tree level.
     fn draw_contacts(&self, rng: &mut Prng) -> Vec<Vec<Vec<usize>>> {
         let mut levels = vec![(0..self.agents()).map(|agent| vec![agent]).collect::<Vec<_>>()];
         for wide in self.branching.iter().skip(1).rev() {
@@ -80,7 +82,8 @@ impl Tree {
         levels
     }
 
-    /// Every contact of every zone on a level compares tables with a contact of a sibling.
+    /// Simulates one gossip round on one level of the zone tree: each zone's representatives
+    /// exchange state with one from a random sibling zone.
     fn gossip(
         &self,
         level: usize,

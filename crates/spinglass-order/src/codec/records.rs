@@ -38,11 +38,12 @@ pub(crate) enum Note {
     /// The member's identity, term, vote and group membership at the start of the log, which begins
     /// after the entry `roster.at`.
     Start { life: Life, attempt: u32, promise: HardState, roster: Box<Roster> },
-    /// The member will vote for no other candidate in this term, nor in an earlier one.
+    /// Records the member's term and vote. It will not vote for another candidate in this or an
+    /// earlier term.
     HardState(HardState),
     /// Log entries, which overwrite any stored entries after the slice's `before` position.
     Entries(Slice),
-    /// The member is out of the group.
+    /// Records that the member no longer belongs to the group.
     Out,
     /// Records that the member has belonged to a group, so it must not bootstrap a new one.
     Bound,

@@ -8,7 +8,8 @@ use crate::event::{Delivery, View};
 use crate::ids::Life;
 
 impl Protocol {
-    /// The next delivery, if it is committed and the host has its packets.
+    /// Returns the next event for the application, once its log entry is committed and its packets
+    /// have arrived.
     ///
     /// A host whose application is slow may wait before it asks for more. If the log overruns it,
     /// the application gets a state instead.
@@ -66,7 +67,8 @@ impl Protocol {
         }
     }
 
-    /// Delivers the view as of the last delivered entry, if the application lacks it.
+    /// Queues the membership view at the last delivered log entry for the application, unless it
+    /// has already received that view.
     pub(super) fn deliver_view(&mut self) {
         let roster = &self.delivered;
         if roster.view > self.delivered_view {

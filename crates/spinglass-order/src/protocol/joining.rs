@@ -26,7 +26,7 @@ use crate::roster::{KEEPERS_MAX, MEMBERS_MAX, Member as ViewMember, Roster};
 /// The number of unanswered join retries after which a founder may create the group. An existing
 /// group would have answered by then.
 const QUIET_JOINS: u8 = 3;
-/// Requests to join after which the host is notified that nobody answers.
+/// The number of unanswered join requests after which the protocol reports that no group responds.
 const UNANSWERED_JOINS: u8 = 40;
 
 impl Protocol {
@@ -69,9 +69,9 @@ impl Protocol {
         }
     }
 
-    /// Gives a new group a generation distinct from those this member created earlier, which may
-    /// still run and would otherwise accept its messages. Adding the attempt count to the founder's
-    /// id makes the newer group yield.
+    /// Gives a new group a unique identity, so that this member's earlier groups, which may still
+    /// run, reject its messages. It adds the join attempt count to the founder's id, so the newer
+    /// group is the one to dissolve if two meet.
     ///
     /// The log does not show that, so it suits only a sole founder of a group that is never stored:
     /// all other members take the generation from their welcome.

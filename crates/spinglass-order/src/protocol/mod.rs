@@ -85,8 +85,9 @@ pub struct Protocol {
 
     /// The term in which this member last voted, or whose sequencer it followed.
     term: Term,
-    /// The highest term that this member, as a non-voter, left for an earlier one. It may have
-    /// voted in it, so it votes only in later terms, and as a voter acknowledges no earlier leader.
+    /// The highest term from which this member, as a non-voter, reverted to an earlier term. It may
+    /// have voted in that term, so it votes only in later ones and, once a voter, acknowledges no
+    /// leader of an earlier one.
     abandoned_term: Term,
     /// The candidate that this member voted for in `term`.
     voted_for: Option<(Life, Intent)>,
@@ -125,13 +126,14 @@ pub struct Protocol {
     due: VecDeque<Delivery>,
     /// The number of the last view that the application got.
     delivered_view: u64,
-    /// The packets that the host was last asked to fetch.
+    /// The sender and range of the missing packets that the protocol last asked its caller to
+    /// fetch.
     wanted: Option<(Life, Packets)>,
-    /// The missing packets of all log entries up to the one after this index are overdue, so they
-    /// are fetched without further waiting.
+    /// The log index that marks missing packets as overdue: those of all entries up to this index
+    /// plus one are fetched without further waiting.
     late: Option<Index>,
 
-    /// How often this member was in a group before.
+    /// The number of times that this incarnation of the member has been in the group before.
     attempt: u32,
     /// The join request that this member repeats until it is admitted to the group.
     pending_join: Option<Join>,
@@ -158,9 +160,10 @@ pub struct Protocol {
     is_asking: bool,
     /// The number of consecutive requests for missing log entries that have gone unanswered.
     unanswered: u8,
-    /// A sequencer that this member can't verify, and the host trusts.
+    /// A leader whose election this member cannot verify, but which the caller has chosen to trust.
     trusted: Option<Life>,
-    /// The group on the same topic that the host was last notified of.
+    /// The last rival group on the same topic that was reported to the caller, kept to avoid
+    /// repeating the report.
     rival: Option<Generation>,
 }
 
@@ -227,7 +230,7 @@ impl Protocol {
         Self { attempt: attempts, ..self }
     }
 
-    /// How often this member was in a group, in this incarnation.
+    /// Returns the number of times that this incarnation of the member has been in the group.
     #[must_use]
     pub const fn attempts(&self) -> u32 {
         self.attempt
@@ -435,8 +438,9 @@ impl Protocol {
         self.timeouts = Timeouts::new(&self.settings, round_trips);
     }
 
-    /// The membership and stream positions after the last delivered entry. A member's packets below
-    /// its `next` may be dropped once [`oldest`](Self::oldest) has passed their entries.
+    /// Returns the membership and stream positions after the last delivered log entry. Packets
+    /// before those positions may be dropped once their entries are compacted: see
+    /// [`oldest`](Self::oldest).
     #[must_use]
     pub const fn delivered(&self) -> &Roster {
         &self.delivered
@@ -485,8 +489,8 @@ impl Protocol {
         self.is_paused
     }
 
-    /// How many keepers the group can lose, and still continue. In a group of two that is none,
-    /// unless it has a [witness](Join::is_lent): see [`Input::Recall`].
+    /// Returns how many voters can fail without loss of quorum. A group of two tolerates none,
+    /// unless it has a [witness](Join::is_lent). For recovery, see [`Input::Recall`].
     #[must_use]
     pub fn spare_keepers(&self) -> usize {
         let keepers = self.latest.keepers().count();

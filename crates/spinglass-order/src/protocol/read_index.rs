@@ -44,12 +44,12 @@ pub struct ReadStatus {
 /// linearizable reads that began before it.
 #[derive(Debug, Clone)]
 pub struct ReadRound {
-    /// The reader's status when the round began.
+    /// This member's term and view when the read-index round began.
     begun: ReadStatus,
     leader: Life,
-    /// The keepers that have not responded.
+    /// The voters that have not yet replied to the read-index request.
     awaited: Vec<Member>,
-    /// The confirmations that a quorum still needs.
+    /// The number of further confirmations needed to reach the read quorum.
     missing: usize,
     /// The leader's commit index: pending until the leader replies, and `None` if its reply does
     /// not confirm the read.

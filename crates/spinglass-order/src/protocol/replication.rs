@@ -18,7 +18,8 @@ use crate::roster::{Member, Roster};
 use crate::settings::SLICE_MAX;
 use crate::streams::Missing;
 
-/// Requests for missing entries that go unanswered before the host is notified.
+/// The number of unanswered requests for missing log entries after which the protocol notifies its
+/// caller.
 const UNANSWERED_MAX: u8 = 30;
 
 /// A follower's record of its current leader, and of how far it has replicated that leader's log.
@@ -36,7 +37,7 @@ pub(super) struct Following {
 pub(super) struct Rotation(pub(super) usize);
 
 impl Rotation {
-    /// The next of these members other than `own`.
+    /// Picks the next of the given members in round-robin order, skipping the local member `own`.
     pub(super) fn next(&mut self, mut lives: Vec<Life>, own: Life) -> Option<Life> {
         lives.retain(|life| *life != own);
         let next = self.0.checked_rem(lives.len())?;
@@ -98,9 +99,9 @@ impl Protocol {
         Ok(())
     }
 
-    /// Reverts to the earlier `term` if this member is a non-voter in a committed view, and so
-    /// cannot depose that leader. Its votes stay binding, as a newer view may make it a voter.
-    /// Returns whether it reverted.
+    /// Reverts to a leader's earlier `term` if this member is a non-voter in the committed
+    /// membership, and so cannot depose that leader. Returns whether it reverted. Votes already
+    /// cast stay binding, since the member may yet become a voter.
     fn may_go_back(&mut self, term: Term) -> bool {
         let is_committed = self.latest.since <= self.log.committed();
         let is_keeper = self.latest.is_keeper(self.own);
@@ -152,7 +153,8 @@ impl Protocol {
         }
     }
 
-    /// Whether a log message has an election certificate that makes its sender the sequencer.
+    /// Whether an `Append` message carries an election certificate that proves that its sender is
+    /// the leader.
     fn has_valid_certificate(&self, from: Life, append: &Append) -> bool {
         let opened = append.slice.entries.iter().enumerate().find_map(|(position, entry)| {
             let Kind::Opened(certificate) = &entry.kind else { return None };
@@ -291,8 +293,8 @@ impl Protocol {
         }
     }
 
-    /// Asks for packets of the next entry, and for those of the same sender that later entries
-    /// need: a member that was away lacks many.
+    /// Requests the missing packets of the next log entry. Includes the same sender's packets for
+    /// later entries, since a member that was offline lacks many.
     fn want_packets(&mut self, sender: Life, packets: Packets, out: &mut Outbox) {
         if matches!(self.loading, Some(Loading::Fetching(at)) if self.ready.at.index < at) {
             // The snapshot covers them, and needs the link.
@@ -315,7 +317,8 @@ impl Protocol {
         }
     }
 
-    /// The end of the ordered packets of a sender that has since left or restarted.
+    /// Returns the sequence number up to which the log orders the packets of a sender that has
+    /// since left or restarted.
     fn last_ordered(&self, sender: Life) -> u64 {
         let Some(seat) = self.ready.with_sender(sender).map(|member| member.seat) else { return 0 };
         let entries =
@@ -487,8 +490,8 @@ impl Protocol {
         held.min(self.journal.held())
     }
 
-    /// Acknowledges entries to the sequencer, if this is a keeper and has new ones, or if `must` is
-    /// true.
+    /// Sends the leader an acknowledgment if this member is, or may become, a voter. Unless `must`
+    /// is set, sends none without new entries to acknowledge.
     pub(super) fn report(&mut self, must: bool, out: &mut Outbox) {
         let held = self.held();
         // One that is to be replaced counts until it is, and others may become keepers.
@@ -531,7 +534,8 @@ impl Protocol {
         }
     }
 
-    /// Asks a keeper for the entries after the last committed one.
+    /// Requests the log entries after the commit index from a voter, unless a request is already
+    /// pending.
     pub(super) fn want(&mut self, out: &mut Outbox) {
         if !self.is_asking {
             self.is_asking = true;

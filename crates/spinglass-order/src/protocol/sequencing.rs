@@ -66,21 +66,22 @@ pub(super) struct Progress {
 /// The `Append` messages allowed per pacing interval under light load: enough to send the entry and
 /// the commit of two consecutive application messages.
 const IN_A_ROW: u8 = 4;
-/// The pacing interval grows by one `log_gap` for each this many members, because every `Append`
-/// wakes all of them.
+/// The number of members per `log_gap` of the leader's pacing interval. Larger groups get a longer
+/// interval, because every `Append` message wakes all members.
 const MEMBERS_PER_GAP: usize = 8;
 /// The number of packets per `Append` at which the pacing interval is doubled. Waking a member
 /// costs as much as a few dozen packets.
 const PACKETS_PER_MESSAGE: u64 = 32;
 /// The maximum number of times that the leader's pacing interval is doubled under load.
 const DOUBLINGS_MAX: u32 = 3;
-/// Load can stretch the pacing interval to at most the heartbeat interval divided by this.
+/// The divisor that limits how far load stretches the leader's pacing interval: to `heartbeat
+/// interval / BEAT_PART`.
 const BEAT_PART: u32 = 8;
 /// The liveness checks that a voter may miss before it counts as silent. The leader steps down if
 /// silent voters leave it without a quorum.
 const MISSED_MAX: u8 = 2;
-/// The initial count of missed liveness checks for a member that has not responded to this leader
-/// yet. Above it, a member counts as inactive.
+/// The count of missed liveness checks that a leader assigns to a member that has not responded
+/// yet. A member with a higher count is considered inactive.
 const MISSED_INITIALLY: u8 = 1;
 
 impl Sequencer {
@@ -364,7 +365,8 @@ impl Protocol {
         self.on_election_timeout(out);
     }
 
-    /// Forgets which members were active before this member slept: they may have died since.
+    /// Probes all members after this leader's process was suspended, since any of them may have
+    /// failed in the meantime.
     pub(super) fn on_wake(&mut self, out: &mut Outbox) {
         self.probe_members(|_| true, out);
     }

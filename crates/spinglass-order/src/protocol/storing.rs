@@ -66,9 +66,9 @@ impl Protocol {
         Ok(())
     }
 
-    /// The last entry of a restored log that is committed for certain. The file does not record
-    /// commits, but a sequencer writes a run only while fewer than [`UNCOMMITTED_MAX`] entries are
-    /// uncommitted. Without this, a new sequencer would resend the whole log with each heartbeat.
+    /// Infers a safe commit index for a log restored from disk, which does not record commits. It
+    /// relies on leaders ordering packets only while fewer than [`UNCOMMITTED_MAX`] entries are
+    /// uncommitted. Without it, a new leader would resend the whole log with each heartbeat.
     fn surely_committed(&self) -> Index {
         let is_run = |index: &u64| {
             self.log.get(Index(*index)).is_some_and(|entry| matches!(entry.kind, Kind::Run { .. }))
@@ -104,7 +104,8 @@ impl Protocol {
         self.resumed.take_if(|_| is_known);
     }
 
-    /// Orders a restarted member's new packets from now on.
+    /// As leader, handles a restarted member's request to include its new packet stream in the
+    /// total order.
     pub(super) fn on_stream(
         &mut self,
         from: Life,
@@ -149,8 +150,9 @@ impl Protocol {
         }
     }
 
-    /// Whether the host may hold back the pending records: no vote or acknowledgment waits for
-    /// them before more packets arrive. An entry that overtook its packets then needs one sync.
+    /// Whether the caller may delay writing the pending log records until more packets arrive,
+    /// because no vote or acknowledgment depends on them yet. An entry that arrived before its
+    /// packets then shares one disk sync with them.
     #[must_use]
     pub fn may_defer_records(&self) -> bool {
         let ready = self.ready.at.index;

@@ -96,7 +96,8 @@ impl Protocol {
         Ok(())
     }
 
-    /// Whether a member is in the view, or the host trusts it.
+    /// Whether a peer is a member of the latest view, or the caller has explicitly chosen to trust
+    /// it.
     pub(super) fn is_known(&self, life: Life) -> bool {
         self.latest.member(life).is_some() || self.trusted == Some(life)
     }

@@ -28,7 +28,7 @@ impl Protocol {
         }
     }
 
-    /// Whether there are fewer keepers than the group should have.
+    /// Whether the group has fewer voting replicas than it should.
     pub(super) fn lacks_keepers(&self) -> bool {
         let wanted = self.profiles.as_ref().map(|profiles| profiles.keepers);
         let wanted = wanted.unwrap_or_else(|| self.keepers_for(self.latest.members.iter()));
@@ -222,8 +222,8 @@ impl Protocol {
         is_own || (sequencer.is_active(member.life) && !self.is_lost(member, sequencer))
     }
 
-    /// Whether a lost keeper may come back with its log: it has neither left nor asked to join
-    /// again.
+    /// Whether a failed voter may still return with its log, having neither left the group nor
+    /// asked to join it anew.
     fn may_return(&self, keeper: &Member, sequencer: &Sequencer) -> bool {
         self.may_keep(keeper.life)
             && !sequencer.leaving.contains(&keeper.seat)
@@ -258,7 +258,8 @@ impl Protocol {
         progress.is_some_and(|progress| progress.missed > self.settings.absent_beats)
     }
 
-    /// The last entry that each keeper has confirmed, if this member is the sequencer.
+    /// Returns the highest log index that each voter has acknowledged. Empty unless this member is
+    /// the leader.
     #[must_use]
     pub fn confirmed(&self) -> Vec<(Life, Index)> {
         let Role::Sequencer(sequencer) = &self.role else { return Vec::new() };

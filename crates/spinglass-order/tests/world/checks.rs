@@ -15,14 +15,14 @@ use spinglass_order::{
 use super::World;
 use super::app::{App, members};
 
-/// Members of a view, and whether each one is a keeper.
+/// The members of a view: each one's index, its incarnation, and whether it is a voter.
 type Members = Vec<(Seat, Life, bool)>;
 
 pub(crate) struct Checks {
     pub(super) seed: u64,
     /// The hash of the history up to each entry.
     histories: BTreeMap<(Generation, Index), u64>,
-    /// The members of each view, and which of them keep the log.
+    /// The members of each view, and which of them are voters.
     views: BTreeMap<(Generation, u64), Members>,
     /// For each packet, the last log entry that its sender had delivered before publishing it. Used
     /// to check causal order.
@@ -33,7 +33,7 @@ pub(crate) struct Checks {
     /// The generation in which the group was first created. Generations from recovery are not
     /// recorded.
     founded: Option<Generation>,
-    /// The member index that each request to join got.
+    /// The member index assigned to each join request, by incarnation and attempt number.
     seats: BTreeMap<(Life, u32), Seat>,
     /// The index of the first log entry that each leader appended in its term.
     opened: BTreeMap<(Term, Life), Index>,

@@ -70,7 +70,7 @@ pub(crate) enum Event {
     Report,
     /// The access rules have changed whether the node with this index may be a voting replica.
     Rules(usize),
-    /// Records up to this number are on disk.
+    /// The write-ahead log records up to this sequence number have been synced to disk.
     Synced(u64),
     /// The node finishes fetching the snapshot identified by `root`, which succeeds if a reachable
     /// node still has it.
@@ -109,7 +109,7 @@ pub(crate) struct World {
     pub(crate) chatter: u64,
     /// For each node, whether the latest access rules forbid it to be a voting replica.
     barred: BTreeMap<usize, bool>,
-    /// The requests to join that were sent, one of each attempt.
+    /// One copy of each join request sent so far, by incarnation and attempt number.
     joins: BTreeMap<(Life, u32), Input>,
 }
 
@@ -189,7 +189,7 @@ impl World {
         }
     }
 
-    /// Has a learner ask to become a member.
+    /// Makes a learner request full membership of the group.
     pub(crate) fn seat(&mut self, node: usize) {
         self.nodes[node].is_learner = false;
         self.input(node, Input::Join(Join { place: node as u32, ..Join::default() }));
@@ -297,7 +297,7 @@ impl World {
         }
     }
 
-    /// Has a node publish a packet.
+    /// Publishes a packet from `node`, and multicasts it over the simulated network.
     pub(crate) fn publish(&mut self, node: usize) {
         let life = self.nodes[node].life;
         let packet = self.published.entry(life).or_default();

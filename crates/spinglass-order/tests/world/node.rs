@@ -25,7 +25,7 @@ pub(crate) struct Node {
     pub(crate) packets: BTreeMap<Life, Stream>,
     pub(crate) app: App,
     pub(crate) is_paused: bool,
-    /// Rounds since each other node was last seen.
+    /// For each other node, the number of failure detector rounds since it was last reachable.
     pub(crate) silent: Vec<u32>,
     is_following: bool,
     /// Whether the node is a witness, which votes and stores the log without being a member.
@@ -43,7 +43,8 @@ pub(crate) struct Node {
     pub(crate) notices: Vec<Notice>,
 }
 
-/// One sender's packets at a node.
+/// A simulated node's record of which packets from one sender it has received, is missing, or has
+/// lost.
 #[derive(Debug, Default)]
 pub(crate) struct Stream {
     pub(crate) have: BTreeSet<u64>,

@@ -48,7 +48,8 @@ impl Air {
         from + DIFS + SLOT * self.rng.below(SLOTS)
     }
 
-    /// Queues a frame. Returns the time of the radio's next step, if it was idle.
+    /// Queues a frame at a simulated radio. If the radio was idle, returns the time at which it
+    /// will try to transmit.
     pub(super) fn send(&mut self, now: u64, radio: usize, frame: Vec<u8>) -> Option<u64> {
         let queue = &mut self.radios[radio].queue;
         if queue.len() < QUEUE_MAX {
@@ -57,7 +58,8 @@ impl Air {
         (queue.len() == 1).then(|| self.back_off(now))
     }
 
-    /// Begins, defers or ends a radio's frame. Returns the time of its next step.
+    /// Advances a simulated radio: starts a transmission, defers it if the channel is busy, or
+    /// finishes it. Returns when to call again, and any finished frame with its receivers.
     pub(super) fn step(
         &mut self,
         now: u64,

@@ -141,7 +141,7 @@ impl Swarm {
         self.drain(at);
     }
 
-    /// Seconds since the start.
+    /// Returns the simulated time since the start of the run, in seconds.
     #[must_use]
     pub fn seconds(&self) -> f64 {
         self.now as f64 / 1e9

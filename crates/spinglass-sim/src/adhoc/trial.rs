@@ -22,7 +22,7 @@ pub struct Trial {
     pub range: f64,
     /// How the nodes move.
     pub movement: Movement,
-    /// The share of frames lost without a collision.
+    /// The probability that a radio frame is lost even though it had no collision.
     pub loss: f64,
     /// The times of the first message, the last message and the end of the trial, in seconds.
     pub times: [u32; 3],
@@ -72,7 +72,7 @@ pub struct Running {
 }
 
 impl Trial {
-    /// The time between two messages.
+    /// The interval between published messages.
     pub const STEP: Duration = Duration::from_millis(200);
 
     /// Creates the standard trial: 2,201 messages, a density of 40 nodes per 200 by 200 metres, and
@@ -149,7 +149,8 @@ impl Running {
         Trial::STEP * self.steps < end
     }
 
-    /// The results so far, of the members that are switched on.
+    /// Returns the trial's results so far. Delivery counts exclude subscribers that are switched
+    /// off.
     #[must_use]
     pub fn outcome(&self) -> Outcome {
         let stations = &self.swarm.stations;
@@ -176,9 +177,10 @@ impl Running {
     }
 }
 
-/// Simulates two islands of ten nodes (60 by 60 m, radio range 55 m). One publishes for five
-/// minutes; then a non-subscriber drives to the other at 10 m/s. Returns the seconds, at most 60,
-/// from its first link there until all ten have all 1,500 messages.
+/// Simulates carrying messages between two disconnected clusters of ten nodes (60 by 60 m, radio
+/// range 55 m). One cluster publishes 1,500 messages in five minutes, then a non-subscriber drives
+/// to the other at 10 m/s. Returns the seconds from its first contact there until all ten nodes
+/// have every message, capped at 60.
 #[must_use]
 pub fn islands(config: &Config, seed: u64) -> f64 {
     const TRAVELLER: usize = 20;

@@ -190,8 +190,8 @@ impl Badboy {
         loads
     }
 
-    /// The attacker's own rows with issue times in the far future and with the highest versions,
-    /// each of which it uses once.
+    /// Returns table rows of the attacker with far-future timestamps or extremely high versions.
+    /// They are cached, so that each version is used for only one row.
     fn far_rows(&mut self, node: &Node) -> Vec<Vec<u8>> {
         if !self.far.is_empty() {
             return self.far.clone();
@@ -312,7 +312,7 @@ impl Badboy {
         }
     }
 
-    /// Streams of recently seen packets.
+    /// Returns the stream ids of the packets that the attacker saw recently, newest first.
     fn streams(&self) -> impl Iterator<Item = StreamId> + use<'_> {
         let packets = self.seen.iter().rev().filter_map(|packet| PacketRef::parse(packet).ok());
         packets.map(|packet| packet.header.stream)

@@ -55,7 +55,7 @@ pub enum Way {
     Grin,
     /// The member never sends flow control reports, like members of version 0.1.0.
     Mute,
-    /// Flips a bit in the content of others' packets after it verified them. A broken member, not a
+    /// Flips a bit in other members' packets after verifying them. Models a faulty member, not a
     /// hostile one.
     BrokenPackets,
     /// Flips a bit in other members' table rows after verifying them. Models a faulty member, not a
@@ -76,7 +76,7 @@ const ROUND_NANOS: u64 = 100_000_000;
 const DELAY_NANOS: u64 = 3_000_000_000;
 /// Most datagrams delayed at once; further ones are dropped.
 const DELAYED_MAX: usize = 4096;
-/// Members attacked per round.
+/// The number of members that the attacker targets in each round.
 const TARGETS: usize = 4;
 /// The receive rate, in KiB/s, that an attacker reports when it feigns overload (`Way::Groan`).
 const GROAN_KIB: u32 = 10;
@@ -291,7 +291,8 @@ impl Badboy {
         Some(sealed)
     }
 
-    /// Sends each half of the group its own version of the frames.
+    /// Equivocates by sending one version of the frames to half of the group, and another version
+    /// to the other half.
     fn send_halves(
         &mut self,
         to: &Destinations,
@@ -352,7 +353,8 @@ impl Badboy {
         packet
     }
 
-    /// A digest that claims every packet, and in every fourth round more than exist.
+    /// Falsifies a gossip digest to claim that the attacker has every packet. In every fourth
+    /// round, it also claims packets that do not exist.
     fn boast(&mut self, digest: Digest) -> Digest {
         let mut digest = digest;
         let own = self.boot.sender;

@@ -23,9 +23,10 @@ use crate::world::{Observer, World};
 pub struct Parameters {
     /// The number of members in the simulated group.
     pub members: usize,
-    /// The probability that a member misses a message at first.
+    /// The probability that a member misses the initial transmission of a message.
     pub missing: f64,
-    /// The probability that a datagram is lost after that.
+    /// The probability that a datagram is lost during gossip repair, after the initial
+    /// transmission.
     pub loss: f64,
     /// The number of gossip rounds for which the spread of each message is measured.
     pub rounds: usize,
@@ -46,9 +47,10 @@ pub struct Round {
     pub model: f64,
     /// Share of members that lack a message, as counted in the simulation.
     pub counted: f64,
-    /// Standard error of the counted share, over messages.
+    /// The standard error, across messages, of the measured fraction of members that lack a
+    /// message.
     pub error: f64,
-    /// Pairs of message and member that were counted.
+    /// The sample size: the number of (message, member) pairs that were measured.
     pub samples: u64,
     /// Whether simulation and model agree within four standard errors, or within 5 % of the model's
     /// value. A mean-field model is no more exact for a group of this size.
@@ -64,7 +66,8 @@ pub struct Report {
     pub rounds: Vec<Round>,
 }
 
-/// Messages per group: the number of streams that fit one digest.
+/// The number of messages published in each simulated group. It equals the number of streams that
+/// fit in one gossip digest.
 const MESSAGES: usize = 16;
 const ROUND: Duration = Duration::from_millis(100);
 

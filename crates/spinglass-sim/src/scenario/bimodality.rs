@@ -37,8 +37,8 @@ pub struct Parameters {
 pub struct Report {
     /// The scenario parameters that produced these results.
     pub parameters: Parameters,
-    /// Number of messages by tenths of the group reached: none, up to one tenth, and so on; the
-    /// last entry counts messages that reached all members.
+    /// A histogram of messages by the fraction of the group that they reached: no member, up to 10
+    /// %, up to 20 %, and so on. The last bin counts those that reached all members.
     pub tenths: Vec<u64>,
     /// The number of messages that reached more than 10 % but less than 90 % of the members, which
     /// violates bimodal delivery.
@@ -55,16 +55,17 @@ pub struct Report {
     pub bound: f64,
 }
 
-/// Publishing members; while one is down, the next one publishes.
+/// The number of publishing members. While one is down, the next one publishes.
 const SENDERS: usize = 4;
-/// Time between two messages.
+/// The interval between published messages.
 const BETWEEN_MESSAGES: Duration = Duration::from_micros(400);
 
 struct Watch {
     members: usize,
     /// Number of members reached, by message.
     reached: Vec<u8>,
-    /// For each message the previous one of the same sender's incarnation.
+    /// For each message, the number of the previous message that the same incarnation of its sender
+    /// published.
     previous: Vec<u64>,
     /// The number of the last message delivered, by (member, sender, incarnation). The field `gap`
     /// records whether a gap notice has come since.

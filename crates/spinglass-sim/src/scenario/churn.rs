@@ -13,7 +13,7 @@ use spinglass_core::{DownReason, Event, Instant, MemberId, Prng};
 use super::rounds;
 use crate::world::{Blind, Observer, World};
 
-/// Children of each zone.
+/// The branching factor of the zone tree.
 const BRANCHING: usize = 64;
 /// How many times per second the scenario checks which agents an update has reached.
 const POLLS: u64 = 4;
@@ -21,7 +21,7 @@ const POLLS: u64 = 4;
 /// without churn.
 const UPDATE_SECONDS: u64 = 15;
 const CALM_SECONDS: u64 = 60;
-/// Seconds in which the rows of the absent agents expire.
+/// The warm-up time in seconds, which lets the table rows of the initially stopped agents expire.
 const WARM_UP_SECONDS: u64 = 60;
 /// The number of agents, from index 0, that serve as seeds for joining and are never replaced.
 const SEEDS: usize = 2;
@@ -62,7 +62,7 @@ pub struct Report {
     pub churn: Period,
 }
 
-/// The running agents, and how often one of them was removed.
+/// Tracks the running agents, and counts how often one was falsely removed from the membership.
 struct Running {
     agents: BTreeMap<MemberId, usize>,
     false_removals: usize,
@@ -81,7 +81,7 @@ struct Run {
     running: Running,
     /// The agents that are still to join, each with the one that it replaces.
     replacements: Vec<(usize, usize)>,
-    /// The agents that run throughout.
+    /// The indices of the agents that are never replaced, and so run for the whole simulation.
     stable: Vec<usize>,
     updates: i64,
     rng: Prng,

@@ -18,7 +18,7 @@ pub struct Parameters {
     pub members: usize,
     /// Messages per second in the whole group.
     pub rate: u64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub bytes: usize,
     /// The probability that a datagram is lost.
     pub loss: f64,
@@ -26,13 +26,13 @@ pub struct Parameters {
     /// buffered and the time that a new system's tables take to settle, so the results exclude the
     /// cost of starting.
     pub warm_up_seconds: u64,
-    /// Seconds to measure.
+    /// The duration of the measurement, in simulated seconds.
     pub seconds: u64,
     /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
 }
 
-/// Average activity of a member per second.
+/// Results of the scalability scenario: a member's average traffic per second, and its buffer use.
 #[derive(Debug, Clone, Serialize)]
 pub struct Report {
     /// The scenario parameters that produced these results.
@@ -44,11 +44,12 @@ pub struct Report {
     pub requests: f64,
     /// Packets retransmitted as repairs per member and second.
     pub repairs: f64,
-    /// Bytes of gossip and repairs received, without the stream itself.
+    /// Bytes of gossip and repairs received per member and second, excluding the published messages
+    /// themselves.
     pub overhead_bytes: f64,
     /// Total bytes received per member and second.
     pub bytes_received: f64,
-    /// All bytes sent; a multicast datagram counts once.
+    /// Total bytes sent per member and second. A multicast datagram counts once.
     pub bytes_sent: f64,
     /// Datagrams sent plus received, per member and second.
     pub datagrams: f64,
@@ -58,7 +59,8 @@ pub struct Report {
     pub repair_imbalance: f64,
 }
 
-/// Default of [`Parameters::warm_up_seconds`].
+/// The default warm-up time before measurement starts, in seconds: see
+/// [`Parameters::warm_up_seconds`].
 pub const WARM_UP_SECONDS: u64 = 30;
 /// Child zones per zone: 32 to 64 cost least (FACTS 4.9), so 8,192 members have two levels.
 const ZONE_CHILDREN: usize = 64;

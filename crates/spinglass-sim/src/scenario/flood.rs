@@ -30,9 +30,11 @@ pub enum Variant {
     Whole,
     /// Dissemination trees are disabled, so all packets spread by gossip, as in the Drum protocol.
     Gossip,
-    /// Members announce what they have, and solicit only what others announce.
+    /// Push-only gossip: members announce the packets that they have, and request only those
+    /// announced to them.
     PushOnly,
-    /// Members ask for what they lack; nobody pushes news to a member that did not ask. No trees.
+    /// Pull-only gossip: members get only the packets that they request. Push gossip and
+    /// dissemination trees are disabled.
     PullOnly,
     /// Replies go to the well-known port that the attacker floods, instead of to random ports.
     FixedPort,
@@ -74,7 +76,7 @@ pub struct Parameters {
     pub attacked: f64,
     /// Fabricated datagrams per attacked member and round.
     pub fabricated: u32,
-    /// Datagrams that a host reads from each port per round.
+    /// The maximum number of datagrams that a simulated host reads from each port per gossip round.
     pub intake: u32,
     /// The probability that a datagram is lost, independent at each receiver.
     pub loss: f64,
@@ -89,7 +91,8 @@ pub struct Parameters {
 }
 
 impl Parameters {
-    /// Drum's setup: 1,000 members, a tenth of them attacked, 1 % loss, 40 messages a second.
+    /// Returns the parameters of the Drum paper's denial-of-service experiment: 1,000 members, a
+    /// tenth of them attacked, 1 % loss and 40 messages a second.
     #[must_use]
     pub const fn drum(variant: Variant, fabricated: u32, seed: u64) -> Self {
         Self {
@@ -117,17 +120,19 @@ pub struct Report {
     /// Rounds until 99 % of the members delivered a message, averaged over the messages. A message
     /// that never got that far counts as [`ROUNDS_MAX`].
     pub rounds: f64,
-    /// Mean rounds until 99 % delivered a message, each rounded up, as if all members' rounds began
-    /// together.
+    /// The mean number of gossip rounds until 99 % of the members delivered a message. Each
+    /// message's count is rounded up, as if rounds were synchronized.
     pub rounds_begun: f64,
     /// The 99th percentile, over all messages, of the gossip rounds that a message took to reach 99
     /// % of the members.
     pub rounds_p99: f64,
     /// Messages that never reached 99 % of the members.
     pub never: usize,
-    /// Shares of all messages that members delivered: members not attacked, and attacked members.
+    /// The fraction of published messages delivered: first at members that are not attacked, then
+    /// at attacked ones.
     pub delivered: [f64; 2],
-    /// Genuine datagrams that hosts did not read, per member and round.
+    /// Legitimate datagrams dropped because a host's read limit was exhausted, per member and
+    /// gossip round.
     pub lost: f64,
     /// Datagrams sent per member and round.
     pub sent: f64,

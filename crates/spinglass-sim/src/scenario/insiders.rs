@@ -34,7 +34,7 @@ pub struct Parameters {
     pub hostile_percent: usize,
     /// The number of messages that honest members publish, 250 ms apart.
     pub messages: usize,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub bytes: usize,
     /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
@@ -46,7 +46,7 @@ pub struct Parameters {
 pub struct Report {
     /// The scenario parameters that produced these results.
     pub parameters: Parameters,
-    /// Members that turned hostile.
+    /// The number of members that turned hostile during the run.
     pub hostile: usize,
     /// The expected number of deliveries: published messages times honest receivers.
     pub expected: usize,
@@ -77,7 +77,8 @@ pub struct Report {
     pub equivocators: usize,
     /// The equivocators that all honest members have detected and ignore.
     pub equivocators_known: usize,
-    /// Honest agents missing in the tables of honest agents of their region, in parts per million.
+    /// The fraction of honest agents, in parts per million, that are missing from the membership
+    /// tables of honest agents in their region.
     pub honest_absent_ppm: f64,
     /// Bytes sent per honest member and second, while messages are published.
     pub bytes_per_second: f64,
@@ -204,7 +205,8 @@ fn group(members: usize, seed: u64) -> (World, TopicId) {
     (world, topic)
 }
 
-/// Turns random members hostile; returns them, with `true` for those that sign two packets.
+/// Makes randomly chosen members hostile. Returns their indices, each with whether it equivocates
+/// by signing conflicting packets.
 fn turn_hostile(world: &mut World, parameters: &Parameters) -> BTreeMap<usize, bool> {
     let members = world.len();
     let mut rng = Prng::new(parameters.seed).fork("insiders");
@@ -282,7 +284,8 @@ fn ids(world: &World, members: &[usize]) -> BTreeSet<MemberId> {
     members.iter().filter_map(|member| world.node(*member)).map(|node| node.id()).collect()
 }
 
-/// Number of rows held by honest members whose signature, name or zone is not their issuer's.
+/// Counts the forged table rows that honest members hold: those whose signature, name or zone does
+/// not match their issuer.
 fn forged_rows(world: &World, good: &[usize]) -> usize {
     let mut crypto = SimCrypto::new(world.oracle(), 0, 0);
     let names: BTreeMap<MemberId, (usize, String)> = (0..world.len())
@@ -309,7 +312,8 @@ fn forged_rows(world: &World, good: &[usize]) -> usize {
     seen.values().filter(|genuine| !**genuine).count()
 }
 
-/// Honest agents missing in honest agents' views of their region, in parts per million.
+/// Returns the fraction of honest agents, in parts per million, that are missing from the
+/// membership tables of honest agents in their region.
 fn absent(world: &World, good: &[usize], honest: &BTreeSet<MemberId>) -> f64 {
     let (mut pairs, mut missing) = (0, 0);
     for member in good {

@@ -20,7 +20,7 @@ pub struct Parameters {
     pub loss: f64,
     /// The number of messages that the sender publishes per second.
     pub rate: u64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub bytes: usize,
     /// Seconds in which messages are published.
     pub seconds: u64,

@@ -59,7 +59,7 @@ impl Summary {
     }
 }
 
-/// Standard deviation of the gaps between the sorted numbers, over their mean.
+/// Returns the coefficient of variation of the differences between consecutive sorted numbers.
 fn variation(numbers: &[u64]) -> f64 {
     let mut sorted = numbers.to_vec();
     sorted.sort_unstable();

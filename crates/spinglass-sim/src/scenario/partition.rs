@@ -77,7 +77,8 @@ pub struct Report {
     pub knobs: String,
     /// Seconds from healing until every table was complete and correct, and stayed so.
     pub whole_seconds: Option<u64>,
-    /// Removed rows and functions that an agent accepted again after it had dropped them.
+    /// The number of deleted agent rows and summary functions that reappeared in an agent's table
+    /// after it had dropped them.
     pub returned: usize,
     /// The number of inputs that the members' protocol cores handled during the simulation.
     pub events: u64,
@@ -114,8 +115,8 @@ struct Knobs {
     gone: usize,
     gone_at: u64,
     says_goodbye: bool,
-    /// The agent that removes a summary function, at the partition's second `removed_at`. Likewise,
-    /// `installer` installs one at `installed_at`.
+    /// The agent that removes a summary function `removed_at` seconds into the network partition.
+    /// Likewise, agent `installer` installs one after `installed_at` seconds.
     remover: usize,
     removed_at: u64,
     installer: usize,
@@ -326,7 +327,8 @@ impl Run {
         (0..self.world.len()).filter(|agent| !self.left.contains(agent))
     }
 
-    /// Whether an agent holds the removed row.
+    /// Whether `agent`'s table still has the row of the departed agent or of the removed summary
+    /// function, as selected by `what`.
     fn holds(&self, agent: usize, what: Gone) -> bool {
         let rows = self.world.node(agent).into_iter().flat_map(|node| node.table().held());
         let (kind, name) = match what {

@@ -21,15 +21,15 @@ use crate::world::{Observer, World};
 pub struct Parameters {
     /// The number of members in the simulated group.
     pub members: usize,
-    /// Percentage of the group that sleeps; 0 means one member.
+    /// The percentage of members that are intermittently paused. 0 selects exactly one member.
     pub sleeping_percent: usize,
     /// The probability that a perturbed member is paused during any given 100 ms slot.
     pub probability: f64,
-    /// Number of samples, of 500 ms each.
+    /// The number of 500 ms throughput samples to take.
     pub samples: usize,
     /// The number of messages that the sender publishes per second.
     pub rate: u64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub bytes: usize,
     /// Whether to use IP multicast instead of trees.
     pub multicast: bool,
@@ -56,11 +56,11 @@ pub struct Trouble {
 pub struct Report {
     /// The scenario parameters that produced these results.
     pub parameters: Parameters,
-    /// Messages per second at a healthy member, over the samples.
+    /// Statistics of a healthy member's throughput samples, in messages per second.
     pub throughput: Summary,
     /// The healthy member's mean throughput, divided by the publishing rate.
     pub share: f64,
-    /// Gaps delivered to healthy members.
+    /// The number of gap notices, which report missing messages, delivered to healthy members.
     pub healthy_gaps: u64,
     /// Repairs sent per member and second.
     pub repairs: f64,

@@ -26,9 +26,9 @@ pub struct Parameters {
     pub region: usize,
     /// The share of datagrams lost, in per cent.
     pub loss_percent: u32,
-    /// Seconds between two rotations.
+    /// The interval between group key rotations, in seconds.
     pub every_seconds: u64,
-    /// Number of rotations; the last one evicts a member.
+    /// The number of group key rotations. The last one evicts a member.
     pub rotations: u32,
     /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
@@ -47,7 +47,7 @@ pub struct Report {
     /// Missed deliveries of the messages that were published after the temporarily disconnected
     /// member came back.
     pub lost_after_return: u64,
-    /// Members that should use the last key and do not.
+    /// The number of members that should have switched to the newest group key, but have not.
     pub left_behind: usize,
     /// The longest time, in seconds, from a key rotation command until the last member had the new
     /// key.
@@ -59,21 +59,21 @@ pub struct Report {
     pub last_spread_seconds: f64,
 }
 
-/// Members that publish.
+/// The number of members that publish messages.
 const SENDERS: usize = 3;
 /// Messages per sender and second.
 const RATE: u64 = 10;
-/// Time between two polls of the members.
+/// The interval at which the key rotation scenario samples the members' state.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
-/// Time before the first rotation.
+/// The warm-up time before the first group key rotation.
 const WARM_UP: Duration = Duration::from_secs(30);
 /// Time for repairs after the last message.
 const COOL_DOWN: Duration = Duration::from_secs(15);
-/// Seconds allowed for the disconnected member to rejoin. A removed member is readmitted only after
-/// ten probes, and after as long as it was silent.
+/// The seconds allowed for the disconnected member to rejoin. A removed member is readmitted only
+/// after ten probes and a waiting period as long as its outage.
 const RETURN_SECONDS: u64 = 60;
 
-/// Number of messages by receiver.
+/// Counts the messages delivered to each member.
 struct Heard(Vec<u64>);
 
 impl Observer for Heard {
@@ -176,7 +176,7 @@ impl Run {
         }
     }
 
-    /// Publishes for this many seconds.
+    /// Runs the simulation for `seconds` while the senders publish at their fixed rate.
     fn talk(&mut self, seconds: u64) {
         for _ in 0..seconds * RATE {
             self.say();
@@ -202,8 +202,8 @@ impl Run {
         }
     }
 
-    /// Has the first member rotate the key, and keeps publishing; returns the time until all
-    /// present members had the key.
+    /// Starts a group key rotation at member 0 while publishing continues. Returns the time until
+    /// all members but the disconnected and the evicted one had the new key.
     fn rotate(&mut self, epoch: u32, seconds: u64) -> Duration {
         let announced = self.world.now().monotonic;
         let given = self.world.give_directive(0, NewDirective::Rotate, &mut self.heard);

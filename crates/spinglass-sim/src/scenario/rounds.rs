@@ -60,9 +60,9 @@ pub struct Report {
     pub dead_held: usize,
     /// Living agents that the update had not reached after [`ROUNDS_MAX`], summed over all updates.
     pub never: usize,
-    /// Rows held per agent.
+    /// The mean number of table rows that an agent holds.
     pub rows: f64,
-    /// Bytes of the rows held per agent.
+    /// The mean total size of the table rows that an agent holds, in bytes.
     pub row_bytes: f64,
     /// Bytes sent per agent and round, while only the update causes traffic.
     pub bytes_per_round: f64,
@@ -74,9 +74,11 @@ pub struct Report {
 
 /// Rounds after which an agent counts as not reached.
 pub const ROUNDS_MAX: u32 = 120;
-/// Rounds between a crash and the update, in which the dead are removed and replaced.
+/// The gossip rounds to wait between crashing agents and timing an update, so that the crashed
+/// agents are removed and replaced as representatives.
 const RECOVERY_ROUNDS: u64 = 200;
-/// Rounds before the first update, until traffic is even.
+/// The number of warm-up gossip rounds before the first update, which let traffic reach a steady
+/// state.
 const WARM_UP_ROUNDS: u32 = 12;
 /// Estimated rounds per update, for the progress display.
 const UPDATE_ROUNDS: f64 = 4.0;
@@ -166,9 +168,9 @@ fn lose(world: &mut World, share: f64, rng: &mut Prng) -> usize {
     nodes.map(|node| node.table().held().filter(of_dead).count()).sum()
 }
 
-/// Rounds until an update reaches the last of `agents` in one zone, in the paper's simulator. All
-/// rounds start together; in each one every agent compares tables with a random other one, and both
-/// end up with the news of either (push-pull). News forwarded at once are not modelled.
+/// Returns the mean gossip rounds until an update reaches all `agents` of one zone in the Astrolabe
+/// paper's model. In each synchronous round, every agent does a push-pull exchange with a random
+/// peer. Immediate forwarding of updates is not modelled.
 #[must_use]
 pub fn flat_model(agents: usize, runs: u32, seed: u64) -> f64 {
     let mut rng = Prng::new(seed).fork("flat model");
@@ -262,8 +264,8 @@ fn name_of(row: &Arc<TableRow>) -> String {
     row.name().to_owned()
 }
 
-/// Whether an agent holds the row that shows the update, at the deepest level that it shares with
-/// the source.
+/// Whether an attribute update has reached `agent`, judging by its table for the deepest zone that
+/// also contains the update's source.
 pub(super) fn has_heard(
     world: &World,
     agent: usize,
@@ -293,7 +295,8 @@ fn totals(world: &World) -> (u64, u64, Vec<u64>) {
     (bytes, each.iter().sum(), each)
 }
 
-/// Rows per agent and their bytes, averaged over a sample.
+/// Returns the mean number and total bytes of the table rows that an agent holds, over a sample of
+/// agents.
 fn held(world: &World) -> (f64, f64) {
     let step = (world.len() / 100).max(1);
     let sample = (0..world.len()).step_by(step).filter_map(|agent| world.node(agent));

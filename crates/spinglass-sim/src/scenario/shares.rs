@@ -60,7 +60,7 @@ pub struct OfRating {
     pub worst_variation: f64,
     /// Median delay of a message, in milliseconds.
     pub p50_ms: f64,
-    /// 99th percentile of the delay.
+    /// The 99th percentile of message delivery latency, in milliseconds.
     pub p99_ms: f64,
 }
 
@@ -72,7 +72,7 @@ pub struct Load {
     /// The fit's slope: additional bytes per second for each topic that a member subscribes to in
     /// full.
     pub slope: f64,
-    /// Share of the variance between members that the line explains.
+    /// The R² of the linear fit: the fraction of the variance in members' traffic that it explains.
     pub r_squared: f64,
     /// The highest traffic of any member without subscriptions, in bytes per second.
     pub of_nothing_most: f64,
@@ -91,7 +91,8 @@ pub struct Report {
     /// The largest difference between the received and requested fractions of any subscription: the
     /// maximum of [`OfRating::worst_off`].
     pub worst_off: f64,
-    /// Largest difference between a subscription's shares of short and of long messages.
+    /// The worst sampling bias by message size: the largest difference between the fractions of
+    /// short and of long messages that one subscription received.
     pub worst_size_bias: f64,
     /// How the traffic of non-publishing members grows with their subscriptions, as a linear fit.
     pub load: Load,
@@ -99,7 +100,7 @@ pub struct Report {
     pub bytes_per_second: f64,
     /// Bytes per second, in and out, averaged over the senders.
     pub sender_bytes_per_second: f64,
-    /// Packets reported as gaps.
+    /// The number of packets that were reported to subscribers as lost.
     pub lost: u64,
     /// Messages delivered to members that had not subscribed to the topic.
     pub unasked: u64,
@@ -145,7 +146,7 @@ impl Observer for Watch {
     }
 }
 
-/// Every third message is long.
+/// Whether the test message with this number gets a long payload, as every third one does.
 const fn is_long(number: u64) -> bool {
     number.is_multiple_of(3)
 }
@@ -313,7 +314,8 @@ fn report(
     }
 }
 
-/// The least-squares line through points of (sum of shares, traffic).
+/// Fits a least-squares line to members' traffic as a function of the sum of the topic fractions
+/// that they subscribe to.
 fn load(points: impl Iterator<Item = (f64, f64)> + Clone) -> Load {
     let count = points.clone().count().max(1) as f64;
     let mean_of = |get: fn((f64, f64)) -> f64| points.clone().map(get).sum::<f64>() / count;

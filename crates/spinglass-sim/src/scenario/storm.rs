@@ -31,13 +31,14 @@ pub struct Parameters {
     /// Caps on incoming traffic, in bytes per second, assigned to the members round-robin. 0 means
     /// no cap.
     pub caps: Vec<u64>,
-    /// Messages per second and topic before and after the storm.
+    /// The publishing rate of each topic before and after the traffic surge, in messages per
+    /// second.
     pub rate: f64,
-    /// Factor by which the rate rises in the storm.
+    /// The factor by which the publishing rate rises during the traffic surge.
     pub times: f64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub bytes: usize,
-    /// Seconds before the storm, and again after it.
+    /// The duration, in seconds, of the normal load before the traffic surge, and again after it.
     pub calm_seconds: u32,
     /// The duration, in seconds, of the surge in publishing rate (the storm).
     pub storm_seconds: u32,
@@ -56,12 +57,13 @@ pub struct OfCap {
     pub members: usize,
     /// The most bytes that any member with this cap received in one second, divided by the cap.
     pub worst_over_cap: f64,
-    /// Bytes received per member and second in the storm.
+    /// Bytes received per member and second during the traffic surge.
     pub bytes_per_second: f64,
-    /// The fraction of their requested messages that members with this cap received in the storm.
+    /// The fraction of their requested messages that members with this bandwidth cap received
+    /// during the traffic surge.
     pub storm_share: f64,
     /// The lowest fraction of its requested messages that any subscription received before and
-    /// after the storm.
+    /// after the traffic surge.
     pub worst_calm_share: f64,
     /// How unevenly messages were sampled in the storm: the coefficient of variation of the
     /// distances between received sequence numbers, averaged over subscriptions to whole topics.
@@ -95,7 +97,8 @@ pub struct Report {
     pub untold: u64,
 }
 
-/// Messages and gaps of one subscription.
+/// The sequence numbers that one subscription received, and the number of packets reported to it as
+/// missing.
 #[derive(Default)]
 struct Got {
     numbers: Vec<u64>,
@@ -105,7 +108,8 @@ struct Got {
 /// The fraction of messages that each subscription requests, by (member index, topic index).
 type Taken = BTreeMap<(usize, usize), Rating>;
 
-/// Results of one subscription: see [`OfCap`].
+/// One subscription's delivery results during and outside the traffic surge, which are aggregated
+/// into [`OfCap`].
 struct OfSubscription {
     storm_share: f64,
     calm_share: f64,
@@ -139,7 +143,7 @@ impl Observer for Watch {
 const WARM_UP: Duration = Duration::from_secs(5);
 /// How long the simulation continues after the last message: longer than any repair takes.
 const SETTLE: Duration = Duration::from_secs(8);
-/// Steps per second in which messages are sent.
+/// The number of times per simulated second that the publishers send the messages that are due.
 const STEPS: u32 = 50;
 const STEP: Duration = Duration::from_millis(20);
 
@@ -151,7 +155,7 @@ struct Run<'a> {
     topics: Vec<TopicId>,
     /// The number of each topic's next message.
     next: Vec<u64>,
-    /// Fraction of the next message that is due, by topic.
+    /// For each topic, the fractional message count carried over to the next publishing step.
     due: Vec<f64>,
     /// Bytes that each member had received at the end of the last second.
     received: Vec<u64>,

@@ -53,7 +53,8 @@ pub struct Parameters {
 /// Results of the failure detector benchmark: false positives, detection times and traffic.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Report {
-    /// Healthy agents declared failed, as pairs of observer and agent.
+    /// The number of false positives: declarations that a healthy agent failed, counted per pair of
+    /// observer and agent.
     pub false_positives: u64,
     /// Healthy agents declared failed by a healthy observer, as pairs of observer and agent.
     pub false_at_healthy: u64,
@@ -69,7 +70,8 @@ pub struct Report {
 }
 
 impl Report {
-    /// Adds the results of another run.
+    /// Merges another run's false positives, detection times and traffic into this failure detector
+    /// report.
     pub fn add(&mut self, other: Self) {
         self.false_positives += other.false_positives;
         self.false_at_healthy += other.false_at_healthy;
@@ -82,7 +84,7 @@ impl Report {
 
 /// How long the group runs before any agent is blocked.
 const WARM_UP: Duration = Duration::from_secs(15);
-/// Time between two polls of the agents.
+/// The interval at which the benchmark collects the failures that agents have declared.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The factor by which log10 of the group's size is multiplied to give the shortest suspicion
 /// timeout of SWIM and Lifeguard. It is memberlist's LAN setting, as in the Lifeguard paper.
@@ -120,7 +122,8 @@ impl Group for Swim {
     }
 }
 
-/// One region of Spinglass agents, and for each the agents whose rows it holds.
+/// A simulated region of Spinglass agents that tracks which peers are in each agent's membership
+/// table, to detect removals.
 struct Region {
     world: World,
     revisions: Vec<u64>,

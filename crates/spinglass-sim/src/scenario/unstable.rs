@@ -71,9 +71,9 @@ pub struct Report {
 
 /// How long the fleet runs before the fault is injected.
 const WARM_UP: Duration = Duration::from_secs(20);
-/// Time between two polls of the agents.
+/// The interval at which the scenario checks the agents' membership tables for removals.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
-/// Seconds of a phase with loss, and of one without.
+/// The duration, in seconds, of each on and off phase of intermittent datagram loss.
 const FLIP_SECONDS: u64 = 20;
 const LOSSY_PPM: u32 = 800_000;
 

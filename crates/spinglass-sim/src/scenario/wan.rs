@@ -25,7 +25,7 @@ pub struct Parameters {
     pub loss: f64,
     /// Percentage of members that sleep in half of all 100 ms slots.
     pub sleeping_percent: usize,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub bytes: usize,
     /// The seed of the simulation's random numbers, which determines the whole run.
     pub seed: u64,
@@ -37,11 +37,12 @@ pub struct Parameters {
 pub struct Report {
     /// The scenario parameters that produced these results.
     pub parameters: Parameters,
-    /// Milliseconds until the last awake member had a message, over all messages.
+    /// Statistics, over all messages, of the milliseconds until a message reached the last member
+    /// that never pauses.
     pub last_ms: Summary,
     /// Messages that at least one awake member had not received after 1.5 s.
     pub incomplete: usize,
-    /// Surplus copies per packet received.
+    /// The mean number of redundant copies received per packet.
     pub surplus: f64,
     /// Bytes sent per member and second, including gossip.
     pub bytes_per_second: f64,

@@ -58,7 +58,8 @@ impl World {
         self.give_directive(index, directive, observer)
     }
 
-    /// Renews a member's certificate with a good one, valid until this second of the virtual time.
+    /// Replaces a member's certificate with a valid one that expires at second `until_s` of virtual
+    /// time.
     ///
     /// # Errors
     /// As the core's.
@@ -81,7 +82,8 @@ impl World {
         Ok(())
     }
 
-    /// The trusted authority's list that revokes these members' certificates.
+    /// Returns a revocation list, issued by the trusted authority, for the certificates of these
+    /// members.
     #[must_use]
     pub fn revocations(&self, indices: &[usize]) -> Bytes {
         use spinglass_core::crypto::{Crypto as _, Domain};
@@ -152,7 +154,8 @@ impl World {
         Box::new(Security { chain, policy })
     }
 
-    /// Has a member trust the right authority, or accept everything if its own certificate is bad.
+    /// Configures a member's `crypto` to trust the fleet's certificate authority, or to accept
+    /// every certificate if the member's own is defective.
     pub(super) fn trusting(&self, index: usize, crypto: SimCrypto) -> SimCrypto {
         let keyless = self.setup.papers.as_ref().is_some_and(|papers| papers.keyless);
         let crypto = if keyless { crypto.keyless(self.life(index)) } else { crypto };
@@ -164,7 +167,8 @@ impl World {
     }
 }
 
-/// A zone's path as a part of a name: empty for the root.
+/// Returns a zone's path for embedding in a certificate name: empty instead of `/` for the root
+/// zone.
 fn slashless(zone: &ZonePath) -> &str {
     if zone.depth() == 0 { "" } else { zone.as_str() }
 }

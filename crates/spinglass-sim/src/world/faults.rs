@@ -22,7 +22,8 @@ impl World {
         index % 3 == 2
     }
 
-    /// Makes a member sleep in a share of all 100 ms slots; it must be below 100 %, or time stops.
+    /// Pauses a member during a random fraction, `share_ppm`, of all 100 ms time slots. The
+    /// fraction must be below 100 %, or the simulation hangs.
     pub fn set_sleep(&mut self, index: usize, share_ppm: u32) {
         if let Some(member) = self.members.get_mut(index) {
             member.sleep_ppm = share_ppm;
@@ -64,8 +65,8 @@ impl World {
         }
     }
 
-    /// Has a member recover from partitions as a replica of the store does: see the core's
-    /// `Node::set_fast_rejoin` and `Node::skip_stale`.
+    /// Makes a member rejoin quickly after a partition and skip stale packets of `topic`, as a
+    /// store replica does. See the core's `Node::set_fast_rejoin` and `Node::skip_stale`.
     pub fn recover_fast(&mut self, index: usize, topic: spinglass_core::TopicId) {
         let now = self.local_now(index);
         if let Some(driver) = self.driver(index) {
@@ -89,8 +90,9 @@ impl World {
         }
     }
 
-    /// Blocks a member's sockets for a while; the member runs on, and held-back datagrams arrive or
-    /// leave afterwards. Lifeguard was measured like this.
+    /// Blocks a member's sockets for `span` while the member keeps running; its datagrams are
+    /// delayed until afterwards. The Lifeguard failure detector was evaluated with this kind of
+    /// fault.
     pub fn block(&mut self, index: usize, span: Duration) {
         let until = self.now + u64::try_from(span.as_nanos()).unwrap_or(u64::MAX);
         if let Some(member) = self.members.get_mut(index) {

@@ -39,7 +39,8 @@ impl World {
         }
     }
 
-    /// Sends a datagram from the member's own socket.
+    /// Sends a datagram directly from a member's socket, with the source port that any simulated
+    /// NAT assigns.
     pub(super) fn carry_from_socket(&mut self, from: usize, to: SocketAddr, bytes: &Arc<[u8]>) {
         let port = self.network.leaves(from, member_at(to)).unwrap_or(PORT);
         self.carry_to((from, port), to, false, bytes);

@@ -13,14 +13,15 @@ use spinglass_core::Prng;
 use super::World;
 use crate::host::PORT;
 
-/// The lowest reply port: operating systems draw theirs from this range.
+/// The lowest port on which a simulated member may receive replies: the start of the usual
+/// ephemeral port range.
 const REPLY_PORT_MIN: u64 = 32_768;
 
 /// A model of a flood attack: how many datagrams a host can read per port and round, and which
 /// members are flooded.
 #[derive(Debug)]
 pub struct Intake {
-    /// Datagrams that a host reads from each of its ports per round.
+    /// The maximum number of datagrams that a simulated host can read from each port per round.
     pub per_round: u32,
     /// The length of the interval to which `per_round` and `fabricated` apply.
     pub round: Duration,
@@ -28,14 +29,17 @@ pub struct Intake {
     pub fabricated: u32,
     /// The indices of the members whose well-known port is flooded.
     pub attacked: BTreeSet<usize>,
-    /// Genuine datagrams that hosts did not read.
+    /// The number of legitimate datagrams dropped because more arrived at a port than its host
+    /// could read.
     lost: u64,
-    /// Arrivals at each member's well-known port, and at its other ports.
+    /// For each member, the counts of datagrams arriving at its well-known port and at its other
+    /// ports.
     arrivals: Vec<[Arrivals; 2]>,
     rng: Prng,
 }
 
-/// Genuine datagrams that arrived at a port in this round and in the previous one.
+/// The counts of legitimate datagrams, excluding flood traffic, that arrived at a port in this
+/// round and the previous one.
 #[derive(Debug, Clone, Copy, Default)]
 struct Arrivals {
     round: u64,
@@ -44,7 +48,8 @@ struct Arrivals {
 }
 
 impl Arrivals {
-    /// Counts a datagram; returns the estimated number per round.
+    /// Counts a datagram arriving at this port, and returns the estimated number of arrivals per
+    /// round.
     fn add(&mut self, round: u64) -> u32 {
         if self.round != round {
             self.before = if self.round + 1 == round { self.now } else { 0 };
@@ -77,7 +82,8 @@ impl Intake {
         self.lost
     }
 
-    /// Whether the host reads a datagram that arrives.
+    /// Decides at random whether a host reads an arriving datagram, or drops it because the port is
+    /// overloaded.
     fn reads(&mut self, member: usize, is_known: bool, now: u64) -> bool {
         let round = u128::from(now) / self.round.as_nanos().max(1);
         if self.arrivals.len() <= member {
@@ -94,7 +100,7 @@ impl Intake {
     }
 }
 
-/// Each member's reply port, and the one before it.
+/// The current and the previous port on which each member receives replies.
 #[derive(Debug, Default)]
 pub(super) struct Ports(Vec<[Option<NonZeroU16>; 2]>);
 
@@ -118,8 +124,8 @@ impl World {
         self.intake.as_deref()
     }
 
-    /// Gives every member a new reply port, drawn from `draw`; the previous one is read until the
-    /// next call.
+    /// Gives every member a new random port for receiving replies. Its previous port stays open
+    /// until the next call.
     pub fn renew_reply_ports(&mut self, draw: &mut Prng) {
         for index in 0..self.members.len() {
             let port = REPLY_PORT_MIN + draw.below(u64::from(u16::MAX) + 1 - REPLY_PORT_MIN);
@@ -127,7 +133,8 @@ impl World {
         }
     }
 
-    /// Gives a member another reply port, or none.
+    /// Sets the separate port on which a member receives replies. With `None`, it uses its main
+    /// port.
     pub fn set_reply_port(&mut self, index: usize, port: Option<NonZeroU16>) {
         let now = self.local_now(index);
         if self.ports.0.len() <= index {

@@ -16,9 +16,10 @@ use super::{Entry, Observer, Source, World};
 use crate::host::{Work, address};
 use crate::queue::nanos;
 
-/// How long a member may run while others wait: the base slice of Linux.
+/// The CPU time slice of a simulated member while others wait, in nanoseconds: the Linux
+/// scheduler's base slice.
 const TURN_NANOS: u64 = 3_000_000;
-/// Datagrams that a member reads at once.
+/// The maximum number of datagrams that a simulated member reads from its socket in one call.
 const BATCH_MAX: usize = 64;
 /// The minimum time, in nanoseconds, between two notifications to the protocol core that its socket
 /// has been drained.
@@ -27,7 +28,7 @@ const EMPTIED_NANOS: u64 = 10_000_000;
 /// A simulated machine, whose equally fast CPU cores are shared by its members.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Machine {
-    /// Number of processors.
+    /// The number of CPU cores of the simulated machine.
     pub cores: u32,
     /// The processors' speed: with 0.5, all work takes twice as long as its [`Costs`].
     pub speed: f64,
@@ -63,7 +64,8 @@ pub struct Costs {
     pub check: Duration,
 }
 
-/// Measured on one core of a Xeon with AVX-512, with segmentation offload on loopback.
+/// The default CPU costs of simulated operations, measured on one core of a Xeon with AVX-512, with
+/// segmentation offload on loopback.
 impl Default for Costs {
     fn default() -> Self {
         Self {
@@ -79,7 +81,8 @@ impl Default for Costs {
 }
 
 impl Costs {
-    /// The nanoseconds that a batch takes.
+    /// Returns the CPU time, in nanoseconds, of the receive, send and signature operations counted
+    /// in `batch`.
     fn of(&self, batch: &Batch) -> u64 {
         let Batch { datagrams, bytes, sent, signed, checked } = *batch;
         let times = |cost: Duration, count: u64| nanos(cost) * count;
@@ -109,7 +112,8 @@ struct Batch {
 pub(super) struct Machines {
     machines: Vec<Shared>,
     cores: Vec<Core>,
-    /// Each member's process, up to the last member that has a machine.
+    /// The simulated processes by member index, up to the highest index that is assigned to a
+    /// machine.
     processes: Vec<Process>,
 }
 
@@ -118,7 +122,7 @@ pub(super) struct Machines {
 struct Shared {
     machine: Machine,
     waiting: VecDeque<usize>,
-    /// Positions of the processors that have nothing to do.
+    /// The indices of this machine's idle CPU cores.
     idle: Vec<usize>,
 }
 
@@ -160,7 +164,7 @@ impl Machines {
         self.processes.get_mut(member).filter(|process| process.machine.is_some())
     }
 
-    /// Whether a member shares a machine's processors.
+    /// Whether a member is assigned to a simulated machine, and so competes for its CPU cores.
     pub(super) fn have(&self, member: usize) -> bool {
         self.processes.get(member).is_some_and(|process| process.machine.is_some())
     }
@@ -200,7 +204,7 @@ impl Machines {
         core.member
     }
 
-    /// Takes the processor from a member that has to stop until its timer wakes it.
+    /// Deschedules a member from its CPU core. The member stays stopped until its timer wakes it.
     fn stop(&mut self, position: usize, member: usize) {
         self.cores.get_mut(position).into_iter().for_each(|core| core.member = None);
         self.processes.get_mut(member).into_iter().for_each(|process| process.runs = false);
@@ -217,7 +221,7 @@ impl Machines {
 }
 
 impl World {
-    /// Has members share the processors of a machine from now on.
+    /// Places `members` on one simulated machine, whose CPU cores they share from now on.
     ///
     /// # Panics
     /// If a member has a machine already, or the machine can't run: bugs of the scenario.
@@ -238,7 +242,7 @@ impl World {
         }
     }
 
-    /// Changes the speed of the machine that a member has.
+    /// Sets the CPU speed factor of the simulated machine on which `member` runs.
     ///
     /// # Panics
     /// If the member has none, or would never finish: bugs of the scenario.
@@ -304,8 +308,8 @@ impl World {
         self.queue.push(self.now + taken, Entry::Core { core });
     }
 
-    /// Has a member read from its socket and check its timers. Returns the nanoseconds that it
-    /// takes; what it sends leaves at once.
+    /// Runs one iteration of a member's event loop, which reads its socket and checks its timers,
+    /// and returns the CPU time in nanoseconds. Outgoing datagrams are not delayed by that time.
     fn work(&mut self, member: usize, observer: &mut impl Observer) -> u64 {
         let (moment, now) = (self.now, self.local_now(member));
         let reads = if self.blocked_until(member).is_none() { BATCH_MAX } else { 0 };
@@ -358,7 +362,8 @@ impl World {
         self.machines.cost(member, &batch)
     }
 
-    /// The signatures that a member has made and checked since the last call.
+    /// Returns the numbers of signatures that a member has created and verified since the last
+    /// call.
     fn signatures(&mut self, member: usize) -> Batch {
         let stats = self.node(member).map(|node| node.stats()).unwrap_or_default();
         let (made, checked) = (stats.signatures_made, stats.signatures_checked);

@@ -47,7 +47,8 @@ pub(crate) fn seconds(low: f64, high: f64) -> Duration {
     Duration::from_secs_f64(scaled(low, high))
 }
 
-/// A value that is drawn with this probability, and is else zero or `None`.
+/// Returns the result of `draw` with the given probability, and otherwise the default value, such
+/// as zero or `None`.
 pub(crate) fn sometimes<T: Default>(probability: f64, draw: impl FnOnce() -> T) -> T {
     if chance(probability) { draw() } else { T::default() }
 }

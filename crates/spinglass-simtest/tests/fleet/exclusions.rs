@@ -50,9 +50,9 @@ pub(crate) const PROGRESS: &[Promise] = &[
     MqttRetained,
 ];
 
-/// Whether a violation of this guarantee is excused in a run in which members overloaded a link, as
-/// they can until issue 68 is fixed. Timeouts then expire, and a newcomer to an ordered topic
-/// creates a second group.
+/// Whether a violation of this guarantee is excused when members overloaded a link, a known
+/// problem. Overload makes timeouts expire, and can make a member that joins an ordered topic
+/// create a second group.
 pub(crate) fn follows_from_flood(promise: Promise) -> bool {
     promise != LinkLoad && PROGRESS.contains(&promise) || promise == TotalOrder
 }

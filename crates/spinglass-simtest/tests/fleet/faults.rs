@@ -15,7 +15,7 @@ use crate::plan::{Faults, PROGRAMS_MAX, SHORT_LIVED_MAX};
 
 type Fault = fn(Rc<Fleet>) -> Pin<Box<dyn Future<Output = ()>>>;
 
-/// Applies faults while the load is on. Returns once the last one is undone.
+/// Injects faults during the simulation's load phase. Returns once the last one is undone.
 pub(crate) async fn apply(fleet: Rc<Fleet>) {
     let plan = &fleet.world.plan;
     let Faults { crashes, restarts, pauses, partitions, hung_disks, full_disks, .. } = plan.faults;
@@ -54,7 +54,7 @@ pub(crate) async fn apply(fleet: Rc<Fleet>) {
     all_ended.recv().await;
 }
 
-/// Waits for the length of a fault, or until the load ends.
+/// Sleeps for a random fault duration of 0.1 to 60 s, or until the simulation's load phase ends.
 async fn outage(fleet: &Fleet) {
     fleet.world.pause_in_load(seconds(0.1, 60.0)).await;
 }

@@ -12,8 +12,8 @@ pub(crate) enum Promise {
     MessageOrder,
     /// Missing messages between two delivered ones are reported as a gap.
     LossReported,
-    /// Missing messages before the first delivered one are reported as a gap, if the sender can be
-    /// asked.
+    /// Messages lost before a subscriber's first delivery are reported as a gap, provided that
+    /// their sender is reachable.
     FirstLossReported,
     /// With little loss and a load within capacity, there is no gap.
     NoGap,
@@ -34,7 +34,8 @@ pub(crate) enum Promise {
     /// At most one execution of a request or queue message (job) is not flagged as a redelivery,
     /// and each reply matches its request.
     JobsMarked,
-    /// A job that no worker has begun is not lost while its publisher runs.
+    /// A queued message (job) that no worker has started is not lost while its publisher is
+    /// running.
     JobsKept,
     /// No job waits at a busy worker while another one is idle.
     JobsBalanced,
@@ -84,13 +85,13 @@ pub(crate) enum Promise {
 }
 
 impl Promise {
-    /// Whether a failed call breaks this promise.
+    /// Whether a failed API call counts as a violation of this guarantee.
     pub(crate) const fn is_about_calls(self) -> bool {
         matches!(self, Self::Queries | Self::Store | Self::Failover | Self::Requests)
     }
 }
 
-/// The first violation of a promise in a run.
+/// The first violation of a guarantee in a simulation run.
 #[derive(Debug, Clone)]
 pub(crate) struct Finding {
     pub(crate) promise: Promise,

@@ -45,7 +45,7 @@ impl Fleet {
         self.operators[machine].enter(|| simulated::with_disk(change));
     }
 
-    /// The members of a machine whose processes exist.
+    /// Returns the members on `machine` whose simulated processes are alive.
     pub(crate) fn members_of(&self, machine: usize) -> Vec<Rc<Member>> {
         let members = self.world.members.borrow();
         let alive = members.iter().filter(|it| it.machine == machine && !it.process.is_dead());
@@ -113,8 +113,8 @@ impl Fleet {
         members.iter().for_each(|member| member.kill());
     }
 
-    /// Repeats the probes of these workloads at each member until they succeed, and reports those
-    /// that do not within the bound.
+    /// Retries each workload's checks at every running member until they pass, and reports those
+    /// that still fail after the time limit `bound`.
     pub(crate) async fn settle(&self, workloads: &[Rc<dyn Workload>], bound: Duration) {
         let deadline = time() + bound;
         let is_starting =

@@ -163,13 +163,15 @@ fn a_fleet_works_behind_a_link_that_its_gossip_could_fill() {
     }
 }
 
-/// In this seed, a link loses many acknowledgments in a row while a message of 824 kB waits for it.
+/// With this random seed, a link loses many consecutive acknowledgments while an 824 kB message is
+/// queued for it. That must not count as an outage.
 #[test]
 fn lost_acknowledgments_do_not_count_as_an_outage() {
     assert_transport_holds([662]);
 }
 
-/// Both members of an ordered topic leave it at the same time, and one publishes again.
+/// With this random seed, both members of an ordered topic leave at the same time, and one then
+/// publishes again. The last to leave must not wait for a successor.
 #[test]
 fn the_last_member_of_an_ordered_topic_does_not_wait_for_a_successor() {
     let report = run::run(765, Options::default());

@@ -21,7 +21,7 @@ const GOOD_BYE_TIMEOUT: Duration = Duration::from_secs(4);
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// The member has a disk, a lasting identity and the usual port.
+    /// An agent: a member with a disk, a persistent identity and the default port.
     Agent,
     /// A program that runs as long as its machine.
     Program,
@@ -102,7 +102,8 @@ impl Member {
         if self.is_agent() { format!("a{}", self.machine) } else { format!("p{}", self.number) }
     }
 
-    /// The member's service layer. Programs have one too, so that workloads are written once.
+    /// Returns the member's `Agent` API. Members that are ordinary programs have one too, so that
+    /// the same workload code runs on both.
     pub(crate) fn agent(&self) -> Agent {
         self.agent.borrow().clone().expect("the member runs")
     }

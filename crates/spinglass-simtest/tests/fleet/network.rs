@@ -36,9 +36,9 @@ struct Direction {
     rate: f64,
     queue: Duration,
     competition: f64,
-    /// When the last packet will have left.
+    /// The time at which the link finishes transmitting its queued packets.
     busy_until: Duration,
-    /// The bytes that the fleet has offered in each second.
+    /// The bytes that the fleet tried to send over this link in each second of the simulation.
     offered: Vec<u32>,
 }
 

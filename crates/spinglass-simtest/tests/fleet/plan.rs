@@ -56,7 +56,8 @@ pub(crate) struct Link {
     pub(crate) up: f64,
     pub(crate) down: f64,
     pub(crate) queue: Duration,
-    /// The share of the rate, and of the queue, that other traffic takes for half of the time.
+    /// The fraction of the link's bandwidth and queue that competing traffic uses. That traffic is
+    /// active half of the time.
     pub(crate) competition: f64,
 }
 
@@ -178,7 +179,8 @@ impl Plan {
         self.round_trip + self.jitter * 2 + queues.sum::<Duration>()
     }
 
-    /// The copies of a message that may cross one link: one for each region, or else each member.
+    /// Returns how many copies of a message may cross one link: one per region, or one per member
+    /// if all sites share a region.
     fn copies(&self) -> f64 {
         (if self.has_regions { self.sites } else { self.members() }) as f64
     }
@@ -191,8 +193,8 @@ impl Plan {
         light * LIGHT_RATE * self.members() as f64 / self.capacity()
     }
 
-    /// The idle utilization of the narrowest link, with as many short-lived programs as may run at
-    /// once.
+    /// Returns the fraction of the slowest link's capacity that background traffic uses when the
+    /// maximum number of short-lived programs is running.
     pub(crate) fn peak_idle_utilization(&self) -> f64 {
         let added = if self.faults.churn { SHORT_LIVED_MAX } else { 0 };
         let members = (self.members() + added).min(self.machines * (1 + PROGRAMS_MAX));
@@ -206,7 +208,8 @@ impl Plan {
         self.idle_utilization() + published * self.copies() / self.capacity()
     }
 
-    /// The time that the narrowest link needs for the most bytes that are published at once.
+    /// Returns the time that the slowest link needs to transmit the workloads' largest burst of
+    /// messages.
     pub(crate) fn longest_burst(&self) -> Duration {
         let Features { topics, retained, mqtt_burst, .. } = self.features;
         let bytes = topics.map_or(0, |load| load.bytes * load.publishers)
@@ -230,8 +233,8 @@ impl Plan {
         self.tiny.rows && self.largest_region() > TINY_LIMIT
     }
 
-    /// Whether the clocks of these machines can be corrected: three in five members of each region
-    /// are on other machines, or there are only two members.
+    /// Whether enough correct clocks remain to correct wrong clocks on `machines`: at least 60 % of
+    /// each region's members are on other machines, or the fleet has only two members.
     pub(crate) fn outvotes(&self, machines: &[usize]) -> bool {
         let outvotes = |machine: &usize| {
             let is_beside = |it: &usize| self.region_of(*it) == self.region_of(*machine);
@@ -242,7 +245,8 @@ impl Plan {
         self.members() == 2 || machines.iter().all(outvotes)
     }
 
-    /// Whether nothing fails, and little is lost. Programs may come and go.
+    /// Whether the run has no disruptive faults, no overfull region and at most 2 % packet loss.
+    /// Short-lived programs may still start and stop.
     pub(crate) fn is_undisturbed(&self) -> bool {
         let Faults { wrong_clocks, churn, killed_programs, failover, .. } = self.faults;
         self.loss <= 0.02
@@ -342,7 +346,8 @@ impl TopicLoad {
     }
 }
 
-/// The names of the switches that are on, from the `Debug` form of their structure.
+/// Returns the comma-separated names of a struct's boolean fields that are true, parsed from its
+/// `Debug` output.
 fn switches(all: &impl fmt::Debug) -> String {
     let text = format!("{all:#?}");
     let names = text.lines().filter_map(|line| line.trim().strip_suffix(": true,"));

@@ -120,7 +120,8 @@ fn play(seed: u64, world: &Rc<World>) -> (u64, Duration) {
     result
 }
 
-/// Starts the machines in any order. Unless the start is cold, waits until the fleet works.
+/// Boots the machines in random order, and waits until the fleet is operational, unless the plan
+/// applies load during startup (`cold_start`).
 async fn start(fleet: Rc<Fleet>) {
     let plan = &fleet.world.plan;
     let latest = if plan.faults.cold_start { plan.duration.as_secs_f64() } else { 2.0 };
@@ -226,7 +227,8 @@ impl Stages {
 }
 
 impl Cost {
-    /// Describes a cost that is well above the `idle` one.
+    /// Describes the first of memory, task polls and traffic that is well above the `idle`
+    /// baseline; `None` if none is.
     fn excess(self, idle: Self, world: &World) -> Option<String> {
         let kept_bytes = KEPT_BYTES_MAX + 2.0 * world.retained_bytes.get() as f64;
         let costs = [

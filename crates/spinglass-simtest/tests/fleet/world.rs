@@ -30,11 +30,13 @@ pub(crate) enum Phase {
 pub(crate) struct World {
     pub(crate) plan: Plan,
     pub(crate) network: Network,
-    /// Every run of an agent or a program so far, by its number.
+    /// Every agent or program process started in this simulation, indexed by member number. A
+    /// restart adds an entry.
     pub(crate) members: RefCell<Vec<Rc<Member>>>,
-    /// Bytes of the large messages so far, which may still be on their way.
+    /// The total bytes of the large messages published so far, which may still be in transit.
     pub(crate) backlog_bytes: Cell<usize>,
-    /// Bytes of the messages that members retain by design.
+    /// The total bytes of retained messages, which members are expected to keep in memory even when
+    /// idle.
     pub(crate) retained_bytes: Cell<usize>,
     /// Whether the run also waits for guarantees that are known to fail under its conditions.
     pub(crate) is_thorough: bool,
@@ -65,7 +67,7 @@ impl World {
         self.phase.send_replace(phase);
     }
 
-    /// Waits for a phase, or a later one.
+    /// Waits until the simulation has reached or passed `phase`.
     pub(crate) async fn until(&self, phase: Phase) {
         drop(self.phase.subscribe().wait_for(|present| *present >= phase).await);
     }

@@ -207,7 +207,8 @@ impl Aggregate {
         }
     }
 
-    /// Calls `take` with the input of each row, unless it is null.
+    /// Evaluates the aggregate's input expression on each row, and passes each non-null result to
+    /// `take`.
     #[inline]
     fn each(
         &self,
@@ -328,7 +329,7 @@ impl Aggregate {
     }
 }
 
-/// The items of a list, or the value alone.
+/// Returns a list value's items, or any other value as a one-element slice.
 pub(crate) fn spliced(value: &Value) -> &[Value] {
     match value {
         Value::List(items) => items,

@@ -14,10 +14,10 @@ use crate::meter::Meter;
 use crate::order;
 use crate::value::Value;
 
-/// The most groups of a `GROUP BY`, and keys of a map.
+/// The maximum number of groups in a `GROUP BY`, and of keys in a map.
 pub(crate) const GROUPS_MAX: usize = 64;
 
-/// The most values that `COUNT(DISTINCT ..)` counts.
+/// The maximum number of distinct values that `COUNT(DISTINCT ..)` can count.
 const DISTINCT_MAX: usize = 4096;
 
 /// The steps charged to the evaluation budget for one lookup in a set of up to [`DISTINCT_MAX`]

@@ -19,7 +19,7 @@ use crate::meter::{Meter, weight};
 use crate::order::canonical;
 use crate::value::Value;
 
-/// The most bits of a Bloom filter.
+/// The maximum size of a Bloom filter, in bits.
 pub(crate) const BLOOM_BITS_MAX: usize = 4096;
 
 const REGISTERS: usize = 256;

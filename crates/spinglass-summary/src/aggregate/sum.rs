@@ -39,7 +39,8 @@ impl Sum {
         }
     }
 
-    /// Adds a product. It is rounded to a float, unless both factors are ints and it fits one.
+    /// Adds `left * right` to the sum. The product is rounded to a float unless both factors are
+    /// integers and it does not overflow.
     pub(super) fn add_product(&mut self, left: Number, right: Number) {
         if let (Number::Int(left), Number::Int(right)) = (left, right)
             && let Some(product) = left.checked_mul(right)
@@ -52,7 +53,8 @@ impl Sum {
         }
     }
 
-    /// The sum: an int if all numbers are ints and it fits; null if nothing was added.
+    /// Returns the sum: an integer if all terms were integers and it fits an `i64`, otherwise a
+    /// float. Returns null if nothing was added.
     pub(super) fn value(&self) -> Value {
         if !self.has_some {
             return Value::Null;

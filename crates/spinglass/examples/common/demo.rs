@@ -16,7 +16,7 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(clap::Args)]
 pub(crate) struct Common {
-    /// The page's port on 127.0.0.1; 0 picks a free one.
+    /// The port of the demo's web page on 127.0.0.1; 0 picks a free one.
     #[arg(long, default_value_t = 0)]
     pub(crate) port: u16,
     /// Run the scenario once, and exit with its result.

@@ -19,7 +19,7 @@ const NAMES: [&str; 3] = ["west", "middle", "east"];
 /// The TTL of vessel items. It outlasts the scenario, so that expiry cannot hide a lost deletion.
 const TTL: Duration = Duration::from_secs(300);
 
-/// The fields of items, by publisher and key.
+/// A snapshot of the vessel records (items): the fields of each, by publisher and key.
 pub(super) type View = BTreeMap<(String, String), Row>;
 
 pub(super) struct Station {

@@ -22,7 +22,7 @@ const RELAY_SHARE: f64 = 0.2;
 const MARKET_SHARE: f64 = 0.02;
 /// The receive limit of a relay, in bytes per second.
 const RELAY_CAP: u64 = 60_000;
-/// Time between two steps of the model.
+/// The time step of the power grid simulation.
 const STEP: Duration = Duration::from_millis(10);
 
 /// The range of a plot on either side of the nominal frequency, in hertz.
@@ -57,7 +57,8 @@ impl Plant {
         }
     }
 
-    /// Publishes readings, more often in a storm.
+    /// Periodically publishes a grid sensor's reading on `topic`, at a higher rate during the
+    /// demo's storm phase.
     async fn sense(self, topic: Group, read: impl Fn(&Grid) -> f64) {
         let mut due = Instant::now();
         loop {

@@ -149,7 +149,7 @@ fn subscribe(world: &mut World, roles: &[Role], topics: &[(TopicId, TopicId)]) -
     Ok(())
 }
 
-/// Bytes in and out so far, by role.
+/// Returns the total bytes sent and received so far by the members of each power grid role.
 fn paid(world: &World, roles: &[Role]) -> BTreeMap<Role, u64> {
     let mut paid = BTreeMap::new();
     for (member, role) in roles.iter().enumerate() {

@@ -50,7 +50,8 @@ impl Builder {
         self
     }
 
-    /// Sends to this multicast group on the interfaces, and not by IPv4 broadcast.
+    /// Makes the node send to this IP multicast group on its interfaces, instead of using IPv4
+    /// broadcast.
     pub const fn multicast(mut self, group: IpAddr) -> Self {
         self.group = Some(group);
         self

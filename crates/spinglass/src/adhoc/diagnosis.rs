@@ -27,7 +27,8 @@ impl Diagnosis {
         }
     }
 
-    /// Raises and clears alarms by what has happened since the last call.
+    /// Raises and clears the ad hoc node's alarms according to socket errors and counter changes
+    /// since the last call.
     pub(super) fn update(&mut self, shared: &Shared, carriers: &mut [Carrier]) {
         let (stats, is_received) =
             shared.with(|node, _| (node.stats().clone(), node.neighbours().any(|it| it.1)));

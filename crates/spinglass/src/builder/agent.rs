@@ -12,9 +12,10 @@ use tokio::time::timeout;
 
 use crate::agent_socket::AgentSocket;
 
-/// How long an agent may take to answer.
+/// The timeout for a response from the local agent's command socket.
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
-/// Maximum length of an answer: the table of a region, with its agents' attributes.
+/// The maximum size of a response from the local agent: enough for a region's table with all its
+/// agents' attributes.
 const ANSWER_BYTES_MAX: u64 = 40 << 20;
 /// The maximum number of seed addresses taken from the member list of a local agent of an older
 /// release.

@@ -64,7 +64,7 @@ const ANNOUNCE_TURN: Duration = Duration::from_secs(1);
 /// The default limit on events queued for a subscriber: a third of a second at 400,000 events per
 /// second.
 const SUBSCRIPTION_EVENTS_MAX: usize = 1 << 17;
-/// Bytes of messages that may wait for a subscriber by default.
+/// The default limit on the bytes of messages queued for a subscriber.
 const SUBSCRIPTION_BYTES_MAX: usize = 64 << 20;
 
 /// A key, or the file to read it from.
@@ -145,10 +145,10 @@ impl Builder {
         self
     }
 
-    /// Receives on a seed's address only until another member of this machine [binds](Self::bind)
-    /// it, and then moves to any port. So a program can be the seed of others, and the machine's
-    /// agent can still start. A member with a relay, or with a port to
-    /// [advertise](Self::advertise), does not move, nor does any on other systems than Linux.
+    /// Binds a seed's address temporarily: when another member on this machine [binds](Self::bind)
+    /// it, this one moves to a free port. A program can thus act as a seed without keeping the
+    /// machine's agent from starting. The move happens only on Linux, and not if the member has a
+    /// relay or a port to [advertise](Self::advertise).
     pub const fn borrow(mut self, address: SocketAddr) -> Self {
         self.bind = address;
         (self.is_bound, self.is_borrowed) = (true, true);
@@ -347,9 +347,9 @@ impl Builder {
         self
     }
 
-    /// The most bytes per second that others may send to this member, in all. 0, the default, means
-    /// no limit. Busier streams are thinned evenly, and the missing parts are reported as gaps.
-    /// Several times the usual traffic leaves room for repairs.
+    /// Limits the total bytes per second that other members may send to this one. Default: 0, which
+    /// means no limit. Above the limit, the busier streams skip packets evenly, and those are
+    /// reported as gaps. Allow several times the usual traffic, to leave room for retransmissions.
     pub const fn receive_rate_max(mut self, bytes_per_second: u64) -> Self {
         self.config.multicast.receive_rate_max = bytes_per_second;
         self

@@ -28,8 +28,9 @@ const BACKOFF_MAX: Duration = Duration::from_secs(2);
 /// An RTT sample this many times shorter than the estimate replaces it. The estimate then reflects
 /// past queueing, and would keep the timeout long for dozens of round trips.
 const STALE_FACTOR: u32 = 4;
-/// A segment is lost once a packet that was sent this many later has arrived. On a path that has
-/// reordered packets, only the time counts, as in RFC 8985.
+/// The reordering threshold: a segment counts as lost once a packet sent this many packets later is
+/// acknowledged. On a path that has reordered packets, loss is detected by time alone, as in
+/// RFC 8985.
 const REORDERING: u64 = 3;
 /// The maximum interval at which a channel blocked by congestion control rechecks its path's
 /// capacity.
@@ -68,7 +69,8 @@ impl Packet {
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum State {
-    /// Sent and not yet acknowledged, with the number and the time of its last packet.
+    /// The segment is sent but unacknowledged. Holds the number and send time of the last packet
+    /// that carried it.
     InFlight(u64, Instant),
     Lost,
     Acknowledged,
@@ -88,7 +90,7 @@ pub(crate) struct Channel {
     /// The highest packet number sent. `echo` is the highest one received.
     number: u64,
     echo: u64,
-    /// Numbers and times of the packets whose round trips are being measured.
+    /// The sequence numbers and send times of the packets whose round trips are being measured.
     timed: VecDeque<(u64, Instant)>,
     /// The RTT estimate, initialized from the network path's and updated with samples that include
     /// both hosts' processing delays.
@@ -106,7 +108,7 @@ pub(crate) struct Channel {
     unacknowledged: u32,
 }
 
-/// The time after which a packet on a path with this round trip is repeated.
+/// Returns the retransmission timeout for a path with this RTT estimate.
 pub(super) fn retransmission_timeout(rtt: Rtt) -> Duration {
     (rtt.timeout() + ACK_DELAY).max(RTO_MIN)
 }
@@ -166,7 +168,8 @@ impl Channel {
         self.sent.is_empty() && self.writer.bytes() == 0
     }
 
-    /// When a segment was last acknowledged, or none was in flight.
+    /// Returns when the current wait for an acknowledgment began: the last time that a segment was
+    /// acknowledged or none was in flight.
     pub(super) const fn waiting_since(&self) -> Instant {
         self.waiting_since
     }

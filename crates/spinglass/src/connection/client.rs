@@ -94,7 +94,7 @@ type Finished = Vec<(CallId, Result<Bytes, CallError>)>;
 #[derive(Debug)]
 pub(super) struct Client {
     peers: BTreeMap<MemberId, Peer>,
-    /// Peers that may have something to send.
+    /// The peers for which this client may have datagrams to send.
     active: BTreeSet<MemberId>,
     last_call: CallId,
     /// The results of completed calls, which the node's task drains and delivers to the callers.

@@ -31,7 +31,8 @@ pub(crate) use self::handles::{Incoming, Listener, Responder};
 pub(crate) use self::service::{ConnectionLayer, Connections};
 pub(crate) use self::wire::reencode;
 
-/// The largest request: a message, and the headers of the layer that sends it.
+/// The maximum size of a remote call's request: the largest message, plus room for the calling
+/// layer's headers.
 const REQUEST_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 1024;
 /// Either end closes a connection when its retransmissions have gone unacknowledged for this long.
 const SILENCE_MAX: Duration = Duration::from_secs(10);

@@ -114,7 +114,7 @@ pub(super) struct Server {
     connections: BTreeMap<ConnectionId, Connection>,
     /// Connections that may have something to send.
     active: BTreeSet<ConnectionId>,
-    /// Connections that clients have used since the last poll, and that are not known here.
+    /// The unknown connection ids on which clients have sent data since the last poll.
     unknown: BTreeSet<ConnectionId>,
     /// An upper bound on the bytes of responses currently queued for sending, across all
     /// connections.

@@ -124,7 +124,7 @@ impl Session {
         self.lanes.iter().map(|lane| lane.queued_bytes).sum()
     }
 
-    /// Bytes in the channels' buffers.
+    /// Returns the total bytes buffered in the reliable channels of this connection's two streams.
     pub(super) fn buffered_bytes(&self) -> usize {
         self.lanes.iter().map(|lane| lane.channel.bytes()).sum()
     }

@@ -66,7 +66,8 @@ pub(crate) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     replace_by(path, bytes, |path, bytes| write_file(path, bytes, 0o600, Former::IsReplaced))
 }
 
-/// Replaces a whole file through the given function, which decides on the file's owner and mode.
+/// Replaces a file's contents by calling `replace`, which sets the file's owner and mode. A
+/// simulation writes to its own disk instead.
 pub fn replace_by(
     path: &Path,
     bytes: &[u8],
@@ -76,7 +77,8 @@ pub fn replace_by(
     replace(path, bytes)
 }
 
-/// Writes over the start of a file, which may work on a full disk.
+/// Overwrites the start of a file in place. Unlike replacing the file, this may succeed on a full
+/// disk.
 pub(crate) fn overwrite(path: &Path, bytes: &[u8]) -> io::Result<()> {
     if_simulated!(open(path).and_then(|mut file| {
         file.write_at(0, bytes)?;

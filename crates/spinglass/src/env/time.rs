@@ -86,7 +86,8 @@ enum Timer {
 }
 
 impl Sleep {
-    /// Moves the deadline. This is cheap, but may still wake the process at the former one.
+    /// Changes the timer's deadline. This is cheap, but the old deadline may still cause a spurious
+    /// wakeup.
     pub(crate) fn reset(&mut self, deadline: Instant) {
         match &mut self.0 {
             Timer::Real(sleep) => sleep.as_mut().reset(deadline.0.into()),

@@ -66,13 +66,15 @@ impl Gateway {
         &self.items
     }
 
-    /// Waits until the writes of items are in the send queue, for at most `limit`.
+    /// Waits until the gateway's pending writes of keyed records (items) have reached the node's
+    /// send queue, for at most `limit`.
     pub async fn flush_items(&self, limit: Duration) {
         self.items.flush(limit).await;
     }
 
-    /// Publishes a message to the subscribers and queue groups that want it. The caller has checked
-    /// the rules. Returns `false`, and publishes nothing, if a queue is full.
+    /// Publishes a gateway client's message to the matching subscribers and queue groups. The
+    /// caller must have checked the access rules. Returns `false`, and publishes nothing, if a
+    /// queue is full.
     pub fn try_forward(&self, message: &impl Forward) -> bool {
         let topic = message.topic();
         let route = self.routes().route(topic, &self.shared);

@@ -15,9 +15,9 @@ use crate::runtime::layer::{Layer, Next, Turn};
 /// full.
 const CACHE_MAX: usize = 16_384;
 
-/// The limit on topic streams across all gateways while the fleet has members of older releases,
-/// which track 4,096 and free none while the sender runs. Broad subscriptions get a lower limit, so
-/// that they cannot crowd out specific ones.
+/// Returns the limit on topic streams across all gateways. It applies while the fleet has members
+/// of older releases, which can track only 4,096 streams and free none while their sender runs.
+/// Broad subscriptions get a lower limit, so that they cannot crowd out specific ones.
 const fn budget(kind: DemandKind) -> usize {
     match kind {
         DemandKind::Name => 3_000,

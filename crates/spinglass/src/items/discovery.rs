@@ -121,9 +121,9 @@ impl Discovery {
             || self.has_waited(reach, now_ms) && self.holders.values().all(is_settled)
     }
 
-    /// Extends the discovery period to suit `rtt`, up to the cross-region period, since callers
-    /// wait little longer. Congestion restarts the period, since all answers of a replica may be
-    /// lost.
+    /// Extends the time allowed for discovering a topic's publishers to suit `rtt`. It is capped at
+    /// the time allowed across regions, since callers time out soon after that. Congestion restarts
+    /// the wait, since all of a replica's answers may be lost.
     pub(super) fn on_paths(
         &mut self,
         reach: Reach,

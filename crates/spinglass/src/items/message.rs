@@ -79,7 +79,7 @@ pub(super) struct Batch {
     pub(super) topic: Arc<str>,
     pub(super) credentials: Credentials,
     pub(super) digest: Digest,
-    /// Whether the sender has queued further writes.
+    /// Whether the sender has more item writes queued after this batch.
     pub(super) has_more: bool,
     pub(super) records: Vec<Arc<Record>>,
 }

@@ -75,8 +75,8 @@ const PATTERNS_MAX: usize = 16;
 pub struct Answer {
     /// The matching items, sorted by topic, key and publisher.
     pub items: Vec<Item>,
-    /// Whether this node had everything that the members it can reach have announced. It is `false`
-    /// while the node still fetches items, is in contact with no other member, or has a full index.
+    /// Whether this node held every item announced by reachable members when it answered the query.
+    /// It is `false` while the node is still fetching items, is isolated, or has a full item index.
     pub complete: bool,
 }
 

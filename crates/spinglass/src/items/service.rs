@@ -45,7 +45,8 @@ const JOIN_ROUNDS: u32 = 30;
 pub(super) struct State {
     pub(super) replica: Replica,
     pub(super) follows: Follows,
-    /// Whether a message has left the replica, and is not in the node's queue yet.
+    /// Whether an outgoing message has been taken from the item replica but has not yet entered the
+    /// node's send queue.
     is_sending: bool,
     is_closed: bool,
 }
@@ -57,7 +58,7 @@ pub(super) struct Service {
     started: Instant,
     state: Mutex<State>,
     pub(super) changes: broadcast::Sender<Change>,
-    /// Wakes the sending task.
+    /// Wakes the task that sends the item replica's outgoing messages.
     has_output: Notify,
 }
 

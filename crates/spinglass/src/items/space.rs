@@ -60,7 +60,7 @@ impl ItemSpace {
         Self { full_alarm: [kind, says, advice], ..self }
     }
 
-    /// Whether a topic or a pattern belongs to this space.
+    /// Whether a topic or pattern belongs to this item namespace, judged by its prefix.
     pub(super) fn contains(&self, topics: &str) -> bool {
         match self.prefix {
             "" => !topics.starts_with(RELEASED_GATEWAY_SPACE.prefix),

@@ -78,7 +78,8 @@ struct Observed {
     quiet: u32,
     /// The number of recent unanswered address probes, and the time of the last one.
     failures: Option<(u32, Instant)>,
-    /// The machine's address on a backup network, while the first network is silent.
+    /// This machine's address on a backup network, set while no member answers on the primary
+    /// network.
     backup: watch::Receiver<Option<IpAddr>>,
 }
 
@@ -201,8 +202,8 @@ impl AddressMonitor {
         Some(true)
     }
 
-    /// The local address to advertise: that of the interface for IP multicast, or else the one
-    /// where the route to a seed begins, or the route to some member.
+    /// Chooses the local address to advertise: that of the IP multicast interface, else that on a
+    /// backup network in use, else the source address of the route to a seed or another member.
     async fn find_local(&self, seen: &Observed, shared: &Shared) -> Option<Option<IpAddr>> {
         if let Some(interface) = seen.interface {
             return Some(Some(interface.ip).filter(|ip| is_local(*ip)));

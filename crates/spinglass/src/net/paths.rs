@@ -36,7 +36,8 @@ const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 /// A direct path is retested after this long without an incoming datagram. Table gossip normally
 /// arrives every second.
 const QUIET_TIME: Duration = Duration::from_secs(5);
-/// The first delay before a direct path is tried: the member must meet another one first.
+/// The initial delay before a member that uses a relay probes for a direct path. It needs that time
+/// to find a peer to probe.
 const AGAIN_MIN: Duration = Duration::from_millis(500);
 /// The cap on the doubling delay between attempts to find a direct path. At the cap, a firewalled
 /// member sends a dozen datagrams every five minutes.
@@ -46,7 +47,8 @@ const AGAIN_MAX: Duration = Duration::from_secs(300);
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum PathChoice {
-    /// Direct, or through NAT, while other members get through; else through the relay.
+    /// Uses a direct path, possibly through NAT, while other members can reach this one that way,
+    /// and the relay otherwise.
     #[default]
     Auto,
     /// Direct: the relay is not used.

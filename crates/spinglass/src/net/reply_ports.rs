@@ -30,7 +30,7 @@ pub enum ReplyPorts {
 /// The rejected datagrams per second that count as a flood: far more than stray, corrupt or other
 /// fleets' traffic, and 1% of the rate at which a member can reject them.
 const FLOOD_PER_SECOND: f64 = 1000.0;
-/// How often refused datagrams are counted.
+/// The interval at which the count of rejected datagrams is sampled to detect a flood.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
 /// Time without a flood after which the member counts it as over.
 const CALM_AFTER: Duration = Duration::from_secs(30);
@@ -62,7 +62,8 @@ pub(crate) struct ReplySockets {
 }
 
 impl ReplySockets {
-    /// Creates the reply sockets of a member that receives at an address of `host`.
+    /// Creates the manager of a member's ephemeral reply sockets, which are bound to the IP address
+    /// `host` when needed.
     pub(crate) const fn new(mode: ReplyPorts, host: IpAddr) -> Self {
         let sockets = [const { None }; 2];
         Self {

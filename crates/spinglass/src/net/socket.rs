@@ -45,7 +45,7 @@ pub(crate) struct BatchedSocket {
     socket: UdpSocket,
     buffer: Box<[u8]>,
     metas: [RecvMeta; RUNS_MAX],
-    /// How many of `metas` describe something received and not yet read.
+    /// The number of received datagram batches, described in `metas`, that have not been read yet.
     received: usize,
     /// Whether the last call of `receive` read every waiting datagram.
     is_emptied: bool,

@@ -86,7 +86,8 @@ impl Seeds {
         Self { incidental: others.copied().collect(), ..self }
     }
 
-    /// Whether a program may start at this seed's address, and expect to be found.
+    /// Whether this seed address is worth probing for newly started programs, as opposed to a
+    /// former peer's transient address.
     pub(crate) fn is_meeting_point(&self, seed: SocketAddr) -> bool {
         !self.incidental.contains(&seed)
     }
@@ -114,7 +115,8 @@ impl Seeds {
         }
     }
 
-    /// Whether there are seeds at all. A node that is its own seed is probably that of others, too.
+    /// Whether any seed is configured, even this node's own address: other members then probably
+    /// use that seed too.
     pub(crate) const fn has_any(&self) -> bool {
         self.has_any
     }

@@ -79,7 +79,8 @@ pub(crate) struct Shared {
     pub(crate) seeds: Seeds,
     /// A weak reference to the lock on the state file. The node's task owns the lock.
     pub(crate) state_lock: Weak<File>,
-    /// The number of layers that want this node to return quickly from a partition.
+    /// The number of components that have enabled fast rejoin after a network partition on this
+    /// node.
     pub(crate) rejoin_users: Arc<AtomicUsize>,
     /// Serializes reachability probes between tasks, because the protocol core tracks only one at a
     /// time.

@@ -94,10 +94,10 @@ impl Node {
         }
     }
 
-    /// Waits until a new member that has [met another one](Self::wait_for_members) also knows the
-    /// subscribers of its region, which takes a round trip or two; or 0.6 s if the others are new
-    /// too, or of an older release. Messages that it publishes earlier reach them only if they were
-    /// sent within half a second of each other.
+    /// Waits until this new member, having [met another one](Self::wait_for_members), also knows
+    /// its region's subscribers. That takes a round trip or two, or 0.6 s if the other members are
+    /// also new or run an older release. Messages published before then reach those subscribers
+    /// only if they were sent within half a second of each other.
     ///
     /// # Errors
     /// The node is gone.

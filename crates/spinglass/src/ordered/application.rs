@@ -45,7 +45,7 @@ pub struct OrderedMessage {
 /// The members of an ordered group from some position on.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct OrderedView {
-    /// The position of the last message before the view.
+    /// The position in the total order of the last message before this membership change.
     pub position: Position,
     /// The view's number, which rises by one from view to view.
     pub number: u64,
@@ -72,7 +72,8 @@ pub(super) type Snapshot = Box<dyn FnOnce() -> Bytes + Send>;
 /// The callbacks through which an ordered group delivers messages, membership changes and snapshots
 /// to a member's state machine.
 pub(super) trait Application: Send {
-    /// Applies the next message. Returns the caller's result, if this member sent it.
+    /// Applies the next ordered message to the state machine. If this member sent it, returns the
+    /// result for the publishing caller.
     fn message(&mut self, message: &OrderedMessage, is_own: bool) -> Option<Answer>;
     /// Whether the application reads messages at all.
     fn reads(&self) -> bool {

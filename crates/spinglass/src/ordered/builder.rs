@@ -23,8 +23,9 @@ use crate::pubsub::group::Group;
 pub(crate) const LOG: &str = "&order/";
 /// The capacity of each command queue from an ordered group's handles to its task.
 const CALLS_MAX: usize = 64;
-/// The factor by which a busy sender's bursts grow, since ordered messages wait to commit anyway.
-/// At this value, 32 processes on two cores see up to 0.2 s of delay (`order.rate`).
+/// The factor by which a busy sender enlarges its bursts of ordered messages, which must wait to
+/// commit anyway. At this value, 32 processes on two cores see up to 0.2 s of delay in the
+/// `order.rate` benchmark.
 const STRETCH: usize = 3;
 
 /// The role in which a node joins an ordered group: full member, read-only learner or voting
@@ -117,10 +118,10 @@ impl OrderedBuilder {
         self.enter(JoinAs::Learner).await
     }
 
-    /// Keeps the group's log without being a member, so that a group of two survives the loss of
-    /// one. It waits until there is a group. The node stops being a witness if it joins or follows
-    /// the group. [`Node::serve_as_witness`](crate::Node::serve_as_witness) does this for any group
-    /// that asks.
+    /// Joins as a witness, which replicates the group's log without being a member, so that a group
+    /// of two survives the loss of one. Waits until the group exists. The node stops being a
+    /// witness if it joins as a member or learner.
+    /// [`Node::serve_as_witness`](crate::Node::serve_as_witness) does this for any group that asks.
     ///
     /// # Errors
     /// See [`OrderedError`].

@@ -332,7 +332,8 @@ impl Ordered {
         while status.changed().await.is_ok() {}
     }
 
-    /// Publishes a message. Returns its position and the application's answer.
+    /// Publishes a message and waits until it commits. Returns its position in the total order, and
+    /// the state machine's result.
     async fn propose(&self, message: Bytes) -> Result<(Position, Option<Answer>), OrderedError> {
         let Sent(committed) = self.send(message).await?;
         committed.await.map_err(|_| OrderedError::Closed)?
@@ -351,7 +352,7 @@ impl Ordered {
     }
 }
 
-/// Sends the task a command, and waits for its answer.
+/// Sends a command to the ordered group's background task, and waits for the reply.
 async fn call<T>(
     task: &mpsc::Sender<Command>,
     command: impl FnOnce(oneshot::Sender<T>) -> Command,

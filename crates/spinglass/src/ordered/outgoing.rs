@@ -73,7 +73,7 @@ pub(super) struct Outgoing {
     payload_bytes: usize,
     /// The bytes that the node's send queue accepts in one batch, as of the last check.
     capacity: usize,
-    /// Resolves when the node may have space again.
+    /// A future that resolves when the node's send queue may have space again.
     space: Option<Pin<Box<OwnedNotified>>>,
 }
 
@@ -84,12 +84,14 @@ impl Outgoing {
             && self.payload.is_empty()
     }
 
-    /// Whether the application should wait, since the node sends less than it publishes.
+    /// Whether so many payload bytes are queued for sending that the application must wait before
+    /// publishing more.
     pub(super) fn is_full(&self) -> bool {
         self.payload_bytes > PAYLOAD_BYTES_MAX.min(CAPACITY_FACTOR * self.capacity)
     }
 
-    /// Adds the application's next message, which is never dropped.
+    /// Queues the application's next message for sending. Unlike control messages, it is never
+    /// dropped.
     pub(super) fn payload(&mut self, number: u64, message: Bytes) {
         self.payload_bytes += message.len();
         self.payload.push_back((number, message));
@@ -102,7 +104,7 @@ impl Outgoing {
         }
     }
 
-    /// Adds a control message, if there is space.
+    /// Queues a control message for sending, or drops it if the queue is full.
     pub(super) fn control(&mut self, group: &Group, control: impl Into<Draft>) {
         if self.controls.messages.len() < CONTROLS_MAX && self.controls.bytes < BYTES_MAX {
             self.controls.add(group, control.into());
@@ -130,7 +132,7 @@ impl Outgoing {
         sent
     }
 
-    /// Publishes the application's next messages, if the node has space.
+    /// Publishes the application's next queued messages, if the node's send queue has space.
     fn send_together(&mut self, group: &Group, is_store: bool) -> Option<OwnBatch> {
         let (first, _) = *self.payload.front()?;
         let (inbox, mut bytes) = (&group.shared().inbox, 0);

@@ -54,7 +54,8 @@ pub(super) struct Run {
 }
 
 impl Run {
-    /// Adds a message to the last run if it is the next one there, else as a new run.
+    /// Appends a message to the last batch in `runs` if it has the same sender and the next
+    /// sequence number. Otherwise starts a new batch.
     pub(super) fn add(runs: &mut Vec<Self>, sender: Life, number: u64, bytes: Bytes) {
         match runs.last_mut().filter(|run| run.sender == sender && run.until() == Some(number)) {
             Some(run) => run.messages.push(bytes),

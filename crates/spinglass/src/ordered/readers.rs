@@ -23,7 +23,8 @@ pub(super) struct Readers(Vec<Reader>);
 
 #[derive(Debug)]
 struct Reader {
-    /// The reader's queue, which is bounded by `waiting`.
+    /// The channel of event batches to this subscriber. The counters in `waiting` enforce its size
+    /// limit.
     batches: mpsc::UnboundedSender<Batch>,
     waiting: Arc<Waiting>,
 }

@@ -67,7 +67,8 @@ impl Registry {
         self.lock().get(&topic)?.now.as_ref()?.1.borrow().leader_seen
     }
 
-    /// Has the node leave a group of which it is a witness, and waits until it has.
+    /// Leaves the ordered group on `topic` if this node is a witness there, and waits until it has
+    /// left.
     pub(crate) async fn stop_witnessing(&self, topic: TopicId) {
         self.leave_where(|id, membership| id == topic && membership.is_witness).await;
     }

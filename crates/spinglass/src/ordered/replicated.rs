@@ -30,9 +30,9 @@ pub trait StateMachine: Sized + Send + Sync + 'static {
     /// Serializes the state as a snapshot, which joining members load.
     fn save(&self) -> Bytes;
 
-    /// A copy of the state, which another thread then saves while this one takes commands. Return
-    /// one if a large state is much quicker to copy than to save, as a persistent map is. Without
-    /// it, this member's calls wait for [`save`](Self::save).
+    /// Returns a copy of the state for another thread to serialize while this one keeps applying
+    /// commands. Implement it if a large state is much quicker to copy than to serialize, as a
+    /// persistent map is. With `None`, this member's calls wait for [`save`](Self::save).
     fn snapshot(&self) -> Option<Self> {
         None
     }
@@ -74,7 +74,8 @@ impl<T: StateMachine> Replicated<T> {
         Ok(Self { ordered: ordered.clone(), state })
     }
 
-    /// Starts a member with this state, and returns before it has joined.
+    /// Starts a replica of the state machine with the state `initial`, without waiting for it to
+    /// join its ordered group.
     pub(crate) async fn start(builder: OrderedBuilder, initial: T) -> Result<Self, OrderedError> {
         let state = Arc::new(RwLock::new(initial));
         let ordered = builder.start_member(Box::new(Machine(Arc::clone(&state)))).await?;

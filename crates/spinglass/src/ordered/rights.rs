@@ -21,7 +21,8 @@ pub(super) struct Right {
     pub(super) recovers: bool,
 }
 
-/// The cached rights of the senders of control messages.
+/// A cache of the permissions to vote in and recover an ordered group, for the members that send it
+/// control messages.
 #[derive(Debug, Default)]
 pub(super) struct Rights {
     /// The revision of the access rules from which the cached permissions were computed; 0 if there

@@ -6,7 +6,8 @@ use std::collections::{BTreeMap, VecDeque};
 use bytes::Bytes;
 use spinglass_order::Packets;
 
-/// Messages in runs of consecutive numbers, by the first number of each. No two runs touch.
+/// A map of messages stored as contiguous ranges of sequence numbers, keyed by each range's first
+/// number. No two ranges are adjacent.
 #[derive(Debug, Default)]
 pub(super) struct Runs(BTreeMap<u64, VecDeque<Bytes>>);
 

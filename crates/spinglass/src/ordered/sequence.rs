@@ -16,8 +16,8 @@ use crate::pubsub::counter_header::{count_of, with_count};
 
 /// The name of the header that carries an ordered message's per-sender sequence number.
 const NUMBER: &str = "order.number";
-/// The name of the header, on a batch's first message, that counts the unnumbered messages before
-/// the batch's last.
+/// The name of the header, on a batch's first message, that gives the number of messages between
+/// the first and the last. Those carry no sequence number.
 const BETWEEN: &str = "order.between";
 /// Maximum number and bytes of messages in a batch. One message always fits.
 pub(super) const TOGETHER_MAX: usize = 128;

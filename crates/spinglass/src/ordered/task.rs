@@ -40,8 +40,8 @@ use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
 use crate::pubsub::subscription::Subscription;
 
-/// The time after joining in which a state machine may be attached. Then the group continues
-/// without one.
+/// How long after joining an ordered group the application may attach a state machine. After that,
+/// delivery starts without one.
 const ATTACH_TIME: Duration = Duration::from_secs(1);
 /// How long a departing member waits for the group to process its leave request before it stops
 /// anyway.
@@ -67,7 +67,8 @@ pub(super) type Committed = Result<(Position, Option<Answer>), OrderedError>;
 pub(super) enum Command {
     /// Publishes a message to the ordered group, and replies once it commits or fails.
     Publish(Bytes, oneshot::Sender<Committed>),
-    /// Confirm that the application is up to date, without a log entry.
+    /// Performs a read barrier: confirms that the local state machine is up to date, without
+    /// appending a log entry.
     Read(Reader),
     /// Attaches this state machine unless one is already attached, and replies whether it did.
     Attach(Box<dyn Application>, oneshot::Sender<bool>),
@@ -94,9 +95,10 @@ pub(super) enum Command {
     /// Leaves the membership even if this member has a write-ahead log. A group's last member only
     /// stops, and stays listed.
     Resign,
-    /// Stop at once, as if the process had ended.
+    /// Stops the ordered group's task immediately, as if the process had crashed.
     Stop,
-    /// Apply the whole log to the application, committed or not, and stop.
+    /// Applies all log entries to the state machine, even uncommitted ones, and then stops the
+    /// group's task.
     Salvage,
 }
 
@@ -104,7 +106,8 @@ pub(super) enum Command {
 /// handles.
 pub(super) struct Channels {
     pub(super) commands: mpsc::Receiver<Command>,
-    /// Commands that must not wait behind messages, which pile up while the group is paused.
+    /// The channel for urgent commands, which bypass the published messages that queue up while the
+    /// group is paused.
     pub(super) urgent: mpsc::Receiver<Command>,
     pub(super) status: watch::Sender<OrderedStatus>,
 }
@@ -113,9 +116,10 @@ pub(super) struct Channels {
 #[derive(Debug, Clone, Copy)]
 pub(super) struct JoinOptions {
     pub(super) join: Join,
-    /// Whether to join as a learner.
+    /// Whether to join the ordered group as a non-voting learner.
     pub(super) is_learner: bool,
-    /// Whether a sole founder skips the wait for an existing group.
+    /// Whether a sole founding member creates the group immediately, without first waiting for an
+    /// existing group to answer.
     pub(super) founds_now: bool,
 }
 
@@ -174,16 +178,17 @@ pub(super) struct Task {
     /// Whether the application has received its first membership view or snapshot. Any later
     /// snapshot means that messages were skipped.
     has_begun: bool,
-    /// Whether readers were notified of skipped messages since the last view.
+    /// Whether subscribers have received a `Skipped` event for missed messages since the last
+    /// membership view.
     has_skipped: bool,
     pacing: SnapshotPacing,
     /// When the next snapshot chunk may be sent.
     retry: Option<Duration>,
     alarm: Sleep,
     alarm_at: Option<Duration>,
-    /// When this member began to leave.
+    /// When this member began to leave the ordered group; `None` if it is not leaving.
     leaving: Option<Duration>,
-    /// The start of the group's pause, while it is paused.
+    /// When the ordered group stopped making progress. Meaningful only while the group is paused.
     paused_at: Duration,
     is_stopped: bool,
     /// Whether this member was paused when it was removed from the group, so that `Resumed` must be
@@ -667,7 +672,8 @@ impl Task {
         }
     }
 
-    /// Delivers the next messages. `own` is the first one's number if this member sent them.
+    /// Delivers committed messages to the state machine and subscribers. If this member sent them,
+    /// `own` is the first one's sequence number.
     fn take_messages(&mut self, from: MemberId, own: Option<u64>, messages: Vec<Bytes>) {
         if self.application.as_deref().is_some_and(Application::reads) {
             fetch(messages.iter());

@@ -11,11 +11,12 @@ use super::wal_format::{Frames, TAG};
 pub(super) enum Write {
     /// Bytes to append to the write-ahead log, and the number of their last record.
     Append(Bytes, u64),
-    /// A complete file that replaces the old one.
+    /// The full contents of a new write-ahead log file that replaces the old one, and the number of
+    /// its last record.
     Replace(Bytes, u64),
 }
 
-/// Frames that have not been handed to the writer yet.
+/// A buffer of write-ahead log frames that have not yet been passed to the writer thread.
 #[derive(Debug, Default)]
 pub(super) struct WalBuffer {
     frames: Frames,

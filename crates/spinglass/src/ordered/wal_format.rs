@@ -94,7 +94,7 @@ pub(super) struct Content {
 /// The reason why a file cannot be read as a write-ahead log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Unreadable {
-    /// The file has another format, or a later version.
+    /// The file is not a write-ahead log, or uses a newer format version.
     Foreign,
     /// The log is corrupt: data that had been durably written is lost or altered.
     Damaged,
@@ -154,7 +154,7 @@ fn is_altered(rest: &Bytes) -> bool {
         && frame.split(|byte| *byte != 0).all(|zeros| zeros.len() < SECTOR_BYTES / 2)
 }
 
-/// Whether a file begins like a log, with a greater version number.
+/// Whether a file's header identifies it as a write-ahead log in a newer format version.
 pub(super) fn is_of_later_version(file: &[u8]) -> bool {
     let version = file.strip_prefix(b"spinglass-order v");
     matches!(version, Some([b'2'..=b'9', ..] | [b'1', b'0'..=b'9', ..]))

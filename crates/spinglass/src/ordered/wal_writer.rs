@@ -34,7 +34,7 @@ pub(crate) const ALARM: &str = "group_file";
 const SET_ASIDE_ALARM: &str = "group_log";
 /// The maximum number of unusable write-ahead logs that are kept under `.old` names.
 const SET_ASIDE_MAX: u32 = 100;
-/// Timeout for the last writes at shutdown.
+/// How long shutdown waits for queued writes to the write-ahead log to become durable.
 const FINISH_WITHIN: Duration = Duration::from_secs(3);
 
 /// The group task's handle to the thread that writes its write-ahead log. It queues writes and
@@ -129,7 +129,8 @@ pub(super) struct Owner {
     pub(super) id: MemberId,
     pub(super) alarms: Arc<Alarms>,
     pub(super) gate: Option<Arc<dyn Gate>>,
-    /// The lock on the member's state, which is held until the last write is done.
+    /// The file lock on the member's persistent state, held until the last write to the write-ahead
+    /// log completes.
     pub(super) _state_lock: Option<Arc<std::fs::File>>,
 }
 
@@ -162,7 +163,7 @@ fn load(path: &Path, owner: &Owner) -> io::Result<Content> {
     read(&Bytes::new()).map_err(|_| ErrorKind::InvalidData.into())
 }
 
-/// Renames a file without replacing one that was set aside earlier, and returns its new name.
+/// Renames an unusable write-ahead log to the first free `.old` name, and returns the new path.
 fn set_aside(path: &Path) -> io::Result<PathBuf> {
     let numbered = (2..=SET_ASIDE_MAX).map(|number| beside(path, &format!(".old.{number}")));
     let mut names = std::iter::once(beside(path, ".old")).chain(numbered);

@@ -27,8 +27,9 @@ use crate::pubsub::group::Group;
 use crate::runtime::clock::random_part;
 use crate::store::WANTED;
 
-/// The header with the requester's region in a request for a witness, whose payload is the group's
-/// topic. `KEEPERS` and `WIDE` give its voter limit and whether it uses WAN timeouts.
+/// The header that carries the requester's region in a request for a witness (tie-breaking voter).
+/// The payload is the group's topic; the headers `KEEPERS` and `WIDE` carry its voter limit and
+/// whether it uses WAN timeouts.
 const REGION: &str = "lend.region";
 const KEEPERS: &str = "lend.keepers";
 const WIDE: &str = "lend.wide";
@@ -39,15 +40,16 @@ const COMES: &str = "lend.comes";
 /// How long a group must have two members before the older one requests a witness, since a third
 /// member may be joining.
 const FIRST_CALL: Duration = Duration::from_secs(1);
-/// The time before the newer of two members calls for a witness. Its region may have an agent to
-/// spare.
+/// The delay before the newer member of a two-member group also requests a witness (tie-breaking
+/// voter), in case its own region has a spare agent.
 const SECOND_CALL: Duration = Duration::from_secs(8);
 /// The initial and maximum intervals between requests for a witness. The interval doubles after
 /// each request.
 const CALL_EVERY: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(600));
 /// The maximum random delay before an agent volunteers as a witness, so that usually only one does.
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
-/// Timeout for a witness to be admitted, and for how long it stays while it is not needed.
+/// How long a witness (tie-breaking voter) waits to be admitted to a group, and how long it stays
+/// once it is no longer needed.
 const UNUSED_FOR: Duration = Duration::from_secs(10);
 /// How long a witness stays in a group that has no leader, since the group may never resume without
 /// its vote.
@@ -101,10 +103,10 @@ pub(super) async fn recruit(
 }
 
 impl Node {
-    /// Offers this node as a witness to [ordered groups](Group::ordered) of two that have a member
-    /// in its region, where the rules allow it: such a group then survives the loss of one member.
-    /// The node receives the group's messages meanwhile. It runs until the future is dropped, or
-    /// the node is gone.
+    /// Offers this node as a witness (tie-breaking voter) to two-member [ordered
+    /// groups](Group::ordered), so that they survive the loss of one member. A group must have a
+    /// member in this node's region, and the access rules must allow it. A witness receives the
+    /// group's messages. Runs until the future is dropped or the node stops.
     pub fn serve_as_witness(&self) -> impl Future<Output = ()> + Send + use<> {
         serve(self.group(WANTED))
     }

@@ -22,7 +22,8 @@ const COPIES_MAX: u8 = 5;
 /// Maximum number of servers of one service. Further ones get no partition.
 pub(super) const SERVERS_MAX: usize = 1024;
 
-/// How a service is partitioned. All its instances must declare the same.
+/// The sharding configuration of a service, such as its partition count and replication factor. All
+/// its instances must declare the same one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Layout {
     /// The number of partitions, from 1 to 4,096. It never changes.
@@ -32,7 +33,8 @@ pub struct Layout {
     pub copies: u8,
     /// Whether to place a partition's replicas in different regions, where enough regions exist.
     pub spreads: bool,
-    /// Whether partitions hold data. Then only a server that has copied one may own it.
+    /// Whether partitions are stateful, in which case a server must copy a partition's data before
+    /// it may own the partition.
     pub has_data: bool,
 }
 
@@ -102,7 +104,7 @@ impl Role {
 /// The name and address of a service instance to which partitions (shards) can be assigned.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Server {
-    /// The instance's [name](crate::Instance::name).
+    /// The [name](crate::Instance::name) of the service instance that hosts the partitions.
     pub name: String,
     /// Where clients reach the server.
     pub address: SocketAddr,
@@ -201,8 +203,9 @@ impl Assignment {
         Route { partition, number: self.number, owner: self.owner(partition).cloned(), copies }
     }
 
-    /// Returns a copy to write back after the store has lost the assignment. It keeps the data
-    /// locations but may be stale, so every owner must release its partitions first.
+    /// Returns a copy of this partition assignment to write back to a store that has lost it. Data
+    /// locations are kept, but since the copy may be stale, every owner must first release its
+    /// partitions.
     pub(super) fn restored(&self) -> Self {
         let mut restored = Self { number: 0, ..self.clone() };
         let serving = restored.partitions.iter_mut().flatten().filter(|part| part.1.may_serve());
@@ -214,7 +217,7 @@ impl Assignment {
         self.servers.iter().position(|server| server.name == name)
     }
 
-    /// Removes a server with all its roles.
+    /// Removes a server and all its roles from the partition assignment.
     pub(super) fn forget(&mut self, slot: usize) {
         self.servers.remove(slot);
         for parts in &mut self.partitions {

@@ -68,8 +68,9 @@ impl Duties {
         Duty { step, partition, number: plan.number, from }
     }
 
-    /// Whether `after` can descend from `before`, rather than from a backup or another store. Only
-    /// this server can make itself an owner, or give up ownership while its lease lasts.
+    /// Whether the partition assignment `after` can be a later version of `before`, rather than one
+    /// from a backup or another store. In a later version, this server cannot have gained
+    /// ownership, or lost it during its lease, except by its own action.
     pub(super) fn is_successor(
         &self,
         before: &Assignment,

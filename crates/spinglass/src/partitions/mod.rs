@@ -43,9 +43,9 @@ pub trait PartitionHooks: Sync {
     /// gets several [`Step::Release`] calls concurrently.
     fn run(&self, duty: Duty) -> impl Future<Output = Result<(), String>> + Send;
 
-    /// Reports that the server may serve its partitions for another `time_left`, for hooks that
-    /// stop serving on their own if this process freezes. After stopping, such a hook returns
-    /// `false` once, and then gets [`Step::Own`] again. By default it does nothing.
+    /// Notifies the hooks that the server's partition lease is valid for another `time_left`, so
+    /// that they can stop serving on their own if this process freezes. A hook that has stopped
+    /// returns `false` once, and then gets [`Step::Own`] again. Does nothing by default.
     fn extend_lease(&self, time_left: Duration) -> bool {
         let _ = time_left;
         true
@@ -81,10 +81,10 @@ pub enum PartitionError {
         /// The partition count in the service's stored assignment.
         running: u16,
     },
-    /// The instances differ in whether partitions hold data.
+    /// The service's instances disagree on whether its partitions are stateful.
     #[error("either all instances have the hook `copy`, or none: declare it as the first one did")]
     Data,
-    /// The stored assignment is invalid.
+    /// The partition assignment under this store key is corrupt, or was written by a newer version.
     #[error("the store's key {0} is damaged, or of a later version: upgrade this agent")]
     Unreadable(String),
     /// The named server cannot be removed from the assignment, because it is still healthy or is
@@ -94,7 +94,7 @@ pub enum PartitionError {
              them"
     )]
     NotDown(String),
-    /// The store does not answer in time.
+    /// The key-value store did not answer a request for the partition assignment in time.
     #[error("the store does not answer: `spinglass doctor` shows the agents that keep it")]
     Silent,
     /// The key-value store returned an error when the partition assignment was read or written.
@@ -228,7 +228,7 @@ impl Partitions {
         timeout(WITHIN, forget).await.ok_or(PartitionError::Silent)?
     }
 
-    /// Waits for the first assignment of a service that was just declared.
+    /// Waits until the store has the initial partition assignment of a newly declared service.
     async fn read_when_there(&self, service: &str) -> Result<Assignment, PartitionError> {
         loop {
             let read = self.read(service).await;

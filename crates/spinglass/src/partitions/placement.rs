@@ -32,7 +32,8 @@ impl Candidate {
     }
 }
 
-/// For each partition the indices of the candidates that should hold it, the owner first.
+/// Computes the target servers of each partition, as indices into the candidates with the owner
+/// first.
 ///
 /// A server that is drained keeps its copies for its return, unless it holds the only one. If no
 /// candidate is fit, all are used.

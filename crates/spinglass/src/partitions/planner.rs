@@ -21,7 +21,8 @@ const DOWN_AFTER: Duration = Duration::from_secs(2);
 /// How long a server that is down has to release a partition before it is assumed to have done so:
 /// twice its lease.
 pub(super) const RELEASE_WITHIN: Duration = super::duties::LEASE.saturating_mul(2);
-/// The wait for a server's return, after which others copy its partitions.
+/// The grace period for an absent server to return, after which its partitions are copied to other
+/// servers.
 const RETURN_WITHIN: Duration = Duration::from_secs(30);
 /// How long a server without partition data must be absent before it is removed from the
 /// assignment.
@@ -99,8 +100,8 @@ impl Planner {
         self.seen.retain(|name, _| names.contains(name));
     }
 
-    /// The servers that should hold each partition. While a server of unknown weight may return,
-    /// its partitions stay where they are.
+    /// Computes the target servers of each partition. Partitions stay on a briefly absent server
+    /// whose weight this planner does not know.
     fn targets(&mut self, plan: &Assignment, absent: &[Duration]) -> Vec<Vec<usize>> {
         let patience = if plan.layout.has_data { RETURN_WITHIN } else { DOWN_AFTER };
         let (mut slots, mut all, mut unknown) = (Vec::new(), Vec::new(), BTreeSet::new());

@@ -51,11 +51,13 @@ struct Known {
     /// The last partition assignment read from the store, and when that read began, which is when
     /// the lease starts.
     plan: Option<(Instant, Arc<Assignment>)>,
-    /// The number of times that the lease has lapsed.
+    /// The number of times that this server's lease on its partitions has expired.
     lapses: u64,
-    /// Since when the store has had no assignment.
+    /// When the partition assignment was first found missing from the store; `None` while it is
+    /// present.
     missing_since: Option<Instant>,
-    /// When the assignment was last found to be lost or replaced.
+    /// When the store's partition assignment was last found to be missing, or replaced by an
+    /// unrelated one.
     replaced_at: Option<Instant>,
 }
 
@@ -71,7 +73,7 @@ pub(super) struct Runner<'a, H> {
     /// The record of which partitions this server is serving; `None` until the first assignment is
     /// read.
     duties: watch::Sender<Option<Duties>>,
-    /// Partitions whose hooks failed, and when.
+    /// The time of the last failed hook call for each partition, used to delay retries.
     failed: watch::Sender<BTreeMap<u16, Instant>>,
 }
 
@@ -87,7 +89,8 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         Self { partitions, offer, hooks, service, name, layout, known, duties, failed }
     }
 
-    /// Serves until `end`, and then releases all partitions.
+    /// Serves this server's assigned partitions until the future `end` completes, and then releases
+    /// them all.
     pub(super) async fn run(self, end: impl Future<Output = ()>) {
         let work = async {
             tokio::join!(self.follow(), self.hand_over(), self.confirm(), self.copy(), self.lead())
@@ -192,7 +195,8 @@ impl<'a, H: PartitionHooks> Runner<'a, H> {
         self.known.send_modify(|known| known.replaced_at = Some(Instant::now()));
     }
 
-    /// Whether other servers may still serve under an assignment that was lost or replaced.
+    /// Whether other servers may still hold leases under a partition assignment that was recently
+    /// lost or replaced.
     fn is_waiting_for_leases(&self) -> bool {
         self.known.borrow().replaced_at.is_some_and(|at| at.elapsed() < RELEASE_WITHIN)
     }

@@ -14,8 +14,9 @@ pub(crate) struct Outgoing<'a> {
     /// The topic's id for the multicast; `None` if the message is only for queue groups.
     pub(crate) stream: Option<TopicId>,
     pub(crate) draft: Draft,
-    /// An alternative encoding of the message for [transient](crate::rpc::QueuePolicy::Transient)
-    /// queue groups, which gateways use; `None` to send them `draft`.
+    /// An alternative encoding of the message for the
+    /// [transient](crate::rpc::QueuePolicy::Transient) queue groups of protocol gateways. If
+    /// `None`, they receive the normal encoding.
     pub(crate) for_transient: Option<Draft>,
 }
 

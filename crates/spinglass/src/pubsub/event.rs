@@ -6,7 +6,7 @@ use spinglass_core::{DownReason, Gap, Incarnation, Member, MemberId, Message, Of
 /// [`Subscription`](crate::Subscription).
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Event {
-    /// A whole message, in its sender's order.
+    /// A complete message received on the topic. Each sender's messages arrive in the order sent.
     Message(Message),
     /// Packets that the network permanently lost, at their position in the stream.
     Gap(Gap),
@@ -24,9 +24,9 @@ pub enum Event {
         /// The reason why the member is considered down, such as leaving or prolonged silence.
         reason: DownReason,
     },
-    /// A member has been proven to misbehave, and is ignored from now on. If it is this node,
-    /// another program uses its signing key or its disk and clock were rolled back, and it needs a
-    /// new key.
+    /// A member was quarantined for proven misbehaviour, and is ignored from now on. If that member
+    /// is this node, it needs a new signing key: either another program uses the key, or the node's
+    /// disk and clock were rolled back.
     Quarantined {
         /// The id of the quarantined member, which is now ignored.
         id: MemberId,
@@ -54,7 +54,7 @@ pub struct Lagged {
     pub stream: StreamId,
     /// The number of messages dropped because the subscriber's queue was full.
     pub messages: u64,
-    /// Bytes of the dropped messages.
+    /// The total size in bytes of the messages dropped because the subscriber's queue was full.
     pub bytes: u64,
     /// The total number of lost packets in the [`Gap`] events that were themselves dropped.
     pub gap_packets: u64,

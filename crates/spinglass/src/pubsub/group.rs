@@ -173,7 +173,8 @@ impl Group {
         flushed.await.map_err(|_| Closed)
     }
 
-    /// Bytes that this member has accepted, on all topics, and not sent yet.
+    /// Returns the total bytes of messages that this member has queued for publishing, on all
+    /// topics, but not yet sent.
     #[must_use]
     pub fn backlog_bytes(&self) -> usize {
         self.shared.inbox.load().0
@@ -207,9 +208,9 @@ impl Group {
         Subscription::new(queue)
     }
 
-    /// Keeps messages that this member publishes here for later subscribers with
-    /// [`Start::Buffered`]: the last ones, or the latest value of each key. This applies from the
-    /// next message on, and to messages that still wait in the queue. Default: none are kept.
+    /// Sets which of this member's messages on the topic are retained for later subscribers that
+    /// use [`Start::Buffered`]: the most recent ones, or the latest for each key. Applies to queued
+    /// and future messages. Default: none are retained.
     ///
     /// This member keeps them, and so do some subscribers in each region, chosen by hash. At most
     /// 4,096 packets of each publisher are kept, in at most half of each member's buffers. They
@@ -233,9 +234,9 @@ impl Group {
     }
 
     /// Sets the fraction of the topic's messages that this member's subscriptions receive from now
-    /// on. Default: all. Call it before subscribing, and again to change it. While another
-    /// subscription takes a larger fraction, by [`Wanted::share`] or by a
-    /// [pattern](crate::Node::groups), they receive that larger one.
+    /// on. Default: all. Call it before subscribing, and again to change it. If another
+    /// subscription requests a larger fraction, through [`Wanted::share`] or a
+    /// [pattern](crate::Node::groups), the larger one applies.
     ///
     /// A fifth ([`Rating::new(0.2)`](Rating::new)) is every fifth packet of each sender, the same
     /// ones at all members with that share. The others are not reported as gaps. A message is taken

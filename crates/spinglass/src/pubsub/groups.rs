@@ -10,8 +10,8 @@ use crate::pubsub::options::Wanted;
 use crate::pubsub::subscription::{Queue, Subscription};
 use crate::runtime::inbox::Command;
 
-/// A handle to all topics that a pattern matches, now and later. It is of no use once its
-/// [`Node`](crate::Node) is gone.
+/// A handle to all current and future topics that match a wildcard pattern. It stops working once
+/// its [`Node`](crate::Node) stops.
 pub struct Groups {
     shared: Arc<Shared>,
     pattern: Pattern,
@@ -38,10 +38,10 @@ impl Groups {
         let _ = self.shared.inbox.command(Command::RatePattern { pattern, rating });
     }
 
-    /// Subscribes to what is published from now on. [`Node::topic_text`](crate::Node::topic_text)
-    /// gives the topic of a message. Topics to which the rules do not let this member subscribe are
-    /// left out. Events about members come from the time when the first topic matches. The
-    /// subscription ends at once if this member has 64 patterns already.
+    /// Subscribes to new messages on all topics that match the pattern and that the access rules
+    /// allow. [`Node::topic_text`](crate::Node::topic_text) returns a message's topic. Membership
+    /// events start once the first topic matches. The subscription ends immediately if this member
+    /// already has 64 patterns.
     #[must_use]
     pub fn subscribe(&self) -> Subscription {
         self.subscribe_from(Start::Live)

@@ -111,8 +111,8 @@ impl Names {
         self.lock().changes.as_mut().map(|it| std::mem::take(&mut it.named)).unwrap_or_default()
     }
 
-    /// Whether the application uses a topic, or the core has yet to be notified that it no longer
-    /// does.
+    /// Whether the application holds a handle to a topic, or has dropped the last one without the
+    /// protocol core being notified yet.
     pub(crate) fn is_named(&self, topic: TopicId) -> bool {
         let State { known, changes, .. } = &*self.lock();
         known.get(&topic).is_some_and(|entry| entry.is_named)

@@ -8,8 +8,9 @@ use spinglass_core::{Message, Rating, Share, Sieve, Start, StreamId};
 
 use crate::pubsub::event::Event;
 
-/// The maximum number of lost packets checked individually against a subscription's sampled
-/// fraction. A longer gap is reported to every subscription with a nonzero fraction.
+/// The longest gap, in packets, that is checked for whether it affects a subscription that samples
+/// only part of a topic. A longer gap is reported to every subscription with a nonzero sampling
+/// rate.
 const GAP_PACKETS_MAX: u64 = 1 << 12;
 
 /// A function that extracts a message's key, so that a newer queued message can replace an older

@@ -87,8 +87,8 @@ impl Queue {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Adds events and wakes the reader, once. Returns how many messages were dropped; `None` if
-    /// the reader is gone.
+    /// Adds events to a subscriber's queue and wakes the subscriber once. Returns the number of
+    /// messages dropped, or `None` if the subscription is closed.
     pub(crate) fn extend(&self, events: impl Iterator<Item = Event>) -> Option<u64> {
         self.extend_named(events, None)
     }
@@ -161,7 +161,7 @@ impl Queue {
         reader.into_iter().for_each(Waker::wake);
     }
 
-    /// Moves all waiting events to the end of `events`.
+    /// Polls the subscriber's queue, and moves all its events to the end of `events`.
     fn poll_take(&self, events: &mut VecDeque<Delivery>, cx: &Context<'_>) -> Poll<bool> {
         let mut state = self.lock();
         state.report_dropped();
@@ -312,7 +312,8 @@ impl State {
         true
     }
 
-    /// Appends reports of the dropped events that are not reported yet.
+    /// Queues notices for the subscriber about events that overflowed its queue and have not been
+    /// reported yet.
     fn report_dropped(&mut self) {
         let lagged = std::mem::take(&mut self.lagged);
         self.events.extend(lagged.into_values().map(Event::Lagged).map(Delivery::One));
@@ -339,8 +340,8 @@ pub struct Subscription {
 }
 
 impl Subscription {
-    /// Leaves out the member's own messages that `filter` matches. It is called once for each, by
-    /// the node's task as the message is sent, so it must not block.
+    /// Hides from this subscription the member's own messages that match `filter`. The filter runs
+    /// on the node's event loop, once for each message sent, so it must not block.
     #[doc(hidden)]
     pub fn hide_own(&self, filter: impl Fn(&Message) -> bool + Send + 'static) {
         self.queue.lock().hidden.push(Box::new(filter));
@@ -350,7 +351,8 @@ impl Subscription {
         Self { queue, taken: VecDeque::new() }
     }
 
-    /// The next event; `None` once the node is gone and everything was read.
+    /// Waits for the subscription's next event. Returns `None` once the node has stopped and all
+    /// events have been read.
     pub async fn next(&mut self) -> Option<Event> {
         poll_fn(|cx| self.poll_event(cx)).await
     }
@@ -367,7 +369,8 @@ impl Subscription {
         events.len() - before
     }
 
-    /// Moves all waiting events to the end of `events`. `false`: the node is gone.
+    /// Polls the subscription, and appends all its queued events to `events`. Yields `false` once
+    /// the node has stopped.
     pub(crate) fn poll_batch(
         &mut self,
         events: &mut VecDeque<Event>,
@@ -408,7 +411,8 @@ impl Stream for Subscription {
     }
 }
 
-/// Closes the queue and frees its events. The task removes it within a second.
+/// Closes the subscription's queue and frees its events. The event loop unregisters the
+/// subscription within a second.
 impl Drop for Subscription {
     fn drop(&mut self) {
         let unread = std::mem::replace(&mut *self.queue.lock(), State::closed());

@@ -29,7 +29,8 @@ const ASKED_MAX: usize = 4096;
 #[derive(Debug)]
 struct Round {
     unasked: Vec<Remote>,
-    /// For each member, its address, the probes since its last answer, and when the next is due.
+    /// The members yet to confirm that they know a new worker, each with its address, its count of
+    /// unanswered probes, and the time of the next probe.
     open: BTreeMap<MemberId, (SocketAddr, u32, Instant)>,
     until: Instant,
 }

@@ -17,9 +17,9 @@ const TOPICS_MAX: usize = 4096;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct JobCounts {
-    /// Jobs that a worker has finished.
+    /// The number of this node's queue group jobs that a worker has completed.
     pub done: u64,
-    /// Jobs for which a worker has reported a failure.
+    /// The number of this node's queue group jobs for which a worker has reported a failure.
     pub failed: u64,
     /// The number of jobs abandoned because their last allowed worker was lost, no worker existed,
     /// or the backlog was full.
@@ -63,8 +63,8 @@ impl Group {
         *topics.get(self.name()).unwrap_or(others)
     }
 
-    /// Waits until all messages that this node has published on this topic so far are done, have
-    /// failed, or are given up. Then returns [`job_counts`](Self::job_counts).
+    /// Waits until all queue group jobs that this node has published on this topic so far have
+    /// completed, failed or been abandoned. Then returns [`job_counts`](Self::job_counts).
     ///
     /// # Errors
     /// The node is gone.

@@ -12,7 +12,8 @@ use super::Responder;
 use crate::{MemberId, Row, Value};
 
 pub(super) const ATTRIBUTE: &str = "&serves";
-/// A queue group outlasts its last worker by this time, which bridges restarts and partitions.
+/// The grace period for which a queue group still exists after losing its last worker, so that it
+/// survives restarts and network partitions.
 pub(super) const VACANCY_MAX: Duration = Duration::from_secs(60);
 /// How long messages wait for a transient queue group that has lost its last worker, plus
 /// `VACANCY_ROUND_TRIPS` for a new worker to connect, advertise itself and be discovered.
@@ -254,7 +255,7 @@ impl Directory {
         groups.filter(|group| *group != GroupId::RESPONDERS).collect()
     }
 
-    /// The workers of a group for a topic. Those without wildcards come first.
+    /// Returns a queue group's workers for a topic, with exact matches before wildcard matches.
     pub(super) fn workers(
         &self,
         topic: &str,

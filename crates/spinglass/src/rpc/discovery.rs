@@ -34,12 +34,13 @@ pub(super) struct Discovery {
     far: Vec<Arc<Advert>>,
     far_at: Option<Instant>,
     is_asking: bool,
-    /// The round trip to the farthest region, as of the last query.
+    /// The round-trip time to the farthest region, as of the last cross-region query for workers.
     far_round_trip: Duration,
     pub(super) is_joined: bool,
     has_regions: bool,
     pub(super) has_far_queues: bool,
-    /// Whether a region has not answered the last query.
+    /// Whether any region failed to answer the last query for workers, so that the result may be
+    /// incomplete.
     pub(super) is_partial: bool,
 }
 

@@ -16,7 +16,7 @@ pub enum RpcError {
     /// No reply has arrived in time.
     #[error("no reply arrived within the timeout; the request may have run")]
     Timeout,
-    /// All workers were full until the timeout.
+    /// The request timed out because all workers stayed at capacity.
     #[error("all workers were busy until the timeout: add workers, or allow more time")]
     Busy,
     /// The worker has stopped or restarted, or was unreachable for 30 s.
@@ -37,10 +37,10 @@ pub enum RpcError {
     /// The request's payload or headers exceed the size limit.
     #[error(transparent)]
     TooLarge(#[from] TooLarge),
-    /// This node has too many open requests.
+    /// This node has reached its limit on outstanding requests.
     #[error("too many requests are open at this member: wait for replies first")]
     Overloaded,
-    /// An argument is invalid, or a limit is reached.
+    /// An argument of a request or worker is invalid, or exceeds a limit.
     #[error("{0}")]
     Invalid(String),
     /// The node was closed or dropped.

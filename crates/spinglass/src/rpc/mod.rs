@@ -74,15 +74,17 @@ pub struct RpcStats {
     /// The number of requests that this node has made. A request to all members counts once per
     /// member.
     pub requests: u64,
-    /// Requests that have ended without a reply.
+    /// The number of this node's requests that ended without a reply.
     pub requests_failed: u64,
     /// The number of messages published to queue groups, counted once per group.
     pub queued: u64,
-    /// Queued messages that no worker is known to have finished or failed.
+    /// The number of queue group messages that were given up without any worker reporting success
+    /// or failure.
     pub queued_lost: u64,
-    /// Jobs that were taken from a silent or stopped worker, for another attempt.
+    /// The number of jobs reassigned for another attempt because their worker stopped or became
+    /// unresponsive.
     pub failovers: u64,
-    /// Jobs that this node's workers have accepted.
+    /// The number of jobs that this node's workers have accepted.
     pub jobs_accepted: u64,
 }
 

@@ -17,8 +17,8 @@ use crate::Draft;
 pub(super) struct Published {
     pub(super) topic: Arc<str>,
     draft: Draft,
-    /// An alternative encoding of the message for transient queue groups, which gateways use;
-    /// `None` to send them `draft`.
+    /// An alternative encoding of the message for the transient queue groups of protocol gateways.
+    /// If `None`, they receive the normal encoding.
     for_transient: Option<Draft>,
 }
 
@@ -56,7 +56,8 @@ impl Service {
     }
 
     /// Returns the ids of the transient queue groups that a message on `topic` would reach now.
-    /// `None` if other regions must be queried first, unless one was unreachable last time.
+    /// Returns `None` if other regions must first be queried for workers, except when a region
+    /// failed to answer the previous query.
     pub(crate) fn transient_groups(&self, topic: &str) -> Option<Vec<u32>> {
         if !self.has_queues.load(Ordering::Acquire) {
             return Some(Vec::new());

@@ -30,7 +30,7 @@ pub struct Responder {
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Reply {
-    /// The member that has answered.
+    /// The member whose worker sent this reply.
     pub worker: Responder,
     /// The named values that the worker attached to its reply.
     pub headers: Row,
@@ -50,7 +50,8 @@ pub struct Replies {
     pub is_partial: bool,
 }
 
-/// A request to one worker. Awaiting sends it; dropping the future cancels it unless it has begun.
+/// A request to one worker, sent when awaited. Dropping the future cancels the request unless the
+/// worker has started it.
 #[derive(Debug)]
 #[must_use = "a request is only sent when it is awaited"]
 pub struct Request {
@@ -92,7 +93,7 @@ impl Request {
         Self { retries: true, ..self }
     }
 
-    /// Checks the request, and returns the time from which its timeout counts.
+    /// Validates the request, and returns the instant at which its timeout starts.
     fn check(&self) -> Result<Instant, RpcError> {
         let name = self.topic.name();
         check_topic(name)?;

@@ -23,8 +23,8 @@ use crate::{Alarm, Subscription, Table, env};
 
 const LOSS_ALARM: &str = "queue_messages_lost";
 const LOSS_ALARM_TIME: Duration = Duration::from_secs(60);
-/// How long a stopping publisher lets jobs move to idle workers. It then has `DETACH_TIME` to
-/// permit the rest to run without it.
+/// How long a publisher that is shutting down keeps reassigning queued jobs to idle workers. It
+/// then has `DETACH_TIME` to permit workers to start the remaining jobs on their own.
 const BALANCE_TIME: Duration = Duration::from_millis(250);
 const DETACH_TIME: Duration = Duration::from_secs(2);
 /// The polling interval for infrequent waits, such as for worker discovery or for jobs to drain at
@@ -121,8 +121,8 @@ impl Service {
         state.parked.1 + state.endpoint.client.unaccepted_bytes()
     }
 
-    /// Withdraws all workers, and waits for running jobs and unaccepted messages, for at most
-    /// `limit`. Returns the time that is left.
+    /// Stops this node's workers from taking jobs, and waits up to `limit` for running jobs to
+    /// finish and for outgoing jobs to be accepted. Returns the unused time.
     pub(crate) async fn drain(&self, limit: Duration) -> Duration {
         let started = self.change(|state, now| {
             let server = &mut state.endpoint.server;

@@ -100,7 +100,7 @@ pub(super) struct Work {
     pub(super) id: u64,
     pub(super) topic: Arc<str>,
     pub(super) group: GroupId,
-    /// Whether an earlier attempt may have run.
+    /// Whether an earlier delivery of this job may have run, making this one a duplicate.
     pub(super) again: bool,
     pub(super) content: Draft,
 }
@@ -119,12 +119,12 @@ pub(super) enum Outcome {
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Body {
-    /// A job, with the milliseconds for which its sender still waits; zero for no limit.
+    /// A job for a worker, with its remaining timeout in milliseconds; zero means no timeout.
     Job(Work, u64),
     Cancel,
-    /// A liveness check. With the client's per-process id as a nonzero attempt number, it offers or
-    /// accepts job-start permits. The variants from `Claim` on are sent only after both sides
-    /// agree.
+    /// A liveness check that also negotiates whether workers ask for permission before starting
+    /// jobs. To offer or accept that, its attempt field holds the client's nonzero per-process id.
+    /// `Claim` and later variants are sent only after both sides agree.
     Ping,
     /// Acknowledges that a worker has queued the job, and reports how many jobs it can hold.
     Accepted(u64),
@@ -252,8 +252,8 @@ fn one_of<T: Copy, const N: usize>(reader: &mut Reader<'_>, all: [T; N]) -> Resu
     all.get(usize::from(reader.u8()?)).copied().ok_or(Malformed)
 }
 
-/// Parses bytes in each format of requests and connections, and encodes what is valid again, for
-/// the fuzzer.
+/// Parses `bytes` as each request and connection wire format, and returns the re-encoding of every
+/// successful parse. Used for fuzzing.
 #[doc(hidden)]
 #[must_use]
 pub fn reencode(bytes: &[u8]) -> Vec<Vec<u8>> {

@@ -51,14 +51,14 @@ impl Group {
         }
     }
 
-    /// Joins a queue group on this topic, which may be a pattern. Each message that is published
-    /// there reaches one worker of each group, beside all subscribers.
+    /// Joins a queue group on this topic, which may be a pattern. Each message on the topic goes to
+    /// one worker of each queue group, as well as to all ordinary subscribers.
     pub fn subscribe_queue(&self, group: &str) -> WorkerBuilder {
         WorkerBuilder { group: Some(group.into()), ..self.serve() }
     }
 
-    /// Waits until workers have accepted all messages that this member holds for queue groups, on
-    /// any topic, or until it has given them up.
+    /// Waits until all of this member's pending queue group messages, on any topic, have been
+    /// accepted by workers or abandoned.
     ///
     /// # Errors
     /// The node is gone.
@@ -211,13 +211,13 @@ impl Worker {
     }
 
     /// Returns the next job if one is ready, without waiting. Until [`next`](Self::next) is called
-    /// again, the worker claims all its queued jobs, so they count as started. Jobs queued before
-    /// its first read may be marked [`Job::again`].
+    /// again, senders treat all of this worker's queued jobs as started. Jobs queued before the
+    /// worker's first read may be marked as possible duplicates ([`Job::again`]).
     pub fn try_next(&mut self) -> Option<Job> {
         if let Poll::Ready(job) = self.poll(None) { job } else { None }
     }
 
-    /// For how long the worker's first queued job has waited, without another worker taking it.
+    /// Returns how long the oldest job in this worker's queue has been waiting.
     #[doc(hidden)]
     #[must_use]
     pub fn longest_wait(&self) -> Duration {
@@ -334,13 +334,15 @@ impl Job {
         checked
     }
 
-    /// Reports a failure, which is not retried. The reason is cut after 1 KiB.
+    /// Reports to the sender that the job has failed; it is not retried. The reason is truncated to
+    /// 1 KiB.
     pub fn fail(self, reason: &str) {
         let kept = (0..=REASON_BYTES_MAX.min(reason.len())).rev().find_map(|end| reason.get(..end));
         self.end_with(Outcome::Failed(kept.unwrap_or_default().into()));
     }
 
-    /// Gives the job up, as if the worker had died. With retry or repeats, another worker gets it.
+    /// Abandons the job, as if the worker had died. If retries or redeliveries are enabled, another
+    /// worker receives it.
     pub fn abandon(self) {
         self.end_with(Outcome::Abandoned);
     }

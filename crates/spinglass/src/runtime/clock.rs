@@ -38,7 +38,7 @@ impl Clock {
         Instant::START + self.start.elapsed()
     }
 
-    /// The wall clock's time at `instant`, by its current setting.
+    /// Converts a monotonic `instant` to wall-clock time, using the wall clock's current setting.
     pub(crate) fn wall_at(&self, instant: Instant) -> SystemTime {
         let ago = self.monotonic().since(instant);
         env::wall().checked_sub(ago).unwrap_or(UNIX_EPOCH)
@@ -50,7 +50,8 @@ impl Clock {
     }
 }
 
-/// Raises an alarm while the core corrects this host's clock, until the member is gone.
+/// Keeps the clock skew alarm raised while the node applies a correction to this host's time. Runs
+/// until the node stops.
 pub(crate) async fn watch(mut node_status: watch::Receiver<NodeStatus>, alarms: Arc<Alarms>) {
     loop {
         let correction_ms = node_status.borrow_and_update().correction_ms;

@@ -29,7 +29,7 @@ impl Dropper {
         Ok(Self { loss_ppm: (probability * PPM).round() as u32, rng: Prng::new(seed) })
     }
 
-    /// Whether the next datagram is to be dropped.
+    /// Randomly decides whether fault injection drops the next received datagram.
     pub(crate) fn drops(&mut self) -> bool {
         self.rng.chance_ppm(self.loss_ppm)
     }

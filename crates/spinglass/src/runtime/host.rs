@@ -46,7 +46,8 @@ pub(crate) struct RuntimeHost {
     pub(crate) stats: RuntimeStats,
     pub(crate) traffic: Ledger,
     pub(crate) routes: LocalRoutes,
-    /// The number of datagrams that came from neighbours' local addresses.
+    /// The number of datagrams received directly from the local network addresses of nearby
+    /// members.
     pub(crate) local_datagrams: u64,
     /// The channel for trace events (sightings) of sampled messages, if tracing is on.
     pub(crate) tracer: Option<mpsc::Sender<Sighting>>,
@@ -81,8 +82,9 @@ impl RuntimeHost {
         }
     }
 
-    /// Switches to the `direct` address, or to the relay for `None`. Returns the address to
-    /// advertise, or `None` if the relay is not connected: the path then changes once it is.
+    /// Switches traffic to the `direct` address, or to the relay if that is `None`, and returns the
+    /// address to advertise. If the relay is not connected yet, returns `None` and switches once it
+    /// is.
     pub(crate) fn use_path(&mut self, direct: Option<SocketAddr>) -> Option<SocketAddr> {
         self.wants_relay = direct.is_none();
         let address = direct.or_else(|| self.tunnel.as_ref()?.address())?;
@@ -90,7 +92,8 @@ impl RuntimeHost {
         Some(address)
     }
 
-    /// Receives IP multicast on another socket, and sends it on the interface with this address.
+    /// Replaces the socket that receives IP multicast, and sends multicast through `interface` from
+    /// now on.
     pub(crate) fn move_multicast(&mut self, socket: BatchedSocket, interface: Ipv4Addr) {
         match self.own.send_multicast_by(interface) {
             Ok(()) => self.multicast = Some(socket),
@@ -114,7 +117,7 @@ impl RuntimeHost {
         }
     }
 
-    /// Whether all sockets were read to their end when they were last read.
+    /// Whether the last read drained all sockets.
     pub(crate) fn is_emptied(&self) -> bool {
         let replies = self.replies.sockets.iter().flatten();
         replies.chain([&self.own]).chain(&self.multicast).all(BatchedSocket::is_emptied)

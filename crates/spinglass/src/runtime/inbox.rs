@@ -25,16 +25,19 @@ use crate::runtime::layer::Layer;
 use crate::runtime::task::Task;
 use crate::security::Renewal;
 
-/// Maximum bytes of messages between the application and the task. When it is full, publishing
-/// waits; one message always fits. A mebibyte is a few milliseconds' worth at the highest pace.
+/// The byte limit of the message queue from the application to the event loop: a few milliseconds
+/// of traffic at peak rate. Publishers block when it is full, but an empty queue accepts a message
+/// of any size.
 const INBOX_BYTES_MAX: usize = 1 << 20;
-/// While flow control delays messages, the inbox limit is the core's send queue limit divided by
-/// this. A burst after a pause is accepted whole from callers that can't wait.
+/// The ratio of the protocol core's send queue limit to the publish queue's limit while flow
+/// control delays messages. At other times, non-blocking publishers get the full limit, so that a
+/// burst fits.
 const QUEUE_PART: usize = 4;
-/// The lowest byte limit of the inbox for blocking publishers. More would only add latency while
-/// the sender probes for its rate.
+/// The lower bound of the publish queue's byte limit for blocking publishers. A larger one would
+/// only add latency while flow control probes for the send rate.
 const BLOCKING_BYTES_MIN: usize = 16 << 10;
-/// The most bytes that wait here without waking the task: callers still find space behind them.
+/// The maximum bytes of messages batched in the publish queue before the event loop is woken; low
+/// enough that publishers do not block.
 const GATHERED_BYTES_MAX: usize = BLOCKING_BYTES_MIN / 2;
 /// Maximum bytes of urgent messages in the inbox: those addressed to all subscribers, which
 /// overtake others.
@@ -62,13 +65,13 @@ pub(crate) enum Command {
     Act(Act),
     /// Subscribe a queue to a topic.
     Subscribe { topic: TopicId, start: Start, queue: SharedQueue },
-    /// Set the share of a topic's messages to receive.
+    /// Sets the fraction of a topic's messages that this member receives.
     Rate { topic: TopicId, rating: Rating },
     /// Subscribe a queue to a pattern.
     SubscribePattern { pattern: Pattern, start: Start, rating: Rating, queue: SharedQueue },
     /// Set the fraction of messages to receive on the topics that match a pattern.
     RatePattern { pattern: Pattern, rating: Rating },
-    /// Ends one of a subscription's patterns.
+    /// Removes one wildcard pattern from a subscription.
     UnsubscribePattern { pattern: Pattern, queue: SharedQueue },
     /// Register a higher protocol layer to run in each event-loop iteration.
     AddLayer(Box<dyn Layer>),
@@ -78,22 +81,22 @@ pub(crate) enum Command {
     Flush(oneshot::Sender<()>),
     /// Trace one in `one_in` messages, and send the trace events (sightings) to `queue`.
     Follow { one_in: NonZeroU32, queue: mpsc::Sender<Sighting>, answer: oneshot::Sender<Clock> },
-    /// Drop packets on purpose.
+    /// Drops received packets deliberately, for fault injection.
     Drop(Dropper),
-    /// Advertise this address of the member's own socket from now on; `None` for the relay's.
+    /// Advertises this direct address of the member from now on, or the relay's address if `None`.
     UsePath(Option<SocketAddr>),
     /// Receive IP multicast on this socket from now on, and send it on the interface with this
     /// address.
     MoveMulticast(Box<BatchedSocket>, Ipv4Addr),
-    /// Use this socket in place of the member's own, and advertise its port.
+    /// Replaces the member's unicast socket with this one, and advertises its port.
     MovePort(Box<BatchedSocket>),
     /// Query other agents about the fleet-wide table, and send the result to `answer`.
     Ask { question: Question, answer: oneshot::Sender<Result<Answer, AskError>> },
-    /// Use the new content of the files of certificates, rules and revocations.
+    /// Applies reloaded certificates, access rules and revocation lists.
     Renew(Box<Renewal>),
     /// Shut down gracefully, and report how many bytes were not sent.
     Close { within: Duration, done: oneshot::Sender<usize> },
-    /// Stop at once: the handle is gone.
+    /// Stops the event loop immediately, because the node's handle was dropped.
     Stop,
 }
 
@@ -109,7 +112,7 @@ impl fmt::Debug for Act {
     }
 }
 
-/// The reason why a message was not accepted.
+/// The reason why the publish queue rejected a message.
 #[derive(Debug)]
 pub(crate) enum Refused {
     Full(Draft),
@@ -121,7 +124,7 @@ pub(crate) enum Refused {
 pub(crate) struct Inbox {
     state: Mutex<State>,
     space: Arc<Notify>,
-    /// Microseconds for which callers waited for space.
+    /// The total time, in microseconds, that publishers have been blocked on a full publish queue.
     waited_us: AtomicU64,
     is_closing: AtomicBool,
 }
@@ -129,7 +132,8 @@ pub(crate) struct Inbox {
 #[derive(Debug, Default)]
 struct State {
     messages: Lane,
-    /// Messages for all subscribers, and those that [overtake](Inbox::may_overtake).
+    /// The high-priority queue: messages that bypass subscribers' sampling, and those allowed to
+    /// [skip ahead](Inbox::may_overtake) of other topics.
     urgent: Lane,
     /// The byte limit of the core's send queue. `is_slow` says whether flow control is delaying
     /// messages in that queue.
@@ -140,7 +144,8 @@ struct State {
     /// The topic being batched, and how many more bytes may be published on it before the event
     /// loop must wake.
     gathering: Option<(TopicId, usize)>,
-    /// The topics whose further messages are refused, since earlier ones wait in the task.
+    /// The stalled topics, on which publishing is refused until the event loop has passed on their
+    /// earlier messages.
     parked: Vec<TopicId>,
     commands: VecDeque<Command>,
     commands_taken: u64,
@@ -152,7 +157,8 @@ struct State {
 }
 
 impl State {
-    /// Maximum bytes of messages that are not urgent.
+    /// Returns the publish queue's byte limit for normal-priority messages from this kind of
+    /// caller.
     fn bytes_max(&self, caller: Caller) -> usize {
         if caller == Caller::NonBlocking && !self.is_slow {
             return INBOX_BYTES_MAX;
@@ -184,16 +190,18 @@ pub(crate) enum Caller {
 struct Lane {
     messages: VecDeque<(TopicId, Draft)>,
     bytes: usize,
-    /// The number of messages that the task has taken.
+    /// The total number of messages that the event loop has taken from this queue.
     taken: u64,
 }
 
-/// The number of messages, urgent messages and commands that were queued up to some moment.
+/// A position in the event loop's input queues: the total numbers of normal messages, urgent
+/// messages and commands queued so far.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Mark([u64; 3]);
 
 impl Lane {
-    /// Adds a message, or returns it if there would be more bytes than `most`.
+    /// Queues a message, or returns it as the error if the queue is full or would exceed `most`
+    /// bytes.
     fn add(&mut self, topic: TopicId, draft: Draft, most: usize) -> Result<(), Draft> {
         let (bytes, count) = (draft.bytes(), self.messages.len());
         if count >= INBOX_MESSAGES_MAX || count > 0 && self.bytes + bytes > most {
@@ -208,7 +216,8 @@ impl Lane {
         self.messages.front().is_some_and(|(_, draft)| capacity.fits(draft))
     }
 
-    /// Moves as many messages as there is space for. Returns the capacity that is left.
+    /// Dequeues into `messages` as many messages as fit in the send queue's `capacity`, and returns
+    /// the remaining capacity.
     fn take(
         &mut self,
         mut capacity: Capacity,
@@ -229,7 +238,7 @@ impl Lane {
 /// A snapshot of the free space and backlog of the protocol core's send queue.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Capacity {
-    /// Bytes that may still be added.
+    /// The free space in the protocol core's send queue, in bytes.
     pub(crate) bytes: usize,
     /// Bytes that urgent messages may add to the send queue on top of `bytes`.
     pub(crate) urgent_bytes: usize,
@@ -253,12 +262,12 @@ impl Capacity {
         Self { bytes: self.bytes.saturating_add(self.urgent_bytes), ..self }
     }
 
-    /// Whether a message may be accepted.
+    /// Whether the send queue has room for this message.
     pub(crate) fn fits(self, draft: &Draft) -> bool {
         self.empty || draft.bytes() + LENGTH_BYTES_MAX <= self.bytes
     }
 
-    /// The capacity that is left after a message.
+    /// Returns the send queue capacity that remains after adding this message.
     fn without(self, draft: &Draft) -> Self {
         let bytes = self.bytes.saturating_sub(draft.bytes() + LENGTH_BYTES_MAX);
         Self { bytes, empty: false, ..self }
@@ -292,8 +301,8 @@ impl Inbox {
         added.map_err(Refused::Full)
     }
 
-    /// Sets the topics on which publishing is refused because their messages are
-    /// [parked](super::parked). Wakes publishers if a topic is released.
+    /// Sets the stalled topics, on which publishing is refused while earlier messages are [held
+    /// back](super::parked). Wakes publishers if a topic is no longer stalled.
     pub(crate) fn set_parked(&self, topics: impl Iterator<Item = TopicId>) {
         let topics: Vec<TopicId> = topics.collect();
         let former = std::mem::replace(&mut self.lock().parked, topics.clone());
@@ -321,8 +330,8 @@ impl Inbox {
         (state.core_bytes + state.messages.bytes, state.core_bytes_max)
     }
 
-    /// Whether a small message on a topic of the store may skip ahead of other topics' messages in
-    /// the inbox. The core reserves space for it, as for urgent ones.
+    /// Whether a small message of the key-value store may skip ahead of other topics' messages in
+    /// the publish queue. The protocol core reserves space for it, as for urgent messages.
     pub(crate) fn may_overtake(&self, topic: TopicId) -> bool {
         let State { messages, urgent, parked, .. } = &*self.lock();
         let mut waiting = messages.messages.iter().chain(&urgent.messages);
@@ -344,7 +353,8 @@ impl Inbox {
         wake(state);
     }
 
-    /// Resolves when there may be space again. Call it before [`publish`](Self::publish).
+    /// Returns a future that resolves when the publish queue may have space again. Call it before
+    /// [`publish`](Self::publish), so that no wake-up is missed.
     pub(crate) fn space(&self) -> Notified<'_> {
         self.space.notified()
     }
@@ -354,18 +364,19 @@ impl Inbox {
         Arc::clone(&self.space).notified_owned()
     }
 
-    /// Counts the time that a caller waited for space.
+    /// Adds to the total time that publishers have been blocked on a full publish queue.
     pub(crate) fn note_wait(&self, wait: Duration) {
         let wait = u64::try_from(wait.as_micros()).unwrap_or(u64::MAX);
         self.waited_us.fetch_add(wait, Ordering::Relaxed);
     }
 
-    /// Microseconds for which callers waited for space.
+    /// Returns the total time, in microseconds, that publishers have been blocked on a full publish
+    /// queue.
     pub(crate) fn waited_us(&self) -> u64 {
         self.waited_us.load(Ordering::Relaxed)
     }
 
-    /// Adds a command; returns it if the task is gone.
+    /// Queues a command for the event loop, or returns it if the event loop has ended.
     pub(crate) fn command(&self, command: Command) -> Result<(), Command> {
         let mut state = self.lock();
         if state.closed {
@@ -392,7 +403,8 @@ impl Inbox {
         ready
     }
 
-    /// Whether a publisher waits for room, and the core has room for more than what is queued.
+    /// Whether a publisher is blocked on the publish queue, although the protocol core has room for
+    /// more than that queue holds.
     pub(crate) fn may_refill(&self, capacity: Capacity) -> bool {
         let State { has_backlog, messages, urgent, commands, .. } = &*self.lock();
         *has_backlog && messages.bytes < capacity.bytes && urgent.bytes == 0 && commands.is_empty()
@@ -403,7 +415,8 @@ impl Inbox {
         self.space.notify_waiters();
     }
 
-    /// Moves commands, and as many messages as there is space for, to the task.
+    /// Dequeues all commands for the event loop, and as many messages as fit in the send queue's
+    /// `capacity`.
     pub(crate) fn take(
         &self,
         capacity: Capacity,
@@ -430,13 +443,15 @@ impl Inbox {
         Mark([end(messages), end(urgent), commands_taken + commands.len() as u64])
     }
 
-    /// Whether the task has taken all that was queued at a mark.
+    /// Whether the event loop has taken all messages and commands that were queued before the given
+    /// position.
     pub(crate) fn has_passed(&self, Mark(ends): Mark) -> bool {
         let State { messages, urgent, commands_taken, .. } = &*self.lock();
         [messages.taken, urgent.taken, *commands_taken].iter().zip(ends).all(|(it, end)| *it >= end)
     }
 
-    /// Bytes of messages that wait here, and whether any do.
+    /// Returns the total bytes of the messages in the publish queue, and whether it holds any
+    /// messages.
     pub(crate) fn waiting(&self) -> (usize, bool) {
         let state = self.lock();
         let State { messages, urgent, .. } = &*state;
@@ -544,8 +559,8 @@ mod tests {
         assert!(matches!(publish(&inbox, TOPIC, Draft::default()), Err(Refused::Closed)));
     }
 
-    /// Lets the task fall asleep while the core gathers messages. Returns the number of the first
-    /// message that wakes it.
+    /// Publishes `messages` while the event loop sleeps waiting for a batch to fill, and returns
+    /// the index of the first one that wakes it.
     fn wakes_at(left: usize, messages: impl Iterator<Item = (TopicId, usize)>) -> Option<usize> {
         let (inbox, cx) = (Inbox::default(), Context::from_waker(Waker::noop()));
         let capacity = Capacity { gathering: Some((TOPIC, left)), ..capacity(1 << 20, false) };

@@ -15,7 +15,8 @@ use crate::runtime::clock;
 
 /// The prefix of the state file's only line; the incarnation number follows it.
 const TAG: &str = "spinglass-state v1 incarnation=";
-/// Bytes of the longest file: the tag, 20 digits and the line's end, with room to spare.
+/// The size limit of the incarnation file, in bytes: its prefix, 20 digits and a newline, plus a
+/// margin.
 const FILE_BYTES_MAX: u64 = 128;
 /// 2026-01-01, in seconds since the Unix epoch. A clock that shows an earlier time was never set.
 const SET_S: u64 = 1_767_225_600;
@@ -95,8 +96,8 @@ fn text(incarnation: u64) -> String {
     format!("{TAG}{incarnation}\n")
 }
 
-/// Waits until the wall clock's next second: a start after that, however soon, chooses a later
-/// incarnation than one before it.
+/// Waits until the wall clock's next second, so that even an immediate restart chooses a higher
+/// incarnation number.
 pub(crate) async fn next_second() {
     let into_second = Duration::from_nanos(clock::wall().subsec_nanos().into());
     env::sleep(Duration::from_secs(1).saturating_sub(into_second)).await;

@@ -67,7 +67,8 @@ fn round_trip(node: &Node) -> Duration {
     node.longest_rtt().max(node.table().join_round_trip())
 }
 
-/// Whether a member has met others, but may not know all subscribers yet.
+/// Whether this member has found peers but has not yet synchronized the membership table, and so
+/// may not know all subscribers.
 pub(crate) fn is_synchronizing(node: &Node) -> bool {
     !node.table().is_synchronized() && node.member_count() > 1
 }

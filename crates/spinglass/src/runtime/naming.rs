@@ -8,13 +8,15 @@ use super::exchange::Exchange;
 use super::inbox::Mark;
 use super::parked::Parked;
 
-/// Topics without a handle whose last messages may still wait in the inbox.
+/// The topics whose last handle was dropped, but which stay registered until their queued messages
+/// reach the protocol core.
 #[derive(Debug, Default)]
 pub(super) struct Releases(Option<(BTreeSet<TopicId>, Mark)>);
 
 impl Releases {
-    /// Makes the core forget released topics whose queued messages and commands have all reached
-    /// it. Everything taken from the inbox, except parked messages, must already be in the core.
+    /// Unregisters topics that have no handles from the protocol core, once their queued messages
+    /// and commands have reached it. The caller must first pass the core everything that it has
+    /// dequeued, except messages of stalled topics.
     pub(super) fn apply(
         &mut self,
         exchange: &Exchange,

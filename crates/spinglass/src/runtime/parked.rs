@@ -29,14 +29,15 @@ impl Parked {
         self.0.entry(topic).or_default().push_back(draft);
     }
 
-    /// The next message of a topic, if the core has room for it.
+    /// Returns the oldest held-back message of a stalled topic for which the send queue now has
+    /// room, if any.
     pub(super) fn ready(&self, node: &CoreNode) -> Option<(TopicId, Draft)> {
         let mut first = self.0.iter().filter_map(|(topic, drafts)| Some((*topic, drafts.front()?)));
         let ready = first.find(|(topic, draft)| node.has_room(*topic, draft.bytes()));
         ready.map(|(topic, draft)| (topic, draft.clone()))
     }
 
-    /// Removes the next message of a topic.
+    /// Removes the oldest held-back message of a stalled topic.
     pub(super) fn pop(&mut self, topic: TopicId) {
         self.0.get_mut(&topic).and_then(VecDeque::pop_front);
         self.0.retain(|_, drafts| !drafts.is_empty());

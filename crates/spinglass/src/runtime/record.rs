@@ -29,8 +29,8 @@ const CHUNK_BYTES: usize = 256 << 10;
 /// The age at which a partly filled buffer goes to the writer thread, so that a crash loses little
 /// of the recording.
 const CHUNK_AGE_MAX: Duration = Duration::from_secs(1);
-/// Chunks that may wait for the disk: 64 MiB, or four minutes of a quiet node. Beyond them the task
-/// waits, since a recording has no holes.
+/// The maximum number of recording chunks queued for the disk: 64 MiB, or four minutes on an idle
+/// node. Beyond it the event loop blocks, since a recording must have no gaps.
 const CHUNKS_MAX: usize = 256;
 /// The longest that the event loop blocks on the recording's disk: far below the time after which
 /// other members would suspect this one.
@@ -61,7 +61,7 @@ struct Writer {
 }
 
 impl Log {
-    /// Begins a recording; a file of that name is overwritten.
+    /// Starts recording the node's run to a file for later replay, overwriting any existing file.
     ///
     /// # Errors
     /// The file can't be made.
@@ -147,7 +147,8 @@ impl Writer {
         Ok(Self { chunks, results, pending: 0 })
     }
 
-    /// Queues a chunk, and waits until at most `pending_max` are unwritten.
+    /// Queues a chunk of the recording for the writer thread, and blocks until at most
+    /// `pending_max` chunks are unwritten.
     fn write(&mut self, chunk: Vec<u8>, pending_max: usize, timeout: Duration) -> io::Result<()> {
         // If the thread has ended, its error is among the results.
         let _ = self.chunks.send(chunk);

@@ -26,7 +26,7 @@ use crate::alarms::{Alarm, Alarms};
 use crate::env;
 use crate::runtime::incarnation;
 
-/// The start of the file's first line; the checksum's 32 digits follow.
+/// The prefix of the first line of the saved peer list. A 32-digit checksum follows it.
 const TAG: &str = "spinglass-peers v1 blake3=";
 /// The delay before the state and peer files are first written, short so that an agent that crashes
 /// early can rejoin. Also the retry delay after a failed write.
@@ -34,7 +34,8 @@ const FIRST_AFTER: Duration = Duration::from_secs(5);
 /// The longest interval between checks whether the state and peer files need rewriting. The
 /// interval doubles from `FIRST_AFTER` up to this.
 const CHECK_EVERY: Duration = Duration::from_secs(60);
-/// Bytes of the largest file: the first line and as many addresses of IPv6 as are ever written.
+/// The size limit of the saved peer list, in bytes: its header line plus the maximum number of IPv6
+/// addresses.
 const FILE_BYTES_MAX: u64 = 128 + 64 * ACQUAINTANCES_MAX as u64;
 /// The name of the alarm that is active while the state file or the peer file can't be written.
 const ALARM: &str = "state";
@@ -53,7 +54,7 @@ pub(crate) struct StateFile {
     alarms: Arc<Alarms>,
 }
 
-/// The content of the files: the member's incarnation, and the members that it knows.
+/// The data that a member saves across restarts: its incarnation number and its known peers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Content {
     incarnation: Incarnation,

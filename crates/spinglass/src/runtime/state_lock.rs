@@ -69,8 +69,8 @@ fn replace(path: &Path, former: &Metadata) -> io::Result<File> {
     Ok(file)
 }
 
-/// Whether Linux shows that the lock's holder is neither root nor the file's owner, and so no
-/// member that could write the state.
+/// Whether `/proc/locks` shows the state file's lock as held by a user other than root or the
+/// file's owner. Such a process cannot write the state, so it is not a member.
 fn is_held_by_stranger(file: &Metadata) -> bool {
     let locks = fs::read_to_string("/proc/locks").unwrap_or_default();
     let inode = format!(":{}", file.ino());

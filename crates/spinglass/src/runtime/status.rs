@@ -40,7 +40,8 @@ impl NodeStatus {
         }
     }
 
-    /// Time since the Unix epoch, corrected by most members' clocks.
+    /// Returns the time since the Unix epoch, corrected for this host's skew from the majority of
+    /// members' clocks.
     pub(crate) fn wall(&self) -> Duration {
         let correction = Duration::from_millis(self.correction_ms.unsigned_abs());
         let wall = clock::wall();

@@ -55,7 +55,7 @@ const DATAGRAMS_PER_TURN: usize = 64;
 /// the core's send queue.
 const REFILLS_MAX: usize = 4;
 
-/// The locks on the member's state and on its identity.
+/// The file locks that keep other processes from using this member's state file and identity key.
 type Locks = (Option<Arc<File>>, Option<IdentityLock>);
 
 /// A member's event loop.
@@ -70,11 +70,11 @@ pub(crate) struct Task {
     /// Saves the member's incarnation and known peers to disk, if a state file is configured.
     state_file: Option<StateFile>,
     _locks: Locks,
-    /// Background tasks, which end with the loop.
+    /// Background tasks that are cancelled when the event loop ends.
     _beside: Vec<Scoped>,
     /// When the core was last notified that all sockets were drained.
     emptied: Option<Instant>,
-    /// The time at which the core next wants to be called.
+    /// The protocol core's next timer deadline.
     due: Option<Instant>,
     prober: Prober,
     layers: Layers,
@@ -93,7 +93,8 @@ pub(crate) struct Task {
     commands: VecDeque<Command>,
     releases: Releases,
     flushes: Vec<oneshot::Sender<()>>,
-    /// Whether the core has refused a queued message. The log reports the first one.
+    /// Whether the protocol core has ever rejected a queued message, so that only the first
+    /// rejection is logged.
     has_refused: bool,
     /// The core's count of access rule changes when the rules were last shared with the
     /// application's handles.
@@ -110,14 +111,14 @@ struct Closing {
     /// The final wait for subscribers' repair requests; set once everything has been sent or the
     /// deadline has passed.
     linger: Option<Linger>,
-    /// Bytes of messages that were not sent, once that is known.
+    /// The bytes of published messages left unsent at shutdown, once that is known.
     unsent: usize,
     /// The callers that wait for the shutdown to complete; each receives the number of unsent
     /// bytes.
     done: Vec<oneshot::Sender<usize>>,
 }
 
-/// The events that woke the task.
+/// The events that woke the node's event loop.
 #[derive(Debug, Default, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Ready {
     pub(crate) replies: bool,
@@ -130,7 +131,7 @@ pub(crate) struct Ready {
     writable: bool,
 }
 
-/// Whether the loop continues.
+/// Whether the node's event loop continues or stops after an iteration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Turn {
     Again,
@@ -180,7 +181,8 @@ impl Task {
         (task, watched)
     }
 
-    /// Adds the state file, the locks and the background tasks.
+    /// Gives the event loop the state file, file locks and background tasks that it owns while it
+    /// runs.
     pub(crate) fn with(
         mut self,
         state_file: Option<StateFile>,
@@ -197,7 +199,7 @@ impl Task {
         self
     }
 
-    /// Runs until the node is closed or dropped.
+    /// Runs the event loop until the node is closed or dropped.
     pub(crate) async fn run(mut self) {
         loop {
             let ready = poll_fn(|cx| self.poll_ready(cx)).await;
@@ -682,7 +684,7 @@ impl Task {
         self.driver.node()
     }
 
-    /// The traffic to and from each address.
+    /// Returns the counters of traffic sent to and received from each peer address.
     pub(crate) fn traffic(&self) -> Vec<Traffic> {
         self.host.traffic.report()
     }
@@ -721,7 +723,7 @@ fn take<'a>(
     }
 }
 
-/// Runs even if the core has panicked: all callers that wait must learn that this member is gone.
+/// Notifies all waiting callers that the node has stopped, even if the protocol core has panicked.
 impl Drop for Task {
     fn drop(&mut self) {
         self.end();

@@ -23,7 +23,7 @@ pub struct StandingDirective {
     pub name: String,
     /// The command that members are to carry out, such as a key rotation or a ban.
     pub order: Directive,
-    /// The member that gave the directive.
+    /// The member that issued the fleet-wide command (directive).
     pub given_by: MemberId,
     /// When the directive was issued, by the issuer's clock, in milliseconds since 1970.
     pub given_ms: u64,
@@ -57,7 +57,7 @@ impl Directives {
         Self { shared }
     }
 
-    /// Issues a directive to all members. It reaches them within some seconds.
+    /// Issues a signed fleet-wide command (directive), which reaches all members within seconds.
     ///
     /// # Errors
     /// This member may not issue the directive, it is invalid now, or the node is gone. Nothing
@@ -67,7 +67,7 @@ impl Directives {
         Ok(given.ok_or(DirectiveError::Closed)??)
     }
 
-    /// The directives in force, as this member knows them, by name.
+    /// Returns the active fleet-wide commands (directives) that this member knows of, by name.
     ///
     /// # Errors
     /// The node is gone.

@@ -37,10 +37,10 @@ pub enum SecurityError {
     /// The file of access rules is unreadable or invalid.
     #[error(transparent)]
     Policy(#[from] PolicyError),
-    /// The member's own certificates are refused.
+    /// This member's own certificate chain failed validation.
     #[error("{path}: {refusal}")]
     Refused {
-        /// The certificate file.
+        /// The path of the certificate file that failed validation.
         path: PathBuf,
         /// Why the certificate chain failed validation.
         refusal: Refusal,
@@ -97,7 +97,7 @@ pub(crate) struct Rules {
 /// The access rules that the application's handles check. They may change while the node runs.
 #[derive(Debug, Default)]
 pub(crate) struct Rulebook {
-    /// The number of changes; 0 if there have never been any rules.
+    /// The number of times that the access rules have changed; 0 if there have never been any.
     revision: AtomicU64,
     rules: Mutex<Option<Rules>>,
 }
@@ -131,12 +131,13 @@ impl Rulebook {
         self.revision.fetch_add(1, Ordering::Release);
     }
 
-    /// Whether the rules allow this member an action.
+    /// Whether the access rules allow this member to perform an action.
     pub(crate) fn check(&self, action: &Action<'_>) -> Result<(), Denied> {
         self.lock().as_ref().map_or(Ok(()), |rules| rules.check(action))
     }
 
-    /// Whether the rules allow another member an action. With rules, it needs a certified name.
+    /// Whether the access rules allow another member to perform an action. If there are rules, that
+    /// member must have a name from a certificate.
     pub(crate) fn allows(&self, name: Option<&SpiffeId>, action: &Action<'_>) -> bool {
         let allows = |rules: &Rules| name.is_some_and(|it| rules.policy.decide(it, action).allowed);
         self.lock().as_ref().is_none_or(allows)
@@ -196,7 +197,7 @@ impl CredentialFiles {
 }
 
 impl CredentialFiles {
-    /// Whether there is a certificate, and so certified mode.
+    /// Whether a certificate is configured, which enables certificate-based authentication.
     pub(crate) const fn is_certified(&self) -> bool {
         self.certificate.is_some()
     }
@@ -232,8 +233,8 @@ impl CredentialFiles {
 /// reload.
 pub(crate) const FILES: &str = "security_files";
 
-/// Polls the files and reloads them when they change; warns before the certificate expires. Ends
-/// with the node.
+/// Polls the certificate and policy files, reloads them when they change, and warns before the
+/// certificate expires. Runs until the node stops.
 pub(crate) async fn watch(
     credentials: CredentialFiles,
     mut marks: Marks,
@@ -273,7 +274,7 @@ pub(crate) async fn watch(
     }
 }
 
-/// The text of an error and of its causes, which some errors leave out of their own.
+/// Formats an error with its chain of causes, which some errors omit from their own message.
 fn with_causes(error: &dyn Error) -> String {
     let mut text = error.to_string();
     let mut next = error.source();
@@ -312,7 +313,7 @@ impl Rules {
         Self { name: name.clone(), policy: policy.clone() }
     }
 
-    /// Whether the rules allow this member an action.
+    /// Whether the access rules allow this member to perform an action.
     fn check(&self, action: &Action<'_>) -> Result<(), Denied> {
         let decision = self.policy.decide(&self.name, action);
         if decision.allowed { Ok(()) } else { Err(Denied { rule: decision.rule }) }

@@ -27,23 +27,23 @@ const FILE_BYTES_MAX: usize = 65_536;
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum PolicyError {
-    /// The file can't be read.
+    /// The access policy file can't be read.
     #[error("cannot read {path}")]
     Io {
         /// The path of the policy file that could not be read.
         path: PathBuf,
-        /// The system's error.
+        /// The I/O error from reading the policy file.
         source: io::Error,
     },
     /// The file exceeds the size limit for policies.
     #[error("{0} has more than 65536 bytes: a policy has at most 256 rules")]
     TooLarge(PathBuf),
-    /// The file is not TOML, or has other keys than rules have.
+    /// The access policy file is not valid TOML, or contains unknown keys.
     #[error("{path}, line {line}: {what}")]
     Syntax {
         /// The path of the policy file with the syntax error.
         path: PathBuf,
-        /// The line's number, from 1.
+        /// The 1-based line number of the syntax error in the policy file.
         line: usize,
         /// A description of the syntax error.
         what: String,
@@ -53,7 +53,7 @@ pub enum PolicyError {
     Rule {
         /// The path of the policy file with the malformed rule.
         path: PathBuf,
-        /// The line's number, from 1.
+        /// The 1-based line number of the malformed rule in the policy file.
         line: usize,
         /// The member name pattern or action pattern that failed to parse, in quotes.
         what: String,
@@ -150,14 +150,15 @@ impl PolicyFile {
         &self.policy
     }
 
-    /// The line, counted from 1, at which a rule, counted from 0, begins.
+    /// Returns the 1-based line in the policy file at which the rule with this 0-based index
+    /// begins.
     #[must_use]
     pub fn line(&self, rule: usize) -> Option<usize> {
         self.lines.get(rule).copied()
     }
 }
 
-/// A file that is being parsed.
+/// An access policy file that is being parsed.
 struct Source<'a> {
     text: &'a str,
     path: &'a Path,

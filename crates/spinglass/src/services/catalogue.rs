@@ -25,7 +25,7 @@ pub struct Catalogue {
     pub(super) services: BTreeMap<String, Instances>,
     /// This agent's region; `None` before the first refresh.
     pub(super) region: Option<ZonePath>,
-    /// Whether there are other regions.
+    /// Whether the fleet has regions other than this agent's.
     pub(super) has_others: bool,
     /// The incarnations of the agents that offer these services.
     pub(super) incarnations: BTreeMap<MemberId, Incarnation>,
@@ -48,7 +48,7 @@ impl Catalogue {
         self.services.get(name).cloned().unwrap_or_default()
     }
 
-    /// Whether the fleet has other regions, whose services are not here.
+    /// Whether the fleet has other regions, whose services this catalogue does not list.
     #[must_use]
     pub const fn has_others(&self) -> bool {
         self.has_others

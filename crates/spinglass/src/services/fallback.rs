@@ -11,17 +11,20 @@ use super::{Catalogue, Instance, Instances, Lookup, Service, Services};
 use crate::env::Instant;
 use crate::error::Closed;
 
-/// How long the last usable instances serve as a fallback.
+/// How long a service's last known usable instances are still returned to proxies when a lookup
+/// finds none.
 const GRACE: Duration = Duration::from_secs(60);
-/// How long it may take until others find a restarted agent that has neither seeds nor state.
+/// The time allowed for peers to rediscover an agent that restarted without seeds or saved state.
+/// Until then, an empty service lookup is inconclusive.
 const REJOIN_TIME: Duration = Duration::from_secs(15);
-/// How long the catalogue of the whole fleet is reused.
+/// How long the fleet-wide service catalogue is cached.
 const FLEET_FRESH: Duration = Duration::from_secs(2);
 /// The maximum number of services whose last usable instances are remembered. Further services have
 /// no fallback.
 const SERVICES_MAX: usize = 4096;
 
-/// An instance, with its agent's incarnation if that is of this region.
+/// A remembered service instance, with its agent's id and incarnation if that agent is in this
+/// region.
 type Remembered = (Arc<Instance>, Option<(MemberId, Incarnation)>);
 
 #[derive(Debug)]
@@ -54,8 +57,8 @@ impl Fallback {
         }
     }
 
-    /// Adds remembered instances that vanished with their agents to a lookup that found no usable
-    /// one. `members` are the agents that are present.
+    /// Completes a service lookup that found no usable instance with last known instances whose
+    /// agents have disappeared. `members` lists the agents still present.
     fn complete(&self, name: &str, found: Lookup, members: &[(MemberId, Incarnation)]) -> Lookup {
         let is_checked = |it: &&Arc<Instance>| it.service.reason != Service::NOT_CHECKED;
         let checked = found.instances.iter().filter(is_checked);
@@ -82,7 +85,8 @@ fn has_tag(name: &str) -> bool {
 }
 
 impl Services {
-    /// Finds a service's instances like [`find`](Self::find), for a proxy that keeps asking.
+    /// Finds a service's instances like [`find`](Self::find), with a fallback for proxies that poll
+    /// repeatedly.
     ///
     /// If no instance is usable, those that have vanished with their agents in the last minute
     /// serve as a fallback. A partial result means that this node has just started, and the proxy
@@ -129,7 +133,8 @@ impl Services {
         Ok(Some(all).filter(|it| !it.is_empty() || fallback.started.elapsed() >= REJOIN_TIME))
     }
 
-    /// A recent catalogue of the fleet. If the query fails, it is empty, and the fallback applies.
+    /// Returns the fleet-wide service catalogue, from the cache if it is recent. If the query
+    /// fails, returns an empty one, so that the last known instances are used.
     async fn fleet_catalogue(&self) -> Arc<Catalogue> {
         let cached =
             || self.shared.services.fallback.fleet.lock().unwrap_or_else(PoisonError::into_inner);

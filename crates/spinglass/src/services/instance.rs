@@ -90,7 +90,7 @@ impl Instance {
         instance_name(&self.zone, &self.agent, self.service.port)
     }
 
-    /// Whether the instance works, and the service's policy allows it.
+    /// Whether the service instance is healthy, and not excluded by the service's weighting policy.
     #[must_use]
     pub fn is_allowed(&self) -> bool {
         self.service.health.is_usable() && self.policy_weight != Some(0)

@@ -46,18 +46,18 @@ pub const SERVICES_MAX: usize = 160;
 #[derive(Debug, Default)]
 pub(crate) struct Shared {
     own: Offered,
-    /// The region's services, once a caller has asked for them.
+    /// A watch on the region's service catalogue, created on first use.
     seen: OnceLock<watch::Receiver<Arc<Catalogue>>>,
     remote: RemoteServices,
     fallback: Fallback,
     policies: Policies,
 }
 
-/// The reason why a service is not offered.
+/// An error from registering a service for discovery.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum ServiceError {
-    /// The service is malformed.
+    /// The service definition is invalid.
     #[error(transparent)]
     Bad(#[from] BadService),
     /// This node offers the service already.
@@ -68,7 +68,8 @@ pub enum ServiceError {
         /// The port on which the service is already offered.
         port: u16,
     },
-    /// A user has set the attribute that advertises services.
+    /// The table attribute that is reserved for advertising services has already been set by a
+    /// user.
     #[error(
         "the agent's row has an attribute {SERVICES_ATTRIBUTE:?} that a user has set: rename it, \
          since this name is reserved for services"
@@ -85,7 +86,7 @@ pub enum ServiceError {
     Closed,
 }
 
-/// The services of a fleet, as one node sees them: cheap to clone.
+/// A node's handle for registering and discovering services in the fleet. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Services {
     shared: Arc<NodeShared>,
@@ -100,7 +101,7 @@ impl Services {
         Self { shared, node_status }
     }
 
-    /// Offers a service at this machine, for as long as the returned offer is kept.
+    /// Registers a service on this machine for discovery, until the returned handle is dropped.
     ///
     /// # Errors
     /// The service is malformed, this node offers it already, its row has no space, or the node is
@@ -119,8 +120,8 @@ impl Services {
         Ok(Arc::clone(&seen))
     }
 
-    /// Watches the services of this node's region: the receiver always has the present ones. They
-    /// are empty until the node has read its table.
+    /// Returns a watch receiver for the current service catalogue of this node's region. The
+    /// catalogue is empty until the node has read its membership table.
     ///
     /// # Panics
     /// Outside of a tokio runtime.
@@ -187,8 +188,8 @@ impl Services {
         Ok(Lookup { instances: policies.applied(name, all.collect()), ..far })
     }
 
-    /// All instances of a service with their machines' attributes, to try a policy on them. Other
-    /// regions are asked; one that does not answer is missing.
+    /// Returns all instances of a service in the fleet with their machines' attributes, for testing
+    /// a weighting policy. Regions that do not answer are omitted.
     ///
     /// # Errors
     /// The node is gone.
@@ -203,8 +204,8 @@ impl Services {
         Ok(self.shared.services.policies.applied(name, all))
     }
 
-    /// The services of the whole fleet. Other regions are asked, for some seconds at most; one that
-    /// does not answer is missing.
+    /// Returns the services of the whole fleet. Queries other regions for a few seconds at most,
+    /// and omits those that do not answer.
     ///
     /// # Errors
     /// Too many questions are in flight, or the node is gone.

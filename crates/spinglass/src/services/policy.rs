@@ -17,10 +17,10 @@ use crate::error::TableError;
 
 const ALARM: &str = "service_policy";
 
-/// A rule that weighs the instances of a service. Closures are policies, too.
+/// A policy that assigns load-balancing weights to a service's instances. Implemented for closures.
 pub trait ServicePolicy: Send + Sync + 'static {
-    /// A weight for each instance, in their order. Only the ratios count, and 0 leaves an instance
-    /// out. The node calls this after each change, so it must not block.
+    /// Returns a load-balancing weight for each instance, in the same order. Weights are relative,
+    /// and 0 excludes an instance. The node calls this after each change, so it must not block.
     ///
     /// # Errors
     /// The reason why there are no weights. The instances' own ones hold then.
@@ -109,7 +109,8 @@ impl Policies {
         Some(known.installed.get(service)?.1.clone().map(|it| Arc::new(it) as _))
     }
 
-    /// Loads the table's policies. Returns whether any policy has changed since the last call.
+    /// Loads the service weighting policies from the fleet-wide table. Returns whether any has
+    /// changed since the last call.
     pub(super) fn follow(&self, rows: BTreeMap<String, Arc<TableRow>>) -> bool {
         let mut known = self.lock();
         let before = known.installed.values().map(|(row, _)| row.hash());
@@ -186,7 +187,7 @@ impl Services {
         self.table().install(zone, &format!("{POLICY_PREFIX}{service}"), function).await
     }
 
-    /// Removes a policy from the zone where it was installed.
+    /// Removes a service's weighting policy from the zone in which it was installed.
     ///
     /// # Errors
     /// As [`Table::remove`](crate::Table::remove).

@@ -51,7 +51,7 @@ struct Region {
     is_fetching: bool,
 }
 
-/// Keeps a catalogue up to date until the node is gone.
+/// Keeps the region's service catalogue up to date until the node stops.
 pub(super) async fn keep(services: Services, updates: watch::Sender<Arc<Catalogue>>) {
     let (table, agents, catalogue) = (services.table(), BTreeMap::new(), Arc::default());
     let mut region = Region { services, table, agents, catalogue, is_fetching: false };

@@ -17,15 +17,16 @@ use crate::env::Instant;
 use crate::error::TableError;
 use crate::table::Table;
 
-/// How long a cached answer is reused.
+/// How long the result of a service lookup in other regions is cached.
 const FRESH: Duration = Duration::from_secs(1);
-/// How long a stale answer is used while a refresh is pending or fails.
+/// How long a stale result of a cross-region service lookup is used while its refresh is pending or
+/// failing.
 const STALE: Duration = Duration::from_secs(10);
 /// The timeout of a service query to other regions, not counting network round trips.
 const WITHIN: Duration = Duration::from_secs(2);
 /// The maximum number of cached remote service lookups.
 const NAMES_MAX: usize = 256;
-/// Maximum number of queries in flight.
+/// The maximum number of concurrent service queries to other regions.
 const QUESTIONS_MAX: usize = 4;
 
 /// The parameters of a lookup of a service's instances in other regions.
@@ -33,7 +34,7 @@ const QUESTIONS_MAX: usize = 4;
 pub(super) struct RemoteQuery<'a> {
     pub(super) zone: Option<&'a ZonePath>,
     pub(super) service: &'a str,
-    /// Whether a policy needs the machines' attributes.
+    /// Whether the lookup also fetches the machines' attributes, for a weighting policy to read.
     pub(super) with_attributes: bool,
 }
 
@@ -48,7 +49,7 @@ pub(super) struct RemoteServices {
 struct Cached {
     at: Instant,
     lookup: Lookup,
-    /// Whether a new answer is being fetched.
+    /// Whether a refresh of this cached service lookup is in progress.
     is_asked: bool,
 }
 
@@ -69,8 +70,8 @@ impl Default for RemoteServices {
 }
 
 impl RemoteServices {
-    /// The instances of a service in a zone; without one, in the smallest zone around this region
-    /// where any can be used.
+    /// Finds a service's instances in the given zone or, by default, in the smallest zone enclosing
+    /// this region that has usable ones.
     pub(super) async fn find(
         &self,
         table: &Table,

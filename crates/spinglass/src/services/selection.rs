@@ -74,7 +74,8 @@ fn excess(instances: &[Arc<Instance>]) -> Option<f64> {
     (mean > BUSY).then(|| ((mean - BUSY) / mean).min(EXCESS_MAX))
 }
 
-/// Whether clients here need instances of other regions.
+/// Whether the local instances of a service are unusable or too busy, so that clients need
+/// instances in other regions.
 #[must_use]
 pub fn needs_others(near: &[Arc<Instance>]) -> bool {
     !near.iter().any(|it| it.is_allowed()) || excess(&usable(near)).is_some()

@@ -12,7 +12,7 @@
 use std::fmt;
 use std::net::IpAddr;
 
-/// Maximum length of a name: it is a label of DNS names.
+/// The maximum length of a service name, which must fit in a DNS label.
 const NAME_BYTES_MAX: usize = 63;
 /// Maximum number of tags of a service.
 const TAGS_MAX: usize = 8;
@@ -24,14 +24,14 @@ const WEIGHT: u8 = 100;
 /// The health state of a service instance.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Health {
-    /// The instance works.
+    /// The service instance is healthy.
     #[default]
     Passing,
-    /// The instance works, but something is wrong.
+    /// The service instance still accepts clients, but its health check reports a warning.
     Warning,
-    /// The instance gets no new clients, and ends soon.
+    /// The service instance is draining before shutdown, and gets no new clients.
     Draining,
-    /// The instance does not work.
+    /// The service instance is unhealthy, and gets no clients.
     Failing,
 }
 
@@ -89,10 +89,10 @@ pub struct Service {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum BadService {
-    /// The name can't be part of a DNS name.
+    /// The service name is not a valid DNS label.
     #[error("invalid service name {0:?}: use up to 63 of a-z, 0-9 and '-', as in DNS names")]
     Name(String),
-    /// A tag can't be part of a DNS name.
+    /// A service tag is not a valid DNS label.
     #[error("invalid tag {0:?}: use up to 63 letters, digits, '-' and '_'")]
     Tag(String),
     /// The service has too many tags.
@@ -101,10 +101,10 @@ pub enum BadService {
     /// Port 0 is invalid.
     #[error("a service needs its port, from 1 to 65535")]
     Port,
-    /// The address does not identify a machine.
+    /// The service's address does not identify a single machine.
     #[error("invalid address {0}: clients cannot reach it")]
     Address(IpAddr),
-    /// A weight of 0 would keep all clients away.
+    /// The service's load-balancing weight is 0, which is invalid because it would get no clients.
     #[error("a weight is from 1 to 255; to keep clients away, drain the service")]
     Weight,
 }

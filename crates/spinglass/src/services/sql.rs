@@ -16,7 +16,7 @@ const STEPS_EACH: u32 = 4_000;
 pub struct SqlPolicy(Query);
 
 impl SqlPolicy {
-    /// Compiles a policy.
+    /// Compiles a service weighting policy from SQL text.
     ///
     /// # Errors
     /// The text is not a valid query over `instances`, or selects other columns than `weight` or
@@ -50,7 +50,8 @@ fn row_of<const N: usize>(cells: [(&str, Value); N]) -> impl Iterator<Item = (Na
 }
 
 impl Instance {
-    /// The instance as policies see it: its own columns, and its machine's attributes.
+    /// Builds the row that an SQL weighting policy sees for a service instance: its own columns and
+    /// its machine's attributes.
     #[must_use]
     pub fn row(&self) -> Row {
         let service = &self.service;

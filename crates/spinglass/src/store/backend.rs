@@ -60,7 +60,8 @@ impl Backend {
         rtt.flatten().map_or(Duration::ZERO, |rtt| rtt.smoothed().max(rtt.latest()))
     }
 
-    /// Renews sessions. Returns those that are alive, with the lease that they may rely on.
+    /// Renews the leases of lock sessions. Returns the sessions that are still alive, and the lease
+    /// length granted.
     pub(super) async fn renew(&self, request: Renewal) -> Result<Renewal, OrderedError> {
         match self {
             Self::Local(replica) => replica.renew(request).await,
@@ -96,7 +97,8 @@ impl Backend {
         }
     }
 
-    /// Waits while a session is in a lock's queue, or for some seconds.
+    /// Waits until a session leaves a lock's wait queue. With a remote replica, returns after a few
+    /// seconds at most.
     pub(super) async fn wait_in_queue(&self, name: &str, session: u64) {
         match self {
             Self::Local(replica) => replica.wait_in_queue(name, session).await,

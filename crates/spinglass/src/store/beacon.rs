@@ -15,8 +15,8 @@ use super::identity::{Absorbed, Rank, StoreId};
 use crate::env::Instant;
 use crate::pubsub::counter_header::{count_of, with_count};
 
-/// The topic for store status announcements (beacons), for store requests by agents of earlier
-/// releases, and for requests for witnesses.
+/// The topic that carries agents' store status announcements (beacons), store discovery requests
+/// from older versions, and requests for tie-breaking voters.
 ///
 /// A search chose the last level, so that the name begins with the same four bytes as that of
 /// `&events`, which every agent takes. Rows list only these bytes, so they do not grow.
@@ -26,7 +26,7 @@ const BEACON_BYTES_MAX: usize = 8 << 10;
 /// The maximum number of agents whose latest store status announcement (beacon) is remembered. The
 /// oldest are evicted.
 const PEERS_MAX: usize = 256;
-/// The age up to which a beacon counts as the present status of an agent that was polled.
+/// How long a polled agent's store status announcement (beacon) counts as current.
 pub(super) const FRESH: Duration = Duration::from_secs(3);
 
 /// Selects the agents that should reply to a store status announcement (beacon) with their own.
@@ -48,9 +48,9 @@ pub(super) enum Stage {
     Outside,
     /// The agent is a member of the store's consensus group, but has no contact with a leader.
     Paused,
-    /// The agent is in contact with a leader.
+    /// The agent's store replica is in contact with a leader.
     Live,
-    /// The agent is in contact with a leader, and answers calls.
+    /// The agent's store replica is in contact with a leader, and serves client requests.
     Serving,
 }
 
@@ -61,8 +61,9 @@ pub(super) enum Stage {
 pub(super) struct Traits {
     pub(super) may_keep: bool,
     pub(super) is_durable: bool,
-    /// Whether the replica acknowledges no new write: it is catching up, has no leader, or its disk
-    /// fails. Also set if it would stall on losing the leader, since it can't reach another voter.
+    /// Whether the replica cannot acknowledge new writes, because it is catching up, has no leader,
+    /// or has a failing disk. Also set if it cannot reach another voter, and so would stall if the
+    /// leader failed.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_stalled: bool,
     /// The id of the agent's failure domain: agents with the same id may fail together.
@@ -81,8 +82,9 @@ pub(super) struct Traits {
 }
 
 impl Traits {
-    /// Returns the agent's priority for becoming a voter. Only the fleet's lowest class votes:
-    /// servers, other agents, then programs without persistent state in the same order.
+    /// Returns the agent's priority class for becoming a voter: 0 for servers and 1 for others,
+    /// plus 2 for embedding programs without persistent state. Only the lowest class in the fleet
+    /// votes.
     pub(super) fn class(&self) -> u8 {
         2 * u8::from(self.is_transient) + u8::from(!self.is_server)
     }
@@ -99,7 +101,7 @@ impl Traits {
 pub(super) struct Beacon {
     #[serde(skip_serializing_if = "is_default")]
     pub(super) query: Query,
-    /// The store that the agent knows of.
+    /// The id of the key-value store that the announcing agent knows of, if any.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) store: Option<StoreId>,
     #[serde(skip_serializing_if = "is_default")]
@@ -117,7 +119,8 @@ pub(super) struct Beacon {
     /// log.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_restarting: bool,
-    /// The id of the current start of the agent's replica, which clients include in their requests.
+    /// An id that changes each time the agent's replica starts. Clients include it in their
+    /// requests, so that a restart is detected.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) run: u64,
     /// The store revision of the agent's replica, or of the copy of the state that the agent saved.
@@ -129,7 +132,7 @@ pub(super) struct Beacon {
     pub(super) leader: Option<Leader>,
 }
 
-/// The part of a beacon that only a store's leader sends.
+/// The part of a store status announcement (beacon) that only the leader sends.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Leader {
@@ -178,8 +181,8 @@ impl Leader {
         self.members.saturating_sub(self.lost_keepers.len())
     }
 
-    /// Whether voters are chosen from a higher-priority class than that of an agent with these
-    /// traits.
+    /// Whether the store's current voters have a higher voting priority than an agent with these
+    /// properties.
     pub(super) fn prefers_others_to(&self, traits: &Traits) -> bool {
         self.voting_class.is_some_and(|class| class < traits.class())
     }
@@ -218,14 +221,15 @@ impl Peers {
         self.0.get(&member).map(|(_, beacon)| beacon)
     }
 
-    /// The beacons that are younger than `age`.
+    /// Returns the agents' store status announcements (beacons) received within the last `age`.
     pub(super) fn within(&self, age: Duration) -> impl Iterator<Item = (MemberId, &Beacon)> {
         let now = Instant::now();
         let young = self.0.iter().filter(move |(_, (at, _))| now.since(*at) < age);
         young.map(|(id, (_, beacon))| (*id, beacon))
     }
 
-    /// The latest beacon of a store's leader, with its time.
+    /// Returns the latest status announcement (beacon) from the given store's leader, with its
+    /// arrival time.
     pub(super) fn leader(&self, store: StoreId) -> Option<(Instant, &Leader)> {
         let of_store = self.0.values().filter(|(_, beacon)| beacon.store == Some(store));
         let leaders = of_store.filter_map(|(at, beacon)| Some((*at, beacon.leader.as_ref()?)));

@@ -16,13 +16,14 @@ use crate::node::fleet::Fleet;
 
 /// How long a candidate for creating the store waits for other agents to answer its poll.
 const CAMPAIGN: Duration = Duration::from_millis(800);
-/// Round trips that are added to `CAMPAIGN`: for the subscription, the beacon, and their repairs.
+/// The round trips added to the time for which an agent polls others before creating a store: for
+/// the subscription, the announcement, and their retransmissions.
 const CAMPAIGN_ROUND_TRIPS: u32 = 4;
 /// How long a candidate waits before creating a store if most members do not answer, since they run
 /// no store or are unreachable. An agent notices within this time that it is cut off.
 const LONG_CAMPAIGN: Duration = Duration::from_secs(9);
-/// How long a rival candidate's announcement keeps this agent from creating a store. `STORE_HOLDS`
-/// does the same for that of an agent with a store.
+/// How long this agent refrains from creating a store after another agent announces that it is
+/// about to. `STORE_HOLDS` is the same wait after an agent announces an existing store.
 const CANDIDATE_HOLDS: Duration = Duration::from_millis(1_500);
 const STORE_HOLDS: Duration = Duration::from_secs(10);
 /// The time for which members that were seen still count toward the fleet's size.
@@ -35,7 +36,8 @@ const ANSWERS_ENOUGH: usize = 32;
 const DELAY_EACH: Duration = Duration::from_millis(5);
 const DELAY_MAX: Duration = Duration::from_secs(2);
 
-/// The number of agents, its founder included, that must know a store before it serves.
+/// Returns how many agents, including the creator, must acknowledge a new store before it serves
+/// requests.
 pub(super) fn acknowledgements(expect: usize) -> usize {
     expect.min(ANSWERS_ENOUGH)
 }
@@ -47,7 +49,8 @@ pub(super) fn sees_better_founder(own: &Traits, peers: &Peers) -> bool {
     staying.any(|(_, it)| it.traits.may_keep && it.traits.class() < own.class())
 }
 
-/// A random delay, so that a job that begins everywhere at once does not make thousands of beacons.
+/// Returns a random delay before trying to create a store, so that a job that starts on all agents
+/// at once does not cause thousands of announcements.
 pub(super) fn stagger(fleet: &Fleet) -> Duration {
     let size = u32::try_from(fleet.size.saturating_sub(ANSWERS_ENOUGH)).unwrap_or(u32::MAX);
     DELAY_EACH.saturating_mul(size).min(DELAY_MAX).mul_f64((env::random() % 1_000) as f64 / 1e3)
@@ -66,7 +69,7 @@ pub(super) struct Bootstrap {
     own: MemberId,
     /// The number of agents required to create a store (`--store-expect`); 0 if it is not set.
     expect: usize,
-    /// The largest fleet seen lately, and when.
+    /// The largest recently observed number of fleet members, and when it was observed.
     peak: (usize, Instant),
     /// When this agent's campaign to create a store begins or began; `None` if it is not a
     /// candidate.
@@ -74,8 +77,8 @@ pub(super) struct Bootstrap {
 }
 
 impl Bootstrap {
-    /// Sets up the decision whether to create a store. `remembered` is the number of members that
-    /// the agent knew before its start.
+    /// Creates the state for deciding whether to create a new store. `remembered` is the number of
+    /// members that the agent knew before it restarted.
     pub(super) fn new(own: MemberId, expect: usize, remembered: usize) -> Self {
         Self { own, expect, peak: (remembered, Instant::now()), campaign: None }
     }
@@ -90,7 +93,8 @@ impl Bootstrap {
         self.campaign = None;
     }
 
-    /// The reason why this agent may not found a store, whoever answers it.
+    /// Returns why this agent may not create a store, regardless of other agents' replies: it sees
+    /// too few agents, or may be partitioned.
     pub(super) const fn obstacle(&self, fleet: &Fleet, has_seeds: bool) -> Option<Availability> {
         let may_be_apart = (has_seeds && fleet.size == 1) || 2 * fleet.size <= self.peak.0;
         if fleet.size < self.expect {

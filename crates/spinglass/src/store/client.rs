@@ -25,24 +25,26 @@ use crate::pubsub::group::Group;
 /// `RETRY_AFTER_MAX`.
 pub(super) const RETRY_AFTER: Duration = Duration::from_millis(500);
 pub(super) const RETRY_AFTER_MAX: Duration = Duration::from_secs(2);
-/// The time without progress, plus a few timeouts of the network path, after which later requests
-/// go to another server. A lease outlasts several such failovers.
+/// How long a store request may make no progress, plus a few network timeouts, before later
+/// requests fail over to another server. A lock's lease outlasts several such failovers.
 const SUSPECT_AFTER: Duration = Duration::from_millis(1_400);
-/// The limit to which `SUSPECT_AFTER` grows while calls take long: another server would wait for
-/// the same quorum.
+/// The upper bound of the store client's failover timeout. That timeout grows while requests are
+/// slow, since another server would wait for the same quorum.
 const SUSPECT_AFTER_MAX: Duration = SUSPECT_AFTER.saturating_mul(4);
 /// How long a write is retried at its original server. It must not be sent to any other server.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(15);
-/// The time by which a repeated call must have ended: its server forgets a result after a minute.
+/// The time limit for a retried store request, which must end before its server discards the cached
+/// result after a minute.
 const REPEAT_TIMEOUT: Duration = Duration::from_secs(40);
 
 /// The inactivity timeouts of one request to a remote replica.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Patience {
     pub(super) started: Instant,
-    /// The time without progress after which the call's server is suspect.
+    /// How long a store request may make no progress before its server is suspected of having
+    /// failed.
     pub(super) suspect: Duration,
-    /// The time without progress after which the call fails.
+    /// How long a store request may make no progress before it fails.
     pub(super) fail: Duration,
 }
 
@@ -59,12 +61,13 @@ impl Patience {
     }
 }
 
-/// The time of the slowest recent call, answered or not, in milliseconds.
+/// The duration of the slowest recent store request, answered or not, in milliseconds.
 #[derive(Debug, Default)]
 struct CallTime(AtomicU64);
 
 impl CallTime {
-    /// The time after which a server is suspect.
+    /// Returns how long to wait for a store server before suspecting that it has failed: twice the
+    /// slowest recent request, within fixed limits.
     fn timeout(&self) -> Duration {
         let time = Duration::from_millis(self.0.load(Ordering::Relaxed));
         (2 * time).clamp(SUSPECT_AFTER, SUSPECT_AFTER_MAX)
@@ -86,7 +89,7 @@ pub(super) struct Client {
     answers: Arc<str>,
     next: AtomicU64,
     call_time: CallTime,
-    /// Notified when a server becomes suspect.
+    /// Notified when a store server is suspected of having failed, to trigger failover.
     suspicion: Arc<Notify>,
     legacy: Arc<TopicCalls>,
 }
@@ -105,7 +108,7 @@ impl Client {
         })
     }
 
-    /// Ends the calls to a server. Their outcomes are unknown.
+    /// Aborts all pending requests to a store server, leaving their outcomes unknown.
     pub(super) fn on_server_down(&self, server: MemberId) {
         self.legacy.on_server_down(server);
     }
@@ -118,7 +121,7 @@ impl Client {
     }
 }
 
-/// A connection to one server: cheap to clone.
+/// A client's connection to one remote replica of the store. Cheap to clone.
 #[derive(Debug, Clone)]
 pub(super) struct Remote {
     client: Arc<Client>,
@@ -173,7 +176,8 @@ impl Remote {
         answer.filter(|answer| *answer != Answer::Failed).ok_or_else(|| self.suspect())
     }
 
-    /// Makes a call over the connection, and again if that is reset or the server is not ready.
+    /// Sends a store request over the connection, and retries if the connection is reset or the
+    /// server is not ready.
     async fn call(&self, call: &Bytes, patience: Patience) -> Result<Bytes, CallError> {
         if self.is_released() {
             return Err(CallError::Unavailable);

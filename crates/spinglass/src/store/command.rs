@@ -28,9 +28,11 @@ pub struct KeyChange {
 pub(super) enum Change {
     /// Applies these key changes atomically: all of them, or none.
     Keys(Vec<KeyChange>),
-    /// Deletes the keys that still have these revisions: key expiry in a legacy store.
+    /// Deletes expired keys, provided that they still have these revisions. Used only by stores in
+    /// the legacy format.
     Expire(Vec<(String, Position)>),
-    /// Requests a lock, or renews the request. `run` names work that must not be done again.
+    /// Requests a lock, or renews a pending request. `run` optionally names a run-once job; the
+    /// lock is not granted if that job has completed.
     Lock {
         name: String,
         session: u64,
@@ -47,8 +49,8 @@ pub(super) enum Change {
     Extended(Extended),
 }
 
-/// The log commands that agents of earlier releases skip. In a store that is not yet upgraded, only
-/// `Upgrade` changes anything.
+/// The store's newer log commands, which agents of earlier versions skip. Until the store's format
+/// is upgraded, only `Upgrade` has any effect.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Extended {
@@ -64,8 +66,8 @@ pub(super) enum Extended {
     /// Renews lock leases; holds an encoded [`Renewal`](super::lease_length::Renewal).
     Renew(Vec<u64>),
     DeletePrefix(String),
-    /// Fixes the rank by which this store is compared with a rival store, using this number of
-    /// voting replicas.
+    /// Freezes the rank that decides whether this store survives a merge with a separately created
+    /// one, using this number of voting replicas.
     Freeze(u8),
     Thaw,
     GiveWay(Rank),
@@ -75,7 +77,8 @@ pub(super) enum Extended {
         stores: Vec<Absorbed>,
         floor: u64,
     },
-    /// Clears the alarm about writes that were saved aside from stores that this one replaced.
+    /// Dismisses the alarm about unmerged writes, which were backed up when this store superseded
+    /// other stores.
     Dismiss,
 }
 
@@ -85,7 +88,7 @@ impl From<Extended> for Change {
     }
 }
 
-/// The result of a command.
+/// The result of applying a command to the store's state machine.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Changed {
     /// The change was applied; the key has this revision now, or had it before it was deleted.
@@ -95,7 +98,7 @@ pub(super) enum Changed {
     Conflict(Position),
     /// The caller holds the lock, with this fencing token.
     Held(Position),
-    /// The caller will get the lock after others.
+    /// The caller is queued for the lock behind other callers.
     Waiting,
     /// Another caller holds the lock.
     Refused,
@@ -109,6 +112,6 @@ pub(super) enum Changed {
     Replaced,
     /// The number of deleted keys.
     Deleted(u64),
-    /// These sessions still hold a lock or wait for one.
+    /// The result of a lease renewal: the sessions that still hold a lock or wait for one.
     Renewed(Vec<u64>),
 }

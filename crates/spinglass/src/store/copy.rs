@@ -11,8 +11,9 @@ use super::identity::{Absorbed, StoreId};
 use super::snapshot::Snapshot;
 use super::state::State;
 
-/// The first line of the file. Then follow a CRC-32 of the rest, the generation u64, the revision
-/// u64, whether the copy is displaced u8, and the state.
+/// The first line of the file with a saved copy of the store. It is followed by a CRC-32 of the
+/// rest, the generation (u64), the revision (u64), a flag for a superseded store (u8), and the
+/// state.
 const TAG: &[u8] = b"spinglass-store-copy v1\n";
 
 #[derive(Debug)]
@@ -37,13 +38,14 @@ impl Copy {
         self.state.identity.as_ref()?.successor
     }
 
-    /// Whether the copy is of another store or generation than the one that the agent knows.
+    /// Whether this saved copy comes from a superseded consensus group, or from a store other than
+    /// `known`.
     pub(super) fn is_foreign(&self, known: StoreId) -> bool {
         self.is_displaced || self.state.identity.as_ref().is_some_and(|it| it.id != known)
     }
 
-    /// Returns the record that the current store should keep about the replaced store that this
-    /// copy came from. `None` if the copy is only an earlier state of the current store.
+    /// Builds the record of the superseded store that this saved copy came from, for the current
+    /// store's metadata. Returns `None` if the copy is just an older state of the current store.
     pub(super) fn former(&self, present: &State, generation: Generation) -> Option<Absorbed> {
         let recoveries = generation.number.saturating_sub(1).into();
         let generation = StoreId::of(generation);

@@ -39,7 +39,7 @@ pub enum StoreError {
         "other agents hold the store for this one: ask one whose `spinglass ordered` shows &store"
     )]
     HeldElsewhere,
-    /// An agent that holds the store is of an older version.
+    /// The operation is unsupported because an agent with a store replica runs an older version.
     #[error("the agents that hold the store are of an older version: upgrade them first")]
     TooNew,
     /// The store was superseded by another one, or was recovered without this agent. Its locks and
@@ -52,7 +52,8 @@ pub enum StoreError {
     /// The given agent has a more recent copy of the store, so recovery must run there.
     #[error("agent {0} has a later copy of the store: recover it there")]
     RecoverElsewhere(MemberId),
-    /// A client cannot recover the store, since it would then vote.
+    /// This agent has the non-voting client role, so it cannot recover the store: recovery would
+    /// make it a voter.
     #[error(
         "this agent is a client of the store: recover it at a server, or restart this agent with \
          `--store-role server`"

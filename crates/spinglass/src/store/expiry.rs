@@ -30,8 +30,9 @@ const MEMBER_FIRST: Duration = Duration::from_millis(200);
 /// An expiry tick that takes longer than this to commit indicates an outage, during which clients
 /// could not renew their leases.
 const COMMIT_MAX: Duration = Duration::from_secs(1);
-/// How long before its timer fires the leader extends a long lease; others use `MEMBER_EXTENDS_AT`.
-/// That is early, since a replica of an earlier release may have joined, whose ticks do not wait.
+/// How long before a long lease's expiry timer fires the leader re-arms it; other members use
+/// `MEMBER_EXTENDS_AT`. The margin is wide because a replica of an earlier version may have joined,
+/// and would not wait before expiring the lease.
 const LEADER_EXTENDS_AT: Duration = Duration::from_secs(5);
 const MEMBER_EXTENDS_AT: Duration = Duration::from_secs(4);
 /// The maximum number of keys in one expiry command of a legacy store. The rest expire in later
@@ -110,8 +111,9 @@ async fn expire_legacy(replica: &Replica) {
 struct LegacyExpiry(BTreeMap<String, (Position, Duration)>);
 
 impl LegacyExpiry {
-    /// The expired keys, for the member at this index in the view. A member that has just
-    /// started counts from then on, so keys last longer, but never shorter.
+    /// Returns the keys whose TTL has passed, plus a delay that grows with this member's `index`. A
+    /// TTL counts from when this member first saw the key, so a restart can delay expiry but never
+    /// hasten it.
     fn expired(&mut self, state: &State, now: Duration, index: usize) -> Vec<(String, Position)> {
         self.0.retain(|key, _| state.timed.contains(key));
         let delay = TURN * u32::try_from(index).unwrap_or(u32::MAX);

@@ -23,13 +23,14 @@ use crate::env::{Disk, fs};
 const ID: &str = ".id";
 const COPY: &str = ".copy";
 
-/// The content of `state.store.id`.
+/// The agent's persistent record of the store that it belongs to, kept in the file
+/// `state.store.id`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
     /// The id of the store that the agent knows of. `None` if the agent has begun to create a
     /// store, but has not served a request.
     pub(super) store: Option<StoreId>,
-    /// The most recoveries that the store is known to have had.
+    /// The highest known count of the store's recoveries from quorum loss.
     pub(super) recoveries: u64,
     /// Whether the store has ever had several voting replicas, in which case having only one raises
     /// an alarm.
@@ -108,8 +109,8 @@ impl Files {
         self.work(|log| fs::remove(&beside(log, COPY))).await;
     }
 
-    /// Removes the log of a group that this agent has given up. If its content is not in the copy's
-    /// file, it is only renamed.
+    /// Deletes the write-ahead log of a consensus group that this agent has abandoned. If its state
+    /// was not saved elsewhere, renames the log instead.
     pub(super) async fn discard_log(&self, is_copied: bool) {
         self.work(move |log| match is_copied || !fs::exists(log) {
             true => fs::remove(log),
@@ -126,7 +127,8 @@ impl Files {
         self.displaced.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Saves the keys of a store that gave way: in a file, or else in memory.
+    /// Backs up the keys of a store that another one has superseded: to a file if possible, or else
+    /// in memory.
     pub(super) async fn save_displaced(&self, store: StoreId, mut snapshot: Snapshot) {
         let (file, content) = (self.displaced_file(store).unwrap_or_default(), snapshot.clone());
         let save = move |_: &Path| {

@@ -15,7 +15,8 @@ use super::state::State;
 use super::timers::Tick;
 use crate::ordered::{Position, StateMachine as _};
 
-/// Valid commands, states, calls, answers and a backup.
+/// Returns the store fuzzer's seed corpus: valid encoded commands, states, requests, replies and a
+/// backup.
 fn corpus() -> Vec<Bytes> {
     let key = |key: &str, value: Option<&'static [u8]>| KeyChange {
         key: key.into(),
@@ -63,8 +64,8 @@ fn mutate(bytes: &mut Vec<u8>, rng: &mut Prng) {
     }
 }
 
-/// Gives the bytes to each parser, and checks that what it accepts survives being written again.
-/// Returns which parsers accepted them.
+/// Runs each of the store's parsers on the bytes, and checks that accepted values survive an
+/// encoding round trip. Returns which parsers accepted the bytes.
 fn parse(bytes: &Bytes) -> [bool; 5] {
     let command = codec::read_change(bytes)
         .map(|it| assert_eq!(codec::read_change(&codec::change(&it)), Some(it)));

@@ -37,7 +37,7 @@ pub(super) struct Observed {
     /// The voting properties that each sender of control messages reported; agents of earlier
     /// releases have no entry.
     pub(super) senders: BTreeMap<MemberId, Traits>,
-    /// When each sender was last seen.
+    /// When a store control message was last received from each agent.
     pub(super) last_seen_at: BTreeMap<MemberId, Instant>,
     /// When each voting replica (keeper) last sent the empty message that checks its link to this
     /// agent.
@@ -51,10 +51,10 @@ pub(super) struct Observed {
     pub(super) released_leader_at: Option<Instant>,
     /// Whether an agent of an earlier release is about to create another store.
     pub(super) sees_released_founder: bool,
-    /// When a member of another upgraded store was last seen.
+    /// When a message was last seen from a member of a separate store that uses the current format.
     pub(super) foreign_at: Option<Instant>,
-    /// The store id and group generation that outrank this member's generation. The member must
-    /// yield if that store is its own.
+    /// The store id and generation of an observed consensus group that takes precedence over this
+    /// member's. The member must abandon its group if the store id matches its own.
     pub(super) outranked_by: Option<(StoreId, Generation)>,
     pub(super) set_aside: Option<String>,
     /// The store id in the header of the last accepted control message.

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use super::state::{ENTRY_BYTES, Entry};
 use crate::ordered::Position;
 
-/// The history reaches back at least this many revisions, or this many bytes of keys and values.
+/// The minimum amount of change history kept for watches: this many revisions, unless their keys
+/// and values exceed the byte limit.
 const REVISIONS_KEPT: usize = 10_000;
 const BYTES_KEPT: usize = 16 << 20;
 

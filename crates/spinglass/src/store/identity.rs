@@ -20,14 +20,15 @@ const ABSORBED_MAX: usize = 16;
 pub struct StoreId(pub(super) u64);
 
 impl StoreId {
-    /// Stands for any store that is not upgraded: those have no id.
+    /// The placeholder id for any store in the legacy format, which has no id of its own.
     pub(super) const LEGACY: Self = Self(0);
 
     pub(super) fn random() -> Self {
         Self(crate::env::random().max(1))
     }
 
-    /// The id that a legacy store gets when it is upgraded in this generation.
+    /// Derives a store id from a consensus group's generation. A legacy store gets this id when its
+    /// format is upgraded.
     pub(super) fn of(generation: Generation) -> Self {
         let Generation { number, founder } = generation;
         let text =
@@ -53,7 +54,8 @@ pub(super) struct Rank {
 }
 
 impl Rank {
-    /// Whether this store continues when it meets the other.
+    /// Whether the store with this rank survives a merge with a separately created store of rank
+    /// `other`.
     pub(super) fn beats(self, other: Self) -> bool {
         let key = |it: Self| (it.writes > 0, it.keepers, it.writes, Reverse(it.id));
         key(self) > key(other)
@@ -67,19 +69,20 @@ pub(super) struct Absorbed {
     /// Whether the former store is known to have ended. Otherwise an operator only presumed it
     /// dead.
     pub(super) has_ended: bool,
-    /// The former store's writes that this store took over: none, unless this store was recovered
-    /// from a copy.
+    /// The number of the superseded store's writes that this store includes: 0, unless this store
+    /// was recovered from a copy of it.
     pub(super) writes_kept: u64,
-    /// Whether the replaced store had writes that were only saved aside, and the operator has not
-    /// dismissed the alarm about them.
+    /// Whether the superseded store had writes that were backed up but not merged, and the operator
+    /// has not dismissed the alarm about them.
     pub(super) is_alarming: bool,
 }
 
-/// The replicated facts about an upgraded store as a whole.
+/// The replicated metadata of a store, such as its id and the stores that it has superseded. Legacy
+/// stores have none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Identity {
     pub(super) id: StoreId,
-    /// Whether enough agents know the store for it to serve.
+    /// Whether the new store accepts client requests, which it does once enough agents know of it.
     pub(super) is_open: bool,
     /// The offset added to a log position to get the store revision.
     pub(super) base: u64,

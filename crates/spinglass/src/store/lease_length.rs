@@ -8,17 +8,18 @@
 
 use std::time::Duration;
 
-/// The round trips that a leader failover may put between two confirmed lease renewals, allowing
-/// for a failed election and some retransmissions. [`FAILOVER_MIN`] is the fixed part.
+/// The worst-case number of round trips that a leader failover adds between two lease renewals,
+/// allowing for a failed election and some retransmissions. It is added to the fixed time
+/// [`FAILOVER_MIN`].
 const FAILOVER_ROUND_TRIPS: u32 = 24;
 const FAILOVER_MIN: Duration = Duration::from_secs(2);
 /// The assumed duration of a leader failover as a multiple of the commit latency, which includes
 /// the disks and the lock holder's network path.
 const FAILOVER_COMMITS: u32 = 8;
-/// The time that a lease leaves for the holder's work to end.
+/// The margin at the end of a lock's lease that is reserved for the holder to stop its work.
 const STOP_TIME: Duration = Duration::from_secs(3);
 
-/// The time after a renewal for which the store keeps a session, in seconds.
+/// The length of a lock session's lease, in seconds from its last renewal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Lease(u64);
 
@@ -47,8 +48,8 @@ impl Lease {
         Duration::from_secs(self.0)
     }
 
-    /// The time after a renewal for which the holder relies on it. It allows for clocks whose rates
-    /// differ by a tenth.
+    /// Returns how long after a lease renewal the holder may assume that it has the lock, allowing
+    /// for 10 % clock drift.
     pub(super) fn held_for(self) -> Duration {
         self.length() / 10 * 9 - STOP_TIME
     }

@@ -26,11 +26,11 @@ use super::{Shared, Store, StoreError, check};
 use crate::env::{self, Instant, Scoped};
 use crate::ordered::{OrderedError, Position};
 
-/// The time after [`Guard::lost`] within which the holder's work must be gone. The rest of the
-/// lease allows for clocks whose rates differ by a tenth.
+/// The grace period after [`Guard::lost`] within which the lock holder must stop its work. The rest
+/// of the lease allows for 10 % clock drift.
 pub const LOCK_GRACE: Duration = Duration::from_millis(2_500);
 const RENEW_EVERY: Duration = Duration::from_secs(1);
-/// The interval at which a waiter repeats its request, which renews its session.
+/// The interval at which a caller waiting for a lock resends its request, which renews its session.
 const WAITER_RENEWS_EVERY: Duration = Duration::from_secs(3);
 
 /// The time until which a lock is held; `None` once it is lost.
@@ -85,7 +85,8 @@ impl Leases {
         self.table().is_late
     }
 
-    /// Renews sessions. Returns those that are alive, and until when they may be relied on.
+    /// Renews the leases of lock sessions. Returns the sessions that are still alive, and the local
+    /// deadline of their leases.
     async fn renew(
         &self,
         backend: &Backend,
@@ -140,8 +141,9 @@ async fn renew(store: Weak<Shared>) {
     }
 }
 
-/// Renews the sessions once. A large write on a slow link delays renewals at a replica, which
-/// applies the log in order; they then also go to the leader, over a priority connection.
+/// Sends one lease renewal for these lock sessions. If renewals are late, as when the local replica
+/// waits behind a large write on a slow link, also sends it to the leader over a priority
+/// connection.
 async fn renew_once(store: Store, sessions: Vec<u64>) {
     let (link, lease_server) = (&store.0.link, store.0.route.borrow().lease_server.clone());
     let usual = async {
@@ -179,8 +181,8 @@ pub enum Locked {
     WasDone,
 }
 
-/// A lock that is held. Dropping it releases the lock, unless that is [lost](Self::lost): then its
-/// lease runs out, which leaves the work time to end.
+/// A guard for a held distributed lock, which releases it on drop. A [lost](Self::lost) lock is
+/// left to expire instead, so that the holder has time to stop its work.
 #[derive(Debug)]
 pub struct Guard {
     store: Store,
@@ -197,8 +199,8 @@ pub struct Guard {
 }
 
 impl Store {
-    /// Takes a lock. If another caller holds it, waits for it or returns. `run` names work that is
-    /// to be done only once by all callers: see [`Guard::release`].
+    /// Acquires a distributed lock. If another caller holds it, waits only if `waits` is set. `run`
+    /// optionally names a job that must run only once across all callers: see [`Guard::release`].
     ///
     /// A lock is a lease, which this agent renews. Stop the work when it is [lost](Guard::lost),
     /// and give the [fencing token](Guard::fence) to whatever the lock protects: a machine that was
@@ -255,8 +257,9 @@ impl Store {
         }
     }
 
-    /// The time until which a granted lock is held, if that leaves time to renew it. A grant has
-    /// the base lease, so a slow one is renewed before the caller gets the lock.
+    /// Returns the lease deadline of a newly granted lock, or `None` if there is too little time to
+    /// renew it. A grant carries the shortest lease, so after a slow grant the lease is renewed
+    /// first.
     async fn first_deadline(
         &self,
         backend: &Backend,
@@ -311,7 +314,7 @@ impl Guard {
     }
 
     /// Waits until the lock is lost: its lease was not renewed in time, the store was replaced, or
-    /// this agent stops. The work must then be gone within [`LOCK_GRACE`].
+    /// this agent stops. The holder must then stop its work within [`LOCK_GRACE`].
     pub async fn lost(&self) {
         let Some(mut deadline) = self.deadline.clone() else { return };
         while self.is_held() {

@@ -26,13 +26,15 @@ const ANYBODY: &[u8] = b"anybody";
 const MARK: &[u8] = b"beacons";
 /// The maximum number of remembered store members that run an earlier release.
 const MEMBERS_MAX: usize = 64;
-/// The number of a generation to which every legacy store yields.
+/// The highest consensus generation number. Announcing it makes the members of any legacy store
+/// abandon that store.
 pub(super) const EVICTING: u16 = u16::MAX;
 
-/// The meaning of a control message for agents outside its group.
+/// The activity that a consensus control message reveals to agents outside the group: its sender
+/// leads a group, or is about to create one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Sign {
-    /// The message's sender leads a group.
+    /// The control message's sender is the leader of a consensus group.
     Leads,
     /// The message's sender is about to create a consensus group.
     Founds,

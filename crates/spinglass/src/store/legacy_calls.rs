@@ -21,12 +21,12 @@ use crate::pubsub::subscription::Subscription;
 /// The maximum number of callers whose reply topic a server caches. Beyond it, the cache is
 /// cleared.
 const CALLERS_MAX: usize = 4_096;
-/// Answers up to this size overtake other messages.
+/// The maximum size in bytes of a store reply that is sent with priority over other messages.
 const URGENT_BYTES: usize = 32 << 10;
 
 type Waiting = BTreeMap<u64, (MemberId, oneshot::Sender<Answer>)>;
 
-/// Matches answers to the calls of a client.
+/// A store client's table of pending requests, which matches replies to them.
 #[derive(Debug)]
 pub(super) struct TopicCalls {
     waiting: Mutex<Waiting>,
@@ -87,7 +87,8 @@ impl Pending<'_> {
         let _ = (&mut self.answered).await;
     }
 
-    /// Publishes the call until it is answered.
+    /// Publishes a store request on the server's topic, and resends it until it is answered or
+    /// times out.
     pub(super) async fn ask(
         &mut self,
         remote: &Remote,
@@ -118,7 +119,7 @@ impl Drop for Pending<'_> {
     }
 }
 
-/// The topics on which a server answers, by caller.
+/// A store server's cache of reply topics, by client.
 #[derive(Default)]
 pub(super) struct AnswerTopics(BTreeMap<MemberId, Group>);
 

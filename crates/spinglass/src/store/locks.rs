@@ -35,7 +35,7 @@ pub struct Lock {
     pub holder: Holder,
     /// The fencing token: greater than that of every holder before.
     pub fence: Position,
-    /// The callers that wait, the next one first.
+    /// The callers waiting for the lock, in the order in which they will acquire it.
     pub waiting: VecDeque<Holder>,
 }
 
@@ -139,7 +139,7 @@ impl Locks {
         true
     }
 
-    /// Gives a lock to the next one that waits.
+    /// Grants a lock to the first caller in its wait queue.
     fn pass_on(&mut self, at: Position, name: &str) {
         let fence = self.next_fence(at);
         let Some(lock) = self.held.get_mut(name) else { return };

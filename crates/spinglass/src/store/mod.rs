@@ -79,12 +79,12 @@ use crate::ordered::{OrderedError, OrderedStatus, Position, Survivors};
 
 /// The topic on which the store's consensus group communicates.
 const STORE: &str = "&store";
-/// Maximum number of requests that wait for the supervisor.
+/// The capacity of the request channel from store handles to the store's supervisor task.
 const REQUESTS_MAX: usize = 8;
-/// The time in which a recovered store must serve.
+/// The timeout for the store to serve requests again after recovery from quorum loss.
 const RECOVER_WITHIN: Duration = Duration::from_secs(10);
 
-/// The fleet's store, as one agent sees it: cheap to clone.
+/// An agent's handle to the fleet's replicated key-value store and locks. Cheap to clone.
 ///
 /// A change returns once a quorum of the keepers has it, and every later read sees it. Calls wait
 /// while there is no quorum: [`report`](Self::report) says why. A change that is cancelled, or ends
@@ -107,7 +107,7 @@ struct Shared {
 }
 
 impl Store {
-    /// Starts a node's part in the fleet's store. Every agent should do so, even if it only
+    /// Starts the fleet's key-value store on this node. Every agent should do so, even if it only
     /// replicates for others. Call this at most once per node, and not after [`Node::store`], which
     /// may be called any number of times.
     #[must_use]
@@ -115,13 +115,14 @@ impl Store {
         Self::with_options(node, StoreOptions::default())
     }
 
-    /// Starts a node's part in the store like `new`, with the given [`StoreOptions::replicas_max`].
+    /// Starts the key-value store on this node like `new`, with the given
+    /// [`StoreOptions::replicas_max`].
     #[must_use]
     pub fn held_by_all_of(node: &Node, agents: usize) -> Self {
         Self::with_options(node, StoreOptions::default().replicas_max(agents))
     }
 
-    /// Starts a node's part in the store like `new`, with the given options.
+    /// Starts the key-value store on this node like `new`, with the given options.
     #[must_use]
     pub fn with_options(node: &Node, options: StoreOptions) -> Self {
         let store = Self::start(node.handle(), options);
@@ -193,7 +194,7 @@ impl Store {
         self.change(vec![KeyChange { key, expected, value: None, lasts: None }]).await
     }
 
-    /// Deletes all keys that begin with a prefix, at one moment. Returns their number.
+    /// Atomically deletes all keys that begin with a prefix, and returns how many there were.
     ///
     /// # Errors
     /// See [`StoreError`].
@@ -211,8 +212,8 @@ impl Store {
         }
     }
 
-    /// Makes several changes of keys at one moment: all of them, or none if a key has another
-    /// revision than was expected. Returns the new revision of all keys that were set.
+    /// Applies several key changes atomically, or none if any key's revision differs from the
+    /// expected one. Returns the new revision of all keys that were set.
     ///
     /// A key with a [TTL](KeyChange::lasts) expires unless it is set again: never early, and about
     /// a second late. Time without a quorum does not count.
@@ -232,7 +233,8 @@ impl Store {
         }
     }
 
-    /// Sets all keys of a snapshot, in several changes. Other keys stay, and revisions are new.
+    /// Imports a snapshot's keys into the store in several batches, with new revisions. Other keys
+    /// are left unchanged.
     ///
     /// # Errors
     /// See [`StoreError`]. Some keys may be set; the import can be repeated.
@@ -243,7 +245,7 @@ impl Store {
         Ok(())
     }
 
-    /// The locks that are held.
+    /// Lists the distributed locks that are currently held in the store.
     ///
     /// # Errors
     /// See [`StoreError`].
@@ -260,13 +262,13 @@ impl Store {
         self.retry(|backend| async move { backend.changed(since).await }).await
     }
 
-    /// The state of the store's group; `None` while this agent has no replica.
+    /// Returns the status of the store's consensus group; `None` while this agent has no replica.
     #[must_use]
     pub fn status(&self) -> Option<OrderedStatus> {
         self.replica().map(|replica| replica.group().status())
     }
 
-    /// Whether the store serves, where it is kept, and how many failures it tolerates.
+    /// Returns a report of the store's availability, replicas and fault tolerance.
     #[must_use]
     pub fn report(&self) -> StoreReport {
         let report = self.0.route.borrow().report.clone();
@@ -281,14 +283,15 @@ impl Store {
         self.0.route.borrow().is_ready
     }
 
-    /// Hands this agent's part over to others, its vote included, within 20 s. Call it before the
-    /// node closes for good. Locks of this agent are lost, and its calls and watches end.
+    /// Leaves the store, handing this agent's replica role and vote over to other agents within 20
+    /// s. Call it before the node shuts down permanently. This agent's locks are lost, and its
+    /// requests and watches end.
     pub async fn leave(&self) {
         self.end(false).await;
     }
 
-    /// Hands over like `leave`, for an agent that is expected to restart. With a disk it keeps its
-    /// vote if it is a [server](VotingRole::Server), or if a quorum remains without it.
+    /// Shuts the store down on this agent like `leave`, but for a restart. An agent with a disk
+    /// keeps its vote if it is a [server](VotingRole::Server), or if a quorum remains without it.
     pub async fn stop(&self) {
         self.end(true).await;
     }
@@ -361,7 +364,7 @@ impl Store {
         answered.await.map_err(|_| OrderedError::NotRecovered)?
     }
 
-    /// This agent's replica, while it is in the group.
+    /// Returns this agent's store replica, if the agent is in the store's consensus group.
     fn replica(&self) -> Option<Replica> {
         let replica = self.0.route.borrow().replica.clone();
         replica.filter(|replica| replica.group().status().is_member)

@@ -5,8 +5,8 @@ use std::str::FromStr;
 
 use spinglass_core::crypto::Domain;
 
-/// The default for the largest fleet in which every agent that uses the store has a replica.
-/// `REPLICAS_LIMIT` caps the setting, to leave space in the group for others.
+/// The default fleet size up to which every agent that uses the store holds a replica.
+/// `REPLICAS_LIMIT` caps the setting, so that the consensus group has room for further members.
 pub(super) const REPLICAS_MAX: usize = 64;
 const REPLICAS_LIMIT: usize = 200;
 
@@ -45,7 +45,7 @@ impl fmt::Display for VotingRole {
     }
 }
 
-/// The text names no [`VotingRole`].
+/// The error from parsing a string that is not the name of a [`VotingRole`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("invalid store role {0:?}: use server, client or auto")]
 pub struct InvalidRole(String);
@@ -100,8 +100,9 @@ impl StoreOptions {
         Self { role, ..self }
     }
 
-    /// Declares this node as an agent, which runs as long as its machine. Any other node without
-    /// [state](crate::Builder::state_file) votes only while no agent, and no node with state, can.
+    /// Marks this node as a long-running agent, which gives it priority as a store voter. A node
+    /// that is neither an agent nor has a [state file](crate::Builder::state_file) votes only while
+    /// no such node can.
     #[must_use]
     pub const fn agent(self) -> Self {
         Self { is_agent: true, ..self }

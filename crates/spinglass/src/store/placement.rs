@@ -23,8 +23,8 @@ pub(super) fn voting_class<'a>(agents: impl Iterator<Item = &'a Agent>) -> Optio
     agents.filter(|(_, traits)| traits.may_keep).map(|(_, traits)| traits.class()).min()
 }
 
-/// Converts an agent's traits to the profile by which the consensus group chooses voters. The group
-/// learns the access rules by itself.
+/// Converts an agent's properties to the profile by which the consensus group chooses voters. It
+/// omits permissions, which the group reads from the access rules.
 pub(super) fn profile(traits: &Traits) -> Profile {
     let mut profile = Profile::default();
     profile.machine = traits.machine;

@@ -15,7 +15,8 @@ use super::signals::{Signals, Watcher};
 use super::state::State;
 use crate::ordered::{Ordered, OrderedError, OrderedStatus, Position, Replicated};
 
-/// Bytes of keys and values in a page or a batch of changes, beyond which the reader asks again.
+/// The size limit, in bytes of keys and values, of one page of a listing or one batch of watch
+/// events. The client requests the rest separately.
 pub(super) const PAGE_BYTES: usize = 512 << 10;
 
 /// A cheaply cloned handle to this agent's replica of the store, from one start of the replica to
@@ -30,7 +31,8 @@ pub(super) struct Replica {
     pub(super) lease_terms: watch::Sender<LeaseTerms>,
 }
 
-/// The facts that decide which leases a replica grants. The supervisor keeps them up to date.
+/// The inputs that determine the length of the lock leases that a replica grants. The store's
+/// supervisor task keeps them up to date.
 #[derive(Debug, Default)]
 pub(super) struct LeaseTerms {
     /// The round-trip time to the farthest voting replica (keeper).
@@ -53,7 +55,8 @@ impl Replica {
         self.state.read(read)
     }
 
-    /// This member's index in the view, while it is live.
+    /// Returns this replica's index in the membership view; `None` unless it is a member in contact
+    /// with a leader.
     pub(super) fn index(&self) -> Option<u32> {
         let status = self.group().status();
         let index = status.view.members.iter().position(|member| *member == self.own)?;
@@ -65,7 +68,8 @@ impl Replica {
         is_live(&status) && status.sequencer == self.own
     }
 
-    /// Waits until this member is live. It never returns if the member has ended.
+    /// Waits until this replica is in the consensus group and in contact with a leader. Never
+    /// returns if the replica has stopped.
     pub(super) async fn until_live(&self) {
         let is_in_view = |it: &OrderedStatus| is_live(it) && it.view.members.contains(&self.own);
         if self.group().watch_status().wait_for(is_in_view).await.is_err()
@@ -86,7 +90,8 @@ impl Replica {
         self.state.call(change).await.map_err(unknown)
     }
 
-    /// Renews sessions. Returns those that are alive, with the lease that they may rely on.
+    /// Renews the leases of lock sessions. Returns the sessions that are still alive, and the lease
+    /// length granted.
     pub(super) async fn renew(&self, request: Renewal) -> Result<Renewal, OrderedError> {
         let least = Lease::for_round_trip(self.lease_terms.borrow().round_trip);
         let lease = request.lease.map(|lease| lease.max(least));
@@ -143,7 +148,8 @@ impl Replica {
         changed.wait_for(|at| *at > since).await.map_or(since, |at| *at)
     }
 
-    /// The next changes for a watcher, without waiting. `None` if the history lacks some.
+    /// Returns a watch's next batch of key changes without waiting; `None` if some have been
+    /// compacted out of the history.
     pub(super) fn changes(&self, watcher: &Watcher, after: Position) -> Option<Batch> {
         self.read(|state| {
             let last = state.history.last();
@@ -156,7 +162,8 @@ impl Replica {
         })
     }
 
-    /// Whether the store has reached a revision. If not, the revision is of another store.
+    /// Whether the store has reached `revision`. The check is linearizable, so `false` means that
+    /// the revision came from a different store.
     pub(super) async fn has_reached(&self, revision: Position) -> Result<bool, OrderedError> {
         let has_it = |state: &State| state.applied >= revision;
         if self.read(has_it) { Ok(true) } else { self.read_current(has_it).await }

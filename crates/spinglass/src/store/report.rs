@@ -19,11 +19,11 @@ pub enum Availability {
     Unused,
     /// The store is being created, or this agent is catching up.
     Starting,
-    /// This agent does not reach enough others to know that there is no store.
+    /// This agent reaches too few peers to rule out an existing store, so it does not create one.
     NoPeers,
     /// The store will not be created until the expected number of agents is up.
     TooFewAgents {
-        /// The agents that this one sees, itself included.
+        /// The number of agents that this agent currently sees, including itself.
         seen: usize,
         /// The number of agents [required](crate::StoreOptions::expect) to create the store.
         expected: usize,
@@ -41,7 +41,7 @@ pub enum Availability {
 }
 
 impl Availability {
-    /// A name in snake case, such as `no_quorum`.
+    /// Returns the name of the store's availability state in snake case, such as `no_quorum`.
     #[must_use]
     pub const fn name(&self) -> &'static str {
         match self {
@@ -138,11 +138,13 @@ pub struct StoreReport {
     /// The voting replicas (keepers) that do not count toward fault tolerance now: they are silent,
     /// or do not confirm writes.
     pub failing_keepers: Vec<MemberId>,
-    /// How many more machines may fail at once, whichever they are.
+    /// The number of additional simultaneous machine failures that the store tolerates in the worst
+    /// case.
     pub tolerated_failures: usize,
     /// Whether the store has left the legacy format: all replicas support lock leases, and
     /// resolving conflicts between rival stores.
     pub is_upgraded: bool,
-    /// The revision of this agent's replica, or of the copy that it kept when it left; else 0.
+    /// The store revision of this agent's replica, or of the copy that it saved when it left the
+    /// consensus group; otherwise 0.
     pub revision: Position,
 }

@@ -18,7 +18,8 @@ use crate::ordered::{OrderedError, Position};
 #[derive(Debug, Clone, Default)]
 pub(super) struct Route {
     pub(super) backend: Option<Backend>,
-    /// Whether new calls go to the backend. Calls that it has already wait for their results.
+    /// Whether new store requests are sent to this backend. Requests in flight still wait for their
+    /// results.
     pub(super) is_serving: bool,
     /// A counter that rises each time this agent abandons one store for another.
     pub(super) epoch: u64,
@@ -47,16 +48,17 @@ impl Route {
     }
 }
 
-/// The state that handles and the supervisor share.
+/// The state shared between the store's handles and its supervisor task.
 #[derive(Debug)]
 pub(super) struct Link {
-    /// Wakes the supervisor.
+    /// A notification that wakes the store's supervisor task.
     pub(super) wake: Arc<Notify>,
     pub(super) leases: Leases,
     pub(super) files: Files,
-    /// The revision of a client's last command, at whichever replica this agent has.
+    /// Publishes the revision of the last client command that the local replica applied, across
+    /// restarts of that replica.
     pub(super) changed: watch::Sender<Position>,
-    /// Callers that wait for a backend.
+    /// The number of callers waiting for a store replica or server to become available.
     waiting: AtomicUsize,
     is_used: AtomicBool,
 }
@@ -83,7 +85,7 @@ impl Link {
     }
 }
 
-/// Counts a caller as waiting, until it is dropped.
+/// A guard that counts a caller as waiting for the store to become available, until it is dropped.
 struct Waiting<'a>(&'a Link);
 
 impl<'a> Waiting<'a> {
@@ -102,7 +104,8 @@ impl Drop for Waiting<'_> {
 }
 
 impl Shared {
-    /// Checks that the store is still the one of this epoch, and that this agent has not left.
+    /// Fails if the store has been replaced by another one since `epoch` was recorded, or if this
+    /// agent has left the store.
     pub(super) fn check_epoch(&self, epoch: Option<u64>) -> Result<(), StoreError> {
         let route = self.route.borrow();
         if epoch.is_some_and(|epoch| epoch != route.epoch) {
@@ -113,8 +116,8 @@ impl Shared {
 }
 
 impl Store {
-    /// Waits for a backend that serves. `epoch` is set at the first success. Later calls with it
-    /// fail if the store was replaced meanwhile.
+    /// Waits for a local or remote replica that serves requests. The first success records the
+    /// current store in `epoch`, so that later calls fail if the store has been replaced.
     pub(super) async fn backend_in(&self, epoch: &mut Option<u64>) -> Result<Backend, StoreError> {
         let link = &self.0.link;
         link.is_used.store(true, Ordering::Relaxed);
@@ -149,7 +152,7 @@ impl Store {
         }
     }
 
-    /// Runs an operation that changes nothing, on one backend after the other until it succeeds.
+    /// Runs a read-only store operation, retrying on successive backends until it succeeds.
     pub(super) async fn retry<T, F: Future<Output = Result<T, OrderedError>>>(
         &self,
         operation: impl Fn(Backend) -> F,

@@ -42,7 +42,8 @@ pub(super) const REPLICA: &str = "store.replica";
 pub(super) const CALLS: &str = "&store/calls";
 pub(super) const ANSWERS: &str = "&store/answers";
 
-/// The part of the state that a caller reads.
+/// Selects the part of the store that a read request returns: one key, the keys with a prefix, or
+/// the locks.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum View {
     Key(String),

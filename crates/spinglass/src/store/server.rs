@@ -39,13 +39,13 @@ const RESULTS_MAX: usize = 1 << 18;
 const PINNED_MAX: usize = 64;
 const PINNED_FOR: Duration = Duration::from_secs(30);
 
-/// A caller, and the number of its call or snapshot.
+/// Identifies a store request or pinned snapshot by its client's member id and a number.
 type Id = (MemberId, u64);
 
 /// Pinned snapshots with their revisions, and when each was last read.
 type Pinned = Arc<Mutex<BTreeMap<Id, (Position, Entries, Instant)>>>;
 
-/// A call that is being executed.
+/// A remote client's store request that this server is executing.
 struct Running {
     is_change: bool,
     /// The reply channel of the request's latest transmission; `None` if that arrived on a topic
@@ -60,7 +60,7 @@ pub(super) struct Server {
     running: BTreeMap<Id, Running>,
     results: BTreeMap<Id, Bytes>,
     results_by_age: VecDeque<(Instant, Id)>,
-    /// Whether any call has been executed.
+    /// Whether this store server has executed any client request yet.
     is_used: bool,
     topics: AnswerTopics,
     pinned: Pinned,
@@ -251,7 +251,7 @@ async fn execute(
     })
 }
 
-/// Waits some seconds for changes under a prefix.
+/// Long-polls for a few seconds for changes to the keys under a prefix.
 async fn changes(replica: &Replica, prefix: &str, after: Position) -> Result<Answer, OrderedError> {
     if !replica.has_reached(after).await? {
         return Ok(Answer::Compacted);
@@ -265,7 +265,8 @@ async fn changes(replica: &Replica, prefix: &str, after: Position) -> Result<Ans
     Ok(batch.map_or(Answer::Compacted, Answer::Changes))
 }
 
-/// Reads a page of a snapshot. The first call pins it; a repetition of that call gets the same one.
+/// Reads one page of a key listing from a snapshot. The first request pins the snapshot, and a
+/// retry of that request gets the same one.
 fn pinned_page(
     pinned: &Pinned,
     id: Id,
@@ -283,7 +284,7 @@ fn pinned_page(
     Answer::Page(revision, more, codec::state(&part))
 }
 
-/// A page of keys, and whether there are more.
+/// Returns one page of a key listing, and whether more pages follow.
 fn page(entries: &Entries, prefix: &str, after: Option<&str>) -> (bool, State) {
     let (mut part, mut bytes) = (State::default(), 0);
     for (key, entry) in with_prefix(entries, prefix, after) {

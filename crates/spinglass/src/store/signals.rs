@@ -23,7 +23,7 @@ pub(super) struct Signals {
     pub(super) identity: Notify,
     /// Notified when the replicated expiry clock has ticked, or a new timer needs an earlier tick.
     pub(super) timers: Notify,
-    /// The watchers, by prefix.
+    /// The active watches on store keys, by key prefix.
     watchers: Mutex<BTreeMap<String, Vec<Arc<Slot>>>>,
 }
 
@@ -58,7 +58,7 @@ impl Signals {
         self.watchers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Wakes the watchers whose prefix a key has.
+    /// Wakes the watchers whose prefix matches a changed key.
     pub(super) fn on_key(&self, key: &str, revision: Position) {
         let watchers = self.watchers();
         let mut bound = Bound::Included(key);
@@ -76,7 +76,8 @@ impl Signals {
         }
     }
 
-    /// Wakes everything: the whole state was replaced, or the replica has ended.
+    /// Wakes all tasks waiting on the replica, after its whole state was replaced or it has
+    /// stopped.
     pub(super) fn on_everything(&self) {
         self.watchers().values().flatten().for_each(|slot| slot.mark(1));
         self.locks.send_replace(());
@@ -85,13 +86,13 @@ impl Signals {
     }
 }
 
-/// A registration for the changes under a prefix.
+/// A watcher's registration to be woken when keys under its prefix change.
 #[derive(Debug)]
 pub(super) struct Watcher {
     signals: Arc<Signals>,
     prefix: String,
     slot: Arc<Slot>,
-    /// Whether the owner had read the whole history when it last polled.
+    /// Whether the watcher had read to the end of the store's change history when it last polled.
     is_current: AtomicBool,
 }
 
@@ -110,8 +111,9 @@ impl Watcher {
         Arc::ptr_eq(&self.signals, signals)
     }
 
-    /// The revision after which to read: revisions that did not wake this watcher are skipped, so
-    /// it does not matter whether the history still has them. Call it under the state's lock.
+    /// Returns the revision after which a watch should resume reading. It skips revisions that did
+    /// not affect the watched prefix, so their compaction does not matter. Call it with the state
+    /// locked.
     pub(super) fn skip(&self, after: Position, last: Position) -> Position {
         let first = self.slot.first.swap(0, Ordering::Relaxed);
         match (self.is_current.swap(false, Ordering::Relaxed), first) {
@@ -121,7 +123,8 @@ impl Watcher {
         }
     }
 
-    /// Notes that the owner has read the whole history. Call it under the state's lock.
+    /// Marks the watcher as having read to the end of the store's change history. Call it with the
+    /// state locked.
     pub(super) fn set_current(&self) {
         self.is_current.store(true, Ordering::Relaxed);
     }

@@ -22,7 +22,8 @@ use crate::ordered::Position;
 
 const FORMAT: &str = "spinglass-kv";
 const VERSION: u32 = 1;
-/// Bytes of keys and values after which an import begins another command.
+/// The size limit, in bytes of keys and values, of each batch in which a snapshot is imported into
+/// the store.
 const BATCH_BYTES: usize = 1 << 20;
 
 /// Keys and values as of one revision.
@@ -134,7 +135,7 @@ impl Snapshot {
         to.write_all(b"\n]}\n")
     }
 
-    /// Reads and checks a document of [`write_json`](Self::write_json).
+    /// Parses and validates a JSON snapshot written by [`write_json`](Self::write_json).
     ///
     /// # Errors
     /// The document is incomplete or invalid, or would not fit the store.

@@ -67,21 +67,22 @@ pub(super) struct State {
     /// format.
     pub(super) identity: Option<Identity>,
     pub(super) timers: Timers,
-    /// The part of each lock session's lease that its timer does not cover yet. It never affects a
-    /// command's result, since replicas of earlier releases do not track it.
+    /// For each lock session, the lease time that remains beyond its current expiry timer. It must
+    /// never affect a command's result, since replicas of earlier versions do not track it.
     pub(super) extensions: BTreeMap<u64, Duration>,
     pub(super) history: History,
-    /// The revision of the last command.
+    /// The store revision of the last applied command.
     pub(super) applied: Position,
     /// The keys with a TTL, in a legacy store.
     pub(super) timed: BTreeSet<String>,
-    /// The lock of each session, in an upgraded store.
+    /// The name of the lock that each session holds or waits for. Unused in a legacy store.
     sessions: BTreeMap<u64, String>,
     /// The current total size of all keys and values, including the overhead per entry.
     bytes: usize,
-    /// The members of the last view.
+    /// The members in the consensus group's latest membership view.
     pub(super) members: Vec<MemberId>,
-    /// Whether a legacy snapshot was just loaded. It does not name its revision.
+    /// Whether a snapshot in the legacy format was just loaded, so that the store's revision is not
+    /// yet known.
     lacks_revision: bool,
     signals: Arc<Signals>,
 }
@@ -91,8 +92,8 @@ impl State {
         Self { signals, ..Self::default() }
     }
 
-    /// The first state of a new store. It takes over the content of a copy of a lost store, if
-    /// there is one, and then has higher revisions than that store can have reached.
+    /// Creates the initial state of a new store. If it replaces a lost store, it starts from any
+    /// saved copy of that store, at a higher revision than that store can have reached.
     pub(super) fn founded(id: StoreId, lost: Option<Lost<'_>>, signals: Arc<Signals>) -> Self {
         let mut state = Self::legacy(signals);
         let mut identity = Identity::new(id);
@@ -289,7 +290,7 @@ impl State {
         }
     }
 
-    /// Starts a session's timer again. An earlier lease that ends later than this one still holds.
+    /// Restarts a lock session's expiry timer, without ever shortening a lease granted earlier.
     fn renew(&mut self, session: u64, lease: Lease) {
         let (timer, base) = (Timer::Session(session), Lease::BASE.length());
         let gained = base.saturating_sub(self.timers.time_left(&timer).unwrap_or(base));
@@ -301,7 +302,8 @@ impl State {
         self.arm(timer, base);
     }
 
-    /// The sessions whose timers would fire within this time, and before their leases end.
+    /// Returns the lock sessions whose expiry timers must be extended, because they would fire
+    /// within this time although the lease is longer.
     pub(super) fn sessions_to_extend(&self, within: Duration) -> Vec<u64> {
         let is_due = |session: &u64| {
             self.timers.time_left(&Timer::Session(*session)).is_some_and(|left| left <= within)
@@ -323,7 +325,8 @@ impl State {
         known.unwrap_or(Holder { member, session })
     }
 
-    /// Renews a session's lease on a lock, or ends it. `fence` is the token before the command.
+    /// Renews a session's lease on `lock`, or ends the session if that is `None`. `fence` is the
+    /// highest fencing token before the current command.
     fn note_session(&mut self, session: u64, lock: Option<String>, fence: Position) {
         if lock.is_none() {
             self.signals.locks.send_replace(());
@@ -348,7 +351,7 @@ impl State {
         self.entries.get(key).map(|entry| entry.revision).unwrap_or_default()
     }
 
-    /// Changes all of these keys, or none.
+    /// Applies these key changes atomically: all of them, or none.
     fn change_keys(&mut self, changes: Vec<KeyChange>) -> Changed {
         let at = self.applied;
         let (mut former, mut events) = (Vec::new(), KeyEvents::new());

@@ -19,12 +19,13 @@ pub(super) enum Timer {
 /// A log command that advances the replicated clock by which keys and locks expire.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Tick {
-    /// The number of ticks before this one. Of two with the same number, the second is ignored.
+    /// The sequence number of this tick of the expiry clock. A second tick with the same number is
+    /// ignored.
     pub(super) number: u64,
     /// The milliseconds by which the clock advances: at most the time between the proposals of the
     /// previous tick and this one.
     pub(super) elapsed_ms: u64,
-    /// The last revision that the proposer had applied.
+    /// The last store revision that the member proposing this clock tick had applied.
     pub(super) applied: u64,
 }
 
@@ -34,7 +35,8 @@ pub(super) struct Tick {
 pub(super) struct Timers {
     pub(super) ticks: u64,
     pub(super) now_ms: u64,
-    /// The revision that armed each pending timer, and its duration.
+    /// The expiry timers that have not started counting down yet, each with the revision that set
+    /// it and its duration.
     pub(super) pending: RedBlackTreeMapSync<Timer, (u64, u64)>,
     pub(super) deadlines: RedBlackTreeMapSync<Timer, u64>,
     by_deadline: RedBlackTreeSetSync<(u64, Timer)>,
@@ -67,7 +69,8 @@ impl Timers {
         Some(Duration::from_millis(self.deadlines.get(timer)?.saturating_sub(self.now_ms)))
     }
 
-    /// The time until a tick has something to do. `None` if there are no timers.
+    /// Returns the time until the expiry clock must next tick to start or fire a timer; `None` if
+    /// there are no timers.
     pub(super) fn next_due(&self) -> Option<Duration> {
         if !self.pending.is_empty() {
             return Some(Duration::ZERO);

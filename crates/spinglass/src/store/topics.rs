@@ -23,8 +23,9 @@ const JOIN_WITHIN: Duration = Duration::from_secs(5);
 const JOIN_ROUND_TRIPS: u32 = 4;
 /// The upper limit of the timeout for joining an ordered topic's group.
 const JOIN_TIMEOUT_MAX: Duration = Duration::from_secs(8);
-/// The number of join timeouts for which a join continues after its caller gives up. With slow
-/// links or disks, creating a group outlasts a call, and the next call must not start over.
+/// How long joining an ordered group continues after its caller gives up, as a multiple of the join
+/// timeout. With slow links or disks, creating a group takes longer than one call, and the next
+/// call must not start over.
 const DETACHED_JOIN_TIMEOUTS: u32 = 9;
 /// The group size at which readers in a large fleet become learners instead of members: enough for
 /// the voters and their successors.
@@ -36,10 +37,9 @@ const RETRY_AFTER: Duration = Duration::from_millis(100);
 pub(super) type Topics = Arc<Mutex<BTreeMap<String, Weak<Ordered>>>>;
 
 impl Store {
-    /// The ordered group of a topic, which this agent joins, or founds if there is none. It leaves
-    /// once nobody here uses it any more. In a large fleet it only
-    /// [follows](crate::OrderedBuilder::follow) a group that has enough members, until it
-    /// publishes.
+    /// Joins a topic's ordered group, creating it if there is none. The agent leaves the group when
+    /// its last handle is dropped. In a large fleet, if the group has enough members, the agent is
+    /// only a [learner](crate::OrderedBuilder::follow) until it publishes.
     ///
     /// # Errors
     /// See [`StoreError`].
@@ -140,8 +140,8 @@ impl Store {
         }
     }
 
-    /// Recreates a topic's ordered group when no member readmits this one, unless one answers now.
-    /// A store lock makes other creators wait meanwhile.
+    /// Recreates a topic's ordered group after this member was removed and not readmitted, unless
+    /// an existing member answers. Holds a store lock meanwhile, so that only one agent does so.
     async fn found_again(&self, topic: &str, group: &Weak<Ordered>) -> Result<(), StoreError> {
         let key = format!("{KEYS}{topic}");
         let Locked::Held(lock) = self.lock(&key, true, None).await? else { return Ok(()) };
@@ -168,8 +168,8 @@ impl Store {
     }
 }
 
-/// Waits for a `join` until no leader has been seen for the time `limit`. A join takes several
-/// round trips, which a queue can stretch to any length; but a leader without a quorum steps down.
+/// Awaits `join`, and gives up once no leader has been seen for `limit`. There is no fixed timeout,
+/// since queueing can delay a join indefinitely, whereas a leader without a quorum steps down.
 async fn unless_abandoned<T>(
     limit: Duration,
     leader_seen: impl Fn() -> Option<Instant>,
@@ -221,8 +221,8 @@ fn is_inside(status: &OrderedStatus) -> bool {
     !status.view.members.is_empty()
 }
 
-/// Returns the builder for a topic's ordered group, set to yield to a new group while it has no
-/// quorum: an in-memory group may never regain one.
+/// Returns the builder for a topic's ordered group. The group may be replaced by a new one while it
+/// has no quorum, since an in-memory group may never regain it.
 fn group_of(topic: &Group, founders: Founders) -> OrderedBuilder {
     topic.ordered(founders).yield_when_paused()
 }
@@ -237,7 +237,7 @@ async fn until_left(topic: &Group) {
     }
 }
 
-/// Enters a group, as soon as this node's earlier member has left it.
+/// Joins an ordered group, retrying until this node's previous membership of it has ended.
 async fn retry_join<F: Future<Output = Result<Ordered, OrderedError>>>(
     enter: impl Fn() -> F,
 ) -> Result<Ordered, OrderedError> {

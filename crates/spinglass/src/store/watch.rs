@@ -17,14 +17,15 @@ use crate::ordered::{OrderedError, Position};
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum WatchEvent {
-    /// All keys under the prefix. It replaces whatever the watcher knew.
+    /// A full snapshot of the keys under the watched prefix, which replaces the watcher's previous
+    /// state.
     Snapshot {
-        /// The keys, and the revision from which changes follow.
+        /// The watched keys, and the revision after which change events continue.
         snapshot: Snapshot,
         /// Whether changes were missed, since the store's history does not reach back to them.
         is_reset: bool,
     },
-    /// The changes of one revision.
+    /// The changes to watched keys in one store revision.
     Changes {
         /// The store revision of these changes. A watch started from it resumes right after them.
         revision: Position,
@@ -33,7 +34,8 @@ pub enum WatchEvent {
     },
 }
 
-/// The changes under a prefix. A watch reads the store's bounded history at its own pace.
+/// A stream of changes to the store's keys under a prefix. Each watch reads independently from the
+/// store's bounded history.
 #[derive(Debug)]
 pub struct Watch {
     store: Store,

@@ -19,8 +19,8 @@ use spinglass_core::MemberId;
 use super::{SynchronousEvent, SynchronousMessage};
 use crate::ordered::OrderedView;
 
-/// How long after the first member reports its message counts for a view change the other reports
-/// are awaited. Later ones are ignored.
+/// How long a view change waits for the remaining members' message counts after the first report.
+/// Later reports are ignored.
 const REPORT_WITHIN: Duration = Duration::from_millis(500);
 /// The delay before a member resends a flush control message (note) that has not appeared in the
 /// ordered log.
@@ -28,7 +28,8 @@ const REPEAT_AFTER: Duration = Duration::from_secs(2);
 /// How long a member waits for missing messages of an ending view, once the set to deliver (the
 /// cut) is agreed.
 const FETCH_WITHIN: Duration = Duration::from_secs(5);
-/// The time for which a message waits for a view that this member does not know.
+/// How long a message sent in a membership view that this member does not yet know is buffered
+/// before it is dropped.
 const EARLY_FOR: Duration = Duration::from_secs(30);
 /// The maximum number of buffered messages; `BYTES_MAX` limits their size. Further messages are
 /// dropped.
@@ -37,7 +38,8 @@ const BYTES_MAX: usize = 64 << 20;
 /// The maximum number of views that may await agreement on their final set of messages (the cut).
 const VIEWS_MAX: usize = 64;
 
-/// A message's view, and its number among those of its sender in that view.
+/// The membership view in which a message was sent, and its sender's sequence number within that
+/// view.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Tag {
     pub(super) view: u64,
@@ -50,7 +52,8 @@ pub(super) struct Flush {
     /// The state of the view in which messages are currently delivered, followed by that of later
     /// known views.
     stays: VecDeque<Stay>,
-    /// Messages of views that the log has not brought yet, and when they arrived.
+    /// Buffered messages from membership views that this member has not yet received, with their
+    /// arrival times.
     early: VecDeque<(Duration, Tag, SynchronousMessage)>,
     /// The view and sequence number for this member's next message, unless a later view has begun.
     next: Tag,
@@ -61,7 +64,8 @@ pub(super) struct Flush {
     bytes: usize,
 }
 
-/// A view and its messages. Counts are by the sender's index in the view.
+/// The delivery state of one membership view. Its message counts are indexed by the sender's
+/// position in the view.
 #[derive(Debug)]
 struct Stay {
     view: OrderedView,
@@ -103,7 +107,7 @@ fn note(view: u64, kind: u8, counts: &[u64]) -> Bytes {
     note.into()
 }
 
-/// Takes the first item if it passes a test.
+/// Pops the first element of a queue if it satisfies the predicate.
 fn pop_if<T>(items: &mut VecDeque<T>, passes: impl FnOnce(&T) -> bool) -> Option<T> {
     items.front().is_some_and(passes).then(|| items.pop_front())?
 }
@@ -197,7 +201,8 @@ impl Flush {
         self.advance(now);
     }
 
-    /// Gives up all views, since this member has missed a part of the log.
+    /// Discards all pending membership views and their messages, and reports them as skipped, after
+    /// this member has missed part of the ordered log.
     pub(super) fn on_skip(&mut self) {
         self.notes.clear();
         for stay in std::mem::take(&mut self.stays) {
@@ -263,7 +268,7 @@ impl Flush {
         self.notes.pop_front()
     }
 
-    /// The next event for the application.
+    /// Dequeues the next view-synchronous event to deliver to the application.
     pub(super) fn poll_event(&mut self) -> Option<SynchronousEvent> {
         let event = self.events.pop_front()?;
         if let SynchronousEvent::Message(message) = &event {
@@ -272,7 +277,7 @@ impl Flush {
         Some(event)
     }
 
-    /// Adds an event for the application.
+    /// Queues a view-synchronous event for delivery to the application.
     pub(super) fn emit(&mut self, event: SynchronousEvent) {
         if self.events.len() >= 2 * EVENTS_MAX {
             while self.poll_event().is_some() {}
@@ -299,7 +304,8 @@ impl Flush {
         }
     }
 
-    /// Delivers messages of the present view. Returns whether it is over.
+    /// Delivers the buffered messages of the current membership view. Returns whether that view is
+    /// complete.
     fn deliver(&mut self, now: Duration, stay: &mut Stay) -> bool {
         let Stay { view, arrived, delivered, held, ending } = stay;
         let is_cut = ending.as_ref().is_some_and(|ending| ending.missing.is_empty());

@@ -58,15 +58,17 @@ pub enum SynchronousEvent {
     /// A message from any member, including this one. All members that deliver it do so in the same
     /// view.
     Message(SynchronousMessage),
-    /// The next view. All members that did not receive [`Skipped`](Self::Skipped) in the one before
-    /// have got the same messages there.
+    /// A new membership view. All members delivered the same messages in the previous view, except
+    /// those that received [`Skipped`](Self::Skipped).
     View(OrderedView),
-    /// This member's messages in this view differ from the others': it was away for too long, read
-    /// too slowly, or lost some permanently. Others may lack messages that it published.
+    /// This member may not have delivered the same messages as the others in this view: it was
+    /// disconnected for too long, read too slowly, or lost some permanently. Others may also lack
+    /// messages that it published.
     Skipped,
-    /// No view can be agreed for now: this member may be cut off. Messages still come.
+    /// The group cannot currently agree on membership views, possibly because this member is
+    /// partitioned. Messages are still delivered.
     Paused,
-    /// Views can be agreed again.
+    /// The group can agree on membership views again after a pause.
     Resumed,
 }
 
@@ -93,7 +95,7 @@ pub struct Synchronous {
 #[derive(Debug)]
 struct Shared {
     flush: Mutex<Flush>,
-    /// Signals that the flush has new input, or that the task has ended.
+    /// Notified when the view-change (flush) protocol has new input, or its task has ended.
     changed: Notify,
     has_ended: AtomicBool,
     begun: Instant,
@@ -127,9 +129,9 @@ impl Incoming {
 }
 
 impl OrderedBuilder {
-    /// Joins a group whose members agree on views, but get each message as it arrives, in its
-    /// sender's order. Members that go from one view to the next have got the same messages in
-    /// between. No sender waits for a view, and no member long for a slow one.
+    /// Joins a view-synchronous group with per-sender FIFO delivery: members that move from one
+    /// view to the next have delivered the same messages in between. Messages are delivered on
+    /// arrival, view changes do not block senders, and a slow member delays others only briefly.
     ///
     /// # Errors
     /// See [`OrderedError`].
@@ -232,7 +234,8 @@ fn tag_of(message: &Message) -> Option<Tag> {
 }
 
 impl Synchronous {
-    /// The next event; the first one is a view. `None` once the node is gone. Cancel-safe.
+    /// Waits for the group's next event; the first is always a membership view. Returns `None` once
+    /// the node has stopped. Cancel-safe.
     pub async fn next(&self) -> Option<SynchronousEvent> {
         loop {
             let changed = self.shared.changed.notified();
@@ -286,7 +289,8 @@ impl Synchronous {
         Some(published)
     }
 
-    /// The state of the ordered group that makes the views. Its view may be ahead of the events.
+    /// Returns the status of the underlying ordered group that agrees on membership views. Its view
+    /// may be newer than the last one delivered.
     #[must_use]
     pub fn status(&self) -> OrderedStatus {
         self.views.status()

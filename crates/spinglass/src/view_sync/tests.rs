@@ -32,7 +32,8 @@ struct World {
     now: Duration,
     rng: Prng,
     members: Vec<Flush>,
-    /// The members of the last view, and each one's next entry of the log.
+    /// The simulated members in the latest view, each with the index of the next log entry that it
+    /// will read.
     live: BTreeMap<usize, usize>,
     asleep_until: Vec<Duration>,
     log: Vec<Entry>,
@@ -58,8 +59,8 @@ impl World {
         }
     }
 
-    /// Crashes a member. Its last messages are lost, except those that another member has or that
-    /// it has reported, which the others get by repair.
+    /// Crashes a simulated member. Its last messages are lost unless another member has them or it
+    /// has reported them in a view change; those are retransmitted.
     fn kill(&mut self, dead: usize) {
         self.live.remove(&dead);
         let last = self.members[dead].tag().map(|tag| tag.view);

@@ -21,7 +21,7 @@ pub(crate) struct Call {
     pub(crate) value: String,
 }
 
-/// Checks that each call took effect at one moment between its begin and its end.
+/// Checks that the recorded store operations are linearizable.
 ///
 /// Calls that did not return are not in the history. Such a write may take effect at any later
 /// time, but only once.

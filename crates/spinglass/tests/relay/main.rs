@@ -84,7 +84,8 @@ fn auto(relay: &Running, tls: &Tls) -> Builder {
     member().relay(&relay.url).relay_trust_file(tls.certificate())
 }
 
-/// Each node publishes `count` numbers, and receives those of all others in order.
+/// Publishes `count` numbered messages from each node, and asserts that all other nodes receive
+/// them in order.
 async fn talk(nodes: &[&Node], count: u32) {
     let mut heard: Vec<_> = nodes.iter().map(|node| node.group("news").subscribe()).collect();
     for node in nodes {
@@ -122,7 +123,7 @@ async fn talk(nodes: &[&Node], count: u32) {
     patiently("to hear everything", async { tokio::join!(say, hear) }).await;
 }
 
-/// Each node sets an attribute, and waits until it sees those of all.
+/// Sets a table attribute at each node, and waits until every node sees all of them.
 async fn set_and_see(nodes: &[&Node]) {
     let region = ZonePath::parse("/usa").expect("valid zone path");
     for (number, node) in (0..).zip(nodes) {
@@ -438,7 +439,7 @@ async fn a_directly_reachable_member_leaves_its_relay() {
     assert_eq!(relay.watch.counters().connections, 0, "it is not even asked");
 }
 
-/// The entries of a recording, as far as it has been written.
+/// Reads the entries written so far to a node's replay recording.
 fn entries(mut rest: &[u8]) -> impl Iterator<Item = Entry<'_>> {
     std::iter::from_fn(move || {
         let (entry, length) = Entry::decode(rest).ok()?;

@@ -18,8 +18,8 @@ use crate::broker::wire::AgentId;
 /// How long a call to another broker may make no progress, in addition to a few timeouts of its
 /// network path.
 const PATIENCE: Duration = Duration::from_secs(1);
-/// Replaces `PATIENCE` for a call whose answer waits for a transfer, or competes with topic traffic
-/// on the network path.
+/// The longer inactivity timeout for a call to another broker whose response waits for a data
+/// transfer, or competes with published messages for bandwidth.
 const LONG_PATIENCE: Duration = Duration::from_secs(5);
 /// The maximum number of concurrent session handovers that this agent accepts from stopping agents.
 const HANDOVERS_MAX: usize = 16;

@@ -16,10 +16,10 @@ use crate::broker::log::{Format, Log};
 use crate::broker::state::State;
 use crate::{Error, Result};
 
-/// The pause after a failed write.
+/// The delay before the broker retries a failed write to disk.
 const SAVE_BACKOFF: Duration = Duration::from_secs(2);
-/// The base timeout of a save. `WRITES_AWAITED` times the last write's duration is added: a write
-/// may be under way, and a snapshot needs several syncs.
+/// The base timeout for saving the broker's state to disk. It is extended by a multiple of the last
+/// write's duration, since another write may be in progress and a snapshot needs several syncs.
 const SAVE_TIMEOUT: Duration = Duration::from_secs(5);
 const WRITES_AWAITED: u32 = 4;
 

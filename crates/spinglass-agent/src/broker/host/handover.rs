@@ -20,15 +20,14 @@ use crate::broker::codec::Codec as _;
 use crate::broker::native::agent_id;
 use crate::broker::wire::{ClientKey, Stamp};
 
-/// The time limit for handing over sessions: part of the time that a service manager allows for
-/// stopping. It does not estimate any peer's speed: each call has its own timeout, adapted to its
-/// path.
+/// The total time limit for handing MQTT sessions to other agents at shutdown, chosen to fit within
+/// a service manager's stop timeout. Each call to a peer also has its own adaptive timeout.
 const TIME_MAX: Duration = Duration::from_secs(8);
 /// The maximum number of sessions per handover call. They are copied concurrently and saved in one
 /// disk write.
 const BATCH_MAX: usize = 2048;
-/// An unconfirmed batch of sessions is also offered to an idle agent after this multiple of the
-/// duration of that agent's last call.
+/// The straggler threshold for session handover. A batch of sessions that is still unconfirmed
+/// after this multiple of an idle agent's last call duration is offered to that agent too.
 const STRAGGLER_FACTOR: u32 = 4;
 
 impl Host {
@@ -44,8 +43,8 @@ impl Host {
         }
     }
 
-    /// Offers the sessions in `left` to other agents, and removes those that are taken. Each entry
-    /// has the time of its pending offer, if any.
+    /// Asks other agents to take over the MQTT sessions in `left`, and removes the accepted ones
+    /// from that list. Each entry records when it was offered, if an offer is pending.
     async fn offer_sessions(&self, left: &mut Vec<((ClientKey, Stamp), Option<Instant>)>) {
         let (mut calls, mut busy) = (FuturesUnordered::new(), BTreeSet::new());
         let mut call_times = BTreeMap::new();
@@ -91,7 +90,7 @@ impl Host {
         }
     }
 
-    /// Copies the sessions of a stopping agent.
+    /// Handles a stopping agent's handover request by fetching and adopting its MQTT sessions.
     pub(super) async fn take_over(
         self: Arc<Self>,
         call: IncomingCall,

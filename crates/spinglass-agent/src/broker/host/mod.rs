@@ -33,13 +33,13 @@ use super::state::{Rules, State, TICK_MS};
 use super::wire::{self, AgentId};
 use crate::{Error, ErrorKind, Result};
 
-/// The internal topic on which brokers exchange message batches and heartbeats. The next two topics
-/// carry their replicated items.
+/// The internal topic on which MQTT brokers exchange message batches and heartbeats. Their
+/// replicated records use the topics `RETAINED` and `CLIENTS`.
 const MESSAGES: &str = "&mqtt/messages";
 const RETAINED: &str = "&mqtt/retained";
 const CLIENTS: &str = "&mqtt/clients";
-/// The key prefix of session ownership claims among the items of the `CLIENTS` topic. Agents of
-/// earlier releases ignore such keys.
+/// The key prefix of the replicated records that announce which agent holds an MQTT session. They
+/// share the `CLIENTS` topic, where older agents ignore such keys.
 const CLAIM_PREFIX: &str = "session/";
 /// The maximum size of one of the broker's replicated items: the largest MQTT packet plus message
 /// headers.
@@ -57,7 +57,8 @@ const ITEMS: ItemSpace = ItemSpace::new("&mqtt/")
     );
 
 const TICK: Duration = Duration::from_millis(TICK_MS);
-/// A publisher waits while more bytes than this are in the outbox, up to its last message.
+/// The backpressure threshold: a publishing client waits while the outgoing queue holds more than
+/// this many bytes up to and including its last message.
 const UNSENT_BYTES_MAX: u64 = 64 << 10;
 const STOP_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -68,7 +69,7 @@ pub(super) struct Host {
     state: Mutex<State>,
     topic: Group,
     patterns: Mutex<Option<PatternSet>>,
-    /// Notifications that wake the tasks of `send.rs`.
+    /// Wakes the task that multicasts the broker's outgoing message batches.
     has_batches: Notify,
     has_presences: Notify,
     has_claims: Notify,
@@ -79,8 +80,8 @@ pub(super) struct Host {
     /// The member id of each other broker's agent, for addressing calls to it.
     members: Mutex<BTreeMap<AgentId, MemberId>>,
     searches: Searches,
-    /// Whether all announced replicated items have arrived, for the `RETAINED` and the `CLIENTS`
-    /// topic respectively.
+    /// Whether replication from other agents has caught up: one flag for retained messages, and one
+    /// for client records.
     is_complete: watch::Sender<[Option<bool>; 2]>,
     pub(super) is_ready: watch::Sender<bool>,
     backlog_until_ms: AtomicU64,

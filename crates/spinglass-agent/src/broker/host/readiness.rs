@@ -17,8 +17,8 @@ const CATCH_UP_MS: u64 = 15_000;
 /// The broker counts as stalled if more milliseconds than this pass between two updates of its
 /// state's clock.
 const STALL_MS: u64 = 1_000;
-/// How long after a stall of the broker new connections are assumed to have waited in the accept
-/// backlog.
+/// The period after a broker stall, in milliseconds, during which new connections are assumed to
+/// have been waiting in the accept backlog.
 const BACKLOG_MS: u64 = 3_000;
 
 impl Host {

@@ -42,8 +42,9 @@ impl Turn {
 }
 
 impl Host {
-    /// Passes other brokers' message batches and heartbeats to the state. Gaps are ignored here:
-    /// the next batch header shows which messages to fetch.
+    /// Receives other brokers' message batches and heartbeats, and applies them to this broker's
+    /// state. Multicast loss notices are ignored, since the next batch header reveals which
+    /// messages to fetch.
     pub(super) async fn receive_batches(self: Arc<Self>) {
         let (mut subscription, mut turn) = (self.topic.subscribe(), Turn::default());
         while let Some(event) = subscription.next().await {
@@ -63,7 +64,8 @@ impl Host {
         }
     }
 
-    /// Delivers the messages of other agents that are next in their streams.
+    /// Delivers to local subscribers all messages from other agents that are ready in sequence
+    /// order, yielding to other tasks regularly.
     pub(super) async fn deliver(&self, turn: &mut Turn) {
         while let Some((bytes, fan_out)) =
             self.with(|state| Some((state.deliver_next()?, state.last_fan_out())))

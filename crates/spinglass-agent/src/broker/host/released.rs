@@ -7,10 +7,11 @@ use std::collections::VecDeque;
 
 const BATCHES_MAX: usize = 4096;
 const STEP: usize = 4;
-/// The fleet-wide budget for message batches retained for agents of earlier releases: a quarter of
-/// a member's buffers.
+/// The fleet-wide byte budget for MQTT message batches that the multicast layer keeps for agents of
+/// older versions: a quarter of a member's buffer space.
 const BYTES_MAX: usize = 8 << 20;
-/// The bytes counted per batch for its packet's header and signature.
+/// The estimated overhead in bytes of multicasting one message batch: its packet header and
+/// signature.
 const OVERHEAD_BYTES: usize = 160;
 
 #[derive(Debug, Default)]

@@ -16,7 +16,8 @@ use crate::broker::native::Outgoing;
 use crate::broker::state::State;
 use crate::broker::topic;
 
-/// The task yields after writing an item larger than this, because signing it takes long.
+/// The size of a replicated record above which the publishing task yields after writing it, because
+/// signing a large record is slow.
 const LARGE_ITEM_BYTES: usize = 16 << 10;
 
 impl Host {
@@ -50,8 +51,8 @@ impl Host {
         }
     }
 
-    /// Publishes session ownership claims. A claim makes other agents drop their copies, so the
-    /// local session is first saved and its workers are started.
+    /// Announces to other agents which MQTT sessions this agent owns. They then drop their copies,
+    /// so each session is first saved and its shared subscriptions are started.
     pub(super) async fn send_claims(self: Arc<Self>) {
         loop {
             self.has_claims.notified().await;

@@ -15,8 +15,8 @@ use crate::broker::{Refusal, topic};
 
 /// The maximum number of unfinished messages that one member of a shared subscription holds.
 const CAPACITY: usize = 128;
-/// The time within which an idle member of a shared subscription would have taken a waiting
-/// message.
+/// How long a shared-subscription message must wait before the broker concludes that no subscriber
+/// is free to take it.
 const UNWANTED_AFTER: Duration = Duration::from_millis(300);
 
 impl Host {
@@ -47,8 +47,9 @@ impl Host {
         join_all(starts).await;
     }
 
-    /// Moves shared-subscription messages into the sessions of offline subscribers while another
-    /// agent stops, since they wait only in the memory of the publisher's agent.
+    /// Moves waiting shared-subscription messages into offline subscribers' sessions whenever
+    /// another agent is shutting down. They exist only in the publishing agent's memory, and would
+    /// be lost with it.
     pub(super) async fn save_shared_backlogs(self: Arc<Self>) {
         loop {
             sleep(2 * TICK).await;

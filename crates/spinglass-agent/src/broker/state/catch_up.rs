@@ -12,29 +12,29 @@ use super::streams::Stream;
 use crate::broker::calls::{Call, Fetch, Page, Position};
 use crate::broker::wire::{AgentId, RunId};
 
-/// How many ticks to wait for announced batches to arrive by multicast before fetching them, since
-/// heartbeats overtake batches.
+/// The grace period in ticks before fetching messages that a heartbeat shows to be missing. They
+/// may still arrive by multicast, since heartbeats can overtake them.
 const MULTICAST_TICKS: u64 = 20;
-/// The pause after a failed fetch doubles up to this many ticks.
+/// The cap, in ticks, on the exponential backoff between failed fetches of missed messages.
 const BACKOFF_TICKS_MAX: u64 = 50;
 /// The maximum number of agents that are asked in turn for the missed messages of one stream.
 const HOLDERS_MAX: usize = 4;
-/// The interval in ticks for polling the agent that fetches a remote stream for this region, while
-/// it still awaits the messages itself.
+/// The interval in ticks for polling the agent that fetches missed messages on behalf of this
+/// region, while that agent has not yet received them.
 const POLL_TICKS: u64 = 3;
 const FETCHES_MAX: usize = 4;
 const PAGE_BYTES: usize = 256 << 10;
-/// Ticks without progress after which messages of a reachable agent are given up. This exceeds the
-/// longest backoff of a connection.
+/// The number of ticks without progress after which the broker stops fetching a reachable agent's
+/// missed messages. It exceeds a connection's maximum backoff.
 const PATIENCE_TICKS: u64 = 450;
-/// Ticks after which messages that only an unreachable agent has are reported as a gap. They are
-/// still awaited.
+/// The number of ticks after which missed messages that only an unreachable agent holds are
+/// reported as possibly lost. The broker still waits for them.
 const NOTICE_TICKS: u64 = 3_000;
-/// Ticks (one hour) after which an unreachable agent's messages are given up, if they block later
-/// ones that another agent has.
+/// How long, in ticks (one hour), to wait for an unreachable agent's missing messages before
+/// skipping them, when they block later messages that another agent can supply.
 const ORPHANED_TICKS_MAX: u64 = 36_000;
-/// The margin added to the message age in a fetch request, because that age is stale by the time
-/// the request arrives.
+/// The margin added to the maximum message age in a catch-up request, since messages keep ageing
+/// while the request is in transit.
 const AGE_MARGIN_MS: u64 = 1_000;
 
 /// The retry state for fetching one stream's missed messages, reset whenever a fetch makes
@@ -44,14 +44,14 @@ pub(super) struct Attempts {
     is_running: bool,
     multicast_until_tick: u64,
     retry_tick: u64,
-    /// Ticks spent waiting for the agent that fetches this stream for the region. `is_regional` is
-    /// set if the running fetch asks that agent.
+    /// The ticks spent waiting for the agent that fetches this stream's missed messages on behalf
+    /// of the whole region. `is_regional` is set while a request to it is in flight.
     regional_ticks: u64,
     is_regional: bool,
     failures: usize,
     failing_ticks: u64,
     orphaned_ticks: u64,
-    /// Whether the stream's agent has answered, and has lost the messages in a restart.
+    /// Whether the publishing agent has confirmed that it lost the missing messages in a restart.
     is_lost_at_origin: bool,
     is_evicted_elsewhere: bool,
 }
@@ -70,8 +70,8 @@ impl Stream {
 }
 
 impl State {
-    /// Whether a fetch of missed messages is running or due for any stream whose fetches have not
-    /// failed.
+    /// Whether the broker is fetching missed messages from other agents, or is due to. Streams for
+    /// which fetching has failed are ignored.
     pub(crate) fn is_catching_up(&self) -> bool {
         self.streams.values().any(|it| {
             it.expects_more()
@@ -79,7 +79,8 @@ impl State {
         })
     }
 
-    /// Whether messages are missing that the multicast or a fetch is expected to bring.
+    /// Whether the broker is still missing messages from other agents that it expects to get by
+    /// multicast or by fetching them.
     pub(super) fn has_backlog(&self) -> bool {
         self.is_fetching || self.streams.values().any(Stream::expects_more)
     }
@@ -205,8 +206,8 @@ impl State {
         }
     }
 
-    /// Starts delivering stream `run` at sequence number `first`. `published_ms` is when the
-    /// preceding message was published.
+    /// Starts delivering another broker's message stream, identified by `run`, at sequence number
+    /// `first`. `published_ms` is the preceding message's publication time.
     fn begin_stream(&mut self, run: RunId, first: u64, published_ms: i64) {
         self.streams.entry(run).or_default().advance(first, published_ms);
         self.history.missing_ms.insert(run, published_ms);

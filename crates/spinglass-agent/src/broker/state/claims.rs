@@ -124,9 +124,9 @@ impl State {
         }
     }
 
-    /// Records a session's handover as a connection in its lineage, once the previous agent has
-    /// stopped queueing for its copy. The local copy may then get messages that the other cannot
-    /// recover.
+    /// Advances the version vector of a handed-over MQTT session once its previous agent has
+    /// stopped queueing messages for it. From then on, the local copy may hold messages that the
+    /// old copy cannot recover.
     pub(super) fn mark_as_only_copy(&mut self, client: ClientKey) {
         if let Some(session) = self.sessions.get_mut(&client).filter(|it| !it.is_copied)
             && !session.lineage.has_connection((self.agent, session.connection))

@@ -2,12 +2,14 @@
 
 use crate::broker::wire::Stamp;
 
-/// A stamp is the wall clock's milliseconds, shifted by this many bits.
+/// The number of bits by which wall-clock milliseconds are shifted left to form a hybrid logical
+/// timestamp.
 const SHIFT: u32 = 20;
 /// The minimum increment between two timestamps of the hybrid clock. The values in between are
 /// reserved for will messages.
 pub(super) const STEP: Stamp = 1 << 10;
-/// The clock follows other agents' stamps that are at most this far ahead.
+/// How far in the future, in milliseconds, another agent's timestamp may be and still advance this
+/// hybrid logical clock.
 const AHEAD_MAX_MS: u64 = 60_000;
 /// The cap (35 years) on message ages reported by other agents, which keeps sums of them from
 /// overflowing.
@@ -15,9 +17,10 @@ const AGE_MAX_MS: u64 = 1 << 40;
 
 #[derive(Debug, Default)]
 pub(crate) struct Clock {
-    /// Monotonic milliseconds. The host sets this field and the next two.
+    /// The current monotonic time in milliseconds. The broker's I/O layer updates it, along with
+    /// the wall-clock offsets.
     pub(crate) ms: u64,
-    /// The wall clock's time at which `ms` was zero.
+    /// The wall-clock time, in milliseconds, at which the broker's monotonic clock read zero.
     pub(crate) epoch_ms: u64,
     /// How many milliseconds `epoch_ms`, which tracks the fleet's time, is ahead of this machine's
     /// own clock.
@@ -34,7 +37,8 @@ impl Clock {
         self.wall_ms().saturating_add_signed(-self.correction_ms)
     }
 
-    /// The monotonic time that was `age_ms` ago. It is negative if that precedes the start.
+    /// Returns the monotonic clock's reading `age_ms` milliseconds ago, which is negative for a
+    /// time before the broker started.
     pub(super) fn before(&self, age_ms: u64) -> i64 {
         self.ms.cast_signed() - age_ms.min(AGE_MAX_MS).cast_signed()
     }

@@ -11,12 +11,13 @@ use crate::broker::wire::{
     AgentId, Cause, ClientKey, Envelope, Heartbeat, Presence, RunId, Stamp, Status,
 };
 
-/// Ticks between two heartbeats. They are more frequent while this agent or another one is new.
+/// The normal interval between the broker's heartbeats, in ticks. A shorter one applies just after
+/// this agent or a peer has joined.
 const HEARTBEAT_TICKS: u64 = 20;
 const FAST_HEARTBEAT_TICKS: u64 = 5;
 const NEW_TICKS: u64 = 50;
-/// The number of agents by which the fast heartbeat interval is scaled. It grows with the fleet
-/// because every agent receives each heartbeat.
+/// The divisor that turns the number of agents into a multiplier for the startup heartbeat
+/// interval. Larger fleets send less often, because every agent receives each heartbeat.
 const FAST_AGENTS: u64 = 4;
 /// An agent is reachable if it was last seen within this many ticks.
 pub(super) const REACHABLE_TICKS: u64 = 60;
@@ -28,18 +29,20 @@ const PEERS_MAX: usize = 16_384;
 pub(super) struct Peer {
     met_tick: u64,
     pub(super) heard_tick: u64,
-    /// The latest stamp received from the peer.
+    /// The latest hybrid logical timestamp received from the peer broker, which shows when it was
+    /// last alive.
     pub(super) last_alive: Stamp,
     status: Option<Status>,
     is_released: bool,
-    /// The peer's digest of unreachable agents' streams when its positions were last requested.
-    /// `has_other_orphans` is set if it now reports a different digest.
+    /// The peer's digest of how far it has delivered unreachable brokers' messages, as of the last
+    /// request for those positions. `has_other_orphans` is set if the digest has changed since.
     listed: u32,
     has_other_orphans: bool,
     replicated: u64,
 }
 
-/// A client of another agent, or of an earlier run of this one.
+/// The record of an MQTT client that connected to another agent, or to this agent before it
+/// restarted.
 #[derive(Debug)]
 pub(super) struct Remote {
     pub(super) presence: Presence,
@@ -118,7 +121,8 @@ impl State {
         (first < self.agent && !agents.contains_key(&origin)).then_some(first)
     }
 
-    /// The agents that can take over this one's sessions: those with a disk, if there are any.
+    /// Returns the agents that can take over this agent's MQTT sessions. If any of them save
+    /// sessions to disk, only those are returned.
     pub(crate) fn successors(&self) -> Vec<AgentId> {
         let mut agents = self.statuses();
         agents.retain(|_, it| !it.is_stopping);
@@ -225,8 +229,8 @@ impl State {
         }
     }
 
-    /// Whether another agent holds retained messages that predate this agent's start but are not
-    /// yet replicated as items, as when their writer died right after publishing.
+    /// Whether this agent is still waiting for retained messages from before its start that a peer
+    /// holds but has not yet replicated. This happens if their writer died right after publishing.
     pub(crate) const fn awaits_retained(&self) -> bool {
         self.ticks < self.awaited_until_tick
     }
@@ -263,8 +267,8 @@ impl State {
             })
     }
 
-    /// Delivers a message from another agent's client to local subscribers, and to the shared
-    /// subscriptions in `missed`, which its publisher did not know.
+    /// Delivers a message from another agent's client to local subscribers. `missed` lists the
+    /// shared subscriptions that the publishing agent was unaware of, which get the message too.
     pub(super) fn receive(&mut self, envelope: &Envelope, origin: Origin, missed: &[Arc<str>]) {
         let version = envelope.version;
         self.clock.observe(version.stamp);

@@ -53,7 +53,8 @@ impl Batch {
         Some((batch, envelopes))
     }
 
-    /// Whether a message matches a shared subscription that its publisher's agent did not know.
+    /// Whether a message matches the shared subscription `filter` but was not dispatched to it,
+    /// because the publishing agent was unaware of that subscription.
     pub(super) fn has_missed(&self, filter: &str, sequence: u64, topic: &str) -> bool {
         matches!(topic::split_share(filter), (Some(_), topics) if topic::covers(topics, topic))
             && self.served.as_ref().is_some_and(|it| !it.contains(sequence, filter))
@@ -67,7 +68,7 @@ impl Batch {
 
 #[derive(Debug, Default)]
 struct Budget {
-    /// The keys of the batches, in order of arrival.
+    /// The ids under which message batches are stored in the broker's history, in order of arrival.
     keys: VecDeque<MessageId>,
     bytes: usize,
 }
@@ -83,7 +84,8 @@ pub(super) struct History {
     others: Budget,
     /// The number of this agent's own batches that were added since the last save to disk.
     unsaved: usize,
-    /// For each stream, when the message before its oldest batch here was published.
+    /// For each broker's message stream, the publication time of the last message that is too old
+    /// to be in this history.
     pub(super) missing_ms: BTreeMap<RunId, i64>,
 }
 
@@ -121,9 +123,9 @@ impl History {
         self.batches.range((run, from)..=(run, u64::MAX)).map(|(_, batch)| batch)
     }
 
-    /// Returns the sequence number of the first stored message published since `since_ms`, and its
-    /// predecessor's publication time. If that is recent too, the history does not reach back far
-    /// enough.
+    /// Returns the sequence number of a stream's first stored message published since `since_ms`,
+    /// and when the message before it was published. If that time is not before `since_ms`, the
+    /// history lacks needed messages.
     pub(super) fn start_since(&self, run: RunId, since_ms: i64, next: u64) -> (u64, Option<i64>) {
         let mut start = next;
         for (_, batch) in self.range(run, 0).rev() {

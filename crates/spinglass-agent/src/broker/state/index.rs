@@ -16,9 +16,9 @@ const ROOT: Node = 0;
 #[derive(Debug)]
 pub(super) struct Index {
     hasher: RandomState,
-    /// The hashes of the levels `+` and `#`.
+    /// The precomputed hashes of the MQTT wildcard topic levels `+` and `#`.
     wildcards: [u64; 2],
-    /// The number of subscriptions at or below each node.
+    /// The number of subscriptions at or below each node of the topic trie.
     nodes: BTreeMap<Node, u32>,
     subscriptions: BTreeMap<(Node, ClientKey), SubscribeOptions>,
     /// An estimate of the subscriptions' memory.

@@ -60,7 +60,8 @@ pub(super) const TICK_MS: u64 = 100;
 /// The interval in ticks at which unused state is freed and the node's subscription patterns are
 /// narrowed to the remaining filters.
 const SWEEP_TICKS: u64 = 300;
-/// Ticks between two checks of sessions of which other agents have copies.
+/// The interval in ticks for rechecking the local MQTT sessions that also have a copy at another
+/// agent.
 const CONTESTED_TICKS: u64 = 10;
 
 /// The broker's view of its node: which topics the fleet's access rules allow, and which shared
@@ -108,11 +109,13 @@ pub(super) struct State {
     last_statistics: Vec<Message>,
 
     streams: BTreeMap<RunId, Stream>,
-    /// The streams that may have a message to deliver.
+    /// The other brokers' message streams whose next message may be ready for delivery to local
+    /// subscribers.
     deliverable: BTreeSet<RunId>,
     pending_bytes: Account,
-    /// The monotonic time since which local sessions have been subscribed, and so need messages.
-    /// That may have begun at another agent or before a restart.
+    /// The monotonic time from which published messages must be delivered to local sessions. It can
+    /// precede the broker's start, for sessions that subscribed at another agent or before a
+    /// restart.
     owed_since_ms: i64,
     history: History,
     /// The agents that still have to be asked for their stream positions with `Call::List`.
@@ -125,8 +128,8 @@ pub(super) struct State {
     claims: BTreeMap<(ClientKey, AgentId), Claim>,
     /// The clients whose local session also has an announced copy at another agent.
     contested: BTreeSet<ClientKey>,
-    /// Pending merges and take-backs of sessions: for each client, the agent that holds the other
-    /// copy and that copy's last connection timestamp.
+    /// The MQTT session copies still to be fetched from other agents and merged or reclaimed: for
+    /// each client, the holding agent and the copy's last connection timestamp.
     merges: BTreeMap<ClientKey, (AgentId, Stamp)>,
     /// A lower bound for each client's next connection timestamp, learned from session searches
     /// before the matching claims have arrived.
@@ -299,7 +302,8 @@ impl State {
         retained.map(Record::Retained).chain(wills).collect()
     }
 
-    /// The bytes in those queues of connected clients that are over a quarter full.
+    /// Returns the total bytes queued for connected clients that are falling behind, meaning that
+    /// their queue is over a quarter full.
     pub(super) fn backlog_bytes(&self) -> usize {
         let connected = self.sessions.values().filter(|it| it.link.is_some());
         connected.map(|it| it.queue.bytes()).filter(|bytes| *bytes > QUEUE_BYTES_MAX / 4).sum()

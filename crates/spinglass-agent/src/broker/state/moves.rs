@@ -28,8 +28,8 @@ pub(crate) struct Answer<'a> {
 }
 
 impl Session {
-    /// Returns, for each stream, the position from which the session has been or will be offered
-    /// every message.
+    /// Returns, for each broker's message stream, the sequence number from which this session
+    /// misses no messages.
     fn start_positions(&self) -> Positions {
         self.subscribed_at.as_ref().unwrap_or(&self.ahead).clone()
     }
@@ -45,8 +45,8 @@ impl Session {
 }
 
 impl State {
-    /// The agents to ask before a client resumes its session, and the stamp for its new copy.
-    /// `None` if no other agent can have a later copy.
+    /// Begins the search for a reconnecting client's session: returns the agents to query, and the
+    /// timestamp for the new local copy. Returns `None` if no other agent can have a newer copy.
     pub(crate) fn begin_search(&mut self, client: ClientKey) -> Option<(Vec<AgentId>, Stamp)> {
         // Ask all agents, not only those with a claim: a client can move faster than claims spread.
         let agents = self.callable_agents();
@@ -88,7 +88,8 @@ impl State {
         copy
     }
 
-    /// Ends the connection of a session that another agent may continue.
+    /// Marks an MQTT session as possibly moving to another agent, and disconnects its client from
+    /// this one.
     pub(super) fn yield_session(&mut self, client: ClientKey) {
         let Some(session) = self.sessions.get_mut(&client) else { return };
         (session.is_current, session.is_copied) = (false, true);
@@ -102,8 +103,9 @@ impl State {
         }
     }
 
-    /// Adopts the latest session copy among `answers` and the local one, with timestamp `stamp`.
-    /// Returns `false` if the search must be repeated, but never on the last attempt.
+    /// Completes the search for a client's session by adopting the newest copy, local or from
+    /// `answers`, under the new timestamp `stamp`. Returns `false` if a retry is needed and this is
+    /// not the last attempt.
     pub(crate) fn finish_search(
         &mut self,
         (client, stamp): (ClientKey, Stamp),
@@ -200,8 +202,9 @@ impl State {
         Some((session, gaps))
     }
 
-    /// Drops imported queued messages that the sending agent may not publish, unless this agent has
-    /// them too, so that queues cannot bypass access rules. Returns the agents to report gaps for.
+    /// Enforces access rules on an imported session's queue: drops messages that the sending agent
+    /// may not publish, unless the local history confirms them. Returns the agents whose messages
+    /// must be reported as lost.
     fn verify_queue(
         &self,
         session: &mut Session,
@@ -226,7 +229,8 @@ impl State {
         gaps
     }
 
-    /// Queues the messages that this agent has delivered, and the session's last agent had not.
+    /// Catches up an imported session from the local history, by queueing the messages that this
+    /// agent has already delivered but the session's previous agent had not.
     fn replay_history(
         &mut self,
         session: &mut Session,
@@ -290,9 +294,9 @@ impl State {
         }
     }
 
-    /// Returns the agents whose streams this agent has not delivered up to `positions`. A session
-    /// merge waits for them: the earlier session lacks those messages, and the later one skips
-    /// them.
+    /// Returns the agents whose messages this broker has not yet delivered up to `positions`.
+    /// Merging two sessions must wait for those messages, since the older session lacks them and
+    /// the newer one would skip them.
     fn lags_behind(&mut self, positions: Positions) -> BTreeSet<AgentId> {
         self.seal_batch();
         let is_behind = |(run, next): &(RunId, u64)| {
@@ -324,8 +328,8 @@ impl State {
         self.import((client, connection.saturating_add(1)), answer, accepts_gaps).then_some(())
     }
 
-    /// Merges a previously unreachable session copy into the session that its client got instead,
-    /// which is a new one or an older copy.
+    /// Merges an MQTT session copy that was unreachable when its client reconnected into the
+    /// client's current session, which began empty or from an older copy.
     pub(crate) fn merge_session(
         &mut self,
         client: ClientKey,
@@ -375,7 +379,8 @@ impl State {
         Some(())
     }
 
-    /// The persistent sessions that no other agent continues yet, the latest connection first.
+    /// Lists the persistent MQTT sessions to hand over at shutdown: those with no newer copy at
+    /// another agent, most recently connected first.
     pub(crate) fn sessions_to_hand_over(&self) -> Vec<(ClientKey, Stamp)> {
         let mut sessions: Vec<_> = self.sessions.iter().collect();
         sessions

@@ -19,16 +19,17 @@ use crate::broker::wire::{AgentId, Cause, ClientKey, Envelope, MessageId, Stamp,
 
 /// How long an agent must be silent before its clients count as lost and their wills become due.
 const LOST_MS: u64 = 12_000;
-/// The delay between successive agents' turns to publish a lost agent's will: two heartbeats, which
-/// reveal a will that is still in flight.
+/// The stagger between surviving agents' attempts to publish the will of a failed agent's client.
+/// Two heartbeat intervals suffice to notice that another agent has already sent it.
 const TURN_MS: u64 = 4_000;
-/// How long an agent that is still catching up on messages waits beyond its turn before it
-/// publishes a lost agent's will anyway.
+/// The maximum extra delay before publishing the will of a failed agent's client, while this agent
+/// is still catching up on missed messages.
 const BACKLOG_WAIT_MS: u64 = 60_000;
-/// The longest delay of a will whose session is lost.
+/// The cap on an MQTT will's delay interval, in milliseconds, when the agent that held the client's
+/// session has failed or restarted.
 const DELAY_MAX_MS: u64 = PRESENCE_TTL_MS / 2;
-/// How long a reachable agent is given to undo a retained will that other agents published because
-/// they thought it lost.
+/// The grace period in which an agent that was wrongly presumed dead can undo a retained will that
+/// other agents published for its client.
 const DISPUTE_MS: u64 = 20_000;
 /// The maximum number of other agents' wills remembered for deduplication. Beyond it, duplicates
 /// are delivered.
@@ -44,11 +45,11 @@ pub(super) struct Orphans {
     /// The ids of duplicate or refuted wills in the message history, which no session must get,
     /// each with its arrival tick.
     pub(super) skipped: BTreeMap<MessageId, u64>,
-    /// Retained wills published for an agent that is in fact reachable, by topic, each with the
-    /// time at which it applies unless that agent undoes it.
+    /// Retained wills, by topic, that are held back because the client's agent was wrongly presumed
+    /// dead. Each takes effect at its deadline unless that agent undoes it.
     disputed: BTreeMap<Arc<str>, (u64, Envelope)>,
-    /// The version that each agent has replicated on the topics of disputed wills. Kept here
-    /// because `Retained` cannot track copies for a topic without a message.
+    /// For each topic with a held-back will, the version of the retained message that each agent
+    /// replicates. `Retained` cannot track this for a topic that has no message yet.
     disputed_items: BTreeMap<Arc<str>, BTreeMap<AgentId, Option<Version>>>,
 }
 
@@ -82,9 +83,8 @@ impl State {
         })
     }
 
-    /// Whether any pending will lacks the retain flag. If so, the agent must fetch missed messages
-    /// after a restart to learn whether it was published; for a retained will, the topic's message
-    /// shows that.
+    /// Whether any pending MQTT will lacks the retain flag. Such a will leaves no retained message
+    /// behind, so a restarted agent must fetch missed messages to learn whether it was published.
     pub(super) fn has_unretained_wills(&self) -> bool {
         let own = self.sessions.values().flat_map(|it| &it.will);
         let remote = self.remotes.values().flat_map(|it| &it.presence.will);
@@ -101,8 +101,8 @@ impl State {
         self.orphans.inherited.insert(will.version.client, will);
     }
 
-    /// Whether this will was already delivered here and, if its agent was presumed lost, that agent
-    /// has been silent since.
+    /// Whether this MQTT will was already delivered to local subscribers. A delivery caused by its
+    /// agent's presumed failure does not count if that agent has been seen alive since.
     fn is_delivered(&self, Version { client, connection, agent, .. }: Version) -> bool {
         self.orphans.delivered.get(&(client, connection)).is_some_and(|(tick, cause)| {
             let Cause::AgentLost(run) = *cause else { return true };
@@ -186,7 +186,8 @@ impl State {
         }
     }
 
-    /// Publishes the wills from the disk that are due. A client that is back has cancelled its own.
+    /// Publishes the MQTT wills restored from disk whose delay has expired. Those of clients that
+    /// have reconnected were already cancelled.
     pub(crate) fn settle_inherited_wills(&mut self) {
         if self.is_fetching || self.is_stopping {
             return;
@@ -229,7 +230,8 @@ impl State {
         }
     }
 
-    /// Whether a retained will's topic has a message of the will's own connection.
+    /// Whether `will` has the retain flag, and its topic's current retained message comes from the
+    /// same client connection as the will.
     fn has_retained(&self, will: &Envelope) -> bool {
         let current = self.retained.version(&will.message.topic);
         will.message.retain
@@ -258,9 +260,9 @@ impl State {
         }
     }
 
-    /// Publishes a lost agent's will. It goes only to local sessions if this agent may not publish
-    /// it, or if agents of earlier releases are reachable, which deliver such wills themselves and
-    /// do not skip duplicates.
+    /// Publishes the will of a failed agent's client. Delivery is local only if access rules forbid
+    /// publishing it, or if older agents are reachable: they deliver such wills themselves and do
+    /// not deduplicate.
     fn publish_orphan(&mut self, will: Envelope) {
         self.mark_delivered(will.version);
         if self.rules.may_publish(&will.message.topic) && !self.reaches_released_agent() {
@@ -286,8 +288,9 @@ impl State {
         self.orphans.skipped.retain(|_, tick| is_recent(*tick));
     }
 
-    /// Intercepts a retained will published for an agent that was not lost after all: that agent
-    /// restores its own message, and the others wait for it. Returns `false` for any other message.
+    /// Holds back a retained will whose client's agent was wrongly presumed dead. That agent
+    /// restores the previous retained message, while other agents wait for it to do so. Returns
+    /// `false` for any other message.
     pub(super) fn dispute_will(&mut self, will: &Envelope) -> bool {
         let (Version { cause, agent, stamp, .. }, topic) = (will.version, &will.message.topic);
         let Cause::AgentLost(run) = cause else { return false };

@@ -49,8 +49,8 @@ impl Outbox {
 }
 
 impl State {
-    /// Appends a message to this agent's outgoing stream and returns its id. `None` only opens a
-    /// batch, whose header shows the stream's length to agents of earlier releases.
+    /// Queues a message for multicast to the other brokers, and returns its id. Passing `None` only
+    /// opens a batch, whose header shows older agents how many messages have been sent.
     pub(super) fn broadcast(&mut self, envelope: Option<&Envelope>) -> MessageId {
         let is_isolated = self.agent_count() == 1 && self.outbox.bytes() > ISOLATED_BYTES_MAX;
         let is_multicast = !is_isolated && !self.peers.is_empty();
@@ -79,7 +79,8 @@ impl State {
         ((self.agent, self.run), sequence)
     }
 
-    /// Closes the open batch. Only then do the history and the positions include its messages.
+    /// Seals the outgoing message batch that is being filled. Only then do its messages enter the
+    /// history and count towards this agent's stream position.
     pub(super) fn seal_batch(&mut self) {
         let Some(mut open) = self.outbox.open.take() else { return };
         let before = open.bytes.len();

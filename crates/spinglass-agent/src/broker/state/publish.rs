@@ -56,9 +56,9 @@ impl Origin {
 }
 
 impl Session {
-    /// Whether the session still needs a message, which its previous agent may have offered
-    /// already. A transient session also skips late messages that were published before it was
-    /// created.
+    /// Whether this session should get the message. It should not if it already passed the message
+    /// at its previous agent, or if it is a non-persistent session created after the message was
+    /// published.
     pub(super) fn is_owed(&self, origin: Origin) -> bool {
         (self.expiry > 0 || self.created_ms <= origin.published_ms)
             && origin.id.is_none_or(|(run, sequence)| self.ahead.get(&run) <= Some(&sequence))
@@ -163,7 +163,8 @@ impl State {
         self.charge_retained(client, message)
     }
 
-    /// Counts a retained message towards the limit of the client's user, if it fits.
+    /// Charges a retained message to the publishing user's byte quota, or fails if that would
+    /// exceed the quota.
     pub(super) fn charge_retained(
         &mut self,
         client: ClientKey,
@@ -189,7 +190,8 @@ impl State {
         Ok(())
     }
 
-    /// Completes a message of quality of service 2. Returns whether it was pending.
+    /// Handles a client's PUBREL, which completes a `QoS` 2 publication. Returns whether the packet
+    /// id was awaiting it.
     pub(crate) fn release(&mut self, link: &Link, packet_id: u16) -> bool {
         let Ok(session) = sessions::of(&mut self.sessions, link) else { return false };
         let was_pending = session.queue.is_unreleased(packet_id);
@@ -197,8 +199,9 @@ impl State {
         was_pending
     }
 
-    /// Frees a packet id that the client uses for a new message, if a crash may have lost its
-    /// release. Otherwise that message would be dropped as a repeat.
+    /// Frees a `QoS` 2 packet id that the client is reusing, if the session was restored from disk
+    /// and may have lost the PUBREL in a crash. Otherwise the new message would be dropped as a
+    /// duplicate.
     pub(crate) fn reuse_packet_id(&mut self, link: &Link, packet_id: u16) {
         if sessions::of(&mut self.sessions, link).is_ok_and(|session| session.was_restored) {
             self.release(link, packet_id);
@@ -216,7 +219,8 @@ impl State {
         self.matches.len()
     }
 
-    /// Retains and delivers a live message.
+    /// Delivers a newly published message to local subscribers, and stores it if it has the retain
+    /// flag.
     pub(super) fn accept(&mut self, envelope: &Envelope, mut origin: Origin) {
         let Message { topic, retain, payload, .. } = &*envelope.message;
         if *retain {

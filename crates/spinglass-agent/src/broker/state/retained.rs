@@ -13,16 +13,16 @@ use super::queue::Held;
 use crate::broker::wire::{AgentId, Envelope, Version};
 use crate::broker::{Message, Refusal, topic};
 
-/// The limit on retained topics for writes by local clients. Writes from other agents may reach
-/// twice the limits, as after a partition.
+/// The maximum number of topics with a retained message, as enforced on local clients. Messages
+/// replicated from other agents, as after a partition, are accepted up to twice the limit.
 const TOPICS_MAX: usize = 100_000;
 const BYTES_MAX: usize = 64 << 20;
 /// How long tombstones of deleted and expired retained messages are kept. `TOMBSTONES_MAX` limits
 /// their number.
 pub(crate) const HORIZON_MS: u64 = spinglass::items::TTL_MAX.as_millis() as u64;
 const TOMBSTONES_MAX: usize = 100_000;
-/// How long the writing agent delays replicating a retained message, to coalesce further writes.
-/// Other agents wait `ADOPT_DELAY_MS` for it, then step in by turns.
+/// How long an agent delays replicating its client's retained message, to coalesce further writes.
+/// If it has not done so after `ADOPT_DELAY_MS`, other agents take turns to replicate the message.
 const WRITE_DELAY_MS: u64 = 200;
 const ADOPT_DELAY_MS: u64 = 5_000;
 const TURN_MS: u64 = 2_000;
@@ -77,9 +77,10 @@ pub(super) struct Retained {
     /// For each topic, the monotonic time at which this agent must put or delete its replicated
     /// item.
     due: BTreeMap<Arc<str>, u64>,
-    /// The topic written last. The next batch continues there, so that none starves.
+    /// The topic whose retained message was replicated last. The next replication batch resumes
+    /// there, so that no topic starves.
     cursor: Arc<str>,
-    /// Topics that have changed since the host last saved them.
+    /// The topics whose retained message has changed since the last save to disk.
     pub(super) unsaved: BTreeSet<Arc<str>>,
 }
 
@@ -88,7 +89,8 @@ impl Retained {
         Self { own, ..Self::default() }
     }
 
-    /// This agent's turn to act for a lost one. Each turn has twice as many agents as the last.
+    /// Returns the round in which this agent takes over a failed agent's work. Agents step in by
+    /// seniority, twice as many in each round as in the one before.
     pub(super) fn turn(&self) -> u64 {
         (usize::BITS - self.rank.leading_zeros()).into()
     }
@@ -109,7 +111,8 @@ impl Retained {
         self.entries.range::<str, _>((start, Bound::Unbounded)).map(|(_, entry)| entry)
     }
 
-    /// The size of the messages that match any of these filters.
+    /// Returns the total size in bytes of the retained messages whose topics match any of
+    /// `filters`.
     pub(super) fn bytes_on(&self, filters: &[String]) -> usize {
         let bytes = filters.iter().enumerate().flat_map(|(at, filter)| {
             let prefix = topic::literal_prefix(filter);

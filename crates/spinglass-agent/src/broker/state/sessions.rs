@@ -18,7 +18,7 @@ use crate::broker::wire::{
 };
 use crate::broker::{ClientInfo, Connect, Refusal, Rights, SubscribeOptions};
 
-/// Seconds for which a session outlasts its connection: seven days.
+/// The maximum MQTT session expiry interval, in seconds: seven days.
 pub(super) const EXPIRY_MAX: u32 = 7 * 24 * 3600;
 /// The memory limit for all local clients' wills. Wills up to `SMALL_WILL_BYTES` are accepted
 /// beyond it.
@@ -46,9 +46,10 @@ pub(super) struct Session {
     pub(super) info: ClientInfo,
     pub(super) rights: Rights,
     pub(super) charges: Charges,
-    /// The stamp of the session's last connection or move. It orders the copies of a session.
+    /// The hybrid timestamp at which the client last connected or the session moved between agents.
+    /// It decides which copy of a session is newest.
     pub(super) connection: Stamp,
-    /// The stamp of the session's last connection at this agent; 0 if there was none.
+    /// The hybrid timestamp at which the client last connected to this agent; 0 if it never has.
     pub(super) connected: Stamp,
     pub(super) link: Option<Arc<Link>>,
     pub(super) waker: Option<Waker>,
@@ -63,7 +64,7 @@ pub(super) struct Session {
     pub(super) created_ms: i64,
     pub(super) closed_ms: u64,
     timer_ms: u64,
-    /// Whether other agents need to know of the session.
+    /// Whether the client's connection state and will must be replicated to the other agents.
     is_announced: bool,
     /// Whether the session's last connection was made without a clean start.
     resumes: bool,
@@ -74,9 +75,9 @@ pub(super) struct Session {
     /// The stream positions that the session reached at its previous agent, where they are ahead of
     /// this agent's. Earlier messages are skipped.
     pub(super) ahead: Positions,
-    /// The stream positions at the session's first subscription, kept if an unreachable agent may
-    /// have an earlier session of the client. That session's messages up to these positions are
-    /// merged in.
+    /// The position in each message stream when this session first subscribed. Kept if an
+    /// unreachable agent may hold an older session of the client, so that a later merge takes only
+    /// the messages from before that point.
     pub(super) subscribed_at: Option<Positions>,
     /// Whether the session's client was last connected here, and no other agent has copied it
     /// since.
@@ -182,7 +183,8 @@ impl State {
         Ok(link)
     }
 
-    /// A stamp that is later than all known connections of a client.
+    /// Returns a timestamp for a client's new connection that is later than all its known
+    /// connections at any agent.
     pub(super) fn next_connection(&mut self, client: ClientKey) -> Stamp {
         let floor = self.stamp_floors.remove(&client);
         let own = self.sessions.get(&client).map(|session| session.connection);

@@ -17,8 +17,9 @@ use crate::broker::wire::{ClientKey, Envelope};
 use crate::broker::{Refusal, SubscribeOptions, native, topic};
 
 const MEMBERS_MAX: usize = 256;
-/// The time for all regions to learn of a new shared subscription. Until then it gets no missed
-/// messages from streams, since each of its agents would take a copy.
+/// The time allowed for a new shared subscription to propagate to all regions. Messages from this
+/// period that were not dispatched to it are not recovered, since every agent with a subscriber
+/// would deliver a duplicate.
 pub(super) const SPREAD_MS: i64 = 10_000;
 
 /// A session's membership in a shared subscription.
@@ -26,8 +27,8 @@ pub(super) const SPREAD_MS: i64 = 10_000;
 pub(super) struct Share {
     pub(super) filter: Arc<str>,
     pub(super) options: SubscribeOptions,
-    /// The time from which this subscription gets, from the stream, those messages that their
-    /// publisher did not dispatch to its queue group.
+    /// The publication time from which this shared subscription also receives the matching messages
+    /// that the publishing agent did not dispatch to it.
     pub(super) owed_since_ms: i64,
     /// The queue-group worker that receives this subscription's messages. `None` after a restart or
     /// a session move, until the host has started it.
@@ -91,7 +92,8 @@ impl State {
         Some(())
     }
 
-    /// The filters of a session's shared subscriptions that need a worker.
+    /// Returns the filters of a client's shared subscriptions whose queue-group worker has not been
+    /// started yet.
     pub(crate) fn unstarted_shares(&self, client: ClientKey) -> Vec<Arc<str>> {
         let shares = self.sessions.get(&client).into_iter().flat_map(|it| &it.shares);
         shares.filter(|it| it.worker.is_none()).map(|it| Arc::clone(&it.filter)).collect()

@@ -108,7 +108,7 @@ impl State {
         records
     }
 
-    /// Notes whether this agent has a disk for sessions, and can write to it.
+    /// Records whether this agent is able to persist MQTT sessions to disk.
     pub(crate) const fn set_durable(&mut self, is_durable: bool) {
         self.is_durable = is_durable;
     }

@@ -30,11 +30,12 @@ pub(super) const STREAMS_MAX: usize = 16_384;
 /// The topic on which this agent reports lost messages to its own clients.
 const GAPS_TOPIC: &str = "$SYS/broker/gaps";
 
-/// A batch that has not been delivered in full.
+/// A message batch from another broker that has not yet been fully delivered to local subscribers.
 #[derive(Debug)]
 pub(super) struct Pending {
     pub(super) batch: Batch,
-    /// The batch's remaining messages, with `None` for those that the fleet's rules deny.
+    /// The batch's undelivered messages, with `None` in place of those that the fleet's access
+    /// rules deny.
     pub(super) messages: VecDeque<Option<Envelope>>,
     is_begun: bool,
     _charge: Charge,
@@ -85,7 +86,8 @@ impl State {
         Some(stream)
     }
 
-    /// Takes a batch from the multicast. [`Self::deliver_next`] then delivers its messages.
+    /// Buffers a message batch that another broker has multicast. [`Self::deliver_next`] then
+    /// delivers its messages.
     pub(crate) fn receive_batch(
         &mut self,
         agent: AgentId,

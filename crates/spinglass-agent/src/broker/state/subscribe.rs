@@ -46,8 +46,8 @@ impl Session {
 }
 
 impl State {
-    /// Adds or replaces a subscription. Returns `false`, and changes nothing, if it is a new shared
-    /// one and no worker is given.
+    /// Adds or replaces a client's subscription. A new shared subscription needs a queue-group
+    /// `worker`; without one, this changes nothing and returns `false`.
     pub(crate) fn subscribe(
         &mut self,
         link: &Link,
@@ -129,7 +129,8 @@ impl State {
         session.on_subscriptions_changed();
     }
 
-    /// Adds subscriptions that were granted before a restart or a move, whatever the limits here.
+    /// Restores the subscriptions that a session had before a restart or at another agent, without
+    /// applying this agent's subscription limits.
     pub(super) fn restore_subscriptions(
         &mut self,
         client: ClientKey,
@@ -154,7 +155,8 @@ impl State {
         }
     }
 
-    /// Gives each session the present rights of its user, if that is known.
+    /// Updates each MQTT session's access rights to those that `of_user` returns for its user,
+    /// skipping unknown users.
     pub(crate) fn update_rights(&mut self, of_user: impl Fn(&str) -> Option<Rights>) {
         let changed = self.sessions.iter().filter_map(|(client, session)| {
             let user = session.info.user.as_deref()?;

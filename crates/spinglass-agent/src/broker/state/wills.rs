@@ -38,7 +38,8 @@ impl State {
         self.broadcast_will(will, Some(client));
     }
 
-    /// Sends a stamped will to all agents, to the sessions here and to native subscribers.
+    /// Publishes an already timestamped MQTT will to the other agents, to local sessions and to
+    /// non-MQTT subscribers.
     pub(super) fn broadcast_will(&mut self, will: Envelope, client: Option<ClientKey>) {
         let id = (self.outbox.bytes() < 2 * OUTBOX_BYTES_MAX).then(|| self.broadcast(Some(&will)));
         if id.is_none() {

@@ -61,7 +61,7 @@ pub(crate) struct Instance {
     pub(crate) is_checked: bool,
     /// The number of consecutive probe results that disagree with the current health `verdict`.
     streak: u8,
-    /// The id of the check that is under way.
+    /// The id of the health probe in progress, if any.
     running: Option<u64>,
     due: Option<Duration>,
     has_changed: bool,

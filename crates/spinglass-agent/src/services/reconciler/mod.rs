@@ -26,7 +26,8 @@ use super::registry::{Origin, RegistryError};
 pub(super) type Key = (String, u16);
 /// The service declarations in one file, each with its service name.
 pub(super) type Declarations = Vec<(String, Declaration)>;
-/// Each file's declarations or error, or the reason why the folder cannot be read.
+/// The result of scanning the services folder: each file's service declarations or error, or an
+/// error for the whole folder.
 pub(super) type Scan = Result<BTreeMap<PathBuf, Result<Declarations, String>>, String>;
 
 /// A side effect that the reconciler asks its driver to perform for one service instance.
@@ -45,7 +46,8 @@ pub(super) enum Action {
 pub(super) struct Snapshot {
     pub(super) commands: BTreeMap<Key, Declaration>,
     pub(super) marks: BTreeMap<Key, Marks>,
-    /// The last valid content of each file, in case that it is invalid at the next start.
+    /// The last valid declarations of each service file, as a fallback if the file is invalid when
+    /// the agent restarts.
     pub(super) files: BTreeMap<PathBuf, Declarations>,
 }
 
@@ -53,7 +55,8 @@ pub(super) struct Snapshot {
 /// count from an origin at least one TTL in the past.
 #[derive(Debug, Default)]
 pub(super) struct Reconciler {
-    /// Whether other machines can reach the agent, so that loopback addresses are of no use.
+    /// Whether other machines can reach the agent. If so, services may not be declared with a
+    /// loopback address.
     is_networked: bool,
     instances: BTreeMap<Key, Instance>,
     /// The last successfully parsed declarations of each service file.
@@ -268,8 +271,8 @@ impl Reconciler {
         }
     }
 
-    /// The actions that are due. Must be called after each input, and at the
-    /// [deadline](Self::deadline).
+    /// Returns the health checks, publications and withdrawals that are due for local services.
+    /// Must be called after each input, and at the [deadline](Self::deadline).
     pub(super) fn step(&mut self, now: Duration) -> Vec<(Key, Action)> {
         let mut actions: Vec<_> =
             self.withdrawn.drain(..).map(|key| (key, Action::Withdraw)).collect();

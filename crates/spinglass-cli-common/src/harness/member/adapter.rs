@@ -12,7 +12,7 @@ use super::protocol::{Counters, Order, Report, Step};
 use super::tally::Counting;
 use crate::clock::monotonic_ns;
 
-/// The nominal maximum message size that a client member reports to the controller. It is
+/// The nominal maximum message size that a benchmark client reports to the controller. It is
 /// displayed, not enforced.
 const MESSAGE_BYTES: usize = 1 << 20;
 

@@ -40,7 +40,7 @@ pub(super) async fn numbered_from(
     Ok(published)
 }
 
-/// Publishes a file in pieces, then its hash.
+/// Publishes a file as a series of messages, followed by a message with the file's hash.
 ///
 /// # Errors
 /// The file can't be read, or the node is gone.

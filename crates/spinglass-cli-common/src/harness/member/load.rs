@@ -27,16 +27,18 @@ pub struct Emission {
     pub count: u64,
     /// Bytes of each message, header included.
     pub bytes: usize,
-    /// Messages per second. 0 is an eager sender, which publishes as fast as the system takes them.
+    /// The target publishing rate in messages per second; 0 publishes as fast as the system accepts
+    /// them.
     pub rate: f64,
-    /// Time between batches; zero sends each message at its own time.
+    /// The interval between batches of published messages; zero disables batching.
     pub tick: Duration,
-    /// The time after which the sender stops, if it has not published all.
+    /// The time limit for publishing, after which the sender stops even if messages remain.
     pub time: Duration,
 }
 
 impl Emission {
-    /// Describes a run that publishes messages of `bytes` bytes as fast as possible for `seconds`.
+    /// Creates a workload that publishes messages of `bytes` bytes as fast as possible for
+    /// `seconds`.
     pub fn eager(step: u32, bytes: usize, seconds: f64) -> Self {
         let time = Duration::try_from_secs_f64(seconds).unwrap_or(Duration::MAX);
         Self { step, count: u64::MAX, bytes, rate: 0.0, tick: Duration::ZERO, time }
@@ -58,7 +60,7 @@ pub(super) fn emission(order: &Order, step: u32) -> Option<Emission> {
 
 /// The publishing interface of a messaging system under benchmark.
 pub trait Publisher: Send + Sync {
-    /// Publishes a message. Returns when the system has taken it.
+    /// Publishes a message, and returns once the system under benchmark has accepted it.
     fn offer(&self, message: Vec<u8>) -> impl Future<Output = Result<()>> + Send;
 }
 
@@ -67,8 +69,8 @@ pub trait Publisher: Send + Sync {
 pub struct Published {
     /// The number of messages published.
     pub count: u64,
-    /// How long each message was held back, from its due time until the system accepted it. An
-    /// eager sender's message is due once the previous one is accepted.
+    /// The backpressure delay of each message, from its scheduled time until the system accepted
+    /// it. Without a target rate, a message is due once the previous one is accepted.
     pub held: Histogram,
 }
 
@@ -203,8 +205,8 @@ impl Schedule {
     }
 }
 
-/// A timer of the kernel, exact to some microseconds. Tokio's are exact to a millisecond, which
-/// would make a batch of each millisecond's messages.
+/// A kernel timer with a precision of a few microseconds, for pacing messages. Tokio's timers have
+/// millisecond precision, which would send each millisecond's messages as a batch.
 ///
 /// It is read like a pipe, from which eight bytes come when it has expired.
 #[derive(Debug)]
@@ -217,7 +219,7 @@ impl Alarm {
         Ok(Self(Receiver::from_owned_fd_unchecked(timer)?))
     }
 
-    /// Waits until this time of the monotonic clock.
+    /// Sleeps until the monotonic clock reaches `at_ns`.
     async fn wait_until(&self, at_ns: u64) -> io::Result<()> {
         const SECOND: u64 = 1_000_000_000;
         let part = |ns: u64| i64::try_from(ns).unwrap_or(i64::MAX);

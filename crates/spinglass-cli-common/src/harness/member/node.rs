@@ -22,7 +22,7 @@ use super::{Orders, send_report};
 use crate::allocator;
 use crate::clock::monotonic_ns;
 
-/// The topic of all measured messages.
+/// The topic on which benchmark messages are published.
 const TOPIC: &str = "measured";
 /// A benchmark sender's rate limit, as bytes per second and burst bytes. It far exceeds what a
 /// machine can send, so the commands or the receivers set the actual rate.
@@ -30,8 +30,8 @@ const PACE: (u64, usize) = (2 << 30, 4 << 20);
 /// A sender with default settings (`Setup::usual`) traces one in this many of its packets to
 /// measure pacing delay.
 const FOLLOWED_ONE_IN: NonZeroU32 = NonZeroU32::new(16).expect("16 is non-zero");
-/// Maximum number of events that wait while the process is stopped or not scheduled: seconds of the
-/// fastest streams, so that the benchmark measures the network and not this queue.
+/// The capacity of a benchmark subscriber's event queue. It holds seconds of the fastest streams
+/// while the process is paused, so that the benchmark measures the network and not this queue.
 const WAITING_EVENTS_MAX: usize = 1 << 20;
 /// The maximum total size of the events queued in a benchmark member's subscription, in bytes.
 const WAITING_BYTES_MAX: usize = 512 << 20;
@@ -133,8 +133,8 @@ async fn next_sent(sightings: Option<&mut Sightings>) -> Duration {
     }
 }
 
-/// Waits until the root's summary has the watched value. Returns the time, on the machine's
-/// monotonic clock. Cancel-safe.
+/// Waits until an attribute of the root zone's summary has the value in `watch`, and returns the
+/// monotonic time at which it did. Cancel-safe.
 ///
 /// # Errors
 /// The node has stopped.
@@ -154,10 +154,10 @@ pub async fn reach(table: &mut Table, watch: Option<&Watch>) -> Result<u64> {
     }
 }
 
-/// How long a member may go on sending after the end of its commands.
+/// The grace period in which a benchmark member may finish sending after its command input closes.
 const CLOSE_TIME: Duration = Duration::from_millis(100);
 
-/// Starts the node, and reports its address.
+/// Starts a benchmark member's node, and reports its address to the controller.
 ///
 /// # Errors
 /// The node does not start.

@@ -11,10 +11,10 @@ use tokio::sync::mpsc;
 
 use super::protocol::{Order, Report, Setup};
 
-/// Maximum number of commands that wait while the node is busy.
+/// The maximum number of controller commands queued while a benchmark member is busy.
 const ORDERS_MAX: usize = 1024;
 
-/// Runs a member, and reports a failure to the controller.
+/// Runs a benchmark member, and reports its error, if any, to the controlling process.
 ///
 /// # Errors
 /// Something failed, which has been reported to the controller.

@@ -1,13 +1,13 @@
 //! The format of measured messages: a header of 21 bytes, by which a receiver sees which messages
 //! are missing and how old each is, and the content.
 
-/// Bytes of the header, and so the minimum size of a measured message.
+/// The size in bytes of a benchmark message's header, and so the minimum message size.
 pub const HEADER_BYTES: usize = 21;
 
 /// The bit position at which the sender's index is stored in a benchmark message's number.
 const SENDER_SHIFT: u32 = 48;
 
-/// The number of the first message of the member with this index.
+/// Returns the first message number of the benchmark sender with index `sender`.
 pub const fn first_number(sender: usize) -> u64 {
     (sender as u64) << SENDER_SHIFT
 }
@@ -60,7 +60,7 @@ impl Header {
         bytes
     }
 
-    /// Splits a message into header and content; `None` if it is not a measured message.
+    /// Splits a benchmark message into header and content; `None` if it has no valid header.
     pub fn split(bytes: &[u8]) -> Option<(Self, &[u8])> {
         let (kind, rest) = bytes.split_first()?;
         let kind = match kind {

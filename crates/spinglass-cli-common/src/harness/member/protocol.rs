@@ -27,7 +27,8 @@ use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 
-/// Settings of a member's node. The first line on its standard input.
+/// The settings of a benchmark member process, which it reads from the first line of its standard
+/// input.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Setup {
     /// The addresses of existing members through which to join; empty for the first member.
@@ -36,7 +37,7 @@ pub struct Setup {
     pub group_key: [u8; 32],
     /// The maximum datagram size in bytes; `None` uses the default for the network path.
     pub datagram_bytes: Option<usize>,
-    /// The group's IP multicast address, if packets go by it.
+    /// The group's IP multicast address; `None` if packets are sent by unicast.
     pub multicast: Option<SocketAddr>,
     /// The probability, from 0 to 1, of dropping each incoming packet to simulate loss.
     pub drop_probability: f64,
@@ -50,9 +51,11 @@ pub struct Setup {
     pub progress_ms: u64,
     /// Record the node's inputs to this file.
     pub record: Option<PathBuf>,
-    /// Regions of the table, assigned to members in turn; if empty, all are in the root.
+    /// The regions to which benchmark members are assigned round-robin; if empty, all are in the
+    /// root zone.
     pub regions: Vec<String>,
-    /// The member's number, which selects its region, its share of messages and its certificate.
+    /// The benchmark member's index, which selects its region, its certificate and the fraction of
+    /// messages that it subscribes to.
     pub index: usize,
     /// The gossip interval of the fleet-wide table, in milliseconds; 0 for the default.
     pub table_round_ms: u64,
@@ -65,7 +68,7 @@ pub struct Setup {
     pub finds_pace: bool,
     /// The address to receive on; `None` is any port on loopback.
     pub bind: Option<SocketAddr>,
-    /// The file that keeps the member's state and the members it knew.
+    /// The file in which the member persists its state and its known peers across restarts.
     pub state: Option<PathBuf>,
     /// Whether to always receive replies on the main port, instead of opening extra reply ports
     /// during a flood.
@@ -89,7 +92,7 @@ pub struct Setup {
     /// how long rate limiting delays messages.
     #[serde(default)]
     pub usual: bool,
-    /// Use total order: the members are an ordered group.
+    /// Whether the members deliver the benchmark's messages in total order.
     #[serde(default)]
     pub ordered: bool,
     /// The index of the member that creates the ordered group and is its first leader (sequencer).
@@ -147,9 +150,11 @@ pub enum Order {
         count: u64,
         /// Bytes of each message, header included.
         bytes: usize,
-        /// Messages per second; 0 publishes as fast as the node takes them.
+        /// The target publishing rate in messages per second; 0 publishes as fast as the node
+        /// accepts them.
         rate: f64,
-        /// Microseconds between batches; 0 sends each message at its own time.
+        /// The interval between batches of published messages, in microseconds; 0 disables
+        /// batching.
         tick_us: u64,
     },
     /// Publish numbered messages as fast as the node takes them.
@@ -185,7 +190,7 @@ pub enum Order {
     },
     /// Report the counts of the current measurement step as a [`Tally`].
     Tell,
-    /// Set the load in the member's row of the table.
+    /// Set the `load` attribute in the member's row of the membership table.
     Load {
         /// The new value of the member's `load` attribute.
         load: f64,
@@ -197,7 +202,7 @@ pub enum Order {
         /// The SQL query that defines the summary function.
         sql: String,
     },
-    /// Drop this share of the packets that arrive, from now on.
+    /// Simulate packet loss by dropping a fraction of incoming packets from now on.
     Drop {
         /// The drop probability, from 0 to 1.
         share: f64,
@@ -223,9 +228,11 @@ pub struct Watch {
 pub struct About {
     /// The system's name and version, such as "NATS 2.9.10".
     pub name: String,
-    /// How the system protects messages, such as "in clear".
+    /// A description of the benchmarked system's message security, such as "in clear" for no
+    /// encryption.
     pub protection: String,
-    /// Further processes that this member started. Their processor time counts, too.
+    /// The ids of helper processes that this benchmark member started, whose CPU time is included
+    /// in the results.
     pub processes: Vec<i32>,
 }
 
@@ -238,7 +245,7 @@ pub enum Report {
     Bound {
         /// The address at which the member receives traffic.
         address: SocketAddr,
-        /// The largest datagram that the member makes, in bytes.
+        /// The maximum size of the datagrams that the member sends, in bytes.
         datagram_bytes: usize,
     },
     /// The member knows as many members as the `Await` command asked for.
@@ -323,22 +330,22 @@ pub struct Tally {
     pub lines: u64,
     /// The next expected message number; with several senders, the sum over all of them.
     pub next: u64,
-    /// The number of messages numbered below `next` that were skipped.
+    /// The number of lost messages: those below the next expected message number that were skipped.
     pub missing: u64,
     /// The number of messages that were lost silently, without a gap notice.
     pub missing_untold: u64,
-    /// Messages that came twice or out of order.
+    /// The number of messages received twice or out of order.
     pub disordered: u64,
     /// The number of gaps (notices of lost messages) that the subscriber received.
     pub gaps: u64,
-    /// The number of packets in all reported gaps.
+    /// The total number of lost packets in all gap notices.
     pub packets_lost: u64,
-    /// Whether a gap came after the last message.
+    /// Whether a gap (a notice of lost messages) followed the last received message.
     pub gap_at_end: bool,
     /// The total number of file pieces, as stated in the sender's final message; `None` until that
     /// arrives.
     pub announced: Option<u64>,
-    /// Whether the content has the hash that the sender announced.
+    /// Whether the received file matches the hash that the sender announced.
     pub hash_matches: Option<bool>,
     /// In a multi-topic benchmark, the largest difference between the fraction of a topic's
     /// messages received and the fraction requested.
@@ -349,7 +356,7 @@ pub struct Tally {
     pub last_ns: u64,
     /// The number of messages received in each time bin of the measurement step.
     pub bins: Vec<u32>,
-    /// Ages of messages on arrival, as a histogram's buckets.
+    /// Histogram buckets of message latency, from publication to arrival.
     pub ages: Vec<(u32, u64)>,
     /// Histogram buckets of how long rate limiting delayed a sample of this member's own messages
     /// after the node had accepted them.
@@ -361,11 +368,11 @@ pub struct Tally {
 /// The subset of a node's protocol statistics that benchmark reports use.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counters {
-    /// Bytes handed to the network, once per destination.
+    /// The number of bytes sent, counted once per destination.
     pub bytes_sent: u64,
-    /// Datagrams handed to the network, once per destination.
+    /// The number of datagrams sent, counted once per destination.
     pub datagrams_sent: u64,
-    /// Packets sent as repairs.
+    /// The number of packets retransmitted to other members.
     pub repairs_sent: u64,
     /// The number of retransmitted packets received that were still missing.
     pub repairs_received: u64,
@@ -373,16 +380,16 @@ pub struct Counters {
     pub surplus: u64,
     /// The number of digital signatures that the node has verified.
     pub signatures_checked: u64,
-    /// Datagrams that were rejected.
+    /// The number of incoming datagrams that the node rejected.
     pub refused: u64,
     /// The number of datagrams received on the extra reply ports that defend against floods.
     pub reply_datagrams: u64,
-    /// Members that this one has declared dead.
+    /// The number of peers that this member has declared dead.
     pub removed: u64,
-    /// The loss that the member measured, in parts per million.
+    /// The packet loss rate that the member measured, in parts per million.
     pub loss_ppm: u32,
-    /// Packets of topics that neither this member subscribes to nor any member to which it forwards
-    /// them.
+    /// The number of unwanted packets received: neither this member nor any to which it forwards
+    /// subscribes to their topic.
     #[serde(default)]
     pub untaken: u64,
 }

@@ -25,7 +25,7 @@ use crate::socket::client::Client;
 use crate::socket::protocol::Request;
 use crate::socket::server;
 
-/// Options of `adhoc`.
+/// Command-line options of `spinglass adhoc`, which runs or controls an ad hoc network node.
 #[derive(Debug, Args)]
 #[command(
     args_conflicts_with_subcommands = true,

@@ -41,7 +41,8 @@ pub(crate) struct Init {
     force: bool,
 }
 
-/// Options of `ca certify-zone`.
+/// Command-line options of `spinglass ca certify-zone`, which issues a zone's intermediate CA
+/// certificate.
 #[derive(Debug, Args)]
 pub(crate) struct CertifyZone {
     /// The zone, such as /usa or spiffe://example.org/usa
@@ -204,7 +205,8 @@ pub(super) fn certify_zone(options: &CertifyZone, format: Format) -> Result<Verd
     Ok(Verdict::Good)
 }
 
-/// The key to certify: the given one, or a new one.
+/// Returns the public key for a new certificate: read from the file `public` if given, or else
+/// generated along with its private key.
 fn choose_key(public: Option<&Path>) -> Result<(PublicKey, Option<SigningKey>)> {
     if let Some(path) = public {
         return Ok((read_public_key(path)?, None));

@@ -15,7 +15,7 @@ use crate::output::{Format, Verdict};
 
 pub(crate) use folder::{check_new, write};
 
-/// The commands of `ca`.
+/// The subcommands of `spinglass ca`, which manage a certificate authority.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "\
 A member is called spiffe://DOMAIN/ZONE/NODE, and proves it by a certificate. Any authority will do

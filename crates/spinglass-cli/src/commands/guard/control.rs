@@ -67,7 +67,8 @@ async fn answer(mut stream: UnixStream, config: &Config, pardons: &Sender<Addres
     Ok(stream.write_u8(is_yes.into()).await?)
 }
 
-/// Whether a guard runs here, and has the address in an allow list.
+/// Whether a guard process runs on this machine and exempts `address` from bans through an allow
+/// list.
 pub(super) async fn allows(client: &Client, address: Address) -> bool {
     ask(client, &format!("allows {address}")).await.unwrap_or(false)
 }

@@ -21,8 +21,8 @@ pub(super) struct Link {
     client: Client,
     reports: BufReader<UnixStream>,
     watches: [ItemStream; 2],
-    /// For the watches on manual orders and on failure reports: whether the agent has all items, or
-    /// `None` during the initial fetch.
+    /// Whether the agent has the full set of manual bans and unbans, and of login failure reports.
+    /// Each is `None` during its initial fetch.
     complete: [Option<bool>; 2],
 }
 

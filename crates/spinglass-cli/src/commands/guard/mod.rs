@@ -45,7 +45,7 @@ const OLDER_AGENT: &str = "the agent's release has no guard: upgrade and restart
 const PARDONS_MAX: usize = 64;
 const NO_GUARD: &str = "no guard runs on this machine: start one with `spinglass guard`";
 
-/// Options of `guard`.
+/// Command-line options of `spinglass guard`, which bans clients that guess passwords.
 #[derive(Debug, Args)]
 #[command(
     args_conflicts_with_subcommands = true,
@@ -118,7 +118,7 @@ enum Action {
 #[derive(Debug, Serialize)]
 struct Explanation {
     address: String,
-    /// The guard's bans; `None` if no guard runs on this machine.
+    /// The address bans reported by this machine's guard process; `None` if none is running.
     bans: Option<Vec<BanInfo>>,
     /// The times of the address's reported failed attempts, in milliseconds since 1970, by rule and
     /// reporting machine.

@@ -17,7 +17,7 @@ use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::items::{ItemWrite, Selection};
 
-/// Commands for items.
+/// The subcommands of `spinglass item`, which manage items: replicated, keyed records that expire.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "\
 Examples:
@@ -52,7 +52,8 @@ pub(crate) enum ItemCommand {
     Watch(Read),
 }
 
-/// The arguments of `list` and `watch`.
+/// The command-line arguments shared by `item list` and `item watch`: a topic and an optional SQL
+/// filter.
 #[derive(Debug, Args)]
 pub(crate) struct Read {
     /// A topic, or a pattern such as 'harbour/#'

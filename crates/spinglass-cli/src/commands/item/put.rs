@@ -63,7 +63,8 @@ struct Feed<'a> {
     options: &'a Put,
     format: Format,
     lines: u64,
-    /// Unsent writes, with their line numbers.
+    /// The item writes not yet sent to the agent, each with the number of the input line that it
+    /// came from.
     batch: Vec<(u64, ItemWrite)>,
     put: u64,
     refused: u64,
@@ -103,7 +104,8 @@ impl Feed<'_> {
         Ok(())
     }
 
-    /// Sends a batch, and repeats it if the agent restarts: putting an item twice is harmless.
+    /// Sends a batch of item writes to the agent, and retries if the agent restarts. This is safe
+    /// because the writes are idempotent.
     async fn send(&self, writes: &[ItemWrite]) -> Result<Vec<Written>> {
         let mut outage = Outage::default();
         loop {

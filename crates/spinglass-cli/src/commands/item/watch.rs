@@ -46,8 +46,9 @@ type Items = BTreeMap<[String; 3], ItemInfo>;
 #[derive(Default)]
 struct Matches {
     current: Items,
-    /// The state that was printed before a disconnection, until the agent has synced again. Nothing
-    /// is printed meanwhile: an agent that is fetching may pass through old versions.
+    /// The matching items as last printed before the agent disconnected, kept until it has
+    /// resynced. Output is suppressed meanwhile, since the agent may report outdated versions while
+    /// it catches up.
     printed: Option<Items>,
     is_complete: bool,
 }

@@ -14,7 +14,7 @@ use crate::socket::client::{Client, UNKNOWN_REQUEST, next};
 use crate::socket::endpoint::{ANSWER_TIMEOUT, unexpected};
 use crate::socket::protocol::{Answer, Request, StoreRequest};
 
-/// The error for a request that the agent's release does not know.
+/// Returns the error for a request that the running agent is too old to support.
 pub(super) fn older_agent() -> Error {
     anyhow!(
         Code::Unsupported

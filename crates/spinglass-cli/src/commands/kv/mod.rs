@@ -22,7 +22,7 @@ use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Hex, StoreRequest};
 
-/// Commands for the fleet's store.
+/// The subcommands of `spinglass kv`, which operate on the fleet's key-value store.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "\
 Examples:

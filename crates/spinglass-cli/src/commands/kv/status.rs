@@ -11,7 +11,8 @@ use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, StoreRequest, StoreStatus};
 
 impl StoreStatus {
-    /// Whether the store is unusable, for another reason than the fleet's rules.
+    /// Whether the key-value store is unusable because of a fault, rather than because access rules
+    /// deny its use.
     pub(crate) fn is_failing(&self) -> bool {
         !self.usable && self.availability != spinglass::Availability::Denied.name()
     }
@@ -83,7 +84,8 @@ impl StoreStatus {
     }
 }
 
-/// Prints the status. The exit code is 1 if the store is unavailable.
+/// Runs `kv status`: prints the key-value store's status. The exit code is 1 if the store is
+/// unavailable.
 pub(super) async fn status(client: &Client, format: Format) -> Result<Verdict> {
     let status = StoreStatus::of(client).await?;
     format.print(&status, StoreStatus::text)?;

@@ -73,7 +73,8 @@ impl Watcher<'_> {
         self.client.open_stream(&Request::WatchFrom(self.request.clone())).await
     }
 
-    /// Prints changes until the connection closes. Returns whether the agent answered at all.
+    /// Prints the watched keys' changes until the connection to the agent closes. Returns whether
+    /// the agent sent any response.
     async fn follow(&mut self, mut agent: BufReader<UnixStream>) -> Result<bool> {
         let (mut has_answered, mut store, mut lines) = (false, None, String::new());
         while let Some(answer) = next(&mut agent).await? {

@@ -34,7 +34,7 @@ use crate::socket::protocol::{Answer, Request, StoreRequest};
 
 pub(crate) use self::supervisor::{is_supervisor, supervise};
 
-/// Options of `lock`.
+/// Command-line options of `spinglass lock`, which runs a command under a distributed lock.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -84,7 +84,8 @@ fn parse_timeout(text: &str) -> Result<Duration> {
 }
 
 impl LockCommand {
-    /// Runs the command under the lock. `None` if no lock is named, so that locks are to be listed.
+    /// Runs the user's command while holding the distributed lock, and returns the exit code.
+    /// Returns `None` if no lock name was given; the caller then lists the locks instead.
     ///
     /// This handles signals itself, and must be called on the only thread of the process.
     pub(crate) fn run(&self, format: Format) -> Option<ExitCode> {

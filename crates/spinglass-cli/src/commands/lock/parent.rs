@@ -24,7 +24,7 @@ use crate::output::Format;
 /// The interval for polling pending signals. It bounds the delay of a signal that arrives just
 /// before a blocking read; later ones interrupt the read.
 const SIGNAL_POLL: Duration = Duration::from_millis(250);
-/// The time between two attempts to kill descendants.
+/// The interval between rounds of SIGKILL to the remaining descendant processes.
 const KILL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Runs the command under a supervisor. Returns the exit code.
@@ -98,8 +98,8 @@ fn start_supervisor(
     Ok((child, Channel::new(ours)))
 }
 
-/// Kills all descendants, and returns when they are gone. There is no grace period: without the
-/// supervisor, nobody knows how much of the lease is left.
+/// Kills all descendant processes and waits until they are gone. There is no grace period, because
+/// the lock's remaining lease time is unknown once the supervisor process has died.
 fn kill_descendants(inherited: &[Pid]) {
     loop {
         tree::reap(|_, _| ());

@@ -51,9 +51,9 @@ pub(super) fn exit_code(number: i32) -> u8 {
     u8::try_from(SIGNALLED + number).unwrap_or(u8::MAX)
 }
 
-/// Ends this process by a signal. A shell aborts its script on Ctrl-C only if its child dies of the
-/// signal, and systemd counts that as a clean stop. Returns where that is not possible (process 1)
-/// or would dump core.
+/// Terminates this process with signal `number` instead of an exit code, so that a calling shell
+/// script aborts on Ctrl-C and systemd sees a clean stop. Does nothing in PID 1, or for SIGQUIT,
+/// which would dump core.
 pub(super) fn die_of(number: i32) {
     if number != Signal::QUIT.as_raw() && !getpid().is_init() {
         let _ = signal_hook::low_level::emulate_default_handler(number);

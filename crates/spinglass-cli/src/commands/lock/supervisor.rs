@@ -29,13 +29,15 @@ use super::tree::{self, Process};
 use crate::running::complain;
 use crate::socket::protocol::{Answer, Finished, LEASE_QUERY};
 
-/// The supervisor's `argv[0]`. It differs from the parent's, so that killing by name spares one.
+/// The process name (`argv[0]`) of the lock supervisor. It differs from its parent's, so that
+/// killing processes by name does not kill both.
 pub(super) const NAME: &str = "lock-supervisor";
 
-/// The time between a forwarded signal and SIGKILL, while the lock is held.
+/// The grace period between forwarding a stop signal to the user's command and sending SIGKILL, as
+/// long as the lock is still held.
 const SIGNAL_GRACE: Duration = Duration::from_secs(10);
-/// The time between SIGTERM and SIGKILL when the lock is lost or the parent was killed. The rest of
-/// [`LOCK_GRACE`] is for the processes to die.
+/// The grace period between SIGTERM and SIGKILL when the lock is lost or `spinglass lock` is
+/// killed. It is shorter than [`LOCK_GRACE`], to leave time for the killed processes to exit.
 const SHORT_GRACE: Duration = LOCK_GRACE.saturating_sub(Duration::from_millis(750));
 /// The time between two rounds of SIGKILL, which catch processes that were forked meanwhile.
 const KILL_INTERVAL: Duration = Duration::from_millis(20);
@@ -61,7 +63,8 @@ pub(super) struct Job {
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) enum FromParent {
     Interrupt(Interrupt),
-    /// All signals that arrived before [`ToParent::Sync`] have been passed on.
+    /// The parent process's reply to [`ToParent::Sync`]: it has forwarded all signals received
+    /// before that request to the supervisor.
     Synced,
 }
 
@@ -93,7 +96,8 @@ enum Event {
     Signal(i32),
 }
 
-/// Whether this process was started as a supervisor.
+/// Whether this process was started as the supervisor of a `spinglass lock` command, judging by
+/// `argv[0]`.
 pub(crate) fn is_supervisor(arguments: &[OsString]) -> bool {
     arguments.first().is_some_and(|name| name == NAME)
 }
@@ -126,10 +130,11 @@ struct Supervisor {
     has_descendants: bool,
     /// The latest signal that the command was sent.
     interrupt: Option<Interrupt>,
-    /// Whether the parent has answered [`ToParent::Sync`], or is gone.
+    /// Whether the parent process has forwarded its pending signals in response to
+    /// [`ToParent::Sync`], or has exited.
     is_synced: bool,
     is_lost: bool,
-    /// When all descendants get SIGKILL.
+    /// The deadline at which the supervisor sends SIGKILL to all descendant processes.
     kill_at: Option<Instant>,
     has_reported_survivors: bool,
 }
@@ -326,7 +331,8 @@ impl Supervisor {
         self.report(&ToParent::Lost(text));
     }
 
-    /// Sends SIGTERM to all descendants unless they have it already, and SIGKILL at the deadline.
+    /// Sends SIGTERM to all descendant processes unless it was already sent, and schedules SIGKILL
+    /// for `deadline`.
     fn terminate_by(&mut self, deadline: Instant) {
         let terminate = Interrupt { number: Signal::TERM.as_raw(), is_typed: false };
         if self.interrupt.replace(terminate).is_none_or(|last| last.number != terminate.number) {
@@ -335,8 +341,8 @@ impl Supervisor {
         self.kill_by(deadline);
     }
 
-    /// Sends SIGTERM to the descendants that the interrupt did not reach, such as background jobs,
-    /// which ignore SIGINT. The others may be cleaning up.
+    /// Sends SIGTERM to the descendant processes that missed or ignore the earlier stop signal, as
+    /// background jobs ignore SIGINT. Those that got it are left to finish their cleanup.
     fn terminate_leftovers(&mut self) {
         for process in tree::descendants(&[]) {
             let was_reached = self.interrupt.is_some_and(|interrupt| {
@@ -392,7 +398,8 @@ impl Supervisor {
     }
 }
 
-/// Takes ownership of a socket that the parent left open, and hides it from the command.
+/// Takes ownership of a socket descriptor inherited from the parent process, and sets close-on-exec
+/// so that the user's command does not inherit it.
 #[expect(unsafe_code, reason = "an inherited descriptor is known only by its number")]
 fn inherited_socket(number: &OsString) -> Result<UnixStream> {
     let number = number.to_str().and_then(|number| number.parse::<RawFd>().ok());

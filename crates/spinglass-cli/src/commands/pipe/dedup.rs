@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 
 use crate::socket::delivery::{Delivery, DeliveryKind, SharedText};
 
-/// Maximum number of remembered streams. When full, the first one by name is forgotten.
+/// The maximum number of sender streams tracked for deduplication. At the limit, the stream whose
+/// name sorts first is evicted.
 const STREAMS_MAX: usize = 1 << 16;
 
 /// Identifies a sender's message stream: the topic, whether it was sent with `--for-all`, the

@@ -24,14 +24,15 @@ use crate::socket::subscription::SubscribeOptions;
 /// How long the command's embedded node keeps receiving after an agent has started. Senders switch
 /// to the agent after half of this time.
 pub(super) const OVERLAP: Duration = Duration::from_secs(4);
-/// How long to wait for an agent to come back.
+/// How long the command keeps trying to reconnect after losing the local agent.
 pub(super) const RECONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long the command's embedded node may find no peers before the command checks for a region
 /// conflict.
 const ALONE: Duration = Duration::from_secs(3);
-/// Maximum number of an agent's batches that wait to be printed.
+/// The maximum number of event batches from the agent that `recv` buffers before printing them.
 const BATCHES_MAX: usize = 4;
-/// Maximum number of events in a batch: more wait in the socket, and then at the agent.
+/// The maximum number of events that `recv` reads from the agent in one batch. Further events queue
+/// up in the socket, and then in the agent.
 const BATCH_EVENTS_MAX: usize = 256;
 /// The maximum number of the agent's events that are buffered while the command's embedded node is
 /// still delivering the same streams.
@@ -52,9 +53,9 @@ pub(super) struct Feed<'a> {
     dedup: Dedup,
     poll_at: Instant,
     outage: Outage,
-    /// Whether an embedded node may replace a lost agent. False if that agent had a real group key:
-    /// a node with the development key would take its port, and accept messages from any local
-    /// user.
+    /// Whether `recv` may start its own node if the local agent disappears. False if the agent used
+    /// a secret group key, since the new node would take its port with the public development key
+    /// and accept any local user's messages.
     may_fall_back: bool,
 }
 
@@ -71,7 +72,7 @@ struct Own {
     source: Source,
     /// When to stop the embedded node. Set once an agent is available to take over.
     until: Option<Instant>,
-    /// When to check why this member has not found any others.
+    /// When to diagnose why the command's embedded node has not discovered any peers.
     checks_at: Option<Instant>,
 }
 
@@ -292,7 +293,7 @@ impl<'a> Feed<'a> {
     }
 }
 
-/// The next batch of a source. Without a source, this never returns.
+/// Waits for the next batch of events from `source`. Never completes if `source` is `None`.
 async fn next_of(source: Option<&mut Source>) -> Option<Vec<Delivery>> {
     match source {
         Some(source) => source.batches.recv().await,

@@ -22,7 +22,8 @@ type Batch = VecDeque<Bytes>;
 #[derive(Debug)]
 pub(crate) struct Input {
     read: mpsc::Receiver<Result<Batch>>,
-    /// The messages that were put back, and the rest of the last batch.
+    /// The buffered input messages to return next: those requeued for resending, then the rest of
+    /// the last batch read.
     ready: Batch,
 }
 
@@ -56,7 +57,7 @@ impl Input {
         self.ready.pop_front()
     }
 
-    /// Puts messages back, so that they come next.
+    /// Requeues `messages` at the front of the input, so that they are returned next.
     pub(crate) fn put_back(&mut self, mut messages: VecDeque<Bytes>) {
         messages.append(&mut self.ready);
         self.ready = messages;

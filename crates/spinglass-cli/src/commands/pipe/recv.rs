@@ -21,7 +21,7 @@ use crate::socket::delivery::Form;
 use crate::socket::requests::Offer;
 use crate::socket::subscription::SubscribeOptions;
 
-/// Options of `recv`.
+/// Command-line options of `spinglass recv`, which prints the messages of topics.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -110,7 +110,7 @@ impl Recv {
     }
 }
 
-/// The size of the output buffer: that of a pipe.
+/// The size of the buffer for standard output, equal to a pipe's capacity.
 const WRITE_BYTES: usize = 64 << 10;
 
 /// Validates the SQL header filter given to `--where`, and returns it unchanged.

@@ -27,7 +27,7 @@ use crate::socket::requests::Jobs;
 use crate::socket::server::streams::{Kept, Publication};
 use crate::values::assignment;
 
-/// Options of `send`.
+/// Command-line options of `spinglass send`, which publishes messages on a topic.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -105,7 +105,8 @@ struct Sent {
 enum End {
     /// The input is exhausted, and all of its messages have been sent.
     InputEnded,
-    /// An agent has started, or the one in use is gone: try again.
+    /// A local agent has started, or the one in use has stopped, so `send` must choose its route
+    /// again and continue.
     AgentChanged,
 }
 
@@ -230,9 +231,10 @@ struct Sending<'a> {
     /// With `--wait`, the numbers of sent messages that queue groups have finished, failed or lost.
     jobs: Jobs,
     input: Input,
-    /// The agent through which the command last sent.
+    /// The local agent through which `send` most recently published, if any.
     agent: Option<AgentInfo>,
-    /// Whether an agent ended with accepted messages that it may not have sent.
+    /// Whether messages may have been lost, because an agent accepted them but exited before
+    /// confirming that they were sent.
     has_unconfirmed: bool,
     /// The index range of the messages that the embedded node sent before an agent started.
     sent_without_agent: Range<u64>,
@@ -286,7 +288,8 @@ impl Sending<'_> {
         }
     }
 
-    /// Writes a message to the agent, together with those that were read with it.
+    /// Writes the message `first` to the agent, batched with further input messages that are
+    /// already buffered.
     async fn send_batch(&mut self, first: Bytes, agent: &mut Publisher) -> Result<()> {
         let mut next = Some(first);
         while let Some(message) = next {
@@ -298,7 +301,8 @@ impl Sending<'_> {
         Ok(())
     }
 
-    /// The agent is gone. Puts back the messages that it has not acknowledged, to send them again.
+    /// Requeues the messages that a disconnected agent had not acknowledged, so that they are sent
+    /// again.
     fn put_back(&mut self, agent: Publisher) {
         let unconfirmed = agent.unconfirmed();
         let unacknowledged = agent.into_unacknowledged();
@@ -340,7 +344,8 @@ impl Sending<'_> {
         }
     }
 
-    /// Waits until there are as many members as the options ask for.
+    /// Waits until the agent knows the number of members given by `--members`, or until the timeout
+    /// passes.
     async fn wait_for_members(&mut self) -> Result<()> {
         let (since, patience) = (Instant::now(), Duration::from_secs(self.options.patience));
         loop {

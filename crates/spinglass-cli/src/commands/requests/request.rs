@@ -25,7 +25,7 @@ use crate::socket::protocol::{Answer, Hex, Request, Wire};
 use crate::socket::requests::Call;
 use crate::values::assignment;
 
-/// Options of `request`.
+/// Command-line options of `spinglass request`, which sends a request and prints the replies.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

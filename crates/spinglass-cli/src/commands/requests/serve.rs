@@ -31,7 +31,7 @@ const STDERR_BYTES: usize = 900;
 /// timeout first.
 const GRACE: Duration = Duration::from_millis(100);
 
-/// Options of `serve`.
+/// Command-line options of `spinglass serve`, which runs a command for each incoming request.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -99,7 +99,8 @@ where
         }
     }
 
-    /// Takes jobs until `until` completes or the agent is gone, and then finishes them.
+    /// Accepts and runs jobs until the future `until` completes or the agent disconnects, then
+    /// waits for the running jobs to finish.
     async fn take_jobs(
         &mut self,
         mut link: Link,

@@ -31,7 +31,8 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(5);
 /// Maximum size of a response from HAProxy.
 const ANSWER_BYTES_MAX: u64 = 16 << 20;
 
-/// Options of `haproxy`.
+/// Command-line options of `spinglass service haproxy`, which keeps `HAProxy` backends in sync with
+/// service instances.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 HAProxy's settings need a socket, and server slots in each backend:

@@ -27,7 +27,7 @@ use crate::socket::client::{Client, UNKNOWN_REQUEST};
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request, ServiceRequest};
 
-/// Commands for services.
+/// The subcommands of `spinglass service`, which register and discover services.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "\
 Examples:
@@ -120,7 +120,7 @@ pub(crate) enum ServiceCommand {
     Haproxy(Haproxy),
 }
 
-/// Describes a service.
+/// The command-line arguments of `service add`, which describe the service instance to register.
 #[derive(Debug, Args)]
 pub(crate) struct Add {
     /// The service's name: up to 63 characters of a-z, 0-9 and '-'
@@ -193,7 +193,7 @@ impl HttpCheck {
     }
 }
 
-/// Names a service of this machine.
+/// The command-line arguments that select a service registered on this machine.
 #[derive(Debug, Args)]
 pub(crate) struct Which {
     /// The service; NAME:PORT for one of several instances
@@ -202,7 +202,7 @@ pub(crate) struct Which {
     client: Client,
 }
 
-/// A service's own report.
+/// The health status that a service reports about itself for its TTL check.
 #[derive(Debug, Clone, Copy, ValueEnum)]
 pub(crate) enum Reported {
     /// Healthy

@@ -13,7 +13,8 @@ use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, PolicyRequest, ServiceRequest};
 
-/// Commands for the policies of services.
+/// The subcommands of `spinglass service policy`, which manage the load-balancing weights of
+/// service instances.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "\
 Examples:

@@ -36,7 +36,8 @@ impl Client {
     }
 }
 
-/// A command's current problems. Each is printed once, and raises an alarm until it is resolved.
+/// The current errors of a command that keeps a proxy's configuration up to date. Each is printed
+/// once, and raises an alarm at the agent until it is resolved.
 #[derive(Debug, Default)]
 pub(super) struct Problems {
     current: Vec<String>,

@@ -32,7 +32,7 @@ const WRITE_INTERVAL: Duration = Duration::from_secs(2);
 const RETRY_PAUSE_MAX: Duration = Duration::from_secs(30);
 const NEW_FILE_MODE: u32 = 0o666;
 
-/// Options of `render`.
+/// Command-line options of `spinglass service render`, which writes a file from a template.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 A template for nginx:

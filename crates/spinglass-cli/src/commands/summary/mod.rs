@@ -19,7 +19,7 @@ use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 use crate::values::shown;
 
-/// Commands for summary functions.
+/// The subcommands of `spinglass summary`, which manage SQL aggregations over the membership table.
 #[derive(Debug, Subcommand)]
 #[command(after_help = "\
 Examples:

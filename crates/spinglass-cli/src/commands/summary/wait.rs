@@ -61,8 +61,8 @@ fn is_within(path: &str, zone: &str) -> bool {
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// Finds a zone whose row lacks these outputs, or differs from the zone's own summary. `path` holds
-/// the agent's zones, from the top down.
+/// Finds a zone whose table row does not yet show a summary function's `outputs`, or shows stale
+/// values. `path` lists the zones that contain the agent, from the top down.
 fn silent(path: &[ZoneInfo], outputs: &[String]) -> Option<String> {
     let top = path.first()?;
     if !has_outputs(&top.summary, outputs) {

@@ -25,7 +25,8 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// Moves the cursor to the top left and clears what is below.
 const CLEAR: &str = "\x1b[H\x1b[2J";
 
-/// Options of `table`.
+/// Command-line options of `spinglass table`, which shows the membership table or sets its
+/// attributes.
 #[derive(Debug, Args)]
 #[command(
     args_conflicts_with_subcommands = true,

@@ -12,8 +12,8 @@ use crate::values::shown;
 /// Attributes hidden by default: the row's name replaces `id`, and the rest are internal to agents.
 /// Attributes that begin with `&` are internal and hidden too.
 const LEFT_OUT: [&str; 3] = ["id", "contacts", "depth"];
-/// Attributes that stay the same while a machine runs. They come last, so that a narrow terminal
-/// drops them first.
+/// The attributes that are constant while a machine runs. Their columns are displayed last, so that
+/// they are the first to be omitted in a narrow terminal.
 const LAST: [&str; 6] = ["agent", "arch", "booted", "hostname", "kernel", "os"];
 /// The name prefix of the default summary function's outputs. Their columns are shown last, after
 /// those of user-defined summaries.
@@ -26,7 +26,7 @@ const GAP: &str = "  ";
 /// Display options for the zone tree: which attributes to show, and at what width.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct View {
-    /// Whether to show attributes that only agents use, too.
+    /// Whether to also display the attributes that are internal to agents.
     pub(super) all: bool,
     /// Maximum width of a line, in columns; `None` shows everything in full.
     pub(super) columns: Option<usize>,

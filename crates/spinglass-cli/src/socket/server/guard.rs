@@ -65,8 +65,8 @@ async fn take_reports(
     }
 }
 
-/// Writes a short-lived item and reads it back, to check that the access rules let the guard
-/// publish and to learn the name under which other machines see its reports.
+/// Publishes a short-lived test record and reads it back. This checks that the access rules let the
+/// login guard publish, and returns the name under which other machines see its reports.
 async fn probe(agent: &Agent) -> Result<Reporter> {
     agent.put_item(&Caller::owner(), EVIDENCE_TOPIC, "probe", "".into(), PROBE_TTL).await?;
     let listing = agent.query_items(EVIDENCE_TOPIC, None, Duration::ZERO).await?;

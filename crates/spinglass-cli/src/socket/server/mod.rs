@@ -40,7 +40,7 @@ use crate::daemon::events::EventSource;
 use crate::join::synchronize;
 use crate::values::object_name;
 
-/// Maximum number of commands that are served at a time; further ones wait.
+/// The maximum number of CLI connections that the agent serves concurrently; further ones wait.
 const CONNECTIONS_MAX: usize = 64;
 
 /// The pause after a connection could not be accepted.
@@ -82,7 +82,7 @@ impl Server {
         Self { node, agent, listener, datagram }
     }
 
-    /// Answers commands until one asks the agent to leave.
+    /// Serves CLI requests on the agent's socket until a client asks the agent to leave the fleet.
     pub(crate) async fn run(&self) -> Result<()> {
         let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
         let streams = Streams::default();

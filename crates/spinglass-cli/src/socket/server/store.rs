@@ -23,7 +23,7 @@ use crate::socket::protocol::{
     Answer, KeyValue, Request, StoreRequest, StoreStatus, SurvivorsInfo, WatchRequest,
 };
 
-/// How long a watch is silent before it checks whether the store is unavailable.
+/// How long a key watch may go without updates before it checks for a store outage.
 const OUTAGE_CHECK: Duration = Duration::from_secs(5);
 /// The number of buffered bytes at which watch updates are written to the client before their
 /// revision is complete.

@@ -56,14 +56,15 @@ pub(crate) struct Publication {
     pub(crate) topic: String,
     #[serde(default)]
     for_all: bool,
-    /// The headers of each message, encoded as a row.
+    /// The headers to attach to each published message, in the binary encoding of table rows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     headers: Option<Hex>,
     /// Which of the topic's messages to retain for later subscribers; `None` leaves the setting
     /// unchanged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     keep: Option<Kept>,
-    /// Whether the client understands [`Answer::Flushed`].
+    /// Whether the client supports [`Answer::Flushed`], which confirms that its messages were sent
+    /// to the network.
     #[serde(default)]
     confirms: bool,
 }

@@ -2,8 +2,9 @@
 
 use crate::table::Table;
 
-/// Healthy detector ticks, less [`RELAPSE_TICKS`] per unhealthy one, after which the rejoin penalty
-/// is cleared. A tick is healthy if at least half of its probes were answered.
+/// The number of healthy failure detector ticks that clears an agent's rejoin delay. A tick is
+/// healthy if at least half of its probes were answered; each unhealthy one cancels
+/// [`RELAPSE_TICKS`] healthy ones.
 const WELL_TICKS: u32 = 20;
 /// The cap on the rejoin penalty, in detector ticks, so that an agent that was away for a day is
 /// not kept out for another one.
@@ -11,9 +12,9 @@ const SICK_TICKS_MAX: u32 = 60;
 /// How many healthy detector ticks one unhealthy tick cancels. If it cancelled all, an agent could
 /// never rejoin in a network that loses one probe in five.
 const RELAPSE_TICKS: u32 = 2;
-/// Consecutive detector ticks without any probe answer after which an agent counts as cut off
-/// rather than flapping, and may rejoin without waiting: a minute, longer than the faults in
-/// Rapid's and Lifeguard's measurements.
+/// The number of consecutive failure detector ticks without a probe reply after which an agent
+/// counts as partitioned rather than flapping, and may rejoin at once. This is a minute, longer
+/// than the faults in the Rapid and Lifeguard papers.
 pub(super) const CUT_OFF_TICKS: u32 = 120;
 /// Consecutive detector ticks with mostly unanswered probes before the rejoin penalty grows. Packet
 /// loss causes shorter runs so often that a wrongly removed agent would never rejoin.
@@ -24,7 +25,7 @@ const FAST_REJOIN_TICKS: u32 = 2;
 
 /// The fixed-point value of a probe loss rate of 100 %.
 const LOSS_ONE: i32 = 1 << 12;
-/// Probes over which the loss is smoothed.
+/// The number of probes over which the moving average of the probe loss rate is taken.
 const LOSS_MEMORY: i32 = 8;
 /// The suspicion score weights of a missed and an answered probe, at loss rates of 10 % to 70 %:
 /// 100 ln(0.85 / loss) and 100 ln((1 - loss) / 0.15).
@@ -49,8 +50,8 @@ pub(crate) struct Health {
     unanswered: u8,
     /// Whether the region removed this agent in its current incarnation.
     is_removed: bool,
-    /// Smoothed share of unanswered probes of agents that are not under suspicion, in parts of
-    /// [`LOSS_ONE`].
+    /// The moving average of the loss rate of probes to unsuspected agents, in fixed point where
+    /// [`LOSS_ONE`] is 100 %.
     smoothed_loss: i32,
 }
 
@@ -81,7 +82,7 @@ impl Health {
         self.smoothed_loss += (target - self.smoothed_loss) / LOSS_MEMORY;
     }
 
-    /// Recent share of unanswered probes of agents that are not under suspicion, in millionths.
+    /// Returns the recent loss rate of probes to unsuspected agents, in parts per million.
     pub(crate) const fn lost_ppm(&self) -> u32 {
         self.smoothed_loss.unsigned_abs() * (1_000_000 / LOSS_ONE.unsigned_abs())
     }
@@ -223,7 +224,8 @@ mod tests {
         assert!(health.may_return(10));
     }
 
-    /// Of 100 removed agents, how many may return within 400 probes if this many in 100 are lost.
+    /// Simulates 100 removed agents at `lost` percent probe loss, and returns how many may rejoin
+    /// within 400 probes.
     fn returns_at_loss(lost: usize) -> usize {
         let returns = |seed: &u64| {
             let (mut health, mut rng) = (after_silence(5), Prng::new(*seed));

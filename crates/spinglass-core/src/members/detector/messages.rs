@@ -20,7 +20,7 @@ use crate::wire::{Malformed, Put, Reader};
 /// assigns an observer.
 pub const ACCUSATIONS_MAX: usize = OBSERVERS_MAX as usize;
 
-/// Prefix of the signed bytes, so that the signature is valid for nothing else.
+/// The domain separation prefix for signatures of failure reports.
 const SIGNING_DOMAIN: &[u8] = b"spinglass accusation 1";
 
 /// An observer's signed statement that it can't reach an agent.
@@ -41,18 +41,18 @@ pub struct Accusation {
 /// removes the agent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Verdict {
-    /// The region of the accused agent.
+    /// The region of the agent that is reported as failed.
     pub zone: ZonePath,
-    /// The key of the accused agent.
+    /// The membership table key of the agent that is reported as failed.
     pub subject: RowKey,
-    /// The incarnation that is accused.
+    /// The incarnation of the agent that is reported as failed.
     pub incarnation: Incarnation,
-    /// The accusations, in ascending order of the observers' keys.
+    /// The signed failure reports, sorted by the reporting agents' keys.
     pub accusations: Vec<Accusation>,
 }
 
 impl Verdict {
-    /// Parses accusations, without checking their signatures.
+    /// Parses signed failure reports (accusations), without checking their signatures.
     ///
     /// # Errors
     /// The body is malformed, or has no accusation or too many.

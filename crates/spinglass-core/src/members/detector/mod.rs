@@ -73,7 +73,8 @@ const WATCH_TICKS: u32 = 8;
 /// probes in a healthy network. At 5 % loss each way, that happens once in 100 times.
 const SUSPICION_SCORE: i32 = 400;
 /// The suspicion score at which an agent is reported as failed: four missed probes in a healthy
-/// network. One observer errs once in exp(8.5) = 5,000 times, and seven must err at once.
+/// network. One observer's false positive rate is then 1 in exp(8.5) = 5,000, and a false removal
+/// needs seven at once.
 const ACCUSE_SCORE: i32 = 850;
 /// The cap on the suspicion score, so that a few probe answers clear any suspect.
 const SCORE_MAX: i32 = 1200;
@@ -88,12 +89,13 @@ const ALONE_SILENCES: u32 = 12;
 /// mass failure. `SURVEY_PAUSE_TICKS` separates such checks.
 const OVERDUE_PROBES: u32 = 8;
 const SURVEY_PAUSE_TICKS: u32 = 8;
-/// Up to this many observers, nearly all must agree on an accusation. They are too few to make up
-/// for each other's errors, so each accuses only after a run of unanswered probes that packet loss
-/// does not explain.
+/// The number of monitoring agents (observers) up to which removing a failed agent needs near
+/// unanimity. So few cannot outvote each other's errors, so each reports a failure only after more
+/// missed probes than packet loss explains.
 const FEW_OBSERVERS: usize = 4;
-/// Maximum difference between the row versions in a verdict's accusations. They were made at about
-/// the same time, but the row's news reaches their observers at different times.
+/// The maximum difference between the versions of a failed agent's table row that a quorum's
+/// failure reports cite. The reports are nearly simultaneous, but row updates reach the reporters
+/// at different times.
 const VERSIONS_APART: u64 = 2;
 /// Minimum detector ticks, since the start or the last removal, before this agent accepts an
 /// unverified notice of its own removal.
@@ -155,7 +157,7 @@ pub(crate) struct Detector {
     next: usize,
     probes: VecDeque<Probe>,
     watched: BTreeMap<RowKey, Watch>,
-    /// The accusations of each accused agent, at most one by each observer.
+    /// The failure reports about each suspected agent, at most one per reporting agent.
     cases: BTreeMap<RowKey, Vec<Standing>>,
     verdicts: BTreeMap<RowKey, Removal>,
     health: Health,
@@ -189,7 +191,8 @@ struct Watch {
     /// [`Health::weights`].
     score: i32,
     silence: Silence,
-    /// Unanswered probes in a row, whether or not others were answered.
+    /// The number of consecutive probes that the suspect has missed, whether or not other agents
+    /// answered theirs.
     unanswered: u32,
     suspicion_sent: bool,
     /// The detector tick in which this agent reported the suspect as failed, if it has.
@@ -240,7 +243,8 @@ impl Detector {
         }
     }
 
-    /// Ends this agent's wait after a removal, if its probes are answered again.
+    /// Lets this agent rejoin without further delay after being removed as failed, if its probes
+    /// are answered again.
     pub(crate) fn rejoin_if_healthy(&mut self, table: &mut Table) {
         self.health.rejoin_if_healthy(table);
     }
@@ -369,8 +373,8 @@ impl Detector {
         self.survey.as_ref().is_some_and(|survey| survey.is_unresponsive(agent))
     }
 
-    /// Returns the table rows to drop without a quorum: agents accused for `rounds` rounds or with
-    /// no other observer left, and small zones that do not answer.
+    /// Returns the membership rows to remove without a quorum of failure reports: agents reported
+    /// for `rounds` rounds or with no other monitor left, and small unresponsive zones.
     pub(crate) fn lost(&mut self, rounds: u32, table: &Table) -> Vec<RowKey> {
         let patience = rounds.saturating_mul(REGULAR_TICKS);
         let is_lost = |(subject, watch): &(&RowKey, &Watch)| {
@@ -390,8 +394,8 @@ impl Detector {
         lost
     }
 
-    /// Whether all other observers of a subject accuse it, too, or are silent themselves. Then
-    /// there may never be a quorum.
+    /// Whether every other agent that monitors `subject` has already reported it as failed or is
+    /// unresponsive itself, so that a quorum may never form.
     fn nobody_else_could_accuse(&self, subject: RowKey, table: &Table) -> bool {
         let accuses = |observer: &RowKey| {
             let case = self.cases.get(&subject).into_iter().flatten();
@@ -405,13 +409,13 @@ impl Detector {
         others.into_iter().all(|observer| accuses(observer) || is_silent(observer))
     }
 
-    /// Agents that this one observes and that do not answer it: each may be dead.
+    /// Returns the agents that this one monitors and that are not answering its probes.
     pub(crate) fn doubted(&self) -> impl Iterator<Item = RowKey> {
         let is_suspected = |(_, watch): &(&RowKey, &Watch)| watch.score >= SUSPICION_SCORE;
         self.watched.iter().filter(is_suspected).map(|(subject, _)| *subject)
     }
 
-    /// The unresponsive agents whose silence no packet loss explains.
+    /// Returns the monitored agents that have missed more probes than packet loss can explain.
     pub(crate) fn silent(&self) -> impl Iterator<Item = RowKey> {
         let silent = self.watched.iter().filter(|(_, watch)| watch.silence.proves(0));
         silent.map(|(subject, _)| *subject)
@@ -427,7 +431,8 @@ impl Detector {
         self.outlook.on_heard();
     }
 
-    /// Whether this agent knows of others, but has received nothing from them for a long time.
+    /// Whether this agent appears to be isolated: it knows other agents, but has received nothing
+    /// from them for a long time.
     pub(crate) const fn is_cut_off(&self) -> bool {
         self.outlook.is_cut_off()
     }
@@ -468,8 +473,8 @@ impl Detector {
         }
     }
 
-    /// Whether this agent has seen enough to accuse a subject, given how many other observers it
-    /// has.
+    /// Whether there is enough evidence to report a suspect as failed, given how many other agents
+    /// monitor it.
     fn is_sure(&self, subject: RowKey, cx: &DetectorCx<'_>) -> bool {
         let is_run = self.watched.get(&subject).is_some_and(|watch| watch.silence.is_no_chance());
         let observers = || rings::observers(subject, keys(cx.table), self.config.observers);
@@ -520,7 +525,7 @@ impl Detector {
 
     // --- messages from others
 
-    /// The addresses of this agent's observers.
+    /// Returns the addresses of the agents that monitor this one for failure.
     pub(crate) fn own_observers(&self, table: &Table) -> Vec<SocketAddr> {
         if self.config.probe_timeout.is_zero() {
             return Vec::new();
@@ -528,8 +533,8 @@ impl Detector {
         self.other_observers(self.own, table)
     }
 
-    /// Takes a suspect's acknowledgment of data in place of its answer to an open probe. A link
-    /// that the data fills may lose many probes in a row.
+    /// Counts a suspect's data acknowledgment as the reply to its outstanding probe, since a
+    /// saturated link may lose many probes in a row.
     pub(crate) fn on_acknowledgment(&mut self, from: RowKey, table: &mut Table) {
         let is_open = |it: &&Probe| {
             it.to == from && it.under_suspicion && !it.answered && it.tick >= self.tick
@@ -631,9 +636,9 @@ impl Detector {
         Ok(())
     }
 
-    /// Accepts an unverified notice that the region removed this agent: its sender rejects this
-    /// agent's rows anyway, and across a partition the observers may have differed. A false notice
-    /// costs only an occasional new incarnation.
+    /// Accepts, without verification, a notice that this agent was removed as failed. The sender
+    /// rejects this agent's updates anyway, and different agents may have monitored it across a
+    /// partition. A false notice costs only an occasional rejoin in a new incarnation.
     fn on_own_verdict(&mut self, table: &mut Table) {
         let is_early = self.tick.saturating_sub(self.removed_at) < TTL_TICKS;
         if !self.health.is_removed() && !is_early {
@@ -648,8 +653,8 @@ impl Detector {
         self.verdicts.contains_key(&agent) && table.agent(agent).is_none()
     }
 
-    /// Sends a removed agent the verdict that removed it, when it behaves as if it were still in
-    /// the region.
+    /// Notifies an agent that it was removed as failed, by sending it the signed failure reports,
+    /// when it still acts as a member of the region.
     pub(crate) fn on_sign_of(&self, agent: RowKey, to: SocketAddr, cx: &mut DetectorCx<'_>) {
         if let Some(removal) = self.verdicts.get(&agent)
             && cx.table.agent(agent).is_none()
@@ -658,9 +663,9 @@ impl Detector {
         }
     }
 
-    /// Sends removal verdicts to a peer whose row listing still has removed agents. An agent still
-    /// listed long after its removal was cut off and might not make contact soon, so it gets its
-    /// verdict too. Not sooner: it must first notice its own trouble.
+    /// Sends proofs of removal to a peer that still lists failed agents as members. An agent still
+    /// listed long after its removal was partitioned and may not make contact soon, so it is
+    /// notified too. The delay lets it first detect its own connectivity problem.
     pub(crate) fn on_inventory(
         &mut self,
         to: SocketAddr,
@@ -719,7 +724,8 @@ impl Detector {
         others.filter_map(|observer| table.address_of(observer)).collect()
     }
 
-    /// Removes an agent that a quorum of its observers accuses.
+    /// Removes an agent from the membership once a quorum of the agents that monitor it has
+    /// reported it as failed.
     fn decide(&mut self, subject: RowKey, cx: &mut DetectorCx<'_>) {
         let Some(held) = cx.table.agent(subject).map(|row| row.version()) else { return };
         let Some(case) = self.cases.get(&subject) else { return };
@@ -751,8 +757,9 @@ impl Detector {
         self.show(verdict, cx);
     }
 
-    /// Sends a removal verdict to the next agent by key and a few random ones. Random choice alone
-    /// would miss one agent in fifty, which would use the dead one until its next gossip.
+    /// Gossips the proof of a failed agent's removal to the next agent in key order and a few
+    /// random ones. Random choice alone would miss one agent in fifty, which would keep using the
+    /// failed agent until its next gossip exchange.
     fn show(&mut self, verdict: Verdict, cx: &mut DetectorCx<'_>) {
         let frame = [Frame::Accusations(verdict)];
         let others: Vec<RowKey> = keys(cx.table).filter(|agent| *agent != self.own).collect();

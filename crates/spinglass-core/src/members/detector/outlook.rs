@@ -38,32 +38,35 @@ const QUIET_TICKS: u32 = 3;
 /// Number of sibling zones that a zone's representative probes, at each level at which it
 /// represents a zone.
 const NEIGHBOURS: usize = 2;
-/// Unanswered probes of a zone after which others are notified.
+/// The number of unanswered probes to a zone after which other agents are notified that it is
+/// suspected.
 const SUSPICION_SILENCES: u32 = 2;
 /// Unanswered probes after which a zone is dropped if another agent suspects it, too.
 const DROP_SILENCES: u32 = 8;
 /// Unanswered probes after which a suspected zone is dropped if its row lists contact addresses for
 /// only some of its agents.
 const LARGER_DROP_SILENCES: u32 = 25;
-/// Rounds without a new row after which a zone is dropped even if no other agent suspects it. A
-/// zone issues a row every ten rounds, and gossip needs some more to bring it.
+/// The number of gossip rounds without an update after which a suspected zone is removed even if no
+/// other agent suspects it. A zone refreshes its row every ten rounds, and propagation takes a few
+/// more.
 const ALONE_ROUNDS: u32 = 12;
-/// How often one zone may be dropped within [`DROPS_TICKS`] without an answer in between.
+/// The maximum number of times that one zone may be removed as failed within [`DROPS_TICKS`],
+/// unless it answers a probe in between.
 const DROPS_MAX: u32 = 2;
 /// Detector ticks after which the count of how often a zone was dropped is reset.
 const DROPS_TICKS: u32 = 1200;
 /// Maximum number of zones under suspicion.
 const WATCHED_MAX: usize = 64;
-/// Maximum number of other agents remembered that suspect a zone.
+/// The maximum number of peers that are remembered as also suspecting a zone of having failed.
 const SUSPECTERS_MAX: usize = 4;
-/// Maximum number of dropped agents' addresses that are probed.
+/// The maximum number of removed agents' addresses that are still probed in case they return.
 const MISSED_MAX: usize = 64;
 /// Detector ticks for which a dropped agent's address is still probed, in case it returns.
 const MISSED_TICKS: u32 = 1200;
 /// Detector ticks for which a late answer to a probe is still accepted.
 const LATE_TICKS: u32 = 20;
-/// The logarithm, in hundredths, of how much likelier a dead agent must be to leave a run of probes
-/// unanswered than a healthy one: exp(18) is 65 million.
+/// The log-likelihood ratio, in hundredths, at which consecutive missed probes are attributed to
+/// failure rather than packet loss: odds of exp(18), or 65 million to one.
 const SILENCE_SCORE: u32 = 1800;
 /// The log-likelihood score, in hundredths, that a run of missed probes needs when another agent
 /// must confirm the failure: exp(10) is 22,000.
@@ -71,7 +74,7 @@ const RUN_SCORE: u32 = 1000;
 /// The score that a missed probe adds at loss rates of 10 % to 70 %: 100 ln(1 / loss).
 const SILENCE_WEIGHTS: [u32; 7] = [230, 161, 120, 92, 69, 51, 36];
 
-/// Probes in a row without an answer while others were answered.
+/// Tracks the consecutive probes that one target missed while other targets answered.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Silence {
     /// The number of consecutive unanswered probes.
@@ -102,16 +105,18 @@ impl Silence {
     }
 }
 
-/// A zone under suspicion.
+/// The failure detector's state for a zone that is suspected of having failed.
 #[derive(Debug, Default)]
 struct Suspected {
     silence: Silence,
     is_notified: bool,
-    /// Other agents that suspect the zone, and whether each was notified that this agent does, too.
+    /// The peers that also suspect the zone of having failed, each with whether it was notified of
+    /// this agent's suspicion.
     suspecters: Vec<(SocketAddr, bool)>,
 }
 
-/// A probe of a zone's contact, of an agent that was dropped, or of any agent.
+/// A liveness probe outside regular monitoring: to another zone, to a removed agent, or to any
+/// agent as a connectivity test.
 #[derive(Debug)]
 struct Probe {
     number: u64,
@@ -135,7 +140,7 @@ pub(super) struct Outlook {
     /// Addresses of agents that this agent dropped without a quorum, each with the tick of the
     /// drop.
     missed: VecDeque<(SocketAddr, u32)>,
-    /// When a zone was first dropped, and how often in all.
+    /// For each zone removed as failed, the time of its first removal and the number of removals.
     drops: BTreeMap<RowKey, (u32, u32)>,
     rng: Prng,
 }
@@ -160,7 +165,8 @@ impl Outlook {
         (self.has_heard, self.quiet, self.is_cut_off) = (true, 0, false);
     }
 
-    /// Whether this agent knows of others, but has received nothing from them for a long time.
+    /// Whether this agent appears to be isolated: it knows other agents, but has received nothing
+    /// from them for a long time.
     pub(super) const fn is_cut_off(&self) -> bool {
         self.is_cut_off
     }
@@ -208,8 +214,8 @@ impl Outlook {
         self.probes.iter().any(|probe| probe.tick == self.tick && probe.answered)
     }
 
-    /// Forgets all probes: after a pause of its own, this agent can't know whether others were
-    /// silent.
+    /// Discards outstanding probes after this process was paused, since missing replies then say
+    /// nothing about their targets.
     pub(super) fn on_slept(&mut self) {
         self.probes.clear();
     }
@@ -323,7 +329,7 @@ impl Outlook {
         lost
     }
 
-    /// Probes these addresses from now on, until they answer.
+    /// Starts probing the addresses of removed agents, until they answer.
     pub(super) fn miss(&mut self, contacts: &[SocketAddr]) {
         self.missed.retain(|(missed, _)| !contacts.contains(missed));
         self.missed.extend(contacts.iter().map(|contact| (*contact, self.tick)));

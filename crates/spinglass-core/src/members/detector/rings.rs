@@ -9,15 +9,16 @@ use alloc::vec::Vec;
 
 use crate::table::RowKey;
 
-/// The removal quorum: the tenths of the observer rings in which an agent must be accused. A
-/// quarter of the region may be down without much delay, and a fifth may lie without causing a
-/// removal: 1 agent in 1,000 then has 7 lying observers.
+/// The quorum for removing a failed agent, in tenths of the hash rings, each of which assigns it
+/// one observer. It tolerates a quarter of the region being down without much delay. It also
+/// tolerates a fifth sending false reports: only 1 agent in 1,000 then has 7 lying observers.
 ///
 /// Rings count, not observers: the number of observers differs between agents that have learned of
 /// different deaths, while a live observer keeps its rings when others go.
 const QUORUM_TENTHS: usize = 7;
 
-/// The distinct observers of `subject` among `agents`, itself left out.
+/// Returns the distinct agents among `agents` that monitor `subject` for failure, excluding
+/// `subject` itself.
 pub(crate) fn observers(
     subject: RowKey,
     agents: impl Iterator<Item = RowKey>,
@@ -26,7 +27,7 @@ pub(crate) fn observers(
     distinct(successors(subject, agents, rings))
 }
 
-/// The distinct agents that `observer` observes.
+/// Returns the distinct agents that `observer` monitors for failure.
 pub(crate) fn subjects(
     observer: RowKey,
     agents: impl Iterator<Item = RowKey>,
@@ -35,7 +36,8 @@ pub(crate) fn subjects(
     distinct(nearest(observer, agents, rings, |agent, observer| observer.wrapping_sub(agent)))
 }
 
-/// Whether these accusers are a quorum of an agent's observers: more than one, in enough rings.
+/// Whether the agents that report a failure form a quorum: there must be more than one, and they
+/// must monitor the suspect in enough hash rings.
 pub(crate) fn is_quorum(
     subject: RowKey,
     accusers: &[RowKey],
@@ -53,12 +55,12 @@ pub(crate) fn is_quorum(
     !is_one && rings_accusing * 10 >= rings as usize * QUORUM_TENTHS
 }
 
-/// The observer of `subject` in each ring.
+/// Returns, for each hash ring, the agent assigned to monitor `subject`.
 fn successors(subject: RowKey, agents: impl Iterator<Item = RowKey>, rings: u32) -> Vec<RowKey> {
     nearest(subject, agents, rings, |agent, subject| agent.wrapping_sub(subject))
 }
 
-/// In each ring the agent nearest to `from`, by a distance along the ring.
+/// Returns, for each hash ring, the other agent that is nearest to `from` according to `distance`.
 fn nearest(
     from: RowKey,
     agents: impl Iterator<Item = RowKey>,

@@ -40,18 +40,19 @@ const FAST_TICKS: u32 = 40;
 const EXTEND_TICKS: u32 = 8;
 /// Number of responsive agents that are asked in each round to check for mass failure too.
 const NOTIFIED: usize = 3;
-/// Unanswered probes after which an agent is no longer reported to newcomers.
+/// The number of missed probes after which an agent counts as unresponsive, and is no longer listed
+/// to joining members.
 const UNRESPONSIVE_PROBES: u32 = 6;
-/// Unanswered probes after which a dropped agent is dropped again. Gossip may bring back a later
-/// row of it, which it issued just before it failed.
+/// The number of missed probes after which a failed agent is removed again if it reappears. Gossip
+/// may reintroduce it through an update that it published just before failing.
 const RETURN_PROBES: u32 = 4;
-/// How many other agents must have dropped a suspect before this one does, outside a mass failure.
-/// One or two may only have broken links to it, like this one.
+/// The number of peers that must have removed a suspect before this agent does too, outside a mass
+/// failure. With only one or two, the cause may be broken links to the suspect.
 const REPORTERS: usize = 3;
 
 #[derive(Debug)]
 pub(super) struct Survey {
-    /// The agents that have not answered.
+    /// The agents that have not answered the probes of the check for mass failure.
     suspects: BTreeMap<RowKey, Suspect>,
     /// Whether the whole region is checked for mass failure, rather than only agents that others
     /// have dropped.
@@ -86,8 +87,8 @@ struct Suspect {
 }
 
 impl Survey {
-    /// Creates a failure check without suspects. Until it is widened, it probes only agents that
-    /// others have dropped.
+    /// Creates an empty check for failed agents. It probes only agents that peers have removed,
+    /// until it is extended to the whole region.
     pub(super) fn new(rng: &mut Prng) -> Box<Self> {
         Box::new(Self {
             suspects: BTreeMap::new(),
@@ -102,7 +103,7 @@ impl Survey {
         })
     }
 
-    /// Begins to probe a sample of the region.
+    /// Starts probing a random sample of the region's agents to detect a mass failure.
     pub(super) fn widen(&mut self, table: &Table, rng: &mut Prng) {
         let mut others: Vec<RowKey> = keys(table).filter(|key| *key != table.own().0).collect();
         for _ in 0..SAMPLE.min(others.len()) {

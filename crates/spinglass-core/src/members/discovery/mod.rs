@@ -31,8 +31,8 @@ use crate::rng::Prng;
 pub use seeds::SEEDS_MAX;
 pub(crate) use seeds::Seeds;
 
-/// Discovery intervals without an announcement after which an agent always sends one: 20 seconds,
-/// the paper's bound.
+/// The number of discovery intervals without any announcement after which an agent always announces
+/// itself: 20 seconds, as in van Renesse et al., Middleware 1998.
 const TURNS_MAX: u64 = 20;
 /// The initial count of silent discovery intervals, so that a new agent announces itself within
 /// some three seconds, unless it receives an announcement first.
@@ -86,9 +86,9 @@ impl Discovery {
     }
 }
 
-/// The exponent for which announcements are 10 s apart on average. Computed as in the paper, it is
-/// 4.8 for 10 agents, 7.5 for 100, 10.4 for 1,000 and 13.4 for 10,000; this is the nearest line
-/// through these.
+/// Returns the exponent of the announcement probability that makes `population` agents send one
+/// announcement every 10 s on average. It is a linear fit to values computed as in van Renesse et
+/// al.: 4.8 for 10 agents, 7.5 for 100, 10.4 for 1,000 and 13.4 for 10,000.
 fn exponent(population: u64) -> u32 {
     let doublings = population.max(1).ilog2();
     (EXPONENT_MIN + doublings * 17 / 20).min(EXPONENT_MAX)

@@ -4,8 +4,8 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
-/// Maximum number of addresses that a host adds after the start. When full, the oldest of them is
-/// forgotten; those that an agent started with stay.
+/// The maximum number of seed addresses added at run time. At the limit, the oldest of them is
+/// evicted; seeds configured at startup are kept.
 pub const SEEDS_MAX: usize = 256;
 
 /// The addresses through which to join: those configured at the start, and those added later.

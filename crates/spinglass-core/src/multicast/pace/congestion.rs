@@ -22,15 +22,16 @@ const LAG_ROUNDS: u32 = 10;
 const PARTS: u64 = 8;
 /// The minimum step, in bytes, of the repair request budget during congestion recovery.
 const PART_BYTES_MIN: u64 = 12 << 10;
-/// With more datagrams per packet than this, the overload is a flood. Repairs then arrive at
-/// another port, and may be the only way to get packets.
+/// The ratio of received datagrams to multicast packets above which an overload counts as a flood
+/// rather than congestion. During a flood, repairs arrive at another port and may be the only way
+/// to get packets.
 const DATAGRAMS_PER_PACKET_MAX: u64 = 4;
 
 /// The state of a receiver's recovery after senders overran its socket, during which it limits
 /// repair requests.
 #[derive(Debug, Default)]
 pub(super) struct Congestion {
-    /// Rounds since the last overload, during a recovery.
+    /// Rounds since this receiver was last overloaded; `None` outside congestion recovery.
     calm_rounds: Option<u32>,
     lags: bool,
     /// The start of the last round, and the datagrams and packets received until then.
@@ -38,7 +39,8 @@ pub(super) struct Congestion {
 }
 
 impl Congestion {
-    /// Whether packets have kept the socket from running empty since the last call.
+    /// Returns whether the socket has had a receive backlog ever since the last call, caused by
+    /// multicast packets rather than a flood.
     pub(super) fn measure(&mut self, overload: &Overload, stats: &Stats, now: Instant) -> bool {
         let packets = stats.packets_received + stats.repairs_surplus + stats.spread_surplus;
         let (began, datagrams_before, packets_before) =

@@ -42,7 +42,8 @@ const SLIP_DOUBLINGS: u32 = 2;
 const AGAIN_ROUNDS: u32 = 6;
 /// The percentage of the send rate that remains if most receivers do not answer.
 const RATE_PERCENT_IF_SILENT: u64 = 40;
-/// The percentage of the rate that is left if the forwarders do not answer: their sockets are full.
+/// The percentage of the send rate that remains if the tree's forwarders do not answer flow control
+/// requests, which indicates full sockets.
 const RATE_PERCENT_IF_FULL: u64 = 20;
 /// The percentage of the send rate that remains if under three quarters of the polled receivers
 /// report overload, since the sample may be unrepresentative.
@@ -65,17 +66,17 @@ const LIMIT_RISE_PERCENT_MAX: u64 = 50;
 /// Growth of the send rate per round while no limit is known, in millionths: it doubles every four
 /// rounds.
 const SEARCH: u64 = 189_207;
-/// Maximum increase per round, in bytes per second, while prompt answers let the send rate double.
-/// If it overshoots, the excess of two rounds fits in a few rounds' repairs.
+/// Maximum increase of the send rate per round while it is doubling, in bytes per second. If the
+/// rate overshoots for two rounds, a few rounds of repairs can recover the loss.
 const DOUBLING_BYTES_MAX: u64 = 4 << 20;
 /// Growth of the send rate per round near the estimated capacity, in millionths of that capacity.
 const CREEP: u64 = 10_000;
 /// The percentage of the estimated capacity to which the send rate jumps back once queues have
 /// drained.
 const RECOVERY_PERCENT: u64 = 90;
-/// The percentage of the last known limit that the rate returns to while senders compete along
-/// trees. Members that forward for several of them take less than the median, and need time to
-/// catch up.
+/// The percentage of the estimated capacity to which the send rate returns after a cut, while
+/// several senders compete in multicast trees. Members that forward for several senders have
+/// below-median capacity, and need time to catch up.
 const SHARED_RECOVERY_PERCENT: u64 = 75;
 /// Rounds without a rate cut after which the growth step itself rises by `CREEP_GROWTH_PERCENT` per
 /// round, since the old limit may be gone.
@@ -84,15 +85,17 @@ const CREEP_GROWTH_PERCENT: u64 = 15;
 /// The largest growth of the send rate per round, in millionths, while forwarders are busy and the
 /// rate is below twice the known limit: an overshoot makes most members need repairs.
 const CREEP_MAX: u64 = 40_000;
-/// Fairness bounds, in per cent of all senders' mean rate. Below the first, a sender speeds up by
-/// `EVEN_STEP` per cent a round; for `EVEN_ROUNDS` after a cut, none grows beyond the second.
+/// The lower and upper fairness thresholds for a send rate, in per cent of all senders' mean rate.
+/// A sender below the lower one speeds up by `EVEN_STEP` per cent a round. For `EVEN_ROUNDS` after
+/// a rate cut, no rate grows past the upper one.
 const UNEVEN: (u64, u64) = (95, 110);
 const EVEN_STEP: u64 = 8;
 const EVEN_ROUNDS: u32 = 100;
 /// Bytes per second by which a sender may always exceed the mean rate of all senders, since reports
 /// round the mean down.
 const EVEN_SLACK: u64 = 5 << 10;
-/// Rounds from a change of the rate to answers that show its effect, on a short path.
+/// The feedback delay on a short path: rounds until receivers' reports reflect a change of the send
+/// rate.
 pub(super) const ECHO_ROUNDS: u64 = 2;
 
 /// Age of missing packets, in rounds, above which the send rate does not grow soon after a cut, so
@@ -117,10 +120,10 @@ const FEW_RECEIVERS: usize = 8;
 
 /// A stream above this rate fills a socket of 4 MiB before its sender learns of an overload.
 pub(super) const FAST: u64 = 20 << 20;
-/// Bytes of a fast stream that may be queued at the median receiver while the send rate grows;
-/// `QUEUED_MICROS` limits their delay. At twice as much the rate falls by `EASE` per cent a round.
-/// With 160 KiB, some of 16 processes on two cores fall behind by seconds (`spinglass bench
-/// multicast`).
+/// The largest backlog of a fast stream at the median receiver, in bytes, at which the send rate
+/// still grows; `QUEUED_MICROS` limits its delay. At twice this backlog, the rate falls by `EASE`
+/// per cent a round. A value of 160 KiB left some of 16 processes on two cores seconds behind
+/// (`spinglass bench multicast`).
 const QUEUED_BYTES: u64 = 96 << 10;
 const QUEUED_MICROS: u64 = 3_000;
 const EASE: u64 = 4;
@@ -130,11 +133,11 @@ pub(super) const MILLION: u64 = 1_000_000;
 /// The phases in which a sender's rate grows. Each rate cut leads back to [`Self::Recover`].
 #[derive(Debug, Clone, Copy)]
 enum Phase {
-    /// No limit is known, and the rate grows exponentially.
+    /// The receivers' capacity is unknown, and the send rate grows exponentially.
     Search,
     /// After a cut, the send rate jumps back to this value, just below the known limit.
     Recover(u64),
-    /// The rate grows linearly, by a small part of this limit.
+    /// The send rate grows linearly, in steps that are a small fraction of this capacity estimate.
     Probe(u64),
     /// The send rate has not been cut for a while, so it grows in increasing steps, also past this
     /// former limit.
@@ -147,7 +150,7 @@ pub(super) struct Controller {
     rate: u64,
     floor: u64,
     ceiling: u64,
-    /// The rate that most receivers could last take.
+    /// The latest estimate of the send rate that most receivers can sustain.
     known: Option<u64>,
     /// The round in which the send rate was last cut.
     fell: Option<u32>,
@@ -155,17 +158,18 @@ pub(super) struct Controller {
     slips: u32,
     /// The send rate's current growth per round near the known limit, in millionths.
     creep: u64,
-    /// Rounds of late in which half of the members that forward the packets did not keep up.
+    /// The number of recent rounds in which half of this sender's forwarders were overloaded.
     suspicions: u32,
 }
 
-/// The state of the sender in a round.
+/// The rate controller's inputs for one round: its number, whether the sender was rate-limited, and
+/// the feedback delay.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Round {
     pub(super) number: u32,
     /// Whether the rate limit, rather than the application, limited sending in this round.
     pub(super) is_held: bool,
-    /// Rounds from a change of the rate to answers that show its effect.
+    /// The feedback delay: rounds until receivers' reports reflect a change of the send rate.
     pub(super) echo: u64,
 }
 
@@ -247,8 +251,8 @@ impl Controller {
             && self.is_calm_for(SETTLE_ROUNDS, round)
     }
 
-    /// Lowers the rate of packets that no window limits, if most receivers lose some and cannot
-    /// repair them in time. Random loss leaves room for repairs. Returns whether the rate fell.
+    /// Cuts the send rate of traffic without congestion windows if most receivers lose packets and
+    /// cannot repair them in time, which rules out random loss. Returns whether it cut the rate.
     pub(super) fn follow_loss(&mut self, votes: &Votes, round: Round) -> bool {
         let is_full = votes.lost >= LOST_BELOW
             && u64::from(votes.behind) >= round.echo
@@ -292,7 +296,7 @@ impl Controller {
         are_fed || self.suspicions > SUSPICION_ROUNDS
     }
 
-    /// Lowers the rate by so many per cent.
+    /// Lowers the send rate by `percent` per cent.
     fn fall_by(&mut self, percent: u64, round: u32) {
         self.set(self.rate / 100 * (100 - percent));
         (self.fell, self.creep) = (Some(round), CREEP);
@@ -349,9 +353,8 @@ impl Controller {
         LEVEL_PERCENT_AFTER_FALL.saturating_sub(over.saturating_mul(3) / 2).max(LEVEL_PERCENT_MIN)
     }
 
-    /// Corrects a step of growth from the rate `before` by the mean rate of all senders: a sender
-    /// below it grows faster, and one above it waits for the others while the group is at its
-    /// limit.
+    /// Adjusts an increase of the send rate from `before` for fairness. A sender below all senders'
+    /// `mean` rate speeds up more, and one above it stops growing for a while after a rate cut.
     fn keep_even(&mut self, before: u64, mean: u64, round: u32) {
         let (least, most) = (mean / 100 * UNEVEN.0, mean / 100 * UNEVEN.1);
         let most = most.max(mean + EVEN_SLACK);
@@ -408,7 +411,8 @@ impl Votes {
             || self.are_starved()
     }
 
-    /// Whether the sender itself feeds a few receivers. Only it can repair what most of them lack.
+    /// Whether the sender serves a few receivers directly, without forwarders. Then only the sender
+    /// can repair a packet that most of them lack.
     pub(super) const fn are_direct(&self) -> bool {
         self.fed.0 == 0 && self.sample_size <= FEW_RECEIVERS
     }
@@ -425,7 +429,8 @@ impl Votes {
         is_felt && received * 2 > fed && overloaded * 4 >= received * 3
     }
 
-    /// Whether half of those that forward packets keep up.
+    /// Whether at least half of the forwarders have reported and at most half of those are
+    /// overloaded, weighted by the members that they serve.
     const fn are_fed(&self) -> bool {
         let (fed, received, overloaded) = self.fed;
         received * 2 >= fed && overloaded * 2 <= received
@@ -437,13 +442,14 @@ impl Votes {
         self.sample_size < SAMPLE_SIZE || self.agree() || self.are_starved()
     }
 
-    /// Whether three quarters of the members answer at once, also all that forward packets, and
-    /// most lack nothing.
+    /// Whether the receivers have spare capacity: three quarters of them and all forwarders answer
+    /// promptly, and most lack no packets.
     pub(super) const fn are_idle(&self) -> bool {
         self.prompt * 4 >= self.received * 3 && !self.is_feeder_busy && self.behind == 0
     }
 
-    /// Whether enough members have voted, and at least half of them keep up.
+    /// Whether enough receivers have sent flow control reports, and at most half of them are
+    /// overloaded.
     pub(super) fn are_calm(&self) -> bool {
         self.received >= VOTES_MIN.min(self.sample_size / 2 + 1)
             && self.overloaded * 2 <= self.received

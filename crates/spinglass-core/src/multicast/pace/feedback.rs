@@ -75,7 +75,7 @@ struct Question {
     rate: u64,
     /// Whether the receiver answered the liveness probe sent with the flow control request.
     is_alive: bool,
-    /// Whether the question has waited for so long that it counts as unanswered.
+    /// Whether the flow control request has timed out.
     is_late: bool,
 }
 
@@ -89,11 +89,12 @@ struct Vote {
     rate: u64,
     /// The rate that the receiver can sustain, in bytes per second: see [`Votes::level`].
     level: u64,
-    /// If the member keeps up: the mean rate of the senders that it receives from, or 0.
+    /// The mean rate of all senders, as reported by a receiver that is not overloaded, or else 0.
     mean: u64,
     lost: u8,
     behind: u8,
-    /// Whether the answer came within [`PROMPT`].
+    /// Whether the flow control reply arrived within [`PROMPT`], which shows that no queue has
+    /// built up.
     is_prompt: bool,
     /// The estimated queueing delay: how far the answer's round trip exceeded the receiver's
     /// minimum, allowing a quarter for jitter.
@@ -123,8 +124,8 @@ pub(super) struct Votes {
     pub(super) queued: Duration,
     /// The number of receivers that could have reported, at most [`SAMPLE_SIZE`].
     pub(super) sample_size: usize,
-    /// The median of the rates that members could take, in bytes per second: [`SILENT`] if it is
-    /// unknown, and `u64::MAX` if they keep up.
+    /// The median rate that receivers can sustain, in bytes per second: [`SILENT`] if it is
+    /// unknown, and `u64::MAX` if they are not overloaded.
     pub(super) level: u64,
     /// The mean rate of all backlogged senders in bytes per second, as the median non-overloaded
     /// receiver reports it; 0 if no other sender competes.
@@ -184,7 +185,8 @@ impl Feedback {
         self.feeders.iter().filter(|_| are_most).map(|feeder| feeder.address).collect()
     }
 
-    /// Number of members that take the sender's packets; `None` if it has published nothing.
+    /// Returns the number of subscribers to this sender's packets; `None` if it has published
+    /// nothing.
     pub(super) fn subscribers(&self) -> Option<usize> {
         self.subscribers.map(|(subscribers, _)| subscribers)
     }
@@ -200,7 +202,7 @@ impl Feedback {
         }
     }
 
-    /// Notes which members forward the packets.
+    /// Records the members that forward this sender's packets in its multicast tree.
     pub(super) fn note_feeders(&mut self, feeders: Vec<Feeder>) {
         self.feeders = feeders;
     }
@@ -278,7 +280,8 @@ impl Feedback {
         true
     }
 
-    /// Notes that a probe with this number was answered.
+    /// Records that a receiver answered the liveness probe sent with the flow control request
+    /// `mark`.
     pub(super) fn on_probe_answer(&mut self, from: SocketAddr, mark: u64) {
         let asked = self.questions.iter_mut().find(|it| (it.mark, it.to) == (mark, from));
         asked.into_iter().for_each(|question| question.is_alive = true);

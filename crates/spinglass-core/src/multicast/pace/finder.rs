@@ -22,10 +22,11 @@ const ASKS_MAX: u64 = 16;
 const BYTES_PER_POLL: u64 = 128 << 10;
 /// Age in rounds of a missing packet above which repairs do not keep up with a fast stream.
 const BEHIND_MAX: u8 = 1;
-/// An overload is mild if the answer that reports it takes no longer than this.
+/// The longest delay of a flow control reply at which the overload that it reports counts as mild.
 const MILD_DELAY: Duration = Duration::from_millis(30);
-/// The longest delay of a mild overload while windows limit several senders. Each has its own bytes
-/// in flight, so receivers' sockets never run empty, but neither do they fill up.
+/// The longest reply delay at which a receiver's overload counts as mild while congestion windows
+/// limit several senders. Each sender has its own bytes in flight, so receivers' sockets never
+/// drain, but do not overflow either.
 const SHARED_MILD_DELAY: Duration = Duration::from_millis(300);
 /// Rounds after packet loss at most receivers in which their socket buffers count as too small for
 /// the in-flight data of several senders.
@@ -67,10 +68,12 @@ pub(super) struct Finder {
     /// would undo this sender's growth while faster senders keep its socket busy.
     shared_with: u64,
     lossy_rounds: u32,
-    /// Whether there is at most one receiver, or most do not support flow control. The send rate is
-    /// then at least `unguided`, unless the single receiver reports overload.
+    /// Whether receiver feedback is too sparse to set the send rate: there is at most one receiver,
+    /// or most do not support flow control. The rate is then at least the configured fallback,
+    /// unless the single receiver reports overload.
     is_free: bool,
-    /// The rate at the time when `is_free` was last set.
+    /// The send rate saved when the sender last switched to sending without receiver feedback
+    /// (`is_free`).
     bound: u64,
     /// Bytes published in this round; `lately` approximates the total of the last ten rounds.
     published: u64,
@@ -107,7 +110,7 @@ struct Polls {
     are_off: bool,
 }
 
-/// The configured rates, in bytes per second.
+/// The configured maximum and fallback send rates, in bytes per second.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Rates {
     /// The configured maximum send rate.
@@ -123,13 +126,13 @@ pub(super) struct Pulse {
     pub(super) now: Instant,
     pub(super) round: u32,
     pub(super) interval: Duration,
-    /// The round trip to all but the farthest members.
+    /// An upper bound on the round-trip time to all but the most distant members.
     pub(super) rtt: Duration,
-    /// Whether the packets pass congestion windows, as those of IP multicast do not.
+    /// Whether congestion windows limit this sender's packets. They do not apply to IP multicast.
     pub(super) has_windows: bool,
     /// Whether the sender itself keeps up with what it receives.
     pub(super) is_calm: bool,
-    /// Bytes of repairs that members send per second.
+    /// A member's budget for sending repairs, in bytes per second.
     pub(super) repair_bytes: u64,
     /// The factor by which the sender's bursts are larger than usual.
     pub(super) stretch: u32,
@@ -140,7 +143,7 @@ pub(super) struct Pulse {
 pub(super) struct Outcome {
     /// The summary of receiver reports on which the round's rate decision is based.
     pub(super) votes: Votes,
-    /// Whether the rate fell.
+    /// Whether the send rate was lowered in this round.
     pub(super) fell: bool,
     /// Whether a rate cut discarded the earlier receiver reports. Receivers asked now would still
     /// describe the old rate.
@@ -198,7 +201,7 @@ impl Finder {
         self.lately / 10
     }
 
-    /// Counts bytes published.
+    /// Adds `bytes` to the published volume that flow control tracks.
     pub(super) const fn publish(&mut self, bytes: usize) {
         self.published += bytes as u64;
         self.polls.published += bytes as u64;
@@ -244,7 +247,8 @@ impl Finder {
         self.held_rounds > 0 || self.was_blocked()
     }
 
-    /// Whether the rate is still near the initial one, which no receiver has confirmed.
+    /// Whether the send rate is still near its initial value, which no receiver has confirmed as
+    /// sustainable.
     pub(super) const fn is_starting(&self) -> bool {
         !self.is_free && self.controller.may_search() && self.rate() < 2 * START
     }
@@ -255,7 +259,8 @@ impl Finder {
         self.controller.may_search() && self.rate() < FAST
     }
 
-    /// Notes the rate that most paths have delivered, and how many `senders` are busy.
+    /// Records this sender's portion of the acknowledged delivery rate of most paths, divided among
+    /// `senders` busy senders.
     pub(super) fn on_delivery_rate(&mut self, rate: Option<u64>, senders: u64) {
         (self.delivered, self.has_competitors) = (rate.unwrap_or(0) / senders, senders > 1);
     }

@@ -18,9 +18,11 @@ use crate::id::MemberId;
 const ROUNDS: usize = 2;
 /// Rounds for which the demand stated in a sender's flow control request stays valid.
 const ASKED_ROUNDS: u32 = 50;
-/// Rounds for which the sender counts in the mean of all senders' rates.
+/// Rounds after a backlogged sender's flow control request for which it counts towards the mean
+/// rate of all senders.
 const EAGER_ROUNDS: u32 = 20;
-/// Senders measured at once. When full, the one seen least recently is forgotten.
+/// Maximum number of senders whose traffic a receiver measures. When full, the one seen least
+/// recently is forgotten.
 const SENDERS_MAX: usize = 64;
 /// Minimum number of recently expected packets of a sender before a loss rate is reported to it.
 const EXPECTED_MIN: u32 = 16;
@@ -33,13 +35,14 @@ pub(super) struct Intake {
     rounds: usize,
     /// The round in which a flow control request last arrived.
     asked: u32,
-    /// Bytes of all new packets: in this round, and in those before.
+    /// Bytes of new packets received from all senders, for the current round and each of the last
+    /// few.
     taken: [u64; ROUNDS + 1],
     senders: BTreeMap<MemberId, Inflow>,
     pub(super) congestion: Congestion,
 }
 
-/// The traffic of one sender.
+/// A receiver's byte and loss counters for the packets of one sender.
 #[derive(Debug, Default)]
 struct Inflow {
     taken: [u64; ROUNDS + 1],
@@ -47,7 +50,7 @@ struct Inflow {
     /// initial multicast lost.
     expected: u32,
     missed: u32,
-    /// The round in which a packet last came.
+    /// The last round in which a packet arrived from this sender.
     last_seen: u32,
     /// The round of the sender's last flow control request, its stated rate in bytes per second,
     /// and whether it wants more.
@@ -57,11 +60,13 @@ struct Inflow {
 /// The changes to the loss counters caused by the arrival of one new packet.
 #[derive(Debug, Clone, Copy)]
 pub(in crate::multicast) struct Arrival {
-    /// Packets between the newest one known and this one, itself included.
+    /// The number of packets expected after the stream's previously newest packet, up to and
+    /// including the one that arrived.
     pub(in crate::multicast) expected: u64,
-    /// The expected packets that did not come by dissemination so far.
+    /// The number of expected packets that the initial multicast has not delivered so far.
     pub(in crate::multicast) missed: u64,
-    /// Whether the packet was counted as missed before, and came by dissemination after all.
+    /// Whether the packet was already counted as lost, but then arrived late by the initial
+    /// multicast.
     pub(in crate::multicast) is_late: bool,
 }
 

@@ -2,7 +2,7 @@
 
 /// The percentage of members' per-round repair budget that steady packet loss may use.
 const REPAIRS_PERCENT: u64 = 70;
-/// The rounds over which the loss is averaged.
+/// The number of rounds over which the long-term packet loss rate is averaged.
 const LONG_ROUNDS: u32 = 16;
 const SHORT_ROUNDS: u32 = 4;
 
@@ -27,7 +27,8 @@ impl Loss {
         repairable(repair_bytes, self.long)
     }
 
-    /// The rate up to which a sender may speed up.
+    /// Returns the highest send rate whose recent losses fit in a repair budget of `repair_bytes`
+    /// per second. A sender does not speed up beyond it.
     pub(super) fn growth_limit(&self, repair_bytes: u64) -> u64 {
         repairable(repair_bytes, self.short)
     }

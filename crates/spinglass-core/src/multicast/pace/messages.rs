@@ -18,9 +18,9 @@ const ZEROS: [u8; 2] = [0; 2];
 /// A flow control request, in which a sender asks one of its receivers whether it keeps up.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct PaceAsk {
-    /// A random number, which the answer repeats.
+    /// The random id of the flow control request, which the reply echoes.
     pub mark: u64,
-    /// The rate at which the asker may publish now, in KiB/s.
+    /// The requesting sender's current rate limit, in KiB/s.
     pub rate: u32,
     /// Whether the sender would publish more at a higher rate limit.
     pub wants_more: bool,

@@ -57,16 +57,17 @@ use crate::wire::frame::types::Frame;
 /// Maximum number of flow control requests that a member answers per round: as many as there are
 /// busy senders in a group that shares two processors.
 const REPORTS_PER_ROUND: u32 = 64;
-/// How long published messages may wait at the present rate. The wait is a part of their latency,
-/// but a busy host needs some milliseconds to wake up the application for more.
+/// The send queue's capacity, as sending time at the current rate. Queueing adds latency, but a
+/// busy host needs some milliseconds to wake the application to refill the queue.
 const QUEUE_TIME: Duration = Duration::from_millis(4);
 /// A sender blocked by congested paths may queue `1 / BACKLOG_PART` of the bytes that it sends per
 /// round.
 const BACKLOG_PART: u64 = 3;
 /// The minimum capacity of the send queue in bytes, however low the send rate.
 const QUEUE_BYTES_MIN: usize = 64 << 10;
-/// While not rate-limited, the send queue holds two packets if they can be sent within this time,
-/// so that one fills up while the application goes on. Each datagram wakes all receivers.
+/// If two packets can be sent within this time, a sender that is not rate-limited may queue that
+/// much. The application can then fill whole packets without blocking, which matters since each
+/// datagram wakes all receivers.
 const TWO_PACKETS_TIME: Duration = Duration::from_millis(16);
 /// Urgent messages may exceed the send queue's limit by `1 / URGENT_PART` of it.
 const URGENT_PART: usize = 4;
@@ -85,8 +86,8 @@ const BURST_BYTES_MIN: usize = 32 << 10;
 /// `SIGNED_BYTES_MIN`.
 const SIGNATURES_PER_SECOND: u64 = 250;
 const SIGNED_BYTES_MIN: usize = 16 << 10;
-/// A backlog waits for up to 1/60 s to fill a burst: each costs every receiver a signature check
-/// and a wake-up.
+/// A backlogged sender waits up to 1/60 s to send a full burst, since each burst costs every
+/// receiver a signature check and a wake-up.
 const FULL_BURSTS_PER_SECOND: u64 = 60;
 
 /// This member's flow control state, both as a sender and as a receiver.
@@ -94,7 +95,8 @@ const FULL_BURSTS_PER_SECOND: u64 = 60;
 pub(crate) struct Pace {
     /// Detects whether this member is overloaded as a receiver.
     pub(crate) overload: Overload,
-    /// Measures senders' traffic while some of them ask about it.
+    /// The measurement of incoming traffic per sender, present only while senders request flow
+    /// control reports.
     intake: Option<Box<Intake>>,
     /// The number of flow control requests answered in this round.
     reports: u32,
@@ -119,7 +121,7 @@ impl Pace {
         self.finder.iter_mut().for_each(|finder| finder.block(now));
     }
 
-    /// Counts bytes published.
+    /// Adds `bytes` to the published volume that flow control tracks.
     pub(super) fn published(&mut self, bytes: usize) {
         self.finder.iter_mut().for_each(|finder| finder.publish(bytes));
     }
@@ -140,7 +142,8 @@ impl Pace {
         self.intake.is_some()
     }
 
-    /// Whether senders have overrun this member lately.
+    /// Whether this member is recovering from congestion, after senders recently overran its
+    /// socket.
     pub(crate) fn is_recovering(&self) -> bool {
         self.intake.as_ref().is_some_and(|intake| intake.congestion.is_recovering())
     }

@@ -48,8 +48,9 @@ impl Overload {
         (self.emptied, self.unread) = (Some(now), None);
     }
 
-    /// Notes that datagrams came. `overdue` is when this member should have run at the latest: if
-    /// that is past, its host was busy or asleep, and datagrams have waited since then.
+    /// Records that datagrams arrived, which may start a receive backlog. If the timer deadline
+    /// `overdue` has passed, the host was busy or asleep, and the backlog counts from that
+    /// deadline.
     pub(crate) fn arrived(&mut self, now: Instant, overdue: Option<Instant>) {
         let Some(emptied) = self.emptied else { return };
         if now.since(emptied) > REPORT_INTERVAL && self.unread.is_none() {
@@ -57,7 +58,7 @@ impl Overload {
         }
     }
 
-    /// Notes whether anything is left to send.
+    /// Records whether outgoing datagrams remain queued, to track how long a send backlog persists.
     pub(crate) fn sends(&mut self, now: Instant, is_left: bool) {
         self.unsent = is_left.then(|| self.unsent.unwrap_or(now));
     }
@@ -67,8 +68,8 @@ impl Overload {
         self.shortened = Some(now);
     }
 
-    /// Whether the sockets are never empty. More repairs would only displace new packets, which are
-    /// then missing, too.
+    /// Whether the sockets have a persistent receive backlog. More repairs would then only displace
+    /// new packets, causing further loss.
     pub(crate) fn is_full(&self, now: Instant) -> bool {
         self.reasons(now) & UNREAD != 0
     }

@@ -206,7 +206,7 @@ fn run(setup: &Setup, rounds: u32) -> Vec<Seen> {
     seen
 }
 
-/// The mean rate of all senders together, as a share of a capacity.
+/// Returns the senders' mean total rate as a fraction of `capacity`.
 fn used(seen: &[Seen], capacity: u64) -> f64 {
     let all: u64 = seen.iter().flat_map(|it| &it.rates).sum();
     all as f64 / seen.len() as f64 / capacity as f64
@@ -358,8 +358,9 @@ fn queueing_delay_limits_the_rate_of_a_fast_sender_but_not_of_a_slow_one() {
     assert!(rates(MB, queued(200), 9)[8] > 4 * MB, "a slow one has time to hear of a strain");
 }
 
-/// The rates of a sender without windows over 60 s, if it would like to send at `ceiling`. `seen`
-/// returns the loss in 255ths and the age of missing packets, by the rate and the round.
+/// Simulates 60 s of a sender with the maximum rate `ceiling` and no congestion windows, and
+/// returns each round's rate. `seen` maps the rate and round to the reported loss (in 255ths) and
+/// age of missing packets.
 fn rates_under_loss(ceiling: u64, seen: impl Fn(u64, u32) -> (u8, u8)) -> Vec<u64> {
     let mut controller = Controller::new(ceiling);
     let calm = Votes { received: 31, sample_size: 31, level: u64::MAX, ..Votes::default() };

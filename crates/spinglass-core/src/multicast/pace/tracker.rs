@@ -32,8 +32,8 @@ const STEP_MAX: u64 = 75_000;
 /// The largest growth of a fast stream's rate per flow control request, in millionths, since an
 /// overshoot is costly to repair.
 const FAST_STEP_MAX: u64 = 40_000;
-/// Below the last known rate limit, the growth step increases by the relative distance from it
-/// divided by this; above it, divided by `PARTS_ABOVE`.
+/// The divisor that converts the send rate's relative distance below the last known limit into
+/// extra growth per step. `PARTS_ABOVE` applies above that limit.
 const PARTS_BELOW: u64 = 8;
 const PARTS_ABOVE: u64 = 16;
 /// About this many increases of the send rate happen before the first one shows in the measured
@@ -50,7 +50,7 @@ const DRAIN_PERCENT_MAX: u64 = 16;
 pub(super) struct Tracker {
     /// The recent flow control requests with their delays, newest first.
     samples: VecDeque<Sample>,
-    /// The rate at which the queues last began to grow.
+    /// The send rate at which receivers' queues last began to grow.
     limit: Option<u64>,
     drain_percent: u64,
     /// The part of the send rate added too recently to show in the delay, in bytes per second.
@@ -62,7 +62,7 @@ pub(super) struct Tracker {
 pub(super) struct Sample {
     pub(super) mark: u64,
     pub(super) to: SocketAddr,
-    /// When the answer would arrive if there were no queue.
+    /// When the reply to the flow control request would arrive without queueing delay.
     pub(super) expected: Instant,
     /// How much later than `expected` the answer arrived; `None` until it does.
     pub(super) delay: Option<Duration>,
@@ -88,12 +88,13 @@ impl Tracker {
         *self = Self { limit: Some(limit), ..Self::default() };
     }
 
-    /// Whether the queues were long at the last two decisions.
+    /// Whether a long queueing delay lowered the send rate at both of its last two adjustments.
     pub(super) const fn is_draining(&self) -> bool {
         self.drain_percent > DRAIN_PERCENT
     }
 
-    /// Whether this rate is less than a quarter above the last limit.
+    /// Whether `rate` is below 125 % of the send rate at which receivers' queues last began to
+    /// grow.
     pub(super) fn is_near_limit(&self, rate: u64) -> bool {
         self.limit.is_some_and(|limit| rate < limit / 4 * 5)
     }
@@ -135,8 +136,8 @@ impl Tracker {
         most.min(STEP_MIN + rate.abs_diff(limit) * MILLION / limit.max(1) / parts)
     }
 
-    /// The queueing delay that more than half of the members have, or three quarters of `feeders`.
-    /// `None` if too little is known.
+    /// Returns the queueing delay reached by over half of the sampled receivers, or by three
+    /// quarters of the forwarders (`feeders`). `None` if there are too few samples.
     fn delay(&self, feeders: &[SocketAddr], now: Instant) -> Option<Duration> {
         let outcomes = self.samples.iter().filter_map(|sample| {
             let overdue = Some(now.since(sample.expected)).filter(|delay| *delay > LONG);

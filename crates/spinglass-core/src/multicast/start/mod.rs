@@ -54,8 +54,8 @@ const REQUESTERS_MAX: usize = 128;
 const BACKOFF_PART: u32 = 3;
 /// Maximum number of start position requests that a sender answers per round.
 pub(super) const RESPONSES_PER_ROUND: u16 = 1024;
-/// A longer range of packets is assumed, without scanning, to contain a packet of every
-/// subscriber's sample.
+/// Maximum number of packets scanned for one that is in a subscriber's sample. A longer range is
+/// assumed to contain one.
 const SCAN_PACKETS_MAX: u64 = 4096;
 /// More missed packets than this are reported without an attempt to fetch them.
 const FETCH_PACKETS_MAX: u64 = 1024;
@@ -63,7 +63,8 @@ const FETCH_PACKETS_MAX: u64 = 1024;
 /// The time and the round in which a subscription began.
 type Since = (Instant, u32);
 
-/// When subscriptions began, and the streams that wait for their sender's response.
+/// The start times of subscriptions, and the streams that wait for their sender to report where
+/// delivery should start.
 #[derive(Debug, Default)]
 pub(super) struct Starts {
     topics: BTreeMap<TopicId, Since>,
@@ -80,7 +81,7 @@ pub(super) struct StartPoint {
     /// The packets that are skipped unless they were published after the subscription took effect.
     /// Delivery can start at their end.
     pub(super) skipped: Range<u64>,
-    /// The first packet for live subscribers.
+    /// The first sequence number to deliver to subscribers that want only new messages.
     pub(super) live: u64,
     /// Whether retained messages are delivered before the packet `live`.
     pub(super) is_buffered: bool,
@@ -96,7 +97,7 @@ struct Pending {
     /// The attempt count at which the next request is actually sent; on non-local paths, requests
     /// back off.
     next_request: u32,
-    /// When the last attempt was made.
+    /// When this member last attempted to get the stream's start position from its sender.
     requested: Instant,
 }
 
@@ -310,7 +311,8 @@ fn track<K: Ord>(since: &mut BTreeMap<K, Since>, key: K, is_active: bool, now: S
     }
 }
 
-/// Whether missed packets may still be held, and delivery would report each one that is not.
+/// Whether the `missed` packets can be left to repair: peers may still buffer them, and each
+/// unrecovered one would be reported as a gap.
 fn can_fetch(stream: &Stream, mut missed: Range<u64>) -> bool {
     let sieve = stream.sieve();
     let is_thinned = |sequence| sieve.takes(sequence) && !sieve.bears(sequence, stream.load());

@@ -15,7 +15,7 @@ const EXACT_RUNS: usize = 16;
 #[derive(Debug, Clone, Copy)]
 struct Run {
     first: u64,
-    /// When the run's last packet was sent.
+    /// When the last packet covered by this log entry was sent.
     ended: Instant,
 }
 
@@ -28,12 +28,13 @@ pub(in crate::multicast) struct SendLog {
 }
 
 impl SendLog {
-    /// A log of packets from `first` on, of which only the time of the last is known.
+    /// Creates a log of send times with one entry: the packets from `first` on, the last of which
+    /// was sent at `ended`.
     pub(in crate::multicast) fn until(first: u64, ended: Instant) -> Self {
         Self { runs: alloc::vec![Run { first, ended }], round: 0 }
     }
 
-    /// Records a burst that begins with packet `first`.
+    /// Records the send time of a burst that begins with the sequence number `first`.
     pub(in crate::multicast) fn record(&mut self, first: u64, round: u32, now: Instant) {
         let is_same_round = core::mem::replace(&mut self.round, round) == round;
         if let Some(last) = self.runs.last_mut().filter(|_| is_same_round) {

@@ -62,7 +62,7 @@ impl Argument<'_> for bool {
     }
 }
 
-/// Encoded as a varint.
+/// Encodes a `usize` in recordings as a varint.
 impl Argument<'_> for usize {
     fn write(&self, buffer: &mut Vec<u8>) {
         buffer.put_varint(*self as u64);
@@ -259,7 +259,7 @@ impl Argument<'_> for Vec<SocketAddr> {
     }
 }
 
-/// Encoded as a `u16`, with 0 for `None`.
+/// Encodes an optional nonzero number in recordings as a `u16`, with 0 for `None`.
 impl Argument<'_> for Option<NonZeroU16> {
     fn write(&self, buffer: &mut Vec<u8>) {
         buffer.put_u16(self.map_or(0, NonZeroU16::get));

@@ -81,7 +81,7 @@ pub(crate) struct Equivocators {
     halves: VecDeque<(MemberId, Exhibit)>,
     /// The equivocators whose proofs have not been forwarded yet.
     news: VecDeque<MemberId>,
-    /// Whether this member was shown a proof against itself.
+    /// Whether this member has received a proof that it equivocated itself.
     is_accused: bool,
     checks_left: u32,
     shown_left: u32,
@@ -150,8 +150,8 @@ impl Equivocators {
         None
     }
 
-    /// Keeps a proof, and has it passed on. Returns whether it is the first against its member, and
-    /// the member whose proof was forgotten to make room.
+    /// Stores an equivocation proof and queues it for forwarding. Returns whether it is the first
+    /// against that member, and the member whose proof was evicted, if any.
     pub(crate) fn keep(&mut self, proof: Proof) -> (bool, Option<MemberId>) {
         let member = proof.member();
         if self.holds(member) {
@@ -184,7 +184,7 @@ impl Equivocators {
         self.proofs.get(&self.news.pop_front()?).cloned()
     }
 
-    /// The next few members with proofs against them, to be listed beside a digest.
+    /// Returns the next few proven equivocators to advertise with a digest, in round-robin order.
     pub(crate) fn next_to_announce(&mut self) -> Proven {
         let after = (core::ops::Bound::Excluded(self.last_announced), core::ops::Bound::Unbounded);
         let rest = self.proofs.range(after).map(|(member, _)| *member);
@@ -212,7 +212,7 @@ impl Proof {
         is_proof.then_some(Self { halves: [one, other] })
     }
 
-    /// The member that the proof is against.
+    /// Returns the member that this proof shows to have equivocated.
     pub(crate) fn member(&self) -> MemberId {
         let [half, _] = &self.halves;
         half.member()

@@ -33,7 +33,8 @@ pub use refusal::Refusal;
 /// Maximum number of certificates in a chain: the member's own plus the intermediate CAs', not
 /// counting the root.
 pub const CHAIN_CERTIFICATES_MAX: usize = 5;
-/// Maximum bytes of a chain: some five times what an Ed25519 chain of three takes.
+/// Maximum size of a certificate chain, in bytes: about five times that of three Ed25519
+/// certificates.
 pub const CHAIN_BYTES_MAX: usize = 8192;
 /// The tolerated clock skew between a member and its certificate authority, in seconds. Table rows
 /// may be dated ahead by the same amount.
@@ -64,7 +65,7 @@ impl Chain {
         }
     }
 
-    /// Parses a chain, which must take up all of `bytes`.
+    /// Parses a certificate chain, which must take up all of `bytes`.
     ///
     /// # Errors
     /// The bytes are malformed.
@@ -97,7 +98,7 @@ impl Chain {
         }
     }
 
-    /// The encoded chain.
+    /// Returns the certificate chain's wire encoding.
     #[must_use]
     pub fn bytes(&self) -> Vec<u8> {
         let mut bytes = Vec::new();
@@ -123,7 +124,7 @@ impl fmt::Debug for Chain {
     }
 }
 
-/// The contents of a chain that a verifier accepted.
+/// The identity, key and validity period stated by a verified certificate chain.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Claims {
     /// The member's name.

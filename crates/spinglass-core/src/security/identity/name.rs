@@ -28,8 +28,8 @@ pub enum NameError {
     Domain,
     /// The SPIFFE ID lacks its last segment, the node name.
     NoNode,
-    /// The node is too long, `.` or `..`, or has other characters than letters, digits, `-`, `_`
-    /// and `.`.
+    /// The node name is too long, is `.` or `..`, or has characters other than letters, digits,
+    /// `-`, `_` and `.`.
     Node,
     /// The zone is not a path, or not in canonical form.
     Zone(PathError),
@@ -181,13 +181,13 @@ impl Scope {
         Ok(Self { domain: TrustDomain::parse(domain)?, zone: parse_zone(path)? })
     }
 
-    /// Whether the scope covers a member of this name.
+    /// Whether this certificate authority scope includes the given SPIFFE ID.
     #[must_use]
     pub fn covers(&self, name: &SpiffeId) -> bool {
         *name.domain() == self.domain && name.zone().is_within(&self.zone)
     }
 
-    /// Whether the scope covers all of another scope.
+    /// Whether this certificate authority scope includes every name of another scope.
     #[must_use]
     pub fn covers_scope(&self, other: &Self) -> bool {
         other.domain == self.domain && other.zone.is_within(&self.zone)

@@ -4,8 +4,8 @@ use core::fmt;
 
 use crate::security::identity::name::NameError;
 
-/// Why a chain was refused. Each reason is separate, so that it can be counted, and shown with
-/// advice.
+/// Why a certificate chain was rejected. Each reason is separate, so that it can be counted and
+/// shown with advice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Refusal {

@@ -64,7 +64,7 @@ pub enum Action<'a> {
     /// Issue signed fleet-wide commands (directives) other than key rotations and changes of the
     /// access rules.
     Respond,
-    /// Replace the rules of all members.
+    /// Replace the access rules of all members.
     Govern,
     /// Use the named client front end, such as `http` or `postgres`.
     Door(&'a str),
@@ -100,19 +100,19 @@ pub enum ActionPattern {
     /// Matches issuing signed fleet-wide commands (directives) other than key rotations and changes
     /// of the access rules.
     Respond,
-    /// Replacing the rules of all members.
+    /// Matches replacing the access rules of all members.
     Govern,
     /// Matches using any client front end, such as `http`, whose name fits the pattern.
     Door(WordPattern),
 }
 
-/// Splits a text into a verb and the rest.
+/// Splits an access rule's action into its verb, such as `publish`, and its arguments.
 fn split(text: &str) -> (&str, &str) {
     let text = text.trim();
     text.split_once(char::is_whitespace).map_or((text, ""), |(verb, rest)| (verb, rest.trim()))
 }
 
-/// Splits `WORD in ZONE`.
+/// Splits an action's arguments of the form `WORD in ZONE` into the word and the zone.
 fn split_in(text: &str) -> Result<(&str, &str), RuleError> {
     let mut words = text.split_whitespace();
     match (words.next(), words.next(), words.next(), words.next()) {
@@ -121,7 +121,8 @@ fn split_in(text: &str) -> Result<(&str, &str), RuleError> {
     }
 }
 
-/// Splits `below LEVEL` off the end of an `install`, if it is there.
+/// Splits the optional suffix `below LEVEL` off an access rule's `install` action, and parses the
+/// level.
 fn split_below(text: &str) -> Result<(&str, Option<u8>), RuleError> {
     let Some((front, level)) = text.rsplit_once(" below ") else { return Ok((text, None)) };
     let level = level.trim().parse().map_err(|_| RuleError::Level)?;

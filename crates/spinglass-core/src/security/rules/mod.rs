@@ -43,9 +43,9 @@ const VERSION: u8 = 1;
 pub enum RuleError {
     /// The action does not begin with a known verb, such as `join` or `publish`.
     Verb,
-    /// A member is not written `spiffe://DOMAIN/...`.
+    /// A member pattern does not have the form `spiffe://DOMAIN/...`.
     Who,
-    /// A star inside a segment, or `**` not at the end.
+    /// A pattern has a `*` that is only part of a segment, or a `**` that is not at the end.
     Star,
     /// A segment is empty or has characters that are not allowed.
     Segment,
@@ -60,7 +60,7 @@ pub enum RuleError {
     In,
     /// The zone depth after `below` is not a number from 0 to 8.
     Level,
-    /// More text follows than the action takes.
+    /// The access rule's action is followed by unexpected text.
     Rest,
     /// A pattern is longer than any name may be.
     TooLong,

@@ -185,7 +185,7 @@ impl WordPattern {
         Ok(Self(text.into()))
     }
 
-    /// Whether the pattern matches this word.
+    /// Whether the pattern matches this attribute, function or front end name.
     #[must_use]
     pub fn matches(&self, word: &str) -> bool {
         match self.0.strip_suffix('*') {

@@ -37,9 +37,9 @@ use crate::wire::link::LONG_HEADER_BYTES;
 pub use rights::Denied;
 use topics::Topics;
 
-/// Maximum number of chains verified per round of the multicast: some 10 ms of work.
+/// Maximum number of certificate chains verified per multicast round: some 10 ms of work.
 const CHECKS_PER_ROUND: u32 = 32;
-/// Maximum number of chains sent on request per round: 64 datagrams of a kilobyte.
+/// Maximum number of certificate chains sent on request per round: 64 datagrams of a kilobyte.
 const ANSWERS_PER_ROUND: u32 = 64;
 /// Maximum number of members whose certificates are asked for per round.
 const ASKED_PER_ROUND: usize = 128;
@@ -48,9 +48,9 @@ const ASKED_PER_ROUND: usize = 128;
 const STRANGERS_PER_ROUND: u32 = 16;
 /// Rounds between two requests for renewed certificates: 3 s.
 const RENEWAL_ROUNDS: u32 = 32;
-/// Maximum number of certifiers' certificates searched for the signer of a list of revocations.
+/// Maximum number of CA certificates searched for the signer of a certificate revocation list.
 const CERTIFIERS_MAX: usize = 4096;
-/// Maximum number of refused chains remembered. When full, the oldest is forgotten.
+/// Maximum number of rejected certificate chains remembered. When full, the oldest is forgotten.
 const REFUSED_MAX: usize = 256;
 
 /// A member's verified identity, with the certificate chain that proves it.
@@ -84,18 +84,18 @@ impl Held {
 pub(crate) struct Trust {
     own: MemberId,
     held: BTreeMap<MemberId, Held>,
-    /// Maximum number of chains held. When full, the least recently used is forgotten.
+    /// Maximum number of cached certificate chains. When full, the least recently used is evicted.
     held_max: usize,
     /// Maps the hash of each cached certificate to its member's id.
     by_hash: BTreeMap<Hash, MemberId>,
-    /// The hashes of refused chains.
+    /// The hashes of rejected certificate chains.
     refused: VecDeque<Hash>,
     /// The access rules from this member's local configuration, if any.
     policy: Option<Policy>,
     /// The access rules imposed by a signed fleet-wide directive, which override the locally
     /// configured ones.
     imposed: Option<Policy>,
-    /// The patterns of names that directives ban.
+    /// The patterns of member names that fleet-wide commands (directives) have banned.
     banned: Vec<NamePattern>,
     topics: Topics,
     /// Counts changes of the rules in force.
@@ -419,7 +419,7 @@ impl Trust {
         asks.filter_map(ask).collect()
     }
 
-    /// Whether one more chain may be sent on request in this round.
+    /// Whether this round's budget allows sending one more requested certificate chain.
     pub(crate) const fn may_answer(&mut self) -> bool {
         take_one(&mut self.answers_left)
     }
@@ -437,8 +437,8 @@ impl Trust {
     }
 }
 
-/// Verifies a chain. An expired one is verified as of its end, since some rows that its member
-/// signed before still count. See [`Trust::check`].
+/// Verifies a certificate chain. An expired one is verified as of its expiry time, since some table
+/// rows signed before then remain valid. See [`Trust::check`].
 fn verify_or_expired(
     chain: &Chain,
     wall_s: u64,

@@ -36,7 +36,7 @@ impl Trust {
         Some((self.holder(self.own)?.certified.name(), policy))
     }
 
-    /// A number that changes with the rules in force.
+    /// Returns a counter that changes whenever the access rules in force change.
     pub(crate) const fn rules_changes(&self) -> u32 {
         self.rules_changes
     }
@@ -57,17 +57,18 @@ impl Trust {
         }
     }
 
-    /// Whether the configuration has rules. Only then can a directive replace them.
+    /// Whether access rules are configured locally. Only then can a fleet-wide directive replace
+    /// them.
     pub(crate) const fn has_rules(&self) -> bool {
         self.policy.is_some()
     }
 
-    /// Whether a member may give the group a new link key.
+    /// Whether a member may rotate the group's encryption key.
     pub(crate) fn may_rotate(&self, holder: &Holder) -> bool {
         self.decide(holder, &Action::Rotate).allowed
     }
 
-    /// The members that may give the group a new link key, of those whose certificates are held.
+    /// Returns the members with cached certificates that may rotate the group's encryption key.
     pub(crate) fn rotators(&self) -> impl Iterator<Item = MemberId> {
         let may =
             self.held.iter().filter(|(_, held)| !held.is_banned && self.may_rotate(&held.holder));
@@ -180,8 +181,9 @@ impl Trust {
         self.check_row_of(&holder, row)
     }
 
-    /// Like `check_row`, but checks a row in an answer to a query. `reported`: the verified members
-    /// whose chains came with the answer.
+    /// Checks that the signer's certificate and the access rules permit a table row in a query
+    /// response. `reported` holds the verified members whose certificate chains came with the
+    /// response.
     ///
     /// # Errors
     /// The reason for the refusal.

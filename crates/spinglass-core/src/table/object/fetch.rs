@@ -20,13 +20,13 @@ const SOURCES_MAX: usize = 8;
 const SOURCES_WANTED: usize = 3;
 /// Minimum number of rounds between two searches for agents that hold an object being downloaded.
 const SEEK_ROUNDS: u64 = 5;
-/// Maximum number of agents whose answer to a search is awaited. When full, the one asked first is
-/// forgotten.
+/// Maximum number of unanswered requests asking agents whether they hold an object. When full, the
+/// oldest is forgotten.
 const SOUGHT_MAX: usize = 32;
-/// Maximum number of agents remembered for forged pieces; when there are more, the fetch is given
-/// up.
+/// Maximum number of agents that an object download bans for sending forged chunks. With more, the
+/// download fails.
 const FORGERS_MAX: usize = 64;
-/// Rounds without any new piece after which the fetch is given up: half a minute by default.
+/// Rounds without a new chunk after which an object download fails: half a minute by default.
 const GIVE_UP_ROUNDS: u32 = 300;
 
 /// The byte budget that all object downloads share in the current round.
@@ -38,7 +38,7 @@ pub(super) struct Allowance {
 }
 
 impl Allowance {
-    /// Bytes that may still be requested from a source.
+    /// Returns the bytes of object chunks that may still be requested from `source` in this round.
     fn left(&self, source: &Source, is_overloaded: bool) -> usize {
         let is_congested = is_overloaded || source.has_long_queue();
         let limit = if is_congested { self.limit.min(BASE_BYTES_PER_ROUND) } else { self.limit };
@@ -50,7 +50,7 @@ impl Allowance {
 pub(super) struct Fetch {
     name: ObjectName,
     pieces: BTreeMap<u32, Bytes>,
-    /// Pieces to ask for again, since they did not come.
+    /// The object's chunks that were requested but lost, and must be requested again.
     again: BTreeSet<u32>,
     /// The index of the object's first chunk that has never been requested.
     next: u32,
@@ -59,7 +59,8 @@ pub(super) struct Fetch {
     forgers: BTreeSet<SocketAddr>,
     last_seek: Option<u64>,
     last_round: Option<u64>,
-    /// Rounds without a new piece, except those that this agent slept through.
+    /// Rounds since the download last received a new chunk, excluding those in which this agent was
+    /// paused.
     idle_rounds: u32,
     /// Whether any agent ever said that it has the object.
     is_met: bool,
@@ -90,7 +91,7 @@ impl Fetch {
         self.pieces_come() == self.name.pieces()
     }
 
-    /// Why the fetch must be given up, if it must.
+    /// Returns the reason why the object download has failed, or `None` if it can continue.
     pub(super) fn failure(&self) -> Option<Failure> {
         if self.idle_rounds <= GIVE_UP_ROUNDS && self.forgers.len() <= FORGERS_MAX {
             return None;
@@ -98,12 +99,14 @@ impl Fetch {
         Some(if self.is_met { Failure::NoAnswer } else { Failure::NotFound })
     }
 
-    /// When [`advance`](Self::advance) is next needed, apart from the start of each round.
+    /// Returns when the download next needs [`advance`](Self::advance) to request chunks or detect
+    /// a timeout, apart from the start of each round.
     pub(super) fn next_due(&self, now: Instant) -> Option<Instant> {
         self.sources.iter().filter_map(|source| source.next_due(now)).min()
     }
 
-    /// Detects losses and requests more pieces. Once per round, also replaces silent sources.
+    /// Detects lost chunks of an object download and requests more. Once per round, also replaces
+    /// unresponsive sources.
     pub(super) fn advance(&mut self, allowance: &mut Allowance, cx: &mut ObjectCx<'_>) {
         for source in &mut self.sources {
             self.again.extend(core::iter::from_fn(|| source.pop_lost(cx.now)));
@@ -236,7 +239,7 @@ impl Fetch {
         self.drop_sources(|source| source.address == from);
     }
 
-    /// The whole object. Every piece must have come.
+    /// Concatenates the downloaded chunks into the whole object. All chunks must have arrived.
     pub(super) fn into_bytes(self) -> Bytes {
         let mut whole = BytesMut::with_capacity(self.name.bytes());
         self.pieces.values().for_each(|piece| whole.extend_from_slice(piece));

@@ -21,7 +21,7 @@ pub struct Ask {
 pub struct PieceRef<'a> {
     /// The root hash and size that identify the object to which this chunk belongs.
     pub name: ObjectName,
-    /// The piece's index, from 0.
+    /// The zero-based index of this chunk within the object.
     pub index: u32,
     /// The chunk's Merkle proof: the sibling hashes on the path from its leaf to the top of the
     /// tree.

@@ -71,7 +71,7 @@ pub const OBJECT_BYTES_MAX: usize = MESSAGE_BYTES_MAX;
 /// Size in bytes of an object's chunks (pieces); the last may be shorter. A chunk with the longest
 /// Merkle proof fits in a 1,200-byte datagram.
 pub const PIECE_BYTES: usize = 896;
-/// Maximum number of pieces per request.
+/// Maximum number of object chunks in one request.
 pub const ASK_PIECES_MAX: usize = 64;
 
 /// The bytes per round that object downloads, and likewise uploads, may still use under overload or
@@ -80,10 +80,11 @@ const BASE_BYTES_PER_ROUND: usize = 64 << 10;
 
 /// Maximum number of concurrent object downloads. Further ones are refused until one ends.
 pub const FETCHES_MAX: usize = 16;
-/// Maximum number of failures remembered, for those that wait for an object. When full, the oldest
-/// is forgotten.
+/// Maximum number of failed object downloads remembered for callers that await them. When full, the
+/// oldest is forgotten.
 const FAILURES_MAX: usize = 64;
-/// Maximum bytes of a search or of its answer, including the sender's record.
+/// Maximum size in bytes of a datagram that asks or answers whether an agent holds an object,
+/// including the sender's member record.
 const SEEK_BYTES_MAX: usize = HEADER_BYTES_MAX
     + crate::security::crypto::TAG_BYTES
     + RECORD_BYTES_MAX
@@ -187,7 +188,7 @@ pub enum ObjectError {
         /// The maximum number of concurrent object downloads.
         limit: usize,
     },
-    /// The agent has left, or has no table.
+    /// The agent has left the group, or has no membership table.
     Closed,
 }
 
@@ -245,7 +246,8 @@ impl Objects {
 
     // --- writes by the application
 
-    /// Stores an object, and keeps it at least until the next [`keep`](Self::keep).
+    /// Stores an object, and protects it from eviction at least until the next call to
+    /// [`keep`](Self::keep).
     ///
     /// # Errors
     /// It is too large, or there is no room for it.
@@ -346,14 +348,15 @@ impl Objects {
 
     // --- rounds
 
-    /// When the fetches must next be advanced; `None`: there is nothing to fetch.
+    /// Returns when the object downloads next need processing; `None` if there are none.
     pub(crate) fn next_due(&self, now: Instant) -> Option<Instant> {
         let next = Instant::from_nanos(self.round_nanos() * (self.round_at(now) + 1));
         let due = |fetch: &Fetch| fetch.next_due(now).map_or(next, |due| due.clamp(now, next));
         self.fetches.values().map(due).min()
     }
 
-    /// Advances all fetches. It begins with a random one, so that none always gets the budget.
+    /// Advances all object downloads, starting with a random one so that they share the byte budget
+    /// fairly.
     pub(crate) fn advance(&mut self, cx: &mut ObjectCx<'_>) {
         self.begin_round(cx.now);
         let mut names: Vec<_> = self.fetches.keys().copied().collect();
@@ -376,7 +379,7 @@ impl Objects {
         now.as_nanos() / self.round_nanos()
     }
 
-    /// Renews the budgets if a round has begun since they were last renewed, and frees idle state.
+    /// Resets the object transfer budgets and frees idle upload state, if a new round has begun.
     pub(crate) fn begin_round(&mut self, now: Instant) {
         let round = self.round_at(now);
         if round != self.allowance.round {
@@ -494,8 +497,9 @@ impl Objects {
         self.server.as_mut()?.next_fetcher(is_ready)
     }
 
-    /// Takes a fetcher's next piece if `fits` accepts the size of its datagram. Skips pieces of
-    /// objects that are no longer held, and drops all once the budget is spent.
+    /// Dequeues the next chunk for the downloader `to`, if `fits` accepts its datagram size. Skips
+    /// chunks of objects that are no longer held, and drops the queue once the upload budget is
+    /// spent.
     pub(crate) fn pop_piece(
         &mut self,
         to: SocketAddr,
@@ -542,7 +546,7 @@ pub(crate) enum Come {
     Nothing,
     /// The chunk was verified and accepted, but the object is not yet available.
     Piece,
-    /// The piece was the last one: the object is held.
+    /// The chunk completed the object, which is now stored locally.
     Whole,
 }
 
@@ -556,7 +560,7 @@ pub(crate) fn received_bytes(piece: &PieceRef<'_>) -> usize {
     piece_overhead_bytes(&piece.name, piece.index) + piece.content.len()
 }
 
-/// Bytes of a piece's datagram without its content.
+/// Returns the overhead, in bytes, of a datagram that carries an object chunk.
 fn piece_overhead_bytes(name: &ObjectName, index: u32) -> usize {
     let path = name.depth() * tree::HASH_BYTES;
     OVERHEAD_BYTES + FRAME_HEADER_BYTES + name.encoded_bytes() + varint_bytes(index.into()) + path

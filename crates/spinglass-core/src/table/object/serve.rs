@@ -19,10 +19,11 @@ const FETCHERS_MAX: usize = 1024;
 /// most `QUEUE_MAX`.
 const SHARED_PIECES: usize = 8 * FETCHERS_MAX;
 const QUEUE_MAX: usize = 2048;
-/// A piece that has waited for this long is dropped. Its fetcher has requested it again, or left.
+/// How long an object chunk may wait for upload before it is dropped. By then its downloader has
+/// requested it again, or left.
 const WAIT_MAX: Duration = Duration::from_secs(3);
 
-/// A piece that waits to be sent.
+/// A requested object chunk that is queued for upload.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Requested {
     pub(crate) name: ObjectName,
@@ -94,7 +95,8 @@ impl Server {
         is_bulk_open && self.bulk.spend(to, bytes) || self.base.spend(to, bytes)
     }
 
-    /// Queues the pieces of a request, unless they wait already. Returns whether all had room.
+    /// Queues the requested object chunks for upload, skipping those already queued. Returns
+    /// whether all fit.
     pub(super) fn enqueue(&mut self, to: SocketAddr, ask: &Ask, now: Instant) -> bool {
         let others = self.queues.len() - usize::from(self.queues.contains_key(&to));
         if others >= FETCHERS_MAX || ask.pieces.is_empty() {

@@ -7,15 +7,15 @@ use core::time::Duration;
 use super::window::{BURST, PIECES_MAX, PIECES_MIN, Window};
 use crate::time::Instant;
 
-/// The timeout of a piece until a round trip has been measured.
+/// The timeout for a requested object chunk until a round-trip time has been measured.
 const TIMEOUT_INITIAL: Duration = Duration::from_millis(300);
 /// Slack for host scheduling: once a round-trip time is known, a chunk times out after two round
 /// trips plus this margin.
 const TIMEOUT_MARGIN: Duration = Duration::from_millis(20);
 /// The upper limit on the timeout for a requested object chunk, including backoff.
 const TIMEOUT_MAX: Duration = Duration::from_secs(3);
-/// The timeout doubles after this many in a row. A holder that has spent its budget is silent for
-/// the rest of its round, and a faster backoff would miss the next one.
+/// The number of consecutive chunk timeouts after which the timeout doubles. A source that has
+/// spent its upload budget is silent until its next round, which a faster backoff would miss.
 const TIMEOUTS_PER_DOUBLING: u32 = 4;
 /// The minimum extra wait, to allow for reordering, before a chunk counts as lost because a later
 /// one arrived first.
@@ -28,14 +28,15 @@ const SILENCE: (u32, Duration) = (3, Duration::from_millis(900));
 struct Asked {
     index: u32,
     at: Instant,
-    /// A retry gives no round-trip time: the piece may answer either request.
+    /// Whether the chunk was requested before. A retry gives no round-trip sample, since the chunk
+    /// may answer either request.
     is_retry: bool,
 }
 
 #[derive(Debug)]
 pub(super) struct Source {
     pub(super) address: SocketAddr,
-    /// Bytes requested in this round.
+    /// Bytes of object chunks requested from this source in the current round.
     pub(super) bytes_asked: usize,
     window: Window,
     /// The chunks requested from this source and not yet received, oldest request first.
@@ -48,9 +49,10 @@ pub(super) struct Source {
     last_timeout: Instant,
     /// The number of consecutive timeouts since a chunk last arrived from this source.
     timeouts: u32,
-    /// Timeouts that proved premature since the last measured round trip. Each doubles the next.
+    /// The number of spurious chunk timeouts since the last round-trip sample. Each doubles the
+    /// timeout.
     premature: u32,
-    /// Whether the last timeout may still prove premature.
+    /// Whether a late chunk may still show that the last timeout was spurious.
     is_timeout_open: bool,
 }
 
@@ -91,8 +93,8 @@ impl Source {
         self.window.has_long_queue()
     }
 
-    /// The number of pieces to request now. Repeated timeouts leave only the smallest window, until
-    /// a piece arrives.
+    /// Returns the number of object chunks to request now. After repeated timeouts, the minimum
+    /// congestion window applies until a chunk arrives.
     pub(super) fn wanted(&self, now: Instant) -> usize {
         let limit = if self.timeouts > 1 { PIECES_MIN } else { self.window.pieces() };
         let batch = self.window.batch().min(limit);

@@ -12,7 +12,8 @@ use core::time::Duration;
 
 use crate::time::Instant;
 
-/// Smallest window: later pieces must be in flight to reveal a loss.
+/// The smallest congestion window of an object download, in chunks. Later chunks must be in flight
+/// to reveal a loss.
 pub(super) const PIECES_MIN: u32 = 4;
 /// The largest congestion window of an object download, in chunks: 3.7 MB of content per round
 /// trip.
@@ -36,7 +37,8 @@ const SAMPLES_MIN: u32 = 8;
 /// One request asks for about this much time's worth of chunks at the current rate, since host
 /// timers are not much finer.
 pub(super) const BURST: Duration = Duration::from_millis(2);
-/// Maximum pieces per request: they fit one offloaded send.
+/// Maximum number of object chunks per request, so that the reply fits in one send with
+/// segmentation offload.
 const BATCH_MAX: u32 = 48;
 const _: () = assert!(BATCH_MAX as usize <= super::ASK_PIECES_MAX);
 
@@ -48,7 +50,8 @@ struct Rtt {
     latest: Duration,
 }
 
-/// Observations since the window was last adjusted.
+/// The round-trip times and window usage observed since a download's congestion window was last
+/// adjusted.
 #[derive(Debug)]
 struct Period {
     start: Instant,
@@ -71,15 +74,17 @@ pub(super) struct Window {
     /// window.
     step: u32,
     rtt: Option<Rtt>,
-    /// The queueing delay of the last period.
+    /// The queueing delay measured in the congestion window's last adjustment period.
     delay: Duration,
     period: Period,
     /// When the congestion window was last reduced. Losses and delays of earlier requests do not
     /// adjust it again.
     reduced: Instant,
-    /// When the delay was last on target, or the window above its floor.
+    /// When the queueing delay was last within its target, or the congestion window above its
+    /// minimum.
     unconstrained: Instant,
-    /// Whether the next request must wait until nothing is in flight: see [`REBASE_AFTER`].
+    /// Whether chunk requests pause until none is in flight, to measure the base round-trip time
+    /// anew: see [`REBASE_AFTER`].
     is_draining: bool,
 }
 
@@ -102,7 +107,8 @@ impl Window {
         if self.is_draining { self.batch() } else { self.pieces }
     }
 
-    /// The time that a piece is expected to take, once one has been measured.
+    /// Returns the expected time from requesting an object chunk to receiving it, if that has been
+    /// measured.
     pub(super) fn rtt(&self) -> Option<Duration> {
         self.rtt.map(|rtt| rtt.smoothed.max(rtt.latest))
     }
@@ -111,7 +117,8 @@ impl Window {
         self.delay > DELAY_LONG
     }
 
-    /// The interval between pieces that spreads the window over 4/5 of a round trip.
+    /// Returns the pacing interval between chunks, which spreads the congestion window over 4/5 of
+    /// a round trip.
     pub(super) fn interval(&self) -> Duration {
         self.rtt.map_or(Duration::ZERO, |rtt| rtt.smoothed * 4 / (5 * self.pieces))
     }
@@ -133,7 +140,7 @@ impl Window {
         self.period.is_used |= 2 * in_flight >= self.pieces;
     }
 
-    /// Notes the arrival of a piece that was requested only once.
+    /// Records the round-trip time of an object chunk that was requested only once.
     pub(super) fn on_piece(&mut self, asked: Instant, now: Instant) {
         let latest = now.since(asked);
         let rtt = self.rtt.get_or_insert(Rtt { min: latest, smoothed: latest, latest });
@@ -157,7 +164,8 @@ impl Window {
         }
     }
 
-    /// Notes a lost piece. All losses of one round trip count as one.
+    /// Reports a lost object chunk to congestion control. All losses within one round trip count as
+    /// one.
     pub(super) fn on_loss(&mut self, asked: Instant, now: Instant) {
         if asked >= self.reduced && self.rtt.is_some() {
             self.reduce(self.pieces * 7 / 10, now);

@@ -9,11 +9,11 @@ use super::messages::{PIECES_MAX, Piece};
 use crate::id::MemberId;
 use crate::time::Instant;
 
-/// Time for which an unconfirmed answer is kept: twenty times the wait before a lost piece is asked
-/// for again.
+/// How long an unacknowledged query response stays cached: twenty times the retry timeout for a
+/// lost fragment.
 const KEPT_FOR: Duration = Duration::from_secs(8);
-/// Maximum number of answers kept, and of their bytes. When full, the oldest is dropped, and its
-/// asker has to ask anew.
+/// Maximum number and total bytes of cached query responses. When full, the oldest is dropped, and
+/// its requester must repeat the query.
 const KEPT_MAX: usize = 256;
 const KEPT_BYTES_MAX: usize = 4 << 20;
 
@@ -54,7 +54,7 @@ impl Kept {
         }
     }
 
-    /// Number of answers kept for one asker.
+    /// Returns the number of unexpired query responses cached for one requester.
     pub(super) fn count(&self, asker: MemberId, now: Instant) -> usize {
         let is_its = |answer: &&Answer| answer.asker == asker && answer.until > now;
         self.answers.iter().filter(is_its).count()

@@ -18,15 +18,16 @@ use crate::wire::{Malformed, Put, Reader};
 /// Maximum length of a fleet query's SQL, in bytes, so that it fits in a 1,200-byte datagram with
 /// the requester's member record.
 pub const SQL_BYTES_MAX: usize = 768;
-/// Maximum time to wait for an answer; longer times are cut to this.
+/// The maximum timeout of a fleet query; longer timeouts are clamped to it.
 pub const WITHIN_MAX: Duration = Duration::from_secs(60);
-/// Maximum bytes of an answer, over all its pieces. Results that do not fit are left out, and the
-/// answer says so.
+/// Maximum size in bytes of a query response, over all its fragments. Results that do not fit are
+/// omitted, and the response is marked as truncated.
 pub const ANSWER_BYTES_MAX: usize = 256 << 10;
 /// Maximum size of one fragment of a query response, so that it fits in a 1,200-byte datagram with
 /// the sender's member record.
 pub const PIECE_BYTES_MAX: usize = 900;
-/// Maximum number of pieces of an answer: enough for the longest one, even with small datagrams.
+/// Maximum number of fragments in a query response: enough for the largest response, even with
+/// small datagrams.
 pub const PIECES_MAX: u16 = 1024;
 /// Maximum number of query response fragments that one `Fetch` message may request.
 pub const FETCH_MAX: usize = 16;
@@ -56,12 +57,12 @@ pub enum Message {
 pub struct Ask {
     /// The id that the requester chose for this query, which replies repeat.
     pub number: u64,
-    /// The zone that the question is about.
+    /// The zone whose rows or hosts are queried.
     pub zone: ZonePath,
     /// How many leading segments (at least 1) the receiver's zone path must share with `zone`. It
     /// rises with each hop, which prevents forwarding loops.
     pub depth: u8,
-    /// How long the asker waits, at most [`WITHIN_MAX`].
+    /// How long the requester waits for the query's response, at most [`WITHIN_MAX`].
     pub within_ms: u32,
     /// A query over the zone's hosts; `None`: the question is for the zone's own rows.
     pub sql: Option<String>,
@@ -72,11 +73,11 @@ pub struct Ask {
 pub struct Piece {
     /// The id of the query that this fragment answers.
     pub number: u64,
-    /// The piece's index, from 0.
+    /// The zero-based index of this fragment within the query response.
     pub index: u16,
     /// The total number of fragments in the query's response.
     pub count: u16,
-    /// The piece's content: 1 to [`PIECE_BYTES_MAX`] bytes.
+    /// The response fragment's content: 1 to [`PIECE_BYTES_MAX`] bytes.
     pub bytes: Vec<u8>,
 }
 
@@ -85,7 +86,8 @@ pub struct Piece {
 pub struct Fetch {
     /// The id of the query whose response fragments are requested.
     pub number: u64,
-    /// The pieces' indices, rising; at most [`FETCH_MAX`]. If empty, the answer need not be kept.
+    /// The indices of the requested fragments, ascending; at most [`FETCH_MAX`]. An empty list lets
+    /// the responder drop its cached response.
     pub indices: Vec<u16>,
 }
 

@@ -67,12 +67,12 @@ pub(crate) use messages::{ASK, FETCH};
 use search::{Asker, Failure, Search};
 use subquery::{Next, SIGN_WAIT, Subquery, Taken};
 
-/// Maximum number of this agent's own questions under way; further ones are refused.
+/// Maximum number of concurrent fleet queries started by this agent; further ones are refused.
 const OWN_MAX: usize = 64;
-/// Maximum number of others' questions under way; further ones are refused.
+/// Maximum number of concurrent fleet queries from other agents; further ones are refused.
 const OTHERS_MAX: usize = 64;
-/// Maximum number of questions of one other agent that are under way, or whose answers it may still
-/// fetch; further ones are refused.
+/// Maximum number of queries from one agent that are running or have a cached response; further
+/// ones are refused.
 const PER_ASKER_MAX: usize = 32;
 /// Maximum number of zones to which one query is forwarded concurrently. Further zones are queued.
 const SUBQUERIES_MAX: usize = 32;
@@ -85,8 +85,8 @@ const CHAINS_MAX: usize = 256;
 /// The number of leading fragments of a query response that are sent unrequested, so that a small
 /// response needs no extra round trip.
 const FIRST_PIECES: u16 = 8;
-/// Maximum bytes of pieces sent per second. Further pieces are not sent, and will be asked for
-/// again.
+/// Maximum bytes of query response fragments sent per second. Further fragments are not sent, and
+/// will be requested again.
 const BYTES_PER_SECOND: usize = 512 << 10;
 /// Maximum number of SQL evaluation steps that one query may spend on the local rows: at most 40 ms
 /// on a slow machine.
@@ -124,7 +124,7 @@ pub struct Queries {
     kept: Kept,
     /// The maximum size, in bytes, of a query protocol message within one datagram.
     capacity: usize,
-    /// Start of the current second's budgets.
+    /// The start of the current one-second window for the query rate limits.
     second: Instant,
     bytes_left: usize,
     steps_left: u32,
@@ -185,7 +185,8 @@ impl Queries {
         self.answers.pop_front()
     }
 
-    /// When [`on_due`](Self::on_due) must be called next.
+    /// Returns the time of the next query deadline or retry, at which [`on_due`](Self::on_due) must
+    /// be called.
     pub(crate) fn next_due(&self, paths: &PathTable) -> Option<Instant> {
         let due = |search: &Search| {
             let subqueries = search.subqueries.iter().map(|subquery| subquery.due(paths));
@@ -397,7 +398,8 @@ impl Queries {
         (id, taken)
     }
 
-    /// Sends the messages that are due now, and ends the search if no zone is left to ask.
+    /// Sends a query's due subqueries and retries, and finishes the query if no zone is left to
+    /// ask.
     fn advance(&mut self, id: u64, cx: &mut QueryCx<'_>) {
         let now = cx.now.monotonic;
         while self.fill(id, now) {
@@ -523,7 +525,7 @@ impl Queries {
     }
 }
 
-/// The parts of a question that are the same for all agents asked.
+/// The timeout and SQL that all subqueries of one query share.
 struct Asking {
     within_ms: u32,
     sql: Option<String>,
@@ -559,10 +561,9 @@ fn send(to: SocketAddr, message: Message, cx: &mut QueryCx<'_>) {
     cx.outbox.send(to, &[Frame::Query(message)]);
 }
 
-/// Verifies the rows of an answer: their issuers must have signed them, and they must be of this
-/// zone. In certified mode, an agent that shows them (`is_shown`) leaves out rows whose issuers are
-/// not certified or had no right to issue them, judged by the chains that it holds and those in the
-/// answer.
+/// Verifies that the rows of a query response are correctly signed and belong to `zone`. In
+/// certified mode, if they are for the local application (`is_shown`), omits rows whose signers are
+/// not certified or authorized, judged by the cached certificate chains and those in the response.
 fn checked_rows(
     (rows, chains): (&[(u64, Vec<u8>)], &[Chain]),
     zone: &ZonePath,

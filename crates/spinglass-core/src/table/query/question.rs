@@ -17,7 +17,7 @@ pub struct QuestionId(pub u64);
 /// An application's request for a zone's rows, or for a SQL query over the zone's hosts.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Question {
-    /// The zone that the question is about.
+    /// The zone whose rows or hosts are queried.
     pub zone: ZonePath,
     /// A query over all hosts in the zone, at any depth; `None`: the question is for the zone's own
     /// rows.
@@ -37,8 +37,8 @@ pub struct Answer {
 }
 
 impl Answer {
-    /// Identifies the answer in recordings without its content: the kind of its outcome, its number
-    /// of rows, and their bytes.
+    /// Summarizes the query result for recordings as three numbers: the kind of outcome, the row
+    /// count and the rows' total bytes.
     #[must_use]
     pub fn fingerprint(&self) -> [u64; 3] {
         match &self.outcome {
@@ -70,7 +70,8 @@ pub enum Outcome {
         /// The rows, in the query's order.
         rows: Vec<Row>,
     },
-    /// The zone does not exist. This is the first zone missing on the way to it.
+    /// The queried zone does not exist. The value is the shortest prefix of its path that is
+    /// missing.
     NoSuchZone(ZonePath),
     /// No agent on the way to the zone answered in time.
     Silence,
@@ -78,7 +79,7 @@ pub enum Outcome {
     NotUnderstood,
 }
 
-/// Why a question can't be asked. Nothing has changed.
+/// Why a fleet query could not be started. Nothing has changed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum AskError {
     /// The SQL is not a query.
@@ -90,12 +91,12 @@ pub enum AskError {
         /// The actual length of the query's SQL, in bytes.
         got: usize,
     },
-    /// Too many questions are under way.
+    /// Too many fleet queries are already in progress.
     Busy {
         /// The maximum number of concurrent queries that this agent may start.
         limit: usize,
     },
-    /// The member has left, or has no table.
+    /// The member has left the group, or has no membership table.
     Closed,
 }
 

@@ -20,10 +20,10 @@ use crate::wire::{Malformed, Put, Reader};
 /// Upper bound on the size of a query response's header: one 10-byte and three 5-byte varints, two
 /// single bytes, and a zone path.
 const HEAD_BYTES_MAX: usize = 128;
-/// Maximum bytes of the results in one report.
+/// Maximum size in bytes of the results in one query response, excluding its header.
 pub(super) const FOUND_BYTES_MAX: usize = ANSWER_BYTES_MAX - HEAD_BYTES_MAX;
 
-/// The reach of an answer: the zones that it covers, and its age.
+/// The completeness and freshness of a query result: how many zones it covers, and its age.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Reach {
     /// An upper bound on the age of the answer's oldest row, in milliseconds since the answering
@@ -47,7 +47,8 @@ impl Reach {
         self.asked.saturating_sub(self.answered)
     }
 
-    /// Whether no result is missing.
+    /// Whether the query result is complete: every queried zone answered, and nothing was
+    /// truncated.
     #[must_use]
     pub const fn is_whole(&self) -> bool {
         self.silent() == 0 && !self.is_cut
@@ -62,7 +63,7 @@ impl Reach {
     }
 }
 
-/// An answer in its wire form; nothing in it is verified.
+/// A query response as sent between agents; nothing in it is verified.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Report {
     /// How many zones the response covers, and the age of its oldest row.
@@ -75,7 +76,7 @@ pub struct Report {
 /// failure.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Found {
-    /// A zone's rows and functions.
+    /// The queried zone's signed table rows, including those of its summary functions.
     Rows {
         /// Each table row's age in milliseconds, and its signed encoding.
         rows: Vec<(u64, Vec<u8>)>,
@@ -84,7 +85,8 @@ pub enum Found {
     },
     /// The result of a query over hosts: the sort key and the row of each.
     Hosts(Vec<(Value, Row)>),
-    /// The zone does not exist. This is the first zone missing on the way to it.
+    /// The queried zone does not exist. The value is the shortest prefix of its path that is
+    /// missing.
     NoSuchZone(ZonePath),
     /// The agent asked is overloaded, or is not in the zone that it was thought to be in.
     Refused,

@@ -15,10 +15,10 @@ use crate::security::trust::Trust;
 use crate::table::{AgedRow, Excerpt, Table, TableRow, ZonePath, proving, regions_below};
 use crate::time::Instant;
 
-/// Bytes that a row takes in a report beyond its own: its age and its length.
+/// The overhead in bytes of each row in a query response, for its age and length fields.
 const ROW_EXTRA_BYTES: usize = 12;
 
-/// The party that waits for the answer.
+/// The requester of a fleet query: the local application or a remote agent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Asker {
     /// The local application, with the id of its query.
@@ -150,8 +150,8 @@ impl Search {
         self.reach.add(reach);
     }
 
-    /// Adds results that were asked for at `since` and arrived at `now`. They were `age_ms` old
-    /// when sent.
+    /// Merges matching hosts into the query's results. They were requested at `since`, arrived at
+    /// `now`, and were `age_ms` old when sent.
     pub(super) fn add_hosts(
         &mut self,
         hosts: Vec<(Value, Row)>,
@@ -167,7 +167,7 @@ impl Search {
         self.trim();
     }
 
-    /// Keeps a zone's verified rows and the chains that came with them, to pass them on.
+    /// Stores a zone's verified rows and their certificate chains as the query's result.
     pub(super) fn add_rows(
         &mut self,
         (rows, chains): (Vec<AgedRow>, Vec<Chain>),
@@ -188,7 +188,7 @@ impl Search {
         arrived.saturating_sub(ms_between(self.began, now))
     }
 
-    /// Cuts the hosts to the query's `LIMIT` and to the bytes of an answer.
+    /// Truncates the matching hosts to the query's `LIMIT` and to the maximum response size.
     fn trim(&mut self) {
         let Some(query) = &self.query else { return };
         self.hosts = query.leading(core::mem::take(&mut self.hosts));
@@ -206,7 +206,8 @@ impl Search {
 
     // --- the end
 
-    /// Counts the zones that have not answered as silent, and brings ages up to date.
+    /// Counts the query's outstanding zones as unanswered, and adds the elapsed time to the ages of
+    /// its results.
     fn close(&mut self, now: Instant) {
         let open = self.waiting.len() + self.subqueries.len();
         (0..open).for_each(|_| self.on_silent());
@@ -247,7 +248,7 @@ impl Search {
         Answer { outcome, reach: self.reach }
     }
 
-    /// Notes that a part of an answer is left out.
+    /// Marks the query's result as truncated.
     pub(super) const fn cut(&mut self) {
         self.reach.is_cut = true;
     }

@@ -24,10 +24,10 @@ const MISSES_MAX: u32 = 8;
 /// it.
 const CONFIRMED_MISSES_MAX: u32 = 3;
 
-/// A zone to ask about, and the contacts that may know.
+/// The target of a subquery: a zone, and the addresses of agents that may be able to answer for it.
 #[derive(Debug, Clone)]
 pub(super) struct Target {
-    /// The zone that the question is about.
+    /// The zone whose rows or hosts are queried.
     pub(super) zone: ZonePath,
     /// The number of leading path segments that every contact's region has in common with `zone`.
     pub(super) depth: u8,
@@ -46,12 +46,12 @@ pub(super) struct Subquery {
     is_confirmed: bool,
     /// Whether any contact has replied under the current query id.
     has_reaction: bool,
-    /// Messages sent since the last reaction of any contact.
+    /// The number of requests that the subquery has sent since any contact last replied.
     misses: u32,
     /// When the subquery was first sent under its current id. This bounds the transit time added to
     /// the response's age.
     pub(super) since: Instant,
-    /// When the wait for a reaction began; `None` before the first question.
+    /// When the subquery began waiting for a reply; `None` before it is first sent.
     waiting_since: Option<Instant>,
     pieces: BTreeMap<u16, Vec<u8>>,
     count: u16,
@@ -62,13 +62,13 @@ pub(super) struct Subquery {
 /// The outcome of receiving one fragment of a query response.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Taken {
-    /// The piece was there already, or belongs to another answer.
+    /// The fragment is a duplicate, or belongs to another query response.
     Surplus,
-    /// The piece was kept. More pieces come without a request.
+    /// The response fragment was stored, and more will arrive without a further request.
     Kept,
     /// The fragment was stored, and the fragments with these indices should be requested next.
     Wants(Vec<u16>),
-    /// The piece was the last one: the whole answer.
+    /// The fragment completed the query response, which is returned reassembled.
     Whole(Vec<u8>),
 }
 

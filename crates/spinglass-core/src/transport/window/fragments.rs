@@ -10,8 +10,8 @@ use crate::transport::flight::Sample;
 /// fragments. A lost fragment costs up to 64 packets, so this keeps such losses under 2 % at any
 /// random loss rate.
 const CLEAN_DATAGRAMS: u64 = 4096;
-/// The datagrams that a short path must have delivered before it uses fragments, if it has never
-/// lost any.
+/// The number of datagrams that a low-latency path must deliver before packet batches are sent as
+/// fragments, if it has never lost any.
 const FIRST_DATAGRAMS: u64 = 256;
 /// How long a receiver's request for fragmented packet batches stays valid. It expires because an
 /// agent of an older release may take over the address.

@@ -12,12 +12,13 @@ use crate::transport::bbr::{bytes_in, rate_of, time_for};
 use crate::transport::flight::Sample;
 use crate::wire::frame::PacketKind;
 
-/// The queueing delay from which a receiver lags.
+/// The queueing delay above which a receiver counts as lagging.
 const LAG_TIME: Duration = Duration::from_millis(10);
 /// A receiver never counts as lagging with at most this many bytes outstanding, so that jitter does
 /// not slow a light stream.
 const LAG_BYTES: u64 = 256 << 10;
-/// Replaces `LAG_BYTES` for a receiver whose socket has overflowed lately.
+/// The lower threshold of outstanding bytes for counting a receiver as lagging, used instead of
+/// `LAG_BYTES` if its socket overflowed recently.
 const SMALL_SOCKET_LAG_BYTES: u64 = LAG_BYTES / 4;
 /// Maximum bytes sent on a path between two acknowledgment requests.
 pub(super) const REQUEST_BYTES_MAX: u64 = LAG_BYTES / 2;
@@ -25,7 +26,7 @@ pub(super) const REQUEST_BYTES_MAX: u64 = LAG_BYTES / 2;
 const STALL_TIME: Duration = Duration::from_millis(100);
 /// A receiver that keeps answering is too slow to forward once it is behind by this many bytes.
 const SLOW_BYTES: u64 = 6 * LAG_BYTES;
-/// The time for which a receiver is expected to stall, be slow or overflow again.
+/// How long a receiver's stall, slowness or socket overflow is remembered as likely to recur.
 const RECORD_TTL: Duration = Duration::from_secs(10);
 /// How long a receiver that has fallen behind is asked to delegate part of its forwarding to
 /// another member.
@@ -47,7 +48,8 @@ pub(super) struct Record {
     /// which it fell behind.
     rate: u64,
     unassisted_rate: u64,
-    /// When the receiver would have processed all data at the rate at which it fell behind.
+    /// The estimated time at which the receiver would finish the data sent so far, if its capacity
+    /// is the send rate at which it fell behind.
     unassisted_until: Instant,
 }
 
@@ -71,7 +73,8 @@ impl Window {
         self.flight.bytes() + self.queue.bytes()
     }
 
-    /// Whether so much is outstanding that the receiver may lag.
+    /// Whether the bytes outstanding on this path exceed the threshold above which its receiver can
+    /// count as lagging.
     pub(in crate::transport) fn is_far_ahead(&self) -> bool {
         self.outstanding() > self.lag_bytes()
     }
@@ -88,17 +91,17 @@ impl Window {
             && !self.is_silent(now)
     }
 
-    /// Whether an acknowledgment delay of `wait` means that the receiver is paused. This requires a
-    /// backlog, as repairs otherwise serve its children well enough; on a slow link, a queue alone
-    /// does not count.
+    /// Whether an acknowledgment delay of `wait` means that the receiver has stalled. This also
+    /// requires a backlog, since retransmissions otherwise suffice for the members that it forwards
+    /// to. On a slow link, queued packets alone are no backlog.
     fn is_stall(&self, wait: Duration) -> bool {
         let has_backlog = self.is_far_ahead() || self.credit.is_local && !self.queue.is_empty();
         has_backlog && wait > 2 * self.bbr.smoothed_rtt().unwrap_or_default() + STALL_TIME
     }
 
-    /// Detects from a late acknowledgment that the receiver has stalled, since loss cannot delay
-    /// one. A receiver that `is_busy` may also be marked as lagging the majority that paces the
-    /// publisher.
+    /// Marks the receiver as stalled if its acknowledgment came very late, which loss cannot cause.
+    /// If it `is_busy`, it may also be marked as slower than the majority of receivers, who set the
+    /// publish rate.
     pub(super) fn note_stall(&mut self, sample: &Sample, is_busy: bool, now: Instant) {
         let wait = sample.rtt.saturating_sub(2 * (self.bbr.min_rtt() + self.bbr.socket_delay));
         let (until, is_link_full) = (now + RECORD_TTL, self.bbr.is_limiting(now));
@@ -140,7 +143,8 @@ impl Window {
         now < self.lag.behind_until
     }
 
-    /// Whether the receiver gets data at least as fast as when it fell behind.
+    /// Whether the receiver would probably lag again without help in forwarding, since the send
+    /// rate is at least that at which it fell behind.
     pub(in crate::transport) fn would_lag(&self, now: Instant) -> bool {
         now < self.lag.unassisted_until
     }
@@ -159,7 +163,7 @@ impl Window {
         }
     }
 
-    /// Whether a forwarded packet has been waiting for this long.
+    /// Whether any packet to be forwarded has been in this path's queue for longer than `time`.
     pub(in crate::transport) fn has_waited(&self, time: Duration, now: Instant) -> bool {
         let flows = self.queue.flows().filter(|(id, _)| id.kind() == PacketKind::Spread);
         flows.filter_map(|(_, flow)| flow.packets.front()).any(|it| now.since(it.since) > time)
@@ -181,9 +185,9 @@ impl Window {
         now < self.lag.slow_until
     }
 
-    /// Whether the receiver was paused recently, or probably is now. Overdue acknowledgments do not
-    /// count if most paths lose them too (`most_miss_answers`), since a new path has no loss
-    /// estimate.
+    /// Whether the receiver stalled recently, or an overdue acknowledgment suggests that it is
+    /// stalled now. The latter is ignored if most paths lose acknowledgments (`most_miss_answers`),
+    /// since a new path has no loss estimate of its own.
     pub(in crate::transport) fn has_stalled(
         &self,
         most_miss_answers: impl Fn() -> bool,

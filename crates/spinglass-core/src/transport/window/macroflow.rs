@@ -10,7 +10,7 @@ impl Window {
         !self.credit.is_local && (self.timeouts > 0 || self.loss.is_notable())
     }
 
-    /// Whether several requests in a row have timed out.
+    /// Whether several consecutive acknowledgment requests on this path have timed out.
     pub(in crate::transport) const fn is_stalled(&self) -> bool {
         self.timeouts > 1
     }

@@ -31,16 +31,18 @@ use crate::wire::outbox::Envelope;
 /// `STEP_TIME`.
 const BURST_TIME: Duration = Duration::from_millis(10);
 const STEP_TIME: Duration = Duration::from_millis(2);
-/// Requests for an acknowledgment per window. Light traffic has one per interval at most.
+/// The number of acknowledgment requests per congestion window of data. Light traffic sends at most
+/// one per `REQUEST_INTERVAL`.
 const REQUESTS_PER_WINDOW: u64 = 8;
 const REQUESTS_PER_WINDOW_MIN: u64 = 3;
 const REQUEST_INTERVAL: Duration = Duration::from_secs(1);
-/// The least wait before a request is repeated. It doubles up to [`REQUEST_INTERVAL`].
+/// The minimum timeout before an acknowledgment request is repeated. It doubles up to
+/// [`REQUEST_INTERVAL`].
 const RETRY_MIN: Duration = Duration::from_millis(5);
 /// Cap on the minimum gap between acknowledgment requests on a non-local path, which is otherwise
 /// the time to transmit one datagram.
 const REQUEST_GAP_MAX: Duration = Duration::from_millis(250);
-/// A path counts as congested for this time after packets have waited for it.
+/// How long a path still counts as congested after packets had to queue for it.
 pub(super) const CONGESTION_TTL: Duration = Duration::from_secs(10);
 /// The longest wait before a congested path's sent packets are listed in an acknowledgment request,
 /// unless a quarter of the round trip is longer.
@@ -51,25 +53,27 @@ const LIST_INTERVAL: Duration = Duration::from_millis(100);
 const LOSSY_PPM: u64 = 260_000;
 /// The factor by which the refill of a path's send credit slows while an acknowledgment is overdue.
 const OVERDUE_SLOWDOWN: u32 = 8;
-/// A path is silent if nothing was acknowledged for this time and four round trips.
+/// The time without an acknowledgment, on top of four round trips, after which a path counts as
+/// unresponsive.
 const SILENCE: Duration = Duration::from_secs(1);
-/// A path is silent only if its usual loss explains the missing answers with less than this
-/// probability, or `RETRIES_CERTAIN` requests have failed.
+/// A path counts as unresponsive only if the probability that ordinary loss explains its missing
+/// acknowledgments is below this, in parts per million, or after `RETRIES_CERTAIN` failed requests.
 const SILENCE_CHANCE_PPM: u64 = 100;
 const RETRIES_CERTAIN: u32 = 12;
 /// After this long without an acknowledgment, the peer is presumed absent, and its path no longer
 /// counts as evidence about the shared link.
 pub(super) const ABSENCE: Duration = RTT_MAX.saturating_mul(2);
-/// For how long packets wait for a silent path: its receiver may only be paused.
+/// How long packets stay queued for an unresponsive receiver, which may only be paused.
 const SILENT_QUEUE_TIME: Duration = Duration::from_secs(10);
 /// A flow whose backlog takes longer than this to send applies backpressure to its publisher.
 const FULL_TIME: Duration = Duration::from_millis(25);
 /// The number of unicast datagrams that may always be queued for a path, even if sending them takes
 /// longer than `FULL_TIME`.
 const DIRECT_DATAGRAMS: u64 = 2;
-/// Urgent packets need no credit while less than this many datagrams are in flight.
+/// The number of datagrams in flight below which urgent packets may be sent without send credit.
 const URGENT_DATAGRAMS: u64 = 2;
-/// The datagrams that a connection may have in flight before the estimates justify more.
+/// The number of datagrams that a unicast connection may have in flight even if the path's
+/// estimated congestion window is smaller.
 const CONNECTION_DATAGRAMS: u64 = 5;
 /// The number of flows queued for one path at which it applies backpressure to all non-urgent
 /// streams.
@@ -87,13 +91,13 @@ const BURST_TIME_MAX: Duration = Duration::from_secs(5);
 /// How long, on top of one round trip, a retransmission may stay queued. After that, the receiver
 /// asks another member for it.
 const REPAIR_TIME: Duration = Duration::from_millis(200);
-/// For how long after the last data a receiver is asked whether its subscribers are still blocked.
-/// Then its report expires, so no receiver can stop a publisher for good.
+/// How long after the last data a receiver is still polled about subscribers blocked by congestion.
+/// Its report then expires, so that no receiver can stall a publisher forever.
 const POLL_TIME: Duration = Duration::from_secs(10);
 /// A receiver with blocked subscribers is polled at an interval of the time that they have been
 /// blocked, divided by this number.
 const POLL_PART: u32 = 8;
-/// The time after which a path that has carried data is forgotten.
+/// The idle time after which the congestion state of a path that has carried data is discarded.
 pub(super) const PATH_TTL: Duration = Duration::from_secs(60);
 /// Maximum number of streams per path for which the receiver's subscriber counts are kept. When
 /// full, the oldest report is dropped.
@@ -103,9 +107,9 @@ const REPORTS_MAX: usize = FLOWS_FULL;
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Sent {
     pub(crate) bytes: u64,
-    /// The stream, if these are forwarded packets.
+    /// The stream to which the sent data belongs, if it consists of forwarded multicast packets.
     pub(crate) stream: Option<StreamId>,
-    /// Whether the data comes from the path's queue.
+    /// Whether the sent data had to wait in the path's send queue.
     pub(crate) has_waited: bool,
 }
 
@@ -147,7 +151,8 @@ pub(super) struct Window {
     pub(super) credit: Credit,
     loss: Loss,
     overload: PathOverload,
-    /// Whether nothing points to an overload, as of the last round or acknowledgment.
+    /// Whether the path's loss appears random rather than caused by overload, as of the last gossip
+    /// round or acknowledgment.
     is_loss_random: bool,
     pub(super) gossip: GossipQueue,
     pub(super) queue: FairQueue,
@@ -156,9 +161,11 @@ pub(super) struct Window {
     fragments: fragments::Record,
     congested_until: Instant,
     lag: lag::Record,
-    /// Whether the path has carried more than gossip. Only then does BBR get samples.
+    /// Whether the path has carried data, not only gossip. Acknowledgments are fed to BBR only
+    /// then.
     has_data: bool,
-    /// Whether data has left since the last essential gossip. They take turns if credit is low.
+    /// Whether essential gossip should be sent next, because data was sent more recently. The two
+    /// alternate while send credit is low.
     is_turn_of_gossip: bool,
     /// Whether the loss across all of this member's non-local paths was high in the last round.
     is_loss_common: bool,
@@ -172,7 +179,8 @@ pub(super) struct Window {
     /// Whether an acknowledgment request is due, but deferred until the paced data before it has
     /// been transmitted.
     owes_request: bool,
-    /// Requests that were repeated since the last acknowledgment, and when the first one was.
+    /// The number of acknowledgment requests repeated since the last acknowledgment. `first_retry`
+    /// is when the first repeat was sent.
     retries: u32,
     first_retry: Instant,
     /// The number of outstanding acknowledgment requests that had timed out as of the last round; 0
@@ -188,7 +196,7 @@ pub(super) struct Window {
     pub(super) has_acks: bool,
     /// The receiver's latest subscriber counts for each stream, oldest report first.
     reports: Vec<Report>,
-    /// The stream that was sent last.
+    /// The stream whose packets were most recently sent on this path.
     stream: Option<StreamId>,
 }
 
@@ -276,7 +284,7 @@ impl Window {
         self.bbr.smoothed_rtt().is_none() && !self.flight.has_open_request() && self.retries == 0
     }
 
-    /// Whether the path is probably within one site.
+    /// Whether the round trip is so short that both ends of the path are probably at the same site.
     pub(super) fn is_short(&self) -> bool {
         self.credit.is_local || self.bbr.min_rtt() <= RTT_WITHOUT_QUEUE
     }
@@ -371,8 +379,8 @@ impl Window {
     }
 
     /// Returns how many more unicast bytes a connection with `in_flight` bytes outstanding could
-    /// send now or soon. This excludes the spare window kept for bursts on a light path, which a
-    /// connection would keep full.
+    /// send now or soon. The extra congestion window meant for bursts on a lightly used path is
+    /// excluded, since a connection would fill it permanently.
     pub(super) fn direct_room(&self, traffic: Traffic, in_flight: u64, now: Instant) -> u64 {
         let soon = bytes_in(FULL_TIME, self.bbr.bandwidth()).max(DIRECT_DATAGRAMS * self.datagram);
         let waiting = self.directs.bytes_of(traffic);
@@ -441,9 +449,9 @@ impl Window {
                 && (unrequested >= window / parts || is_overdue)
     }
 
-    /// Records a sent acknowledgment request, and returns the stream that it asks about. If nothing
-    /// was sent since the last request, one with blocked subscribers is preferred. Otherwise queued
-    /// streams rotate with the last one sent, so that none is overlooked.
+    /// Records a sent acknowledgment request, and picks the stream that it asks about. If no data
+    /// was sent since the last request, it prefers a stream with blocked subscribers. Otherwise it
+    /// rotates through the queued streams and the last one sent.
     pub(super) fn on_request(&mut self, number: u64, now: Instant) -> Option<StreamId> {
         let is_poll = self.flight.unrequested() == 0;
         let blocked = self.blocked_reports(now).min_by_key(|it| it.poll_at()).filter(|_| is_poll);
@@ -561,7 +569,8 @@ impl Window {
         self.retries < RETRIES_CERTAIN && (self.was_full || chance() >= SILENCE_CHANCE_PPM)
     }
 
-    /// Adds a packet to the queue. Returns how many are dropped.
+    /// Adds a packet to the path's send queue. Returns the number of packets dropped because of
+    /// queue limits.
     pub(super) fn push(
         &mut self,
         id: FlowId,
@@ -620,7 +629,8 @@ impl Window {
             }
     }
 
-    /// Drops packets that have waited for too long. Returns how many.
+    /// Drops packets that have been in the path's send queue for too long, and returns their
+    /// number.
     pub(super) fn expire(&mut self, now: Instant) -> u64 {
         let repairs = now - (REPAIR_TIME + self.rtt());
         let (forwarded, directs) = match self.is_silent(now) {
@@ -657,8 +667,8 @@ impl Window {
         !self.credit.is_local && (self.is_loss_common || self.unanswered_ppm > LOSSY_PPM)
     }
 
-    /// Whether this path counts among those that may share a link. Paths to dead members must not
-    /// slow the others down.
+    /// Whether this path may share a bottleneck link with the member's other non-local paths. Paths
+    /// to dead members are excluded, so that they do not slow the others.
     pub(super) fn shares_link(&self, now: Instant) -> bool {
         !self.credit.is_local
             && self.flight.waiting_since().is_none_or(|it| now.since(it) < ABSENCE)
@@ -669,7 +679,8 @@ impl Window {
         self.has_waiting_data() && self.available(Class::Essential) == 0
     }
 
-    /// The least time between requests without data, so that they take little of a narrow link.
+    /// Returns the minimum interval between standalone acknowledgment requests, which keeps their
+    /// load on a slow link low.
     fn request_gap(&self) -> Duration {
         match self.credit.is_local {
             true => Duration::ZERO,
@@ -758,11 +769,11 @@ fn is_urgent(flow: FlowId) -> bool {
 
 #[derive(Debug, Clone, Copy)]
 pub(super) enum Step {
-    /// Send about this many bytes of a flow.
+    /// The path should send about the given number of bytes from the given queued flow.
     Send(FlowId, u64),
     /// Send the unicast datagram at the front of the path's queue.
     SendDirect,
-    /// Ask for an acknowledgment.
+    /// The path should send an acknowledgment request.
     Request,
     Wait(Instant),
 }

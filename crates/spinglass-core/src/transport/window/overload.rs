@@ -6,7 +6,8 @@ use crate::transport::credit::Class;
 use crate::transport::flight::Sample;
 use crate::transport::overload::LinkOverload;
 
-/// The share of unanswered requests from which lost acknowledgments often leave a window full.
+/// The fraction of unanswered acknowledgment requests, in parts per million, above which their loss
+/// often leaves the congestion window full.
 const UNANSWERED_NOTABLE_PPM: u64 = 50_000;
 /// Maximum number of times that the acknowledgment timeout doubles. `DOUBLINGS_UNDER_LOSS` applies
 /// instead while random loss explains the timeouts.
@@ -58,12 +59,14 @@ impl Window {
             && self.first_retry > self.flight.last_request()
     }
 
-    /// Whether acknowledgments are lost at random.
+    /// Whether this path loses a significant fraction of acknowledgments, through random loss
+    /// rather than overload.
     pub(in crate::transport) const fn loses_acks(&self) -> bool {
         self.is_loss_random && self.misses_answers()
     }
 
-    /// Whether acknowledgments are lost for any reason.
+    /// Whether a significant fraction of this path's acknowledgment requests goes unanswered,
+    /// whatever the cause.
     pub(in crate::transport) const fn misses_answers(&self) -> bool {
         self.unanswered_ppm > UNANSWERED_NOTABLE_PPM
     }

@@ -20,7 +20,8 @@ impl Window {
         !self.credit.is_local || self.bbr.is_limiting(now)
     }
 
-    /// The packets that are resent if they are lost. Only a congested path has any.
+    /// Returns the sent packets that are retained for resending in case of loss, or `None` if there
+    /// are none or the path is not congested.
     pub(in crate::transport) fn unconfirmed(&self, now: Instant) -> Option<&Unconfirmed> {
         let resends = self.has_acks && self.may_congest(now) && self.is_congested(now);
         Some(&self.unconfirmed).filter(|it| resends && !it.is_empty())

@@ -20,7 +20,7 @@ use crate::multicast::{Fragment, PacketRef};
 use crate::security::identity::Chain;
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// Bytes before a frame's body.
+/// The size of a frame's header, in bytes.
 pub const FRAME_HEADER_BYTES: usize = 3;
 /// Maximum number of topic ids in one request to resolve ids to topic names.
 pub const WHAT_TOPIC_MAX: usize = 16;
@@ -54,7 +54,7 @@ pub(crate) enum Role {
     Assistant = 3,
 }
 
-/// Appends a packet frame.
+/// Appends a frame that holds the encoded multicast `packet` to `buffer`.
 pub fn put_packet(kind: PacketKind, packet: &[u8], buffer: &mut Vec<u8>) {
     put_packet_with((kind, Role::Forwarder), buffer, |buffer| buffer.put(packet));
 }
@@ -83,7 +83,7 @@ pub(crate) fn sole_data(frames: &[u8]) -> Option<Data<'_>> {
     Some(Data::Packet(PacketRef::parse(body).ok()?, PacketKind::Spread, role))
 }
 
-/// Appends a packet frame, whose body `body` writes.
+/// Appends a frame that holds a multicast packet, which the closure `body` writes.
 pub(crate) fn put_packet_with(
     kind: (PacketKind, Role),
     buffer: &mut Vec<u8>,
@@ -116,12 +116,12 @@ pub fn put_row(row: &[u8], buffer: &mut Vec<u8>) {
     put(ROW, buffer, |buffer| buffer.put(row));
 }
 
-/// Appends a member's certificates.
+/// Appends a frame that holds a member's certificate chain.
 pub fn put_certificate(chain: &Chain, buffer: &mut Vec<u8>) {
     put(CERTIFICATE, buffer, |buffer| chain.encode(buffer));
 }
 
-/// Appends a piece of an object, which `body` writes.
+/// Appends a frame that holds one chunk of an object transfer, which the closure `body` writes.
 pub fn put_piece(buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>)) {
     put(PIECE, buffer, body);
 }
@@ -152,9 +152,9 @@ pub(crate) fn put(kind: u8, buffer: &mut Vec<u8>, body: impl FnOnce(&mut Vec<u8>
 
 // --- bodies that belong to no sub-protocol
 
-/// A member's request to send the answers to another port of its host (Badishi, Keidar and Sasson,
-/// DSN 2004). An attacker that floods the well-known port can't flood this one: only sealed
-/// datagrams name it, and it soon changes.
+/// A member's request that replies go to another port of its host, as a defence against flooding
+/// (Badishi, Keidar and Sasson, DSN 2004). An attacker cannot target that port, since it appears
+/// only in encrypted datagrams and soon changes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReplyPort {
     /// The UDP port on the requester's host to which replies should be sent.

@@ -21,9 +21,9 @@ use crate::transport::{Ack, AckRequest};
 use crate::wire::jumbo::MtuFrame;
 use crate::wire::{Malformed, Put, Reader, are_disjoint};
 
-/// Defines [`Frame`] by a table. Each row has the type's constant and number, the variant, and the
-/// type of the body, which parses itself unless the row names a function for that. `others` are
-/// variants that do not fit a row.
+/// Generates the [`Frame`] enum from a table. Each row gives a type code's name and value, the
+/// variant, and the body's type, optionally with a custom parser. `others` lists the variants that
+/// do not fit this form.
 macro_rules! frames {
     (@parse $body:ty) => { <$body>::parse };
     (@parse $body:ty, $parse:path) => { $parse };
@@ -69,11 +69,11 @@ macro_rules! frames {
 
 frames! {
     rows {
-        /// A new packet, on its way to all members.
+        /// A newly published packet in its initial multicast.
         SPREAD = 1: Spread(PacketRef<'a>),
-        /// A packet that its receiver lacked.
+        /// A packet retransmitted to a member that missed it.
         REPAIR = 2: Repair(PacketRef<'a>),
-        /// The packets that the sender of the datagram holds.
+        /// A gossip digest that lists the packets that the sender holds.
         DIGEST = 3: Digest(Digest),
         /// Announces the newest packets of streams that have gone idle, so that receivers can
         /// detect losses at the end.
@@ -82,7 +82,7 @@ frames! {
         SOLICIT = 5: Solicit(Solicit),
         /// A member's signed statement of its key, address and region, not yet verified.
         RECORD = 6: Record(UnverifiedRecord) by parse_record,
-        /// A request for these members' records.
+        /// A request for the signed member records (key, address and region) of the listed members.
         WHO_IS = 7: WhoIs(Vec<MemberId>),
         /// Hashes of each zone table that the sender holds. Equal hashes mean equal rows.
         TABLE_DIGEST = 9: TableDigest(TableDigest),
@@ -94,29 +94,29 @@ frames! {
         ROW = 12: Row(UnverifiedRow<'a>),
         /// Asks whether the receiver is alive, with a number of the sender's choice.
         PROBE = 13: Probe(u64),
-        /// Answers a probe by its number.
+        /// The reply to a liveness probe, which echoes the probe's number.
         ANSWER = 14: Answer(u64),
         /// A request to probe an agent or a zone, which the sender suspects.
         DOUBT = 15: Doubt(RowKey),
         /// Observers' reports that one agent is unresponsive, not yet verified.
         ACCUSATIONS = 16: Accusations(Verdict),
-        /// Asks whether the receiver has an object.
+        /// Asks whether the receiver has the named object available for download.
         SEEK = 24: Seek(ObjectName) by object::parse_name,
-        /// Reports that the sender has the object.
+        /// Reports that the sender has the named object available for download.
         HAVE = 25: Have(ObjectName) by object::parse_name,
-        /// A request for pieces of an object.
+        /// A request for chunks of an object that the sender is downloading.
         ASK = 26: Ask(Ask),
-        /// A piece of an object, unverified.
+        /// One chunk of an object being downloaded, not yet verified.
         PIECE = 27: Piece(PieceRef<'a>),
         /// A member's certificates, unverified.
         CERTIFICATE = 29: Certificate(Chain),
         /// A request for these members' certificates.
         WHOSE = 30: Whose(Vec<MemberId>),
-        /// A request for an epoch's key, unverified.
+        /// A signed request for one generation (epoch) of the group key, not yet verified.
         KEY_ASK = 31: KeyAsk(KeyAsk),
         /// Delivers the requested generation (epoch) of the group key.
         KEY_GIVE = 32: KeyGive(KeyGive),
-        /// The port for answers to the frames that follow in the datagram.
+        /// Names the UDP port to which replies to the datagram's remaining frames should be sent.
         REPLY_PORT = 34: ReplyPort(ReplyPort),
         /// A connectivity check that asks how the sender can be reached over the network.
         PATH_QUESTION = 38: PathQuestion(PathQuestion),
@@ -126,11 +126,11 @@ frames! {
         WHAT_TOPIC = 40: WhatTopic(Vec<TopicId>),
         /// A topic's name, from which the receiver can derive its id.
         TOPIC = 41: Topic(&'a str),
-        /// The time of the host that answers a probe.
+        /// The sender's wall-clock time, attached to a probe reply for estimating clock skew.
         TIME = 42: Time(TimeReport),
         /// Asks a receiver of the sender's packets whether it keeps up.
         PACE_ASK = 43: PaceAsk(PaceAsk),
-        /// The answer to a request for pace feedback.
+        /// A receiver's flow-control reply, which reports whether it keeps up with the publisher.
         PACE_REPORT = 44: PaceTell(PaceReport),
         /// A signed unicast payload from the embedding application for one member, not yet
         /// verified.
@@ -141,19 +141,21 @@ frames! {
         PAGE = 51: Page(Page),
         /// Asks the receiver to acknowledge how many bytes it has received, for congestion control.
         ACK_REQUEST = 52: AckRequest(AckRequest),
-        /// The answer to a request for an acknowledgment.
+        /// A congestion-control acknowledgment, which reports the bytes received.
         ACK = 53: Ack(Ack),
         /// An unsigned unicast payload for one member, which the embedding application must
         /// authenticate itself.
         UNSIGNED = 54: Unsigned(&'a [u8]),
-        /// A new packet, which its receiver does not forward within its region.
+        /// A newly published multicast packet that the receiver must not forward within its region.
         SPREAD_TO_LEAF = 55: SpreadToLeaf(PacketRef<'a>),
-        /// A new packet, which its receiver also forwards to its siblings.
+        /// A newly published packet that the receiver forwards to its siblings in the multicast
+        /// tree, as well as to its children.
         SPREAD_TO_SUBSTITUTE = 56: SpreadToSubstitute(PacketRef<'a>),
         /// One fragment of a batch of consecutive new packets, which are sent without per-packet
         /// proofs.
         FRAGMENT = 57: Fragment(Fragment<'a>),
-        /// A new packet, which its receiver also forwards to its later siblings.
+        /// A newly published packet that the receiver forwards to its children in the multicast
+        /// tree, and to the siblings ordered after it.
         SPREAD_TO_ASSISTANT = 58: SpreadToAssistant(PacketRef<'a>),
         /// A signed signalling message from the embedding application about network paths to a
         /// peer, not yet verified.
@@ -163,13 +165,15 @@ frames! {
         /// A fleet query, its acknowledgment, a fragment of its response, or a request for
         /// fragments.
         Query(Message),
-        /// Announces the sender to all that receive it; never answered.
+        /// A discovery announcement that makes the sender known to its receivers. It is never
+        /// answered.
         Announce,
-        /// Half of a proof that a member equivocated.
+        /// One of two conflicting signed statements that together prove that a member equivocated.
         Exhibit(ExhibitRef<'a>),
         /// Lists the members against which the sender holds, or requests, proofs of equivocation.
         Proven(Proven),
-        /// Asks for a stream's earlier position, or reports it.
+        /// A request for the sequence number that a stream had reached at an earlier time, or the
+        /// reply to it.
         Position(Position),
         /// A probe for jumbo datagrams, or its acknowledgment.
         Mtu(MtuFrame),
@@ -392,8 +396,8 @@ mod tests {
         assert_eq!(accepted.map(|count| count > 100), [true, true, false, true, true]);
     }
 
-    /// Agents of a later version may send kinds of frames and rows that are unknown here. What
-    /// follows in the datagram still counts.
+    /// Newer agents may send unknown kinds of frames and rows. The parser must skip those and still
+    /// read the rest of the datagram.
     #[test]
     fn frames_and_rows_of_later_versions_are_skipped() {
         let mut datagram = Vec::new();

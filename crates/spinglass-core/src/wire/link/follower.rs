@@ -17,21 +17,23 @@ const NEWER_ROUNDS: u32 = 20;
 /// If no peer uses the newer group key for this many rounds, the wait of `NEWER_ROUNDS` before
 /// switching to it restarts.
 const NEWER_SILENT_MAX: u32 = 100;
-/// Rounds that a lone member waits for an answer before it tries the next of its keys: 5 s.
+/// The number of gossip rounds (5 s) that an isolated member waits for a reply before it tries its
+/// next group key.
 const TRY_ROUNDS: u32 = 50;
 
 /// Tracks the key epochs that other members use.
 #[derive(Debug, Default)]
 pub(super) struct Follower {
-    /// The newest epoch of the datagrams opened since the last round.
+    /// The newest group key epoch among the datagrams decrypted since the last gossip round.
     heard: Option<Epoch>,
-    /// An epoch newer than this member's, and the first and the last round in which it was seen.
+    /// A group key epoch that peers use and that is newer than this member's, with the first and
+    /// last gossip round in which it was seen.
     newer: Option<(Epoch, u32, u32)>,
-    /// The last round in which a datagram was opened, or another key tried.
+    /// The last gossip round in which this member decrypted a datagram or tried another group key.
     last: u32,
-    /// Whether a key is being tried that nobody has answered yet.
+    /// Whether this member is trying another group key, and has had no reply under it yet.
     is_trying: bool,
-    /// Whether there is no other key to try.
+    /// Whether this member holds only one group key, and so has no other to try.
     has_one_key: bool,
 }
 

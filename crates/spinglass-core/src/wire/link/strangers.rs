@@ -11,7 +11,8 @@ use core::net::SocketAddr;
 use super::BootName;
 use crate::security::crypto::Epoch;
 
-/// Maximum number of refused datagrams examined in a round: more are a flood, which proves nothing.
+/// Maximum number of undecryptable datagrams examined per gossip round. More indicate a flood,
+/// which is no evidence of a key mismatch.
 const CHECKS_PER_ROUND: u32 = 16;
 /// Maximum number of senders of undecryptable datagrams that are tracked. When full, the one seen
 /// in the fewest rounds is evicted.
@@ -24,7 +25,7 @@ const SPAN_MIN: u32 = 50;
 /// longer tracked.
 const SILENT_MAX: u32 = 600;
 
-/// A member that sends under a key that this one does not have.
+/// A sender that encrypts its datagrams with a group key that this member lacks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Stranger {
     /// The source address of the datagrams that could not be decrypted.
@@ -36,7 +37,7 @@ pub struct Stranger {
     pub is_of_another_group: bool,
 }
 
-/// The header of a datagram that could not be opened.
+/// The header fields of a datagram that could not be decrypted.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Refused {
     pub(super) boot: BootName,
@@ -45,11 +46,11 @@ pub(super) struct Refused {
     pub(super) has_key: bool,
 }
 
-/// Recent senders of datagrams that could not be opened.
+/// Tracks the recent senders of datagrams that could not be decrypted.
 #[derive(Debug, Default)]
 pub(super) struct Strangers {
     seen: Vec<Seen>,
-    /// The current round, and the datagrams examined in it.
+    /// The current gossip round. `checks` counts the undecryptable datagrams examined in it.
     round: u32,
     checks: u32,
 }
@@ -65,7 +66,7 @@ struct Seen {
 }
 
 impl Strangers {
-    /// Notes that a datagram from `address` was refused in a round.
+    /// Records that a datagram from `address` could not be decrypted in gossip round `round`.
     pub(super) fn note(&mut self, refused: Refused, address: SocketAddr, round: u32) {
         if self.round != round {
             (self.round, self.checks) = (round, 0);

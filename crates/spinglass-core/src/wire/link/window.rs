@@ -5,7 +5,7 @@ use alloc::boxed::Box;
 /// The size of a full replay window, in datagram counters. It must cover the datagrams that wait in
 /// one socket's receive buffer while another is read: 4 MiB / 576 B.
 const WINDOW_COUNTERS: u64 = 8192;
-/// The highest counter: counters have 48 bits.
+/// The maximum value of a datagram's 48-bit counter.
 const COUNTER_MAX: u64 = (1 << 48) - 1;
 const WINDOW_WORDS: usize = (WINDOW_COUNTERS / 64) as usize;
 /// The size of the compact replay window, in counters, used for peers that have sent little. It
@@ -21,7 +21,7 @@ const SMALL_WINDOW_DATAGRAMS: u8 = 64;
 pub enum Window {
     /// A compact 128-counter replay window, for a peer that has sent few datagrams.
     Small {
-        /// One above the highest counter seen.
+        /// The exclusive end of the replay window: one above the highest datagram counter seen.
         end: [u8; 6],
         /// The number of datagrams received so far, which decides when to upgrade to a full replay
         /// window.
@@ -36,11 +36,12 @@ pub enum Window {
 /// A full-size replay window, which tracks a sender's last 8,192 datagram counters.
 #[derive(Debug)]
 pub struct Large {
-    /// One above the highest counter seen.
+    /// The exclusive end of the replay window: one above the highest datagram counter seen.
     end: u64,
     /// A circular bitmap in which bit `counter % WINDOW_COUNTERS` is set if that counter was seen.
     words: [u64; WINDOW_WORDS],
-    /// Counters below this, which were too old for the small window, count as seen.
+    /// Datagram counters below this are rejected as replays, since they had already left the
+    /// compact replay window that this one replaced.
     floor: u64,
 }
 
@@ -51,7 +52,8 @@ impl Default for Window {
 }
 
 impl Window {
-    /// Whether `counter` was seen, or is too old to know.
+    /// Whether a datagram with `counter` counts as a replay: it was already seen, or is older than
+    /// the replay window.
     #[must_use]
     pub fn contains(&self, counter: u64) -> bool {
         match self {
@@ -66,7 +68,7 @@ impl Window {
         }
     }
 
-    /// Marks `counter` as seen.
+    /// Marks a datagram's `counter` as seen in the replay window.
     pub fn insert(&mut self, counter: u64) {
         let Self::Small { end, datagrams, bits } = self else {
             if let Self::Large(large) = self {
@@ -98,8 +100,8 @@ const fn wide([a, b, c, d, e, f]: [u8; 6]) -> u64 {
 }
 
 impl Large {
-    /// A full window from a small one that ends at `end`. Counters too old for that one stay
-    /// refused.
+    /// Builds a full-size replay window from a compact one that ends at `end`. Counters older than
+    /// the compact window stay rejected.
     fn of(bits: u128, end: u64) -> Self {
         let floor = end.saturating_sub(SMALL_WINDOW_COUNTERS);
         let mut large = Self { end, words: [0; WINDOW_WORDS], floor };
@@ -144,8 +146,8 @@ mod tests {
     use proptest::prelude::*;
 
     proptest! {
-        /// Compares the window with a set of all counters: those that it calls new were never
-        /// inserted, and those that it refuses were inserted or are old.
+        /// Checks the replay window against a set of all inserted counters: it must accept only new
+        /// counters, and reject only inserted or old ones.
         #[test]
         fn the_replay_window_never_accepts_a_counter_twice(
             steps in prop::collection::vec((0_u64..40, 0_u64..9000), 1..400),

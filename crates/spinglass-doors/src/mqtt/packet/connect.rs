@@ -31,7 +31,7 @@ pub(crate) struct Login {
     pub(crate) is_bridge: bool,
 }
 
-/// The version at the start of a CONNECT's body, which may be incomplete.
+/// Reads the MQTT protocol version from the body of a CONNECT packet, which may be incomplete.
 pub(crate) fn protocol_version(body: &[u8]) -> Option<Version> {
     read_version(&mut Reader(body)).ok().map(|(version, _)| version)
 }
@@ -46,8 +46,8 @@ fn read_version(reader: &mut Reader<'_>) -> Result<(Version, bool), Fault> {
     }
 }
 
-/// Decodes a CONNECT. Adapts `encoder` to the client as far as the packet is valid, so that a
-/// refusal has the right form, too.
+/// Decodes an MQTT CONNECT packet. Configures `encoder` for the client along the way, so that even
+/// an invalid packet is refused in a form that the client accepts.
 pub(crate) fn decode_connect(
     header: Header,
     body: &[u8],

@@ -171,7 +171,8 @@ fn subscribe_options(byte: u8, version: Version) -> Result<SubscribeOptions, Fau
     Ok(options)
 }
 
-/// Reads filters up to the packet's end. `entry` reads the fields that follow each.
+/// Reads MQTT topic filters up to the end of the packet. The closure `entry` reads the fields that
+/// follow each filter.
 fn filters<T>(
     reader: &mut Reader<'_>,
     entry: impl Fn(&mut Reader<'_>, &str) -> Result<T, Fault>,

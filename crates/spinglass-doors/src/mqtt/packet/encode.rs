@@ -40,7 +40,7 @@ impl<'a> From<&'a Delivery> for Outgoing<'a> {
     }
 }
 
-/// Appends packets to a buffer, in the form that one client accepts.
+/// An encoder of MQTT packets that respects one client's protocol version and size limit.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Encoder {
     pub(crate) version: Version,

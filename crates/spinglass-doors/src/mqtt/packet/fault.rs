@@ -33,12 +33,13 @@ impl Reason {
         Fault { reason: self, text: text.into() }
     }
 
-    /// Fails with this code unless the condition holds.
+    /// Returns an error with this MQTT reason code and `text` unless `condition` holds.
     pub(crate) fn unless(self, condition: bool, text: &'static str) -> Result<(), Fault> {
         if condition { Ok(()) } else { Err(self.because(text)) }
     }
 
-    /// The CONNACK return code of 3.1.1. Without one, the connection is closed unanswered.
+    /// Maps this reason code to an MQTT 3.1.1 CONNACK return code. If there is none, the connection
+    /// is closed without a reply.
     pub(super) const fn return_code(self) -> Option<u8> {
         match self {
             Self::UnsupportedVersion => Some(1),

@@ -19,7 +19,7 @@ pub(super) use fault::{Fault, Reason};
 /// The highest topic alias that a client may use.
 pub(super) const ALIAS_MAX: u16 = 64;
 
-/// Packet types: the high half of the first byte.
+/// The MQTT packet type codes, which occupy the high four bits of a packet's first byte.
 pub(super) mod kind {
     pub(crate) const CONNECT: u8 = 1;
     pub(crate) const CONNACK: u8 = 2;

@@ -10,7 +10,7 @@ use super::{Fault, Version};
 /// The largest size of a packet's properties. Unlike payloads, they are copied per subscriber.
 const BYTES_MAX: usize = 256 << 10;
 
-/// Property identifiers.
+/// The identifiers of MQTT 5 properties.
 pub(super) mod id {
     pub(crate) const PAYLOAD_FORMAT: u8 = 0x01;
     pub(crate) const MESSAGE_EXPIRY: u8 = 0x02;

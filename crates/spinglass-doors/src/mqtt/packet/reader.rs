@@ -3,7 +3,7 @@
 use super::Fault;
 use super::Reason::{Malformed, ProtocolError};
 
-/// The longest variable byte integer.
+/// The maximum encoded size of an MQTT variable byte integer, in bytes.
 const VARINT_BYTES_MAX: usize = 4;
 
 /// The value and size of a variable byte integer, or `None` if it is incomplete.

@@ -14,7 +14,7 @@ use crate::mqtt::packet::Reason;
 const HEADER_BYTES_MAX: usize = 14;
 const CONTROL_BYTES_MAX: u64 = 125;
 
-/// The frame whose payload is arriving.
+/// The decoding state of the WebSocket frame whose payload is being received.
 struct Frame {
     opcode: OpCode,
     /// The masking key, rotated so that it starts at the next byte.
@@ -22,10 +22,10 @@ struct Frame {
     remaining: u64,
 }
 
-/// The framing state of one connection.
+/// The WebSocket frame decoder of one MQTT connection.
 #[derive(Default)]
 pub(crate) struct Frames {
-    /// The incomplete header, or the payload of a control frame.
+    /// The bytes received so far of a WebSocket frame's header, or of a control frame's payload.
     partial: Vec<u8>,
     frame: Option<Frame>,
     is_fragmented: bool,
@@ -35,7 +35,8 @@ pub(crate) struct Frames {
 }
 
 impl Frames {
-    /// Appends the binary data in `bytes` to `out`, up to a close frame or an error.
+    /// Decodes the WebSocket frames in `bytes`, and appends their binary payload to `out`. Stops at
+    /// a close frame or an error.
     pub(crate) fn read(&mut self, mut bytes: &[u8], out: &mut Vec<u8>) -> Result<(), End> {
         loop {
             if self.frame.is_none() {
@@ -114,7 +115,7 @@ impl Frames {
     }
 }
 
-/// The header of a binary message of one frame.
+/// Encodes the frame header of an unfragmented binary WebSocket message of `length` bytes.
 pub(super) fn binary_header(length: usize) -> Vec<u8> {
     header(OpCode::Data(Data::Binary), length)
 }

@@ -30,7 +30,7 @@ use super::workers::Workers;
 use crate::http::Origin;
 use crate::sql::login::common_name;
 
-/// The most bytes of one read.
+/// Maximum number of bytes read from an MQTT client's socket in one call.
 pub(super) const READ_BYTES_MAX: usize = 64 << 10;
 /// How long a closing connection waits for the client to read the last packet and close its side.
 const LINGER: Duration = Duration::from_secs(2);
@@ -132,7 +132,8 @@ impl Transport {
         }
     }
 
-    /// One step of a handshake: writes the output, and reads a small amount.
+    /// Flushes the pending output, then reads a small amount of input into `out`, as one step of a
+    /// connection's handshake.
     pub(super) async fn read(&mut self, out: &mut Vec<u8>) -> Result<(), End> {
         yield_now().await;
         poll_fn(|cx| {
@@ -171,7 +172,8 @@ impl Transport {
         self.write_error.is_some()
     }
 
-    /// Queues packets for [`Self::poll_write`].
+    /// Queues a batch of encoded MQTT packets, which [`Self::poll_write`] then writes to the
+    /// socket.
     pub(super) fn send(&mut self, batch: Batch) {
         let size = batch.size();
         if size == 0 {

@@ -9,17 +9,17 @@ use bytes::{Buf as _, Bytes};
 
 use super::Socket;
 
-/// The smallest payload that is shared instead of copied. Smaller ones are cheaper to copy than to
-/// write as a separate slice.
+/// The payload size, in bytes, from which an outgoing payload is referenced rather than copied into
+/// the write buffer. Smaller ones are cheaper to copy than to write as a separate slice.
 const SHARED_BYTES_MIN: usize = 2048;
-/// The most slices in one write.
+/// Maximum number of buffers in one vectored write to a socket.
 const SLICES_MAX: usize = 80;
 
-/// Packets that are written together.
+/// A batch of encoded MQTT packets that are written to the socket together.
 #[derive(Default)]
 pub(crate) struct Batch {
     chunks: VecDeque<Bytes>,
-    /// The end of the batch, to which packets are appended.
+    /// The last buffer of the output batch, to which further encoded packets are appended.
     pub(crate) tail: Vec<u8>,
 }
 

@@ -11,7 +11,7 @@ use crate::http::Origin;
 const REQUEST_BYTES_MAX: usize = 16 << 10;
 const SUBPROTOCOL: &str = "mqtt";
 
-/// The status and the explanation of a refused request.
+/// The HTTP status and explanation with which a WebSocket upgrade request is refused.
 #[derive(Debug)]
 pub(super) struct Rejection(StatusCode, pub(super) &'static str);
 
@@ -36,7 +36,8 @@ pub(super) struct Upgrade {
     pub(super) is_foreign_page: bool,
 }
 
-/// Answers the request at the start of `bytes`; `None` if it is incomplete.
+/// Parses the WebSocket upgrade request at the start of `bytes`, and builds the response. Returns
+/// `None` if the request is incomplete.
 pub(super) fn answer(
     bytes: &[u8],
     origins: &[Origin],

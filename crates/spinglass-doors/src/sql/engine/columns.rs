@@ -35,7 +35,7 @@ struct Named {
     alias: String,
 }
 
-/// The columns that a statement may name, with their types.
+/// The names and types of the columns that a SQL statement can refer to.
 #[derive(Debug, Default)]
 pub(in crate::sql) struct Columns(Vec<(String, Type)>);
 
@@ -69,9 +69,8 @@ impl Columns {
     }
 }
 
-/// Finds the attribute that a statement means by a column that no table has. `column` is the name
-/// in SQLite's error. `None` if the column belongs to a subquery, or to a table with a fixed set of
-/// columns.
+/// Maps `column`, from SQLite's "no such column" error, to the name of the row attribute that it
+/// refers to. Returns `None` if it belongs to a subquery, or to a table with fixed columns.
 pub(super) fn attribute(column: &str, statement: &[Token], shapes: &[Shape]) -> Option<String> {
     let named = tables(statement);
     let has_attributes = |named: &Named| {

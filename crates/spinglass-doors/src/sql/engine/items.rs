@@ -13,7 +13,8 @@ use crate::sql::lexer::{Kind, Token};
 use crate::sql::live::items::{ALL, TOPICS_MAX, pattern, shape};
 use crate::sql::settings::Settings;
 
-/// Replaces the default `statement_timeout`, which is too short for a fetch from other regions.
+/// The timeout for fetching rows of the `items` table while `statement_timeout` has its default,
+/// which is too short to reach other regions.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(7);
 
 impl Worker {
@@ -54,7 +55,7 @@ impl Worker {
         Some(format!("{column:?} is not a known field: it is NULL in rows that lack it"))
     }
 
-    /// Fetches the items of the topics that match `patterns` ahead of the statement. Ignores
+    /// Prefetches the rows of the `items` table for the topics that match `patterns`. Ignores
     /// errors, which the statement reports if it needs the rows.
     fn prefetch(&self, patterns: &[String]) {
         let within = self.desk.run().items_deadline.saturating_duration_since(Instant::now());

@@ -45,8 +45,9 @@ pub(super) fn load(connection: &Connection, flags: FunctionFlags) -> Result<()> 
     Ok(())
 }
 
-/// Matches a pattern. At a mismatch only the last `%` is tried again, so the time is limited by the
-/// product of both lengths. `None` if the pattern ends with an escape character.
+/// Matches `text` against a SQL `LIKE` pattern. It backtracks only to the last `%`, so the
+/// worst-case time is the product of both lengths. Returns `None` if the pattern ends with the
+/// escape character.
 fn is_like(pattern: &str, text: &str, escape: Option<char>) -> Option<bool> {
     let (mut pattern, mut text) = (pattern.chars(), text.chars());
     let mut again: Option<(Chars<'_>, Chars<'_>)> = None;

@@ -12,7 +12,7 @@ use super::{
     of_expression, operand_after, operand_before,
 };
 
-/// The most tokens in the first bound of a BETWEEN.
+/// Maximum number of tokens that type inference scans in the lower bound of a `BETWEEN`.
 const BOUND_MAX: usize = 50;
 /// The maximum number of tokens in an operand whose type is inferred. It bounds the work, as a
 /// statement may have many overlapping operands.
@@ -98,9 +98,9 @@ pub(super) struct Place<'a> {
     /// Whether inference may use the types of table columns. If false, it treats them all as
     /// unknown.
     knows_columns: bool,
-    /// The index of the first token.
+    /// The index of the parameter's or literal's first token in the statement.
     from: usize,
-    /// The index after the last token.
+    /// The index just past the parameter's or literal's last token in the statement.
     to: usize,
 }
 
@@ -201,8 +201,8 @@ impl<'a> Place<'a> {
         Some(of)
     }
 
-    /// The type that the words before a text imply, as in `interval '1 day'` and `AT TIME ZONE
-    /// 'UTC'`.
+    /// Infers a string literal's type from the keywords before it, as in `interval '1 day'` and `AT
+    /// TIME ZONE 'UTC'`.
     pub(super) fn typed(&self) -> Option<Type> {
         let word = self.before(1)?;
         if word.is("zone") && self.before(2).is_some_and(|it| it.is("time")) {

@@ -24,7 +24,7 @@ const TEXTS: [&str; 6] = ["bpchar", "char", "character", "name", "text", "varcha
 /// How to render a boolean, which SQLite stores as 0 or 1, when it is converted to text or JSON.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Form {
-    /// The word `true`, as in a cast to text.
+    /// The boolean is rendered as the word `true` or `false`, as in a cast to text.
     Text,
     /// The letter `t` or `f`, as PostgreSQL's `concat` renders booleans.
     Letter,

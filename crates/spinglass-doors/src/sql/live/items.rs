@@ -16,9 +16,9 @@ use crate::sql::fleet_tables::FleetTable;
 use crate::sql::types::{Holds, cell};
 
 pub(in crate::sql) const SOURCE: Source = Source::FleetTable(FleetTable::Items);
-/// The position of the column `topic`.
+/// The index of the `topic` column in the SQL table `items`.
 pub(in crate::sql) const TOPIC: usize = 0;
-/// The pattern of all topics.
+/// The wildcard pattern that matches all topics.
 pub(in crate::sql) const ALL: &str = "#";
 /// Maximum number of topics whose items one statement fetches separately. Beyond it, the statement
 /// fetches all topics.

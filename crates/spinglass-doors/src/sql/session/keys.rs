@@ -90,7 +90,7 @@ impl Session {
         Ok(())
     }
 
-    /// Changes keys of the store, all or none.
+    /// Applies a transaction's writes to the key-value store atomically.
     pub(super) async fn make_keys(
         &self,
         mut changes: Vec<KeyChange>,

@@ -135,9 +135,9 @@ impl Session {
         self.status = if goes_on { Status::Transaction } else { Status::Idle };
     }
 
-    /// Makes the transaction's changes. Those of the fleet's store come first, all or none, then
-    /// those of the agent's own row, all or none. The others follow in order: if one fails, the
-    /// earlier ones remain.
+    /// Applies the transaction's changes: first one atomic write to the key-value store, then one
+    /// atomic update of the agent's own row, then the rest in order. If a step fails, earlier ones
+    /// are not undone.
     async fn commit(&mut self) -> Result<(), PgError> {
         let (own, reads) = (self.changes.own(), self.changes.reads.clone());
         let changes = self.changes.take();

@@ -20,7 +20,8 @@ use crate::sql::lexer::{Kind, Token, joined, quoted_name, tokens};
 const SET_OPERATORS: [&str; 3] = ["union", "except", "intersect"];
 const LIMITS: [&str; 4] = ["limit", "offset", "fetch", "for"];
 const AFTER_COLUMNS: [&str; 5] = ["from", "where", "group", "having", "window"];
-/// Maximum number of selected columns, keys or sort terms. It bounds the search for names.
+/// Maximum number of selected columns, keys or sort terms in a `DISTINCT ON` query. It bounds the
+/// cost of resolving column names.
 const TERMS_MAX: usize = 1000;
 
 /// Rewrites each query with `DISTINCT ON`. The caller bounds the nesting of parentheses.
@@ -65,7 +66,7 @@ pub(in crate::sql) fn split_distinct_on(query: &[Token]) -> Option<(&[Token], &[
     (begins && rest.first()?.text == "(").then(|| group(rest))
 }
 
-/// Splits before the first of these keywords that begins a clause outside parentheses.
+/// Splits a query's tokens before the first of `keywords` that begins a clause outside parentheses.
 fn split_before<'a>(query: &'a [Token], keywords: &[&str]) -> (&'a [Token], &'a [Token]) {
     let (mut depth, mut continues) = (0_usize, false);
     let end = query.iter().position(|token| {
@@ -125,7 +126,8 @@ fn terms(list: &[Token]) -> Result<Vec<&[Token]>, PgError> {
     Ok(terms)
 }
 
-/// The name by which keys and sort terms refer to a selected column. `a + b` has none.
+/// Returns the name by which `DISTINCT ON` and `ORDER BY` can refer to a selected column, or
+/// `?column?` for an expression such as `a + b`.
 fn output_name(item: &[Token]) -> String {
     let before = item.get(..operand(item)).and_then(<[Token]>::last);
     let is_operation = before
@@ -134,7 +136,8 @@ fn output_name(item: &[Token]) -> String {
     if is_operation { "?column?".into() } else { infer::name(item) }
 }
 
-/// The columns of the inner query: the selected ones, which have names, then keys and sort terms.
+/// The columns of the subquery generated for `DISTINCT ON`: first the selected ones, with their
+/// names, then the keys and sort terms.
 struct Projection<'a> {
     names: Vec<String>,
     expressions: Vec<&'a [Token]>,

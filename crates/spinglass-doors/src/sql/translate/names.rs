@@ -10,7 +10,8 @@
 use crate::sql::functions::SCHEMA;
 use crate::sql::lexer::{Kind, Token};
 
-/// Removes the database from all names, and the schema from `schema.table.*`.
+/// Strips the database qualifier from all names in a SQL statement, and the schema qualifier from
+/// `schema.table.*`.
 pub(in crate::sql) fn without_database(statement: Vec<Token>) -> Vec<Token> {
     if !statement.windows(5).any(has_excess_qualifier) {
         return statement;

@@ -95,13 +95,15 @@ pub(super) fn with_limits(statement: &[Token]) -> Vec<Token> {
     out
 }
 
-/// Whether the token after this one is a name, even if it is also a keyword.
+/// Whether a word that follows `token` must be read as a SQL identifier, even if it is also a
+/// keyword.
 fn names_next(token: &Token) -> bool {
     let is_sign = matches!(token.kind, Kind::Dot | Kind::Comma | Kind::Operator | Kind::Open);
     is_sign || token.is("as") || token.is("select")
 }
 
-/// Reads the clauses that limit a query. Returns them in SQLite's form, and the tokens after them.
+/// Parses a query's `LIMIT`, `OFFSET` and `FETCH` clauses. Returns them in SQLite's syntax, with
+/// the remaining tokens.
 fn limits(tokens: &[Token]) -> Option<(Vec<Token>, &[Token])> {
     let (mut limit, mut offset, mut rest) = (None, None, tokens);
     while let Some((clause, after)) = rest.split_first() {

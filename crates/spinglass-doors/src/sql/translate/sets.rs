@@ -52,7 +52,7 @@ const AGGREGATES: [&str; 14] = [
     "sum",
 ];
 
-/// The part of a query that is being read.
+/// The clause of a `SELECT` that the rewriter is currently in.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 enum Part {
     #[default]
@@ -72,7 +72,8 @@ struct Query {
     /// Whether set-returning functions must stay in place, because extra rows would change the
     /// query's aggregates or window functions.
     refuses: bool,
-    /// The index in the output at which another table can be added.
+    /// The index in the output tokens at which a table can be appended to the query's `FROM`
+    /// clause.
     end: Option<usize>,
     /// For each distinct call of a set-returning function: its arguments as written, and the array
     /// expression that replaces it.

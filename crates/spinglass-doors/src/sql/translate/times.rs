@@ -50,7 +50,7 @@ const VALUES: [(&str, &str); 5] = [
     ("localtime", "pg_clock"),
     ("localtimestamp", "pg_local"),
 ];
-/// Types that may precede a text, as in `date '2026-11-28'`.
+/// The type names that may prefix a string literal, as in `date '2026-11-28'`.
 const TYPED: [&str; 5] = ["date", "interval", "time", "timestamp", "timestamptz"];
 /// Units that may follow an interval's text, as in `interval '5' minute`.
 const UNITS: [&str; 6] = ["year", "month", "day", "hour", "minute", "second"];
@@ -112,7 +112,8 @@ const BETWEEN: [&str; 52] = [
 /// Keywords that attach a suffix to the preceding operand, such as `COLLATE` and `OVER`.
 const GO_ON: [&str; 4] = ["collate", "filter", "over", "within"];
 
-/// Replaces operators and keywords for times with functions. `None` if the statement has no times.
+/// Rewrites PostgreSQL's date and time operators and keywords as function calls. Returns `None` if
+/// the statement involves no dates or times.
 pub(super) fn with_times(statement: &[Token], columns: &Columns<'_>) -> Option<Vec<Token>> {
     let speaks = |token: &Token| {
         let is_sign = SIGNS.iter().any(|it| token.is(it));
@@ -137,7 +138,7 @@ enum Piece {
 struct Writer<'a> {
     columns: &'a Columns<'a>,
     rest: &'a [Token],
-    /// The token before the expression.
+    /// The SQL token that precedes the expression being rewritten.
     before: Option<&'a Token>,
     /// Whether the rewriter is in a `FROM` or `JOIN` clause, where identifiers are not values.
     names_tables: bool,
@@ -145,7 +146,7 @@ struct Writer<'a> {
     depth: usize,
 }
 
-/// Keywords before parentheses that contain more than a single value.
+/// SQL keywords after which parentheses hold a list or a subquery, rather than a single value.
 const BEFORE_MANY: [&str; 9] =
     ["all", "any", "as", "exists", "in", "lateral", "some", "using", "values"];
 /// The deepest nesting of parentheses and CASEs that is translated.
@@ -162,8 +163,8 @@ impl<'a> Writer<'a> {
         Some(token)
     }
 
-    /// Returns the tokens inside the parentheses or the CASE that has just begun, and the token
-    /// that closes it. Moves past both.
+    /// Consumes the rest of the parenthesized group or `CASE` that was just opened. Returns its
+    /// inner tokens and its closing token.
     fn inside(&mut self, is_case: bool) -> (&'a [Token], Option<&'a Token>) {
         let mut depth = 1_usize;
         for (at, token) in self.rest.iter().enumerate() {
@@ -476,8 +477,8 @@ impl<'a> Writer<'a> {
         });
     }
 
-    /// Adds a collation to a computed operand: a time compares as a time, and a text made from a
-    /// time as a text.
+    /// Adds a collation to a computed SQL operand, so that times compare chronologically, but
+    /// strings derived from times compare as text.
     fn compared(&self, mut operand: Vec<Token>) -> Vec<Token> {
         let is_column = operand.iter().all(|it| it.is_name() || it.kind == Kind::Dot);
         let holds_many = operand.first().is_some_and(|it| it.kind == Kind::Open)

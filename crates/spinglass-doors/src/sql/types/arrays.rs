@@ -63,7 +63,7 @@ impl Reader<'_> {
         }
     }
 
-    /// Reads an element, in quotes or without.
+    /// Parses one quoted or unquoted element of a PostgreSQL array literal.
     fn item(&mut self) -> Option<Json> {
         let is_quoted = self.takes('"');
         let (mut text, mut is_escaped) = (String::new(), false);

@@ -8,7 +8,7 @@ use super::zones::{Zone, civil};
 /// The maximum length of a `to_char` format string, in bytes.
 const LETTERS_MAX: usize = 200;
 
-/// A local time to format, and its zone.
+/// A local date and time with its time zone, to be formatted by `to_char`.
 struct Local {
     time: NaiveDateTime,
     /// The offset from UTC, in seconds.
@@ -168,7 +168,7 @@ fn ordinal(number: &str) -> &'static str {
     }
 }
 
-/// The abbreviation of a zone's name at a time.
+/// Returns the time zone's abbreviation at the instant `micros`, or `offset` if it has none.
 fn abbreviation(zone: Zone, micros: i64, offset: String) -> String {
     match (zone, civil(micros)) {
         (Zone::Named(zone), Some(utc)) => zone.offset_from_utc_datetime(&utc).to_string(),

@@ -105,7 +105,7 @@ fn address(bytes: &[u8]) -> Option<String> {
 
 /// Reads a time of day with a zone, which is given in seconds west of Greenwich.
 fn time_of_day(bytes: &[u8]) -> Option<String> {
-    /// PostgreSQL's zones are less than 16 hours away from Greenwich.
+    /// The exclusive limit on a time zone's UTC offset in PostgreSQL, in seconds: 16 hours.
     const ZONE_SECONDS: u32 = 16 * 3600;
     let mut bytes = Reader(bytes);
     let micros = i64::from_be_bytes(bytes.take(8)?.try_into().ok()?);
@@ -238,7 +238,7 @@ pub(super) fn item(text: &str, of: &Type) -> Option<Json> {
     if is_plain && matches!(item, Cell::Text(_)) { None } else { to_json(&item, of) }
 }
 
-/// The bytes that remain to be read.
+/// A cursor over the unread bytes of a SQL parameter in PostgreSQL's binary format.
 struct Reader<'a>(&'a [u8]);
 
 impl<'a> Reader<'a> {
@@ -449,8 +449,8 @@ mod tests {
     }
 
     proptest! {
-        /// Reads values of every type that has an OID, from valid and invalid bytes. The length of
-        /// the result is limited in proportion to the number of bytes.
+        /// Decoding arbitrary bytes as a parameter of any PostgreSQL type must not panic, and the
+        /// output size must be at most proportional to the input size.
         #[test]
         fn decoding_arbitrary_parameter_bytes_never_panics_and_has_bounded_output(
             oid in 0_u32..4600,

@@ -9,7 +9,8 @@ use super::zones::MICROS;
 const DAY: i64 = 86_400 * MICROS;
 /// The maximum length of an interval literal, in bytes.
 const LETTERS_MAX: usize = 200;
-/// The names of units, and the months, days and microseconds in each.
+/// The units of interval literals: each unit's accepted spellings, and its length as months, days
+/// and microseconds.
 const UNITS: [(&[&str], [i64; 3]); 13] = [
     (&["us", "usec", "usecs", "microsecond", "microseconds"], [0, 0, 1]),
     (&["ms", "msec", "msecs", "millisecond", "milliseconds"], [0, 0, 1000]),
@@ -102,7 +103,8 @@ impl Span {
         })
     }
 
-    /// Multiplies the span. Fractions of months become days, and fractions of days become time.
+    /// Multiplies the interval by `factor`. Fractional months carry into days, and fractional days
+    /// into microseconds.
     pub(in super::super) fn times(self, factor: f64) -> Option<Self> {
         let months = self.months as f64 * factor;
         let days = self.days as f64 * factor + months.fract() * 30.0;
@@ -112,7 +114,7 @@ impl Span {
         Some(Self { months: whole(months)?, days: whole(days)?, micros: whole(micros.round())? })
     }
 
-    /// The length in microseconds. A month counts as 30 days.
+    /// Returns the interval's length in microseconds, counting a month as 30 days.
     fn length(self) -> i128 {
         (i128::from(self.months) * 30 + i128::from(self.days)) * i128::from(DAY)
             + i128::from(self.micros)
@@ -122,7 +124,8 @@ impl Span {
         self.length().cmp(&other.length())
     }
 
-    /// Returns a field, such as `hour`, as a number. `None` if there is no such field.
+    /// Extracts a field of the interval, such as `hour`, as a number. Returns `None` for an unknown
+    /// field.
     pub(in super::super) fn part(self, part: &str) -> Option<f64> {
         let whole = match part {
             "epoch" => {

@@ -50,7 +50,8 @@ pub(in super::super) struct Clock {
 }
 
 impl Clock {
-    /// A UTC clock, for texts that name their zone, or need none.
+    /// A placeholder clock in UTC, for parsing time strings that specify their own time zone or
+    /// need none.
     pub(super) const UTC: Self = Self { now: 0, zone: Zone::UTC };
 }
 
@@ -104,7 +105,8 @@ impl Moment {
         !matches!(self.micros(), PAST | FUTURE)
     }
 
-    /// Converts to a point in time, in microseconds since 1970.
+    /// Converts this date or timestamp to an absolute instant, in microseconds since the Unix
+    /// epoch.
     pub(in super::super) fn at(self, clock: &Clock) -> Option<i64> {
         match self {
             Self::At(micros) => Some(micros),
@@ -128,7 +130,8 @@ impl Moment {
         Some(Self::Date(if self.is_finite() { midnight? } else { local }))
     }
 
-    /// Adds a span. Months and days follow the calendar in the session's zone.
+    /// Adds an interval to this date or timestamp. Months and days follow the calendar in the
+    /// session's time zone.
     pub(in super::super) fn plus(self, span: Span, clock: &Clock) -> Option<Self> {
         if !self.is_finite() {
             return Some(self);
@@ -167,7 +170,8 @@ impl Moment {
         later.has_year().then_some(later)
     }
 
-    /// The span from `other` to this time. `None` if it can't be computed, as with infinite times.
+    /// Returns the interval from `other` to this timestamp, or `None` if it cannot be computed, as
+    /// with infinite timestamps.
     pub(in super::super) fn since(self, other: Self, clock: &Clock) -> Option<Span> {
         if !self.is_finite() || !other.is_finite() {
             return None;
@@ -179,7 +183,7 @@ impl Moment {
         Some(Span { months: 0, days: micros / DAY, micros: micros % DAY })
     }
 
-    /// The span from `other` to this time, in calendar years, months and days.
+    /// Returns the interval from `other` to this timestamp, in calendar years, months and days.
     pub(in super::super) fn age(self, other: Self, clock: &Clock) -> Option<Span> {
         if !self.is_finite() || !other.is_finite() {
             return None;
@@ -239,7 +243,8 @@ impl Moment {
         })
     }
 
-    /// Returns a field, such as `hour`, as a number. `None` if there is no such field.
+    /// Extracts a field of the timestamp, such as `hour`, as a number. Returns `None` for an
+    /// unknown field.
     pub(in super::super) fn part(self, part: &str, clock: &Clock) -> Option<f64> {
         if !self.is_finite() {
             let infinity = if self.micros() == FUTURE { f64::INFINITY } else { f64::NEG_INFINITY };
@@ -335,7 +340,7 @@ fn plain(text: &str) -> Option<Moment> {
     micros.checked_add(micros_of(fraction)?).map(Moment::At)
 }
 
-/// The parts of a time that have been read from a text.
+/// The date, time and time zone fields parsed so far from a timestamp literal.
 #[derive(Debug, Default)]
 struct Fields {
     year: Option<i32>,

@@ -4,7 +4,7 @@ use chrono::{DateTime, FixedOffset, LocalResult, NaiveDateTime, Offset as _, Tim
 use chrono_tz::{TZ_VARIANTS, Tz};
 
 pub(super) const MICROS: i64 = 1_000_000;
-/// The largest offset of a zone in seconds, as in PostgreSQL.
+/// The maximum UTC offset of a time zone, in seconds, as in PostgreSQL.
 const OFF_MAX: i64 = 16 * 3600 - 1;
 
 /// A time zone: a named one from the tz database, or a fixed offset from UTC.

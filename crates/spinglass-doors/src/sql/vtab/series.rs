@@ -20,7 +20,8 @@ use crate::sql::types::{Clock, Moment, Span};
 
 /// The default upper bound of an integer `generate_series` that has no `stop` argument.
 const STOP: i64 = 0xffff_ffff;
-/// The estimated cost while the ends of the series are unknown.
+/// The cost reported to SQLite's query planner for a `generate_series` scan whose bounds are
+/// unknown.
 const COST_UNKNOWN: f64 = 1e12;
 
 /// Registers the table-valued function `generate_series`.
@@ -142,7 +143,7 @@ unsafe impl VTabCursor for Cursor<'_> {
     }
 }
 
-/// The position in a series, its end and its step.
+/// The iteration state of a `generate_series` scan: its current value, end and step.
 #[derive(Debug, Clone, Copy)]
 enum Steps {
     Numbers { at: i64, stop: i64, step: i64 },
@@ -186,7 +187,8 @@ impl Steps {
         if stands { Err("step size cannot equal zero") } else { Ok(series.unless_over()) }
     }
 
-    /// The series, or `Over` if it has passed its end.
+    /// Returns this `generate_series` state unchanged, or `Over` if its current value has passed
+    /// the end.
     fn unless_over(self) -> Self {
         let is_over = match self {
             Self::Numbers { at, stop, step } => {

@@ -19,7 +19,8 @@ const SLOW_READERS: usize = 20;
 const GREEDY: usize = 6;
 /// The number of connections on which the abuse phase sends malformed messages.
 const MALFORMED: usize = 2000;
-/// A slow reader's query, whose answer has some megabytes.
+/// An SQL query with a result of several megabytes, sent by the test clients that never read their
+/// response.
 const MUCH: &str = "SELECT hex(zeroblob(900000)) FROM generate_series(1, 8)";
 /// A query that runs until the agent stops it.
 const ENDLESS: &str = "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) \
@@ -35,8 +36,9 @@ pub(super) struct Done {
     pub(super) slow: usize,
 }
 
-/// Abuses the listeners for this time: first with endless queries, slow readers and malformed
-/// messages, then with so many silent connections that no other client gets in.
+/// Stress-tests the agent's SQL and HTTP servers for the given duration: first with endless
+/// queries, slow readers and malformed messages, then with enough idle connections to lock out
+/// other clients.
 pub(super) async fn abuse(sql: SocketAddr, http: SocketAddr, seed: u64, lasts: Duration) -> Done {
     let until = Instant::now() + lasts;
     let mut slow = JoinSet::new();

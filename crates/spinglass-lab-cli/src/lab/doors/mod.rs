@@ -29,7 +29,7 @@ use crate::processes::{processor_seconds, resident};
 use crate::scratch::Scratch;
 use client::Client;
 
-/// Options of `lab doors`.
+/// Command-line options of `spinglass lab doors`, which benchmarks an agent's SQL and HTTP servers.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -98,11 +98,10 @@ struct Report {
     seed: u64,
 }
 
-/// Query latency and throughput.
+/// The measured latency and throughput of the agent's SQL queries.
 #[derive(Debug, Serialize)]
 struct Answers {
-    /// The number of rows that the query for all hosts returned. The next two fields give its
-    /// latency.
+    /// The number of rows returned by the benchmark's SQL query for all hosts.
     hosts: usize,
     hosts_p50_ms: f64,
     hosts_most_ms: f64,
@@ -115,7 +114,7 @@ struct Answers {
 /// The memory, CPU use and response latency of the idle agent, with all its listeners open.
 #[derive(Debug, Serialize)]
 struct Alone {
-    /// The number of idle connections, and the memory that they take.
+    /// The number of idle SQL connections that were opened to measure their memory cost.
     connections: usize,
     connections_bytes: u64,
     resident_bytes: u64,
@@ -124,7 +123,8 @@ struct Alone {
     quiet: Late,
 }
 
-/// The agent's delays and costs while clients misbehave.
+/// The agent's measured response latency and memory use under abusive clients, with counts of each
+/// kind of abuse.
 #[derive(Debug, Serialize)]
 struct Abused {
     abused: Late,
@@ -381,7 +381,8 @@ impl Agent {
     }
 }
 
-/// Has the kernel kill a program if this process dies, however that happens.
+/// Configures `command` so that the kernel kills the child process when this process dies for any
+/// reason.
 #[expect(unsafe_code, reason = "only the child can ask for it, before it runs the program")]
 fn end_with_this_process(command: &mut Command) {
     let ask = || set_parent_process_death_signal(Some(Signal::KILL)).map_err(Into::into);

@@ -17,11 +17,12 @@ use crate::member::reach;
 use crate::output::Format;
 use crate::processes::{processor_seconds, resident};
 
-/// A multicast gossip interval long enough to disable it: no agent publishes, and two thousand
-/// agents would only exchange empty digests.
+/// A gossip interval so long that it effectively disables multicast repair. No agent publishes in
+/// this experiment, so thousands of agents would only exchange empty digests.
 const MULTICAST_ROUND: Duration = Duration::from_secs(3600);
 
-/// Measures how updates spread, and the cost of idle agents.
+/// Measures the propagation time of table updates and the resource use of idle agents, with all
+/// agents in this process.
 pub(super) async fn updates(plan: &Plan, report: &mut Report, format: Format) -> Result<()> {
     format.say(&format!("starting {} agents in this process", plan.agents));
     let begin = monotonic_ns();

@@ -20,7 +20,7 @@ use spinglass_sim::Setup as Shape;
 use crate::measure::positive;
 use crate::output::{Format, Verdict, table};
 
-/// Options of `lab fleet`.
+/// Command-line options of `spinglass lab fleet`, which measures a fleet of real agents.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -131,7 +131,8 @@ struct Report {
     /// Seconds from the first agent's start until the root zone's summary counted all agents, at
     /// every agent.
     join_seconds: f64,
-    /// For each update, the rounds until every agent had it.
+    /// For each measured table update, the number of gossip rounds that it took to reach every
+    /// agent.
     rounds: Vec<f64>,
     rounds_median: Option<f64>,
     rounds_max: Option<f64>,

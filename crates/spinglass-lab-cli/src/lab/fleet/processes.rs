@@ -13,12 +13,14 @@ use crate::member::protocol::{Counters, Order, Setup, Watch};
 use crate::output::Format;
 use crate::processes::{Launcher, Processes, Program};
 
-/// Rounds for which the agents run before an outage.
+/// The number of gossip rounds for which the agents run before the experiment kills them all.
 const ROUNDS_BEFORE_OUTAGE: u32 = 45;
-/// Minimum time before an outage: by then each agent has saved the members that it knows.
+/// The minimum time for which agents run before the experiment kills them all, so that each has
+/// saved its known peers to disk.
 const BEFORE_OUTAGE_MIN: Duration = Duration::from_secs(6);
 
-/// Measures how updates spread, and the cost of idle agents.
+/// Measures the propagation time of table updates and the resource use of idle agents, with one
+/// process per agent.
 pub(super) async fn updates(plan: &Plan, report: &mut Report, format: Format) -> Result<()> {
     let mut processes = form(plan, &setups(plan), report, format).await?;
     let (name, sql) = SUMMARY;

@@ -22,8 +22,7 @@ const WITHIN: Duration = Duration::from_secs(120);
 #[derive(Debug, Serialize)]
 pub(super) struct Served {
     services: u16,
-    /// The extra resident memory per agent, in bytes, compared with running no services. The next
-    /// field is the extra traffic.
+    /// The extra resident memory per agent, in bytes, compared with running no services.
     pub(super) more_bytes: f64,
     pub(super) more_bytes_per_second: f64,
     deaths: usize,

@@ -19,12 +19,12 @@ const BYTES: usize = 400;
 const KINDS: usize = 1024;
 /// The interval at which the flood thread sends a batch of datagrams.
 const TICK: Duration = Duration::from_millis(1);
-/// Maximum duration of a flood, whatever its controller does.
+/// The hard time limit after which the test's datagram flood ends, even if it was never stopped.
 const LONGEST: Duration = Duration::from_secs(600);
 
-/// Builds datagrams with valid headers and random content. Half name an unknown process start
-/// (boot); the rest carry all inputs of key derivation, so a receiver must derive a key and check
-/// the tag.
+/// Builds flood datagrams with valid headers and random content. Half refer to an unknown sender
+/// incarnation. The rest carry all key derivation inputs, which forces the receiver to derive a key
+/// and check the authentication tag.
 pub(super) fn datagrams(seed: u64) -> Vec<Vec<u8>> {
     let mut rng = Prng::new(seed).fork("garbage");
     let mut word = || rng.next_u64().to_le_bytes();
@@ -80,7 +80,7 @@ impl Flooding {
         Ok(Self { ceases, sent, began: Instant::now(), thread: Some(thread) })
     }
 
-    /// Datagrams per second so far, to all addresses together.
+    /// Returns the flood's mean send rate so far, in datagrams per second over all targets.
     pub(super) fn per_second(&self) -> f64 {
         self.sent.load(Ordering::Relaxed) as f64 / self.began.elapsed().as_secs_f64()
     }

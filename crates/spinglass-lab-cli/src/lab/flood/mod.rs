@@ -12,7 +12,8 @@ use crate::output::{Format, Verdict, table};
 use crate::plan::{group_size, share};
 use crate::statistics::mean;
 
-/// Options of `lab flood`.
+/// Command-line options of `spinglass lab flood`, which measures delivery under a flood of
+/// fabricated datagrams.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -82,12 +83,13 @@ struct Cell {
 #[derive(Debug, Serialize)]
 struct Growth {
     variant: Variant,
-    /// The delay under the heaviest flood divided by that under a quarter of it, if that was run,
-    /// in whole rounds begun. `over_quarter_exact` uses fractional rounds.
+    /// The ratio of the delivery delay under the heaviest flood to that at a quarter of its rate,
+    /// if both were run. Delays are rounded up to whole gossip rounds, unlike in
+    /// `over_quarter_exact`.
     over_quarter: Option<f64>,
     over_quarter_exact: Option<f64>,
-    /// The delay under the heaviest flood divided by that under the lightest, counted in whole
-    /// gossip rounds begun.
+    /// The ratio of the delivery delay under the heaviest flood to that under the lightest, with
+    /// delays rounded up to whole gossip rounds.
     over_least: f64,
 }
 

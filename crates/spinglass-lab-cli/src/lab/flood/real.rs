@@ -21,7 +21,8 @@ use crate::statistics::mean;
 pub(super) struct Experiment {
     /// The number of member processes, including the sender.
     pub(super) members: usize,
-    /// The number of flooded members, which are the last ones.
+    /// The number of members to flood with fabricated datagrams, taken from the end of the member
+    /// list.
     pub(super) flooded: usize,
     /// Fabricated datagrams per second to each flooded member.
     pub(super) flood: u32,

@@ -9,7 +9,8 @@ use spinglass_sim::scenario::insiders::{Parameters, Report as Run, run};
 
 use crate::output::{Format, Verdict, table};
 
-/// Options of `lab insiders`.
+/// Command-line options of `spinglass lab insiders`, which measures delivery while some certified
+/// members are hostile.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

@@ -24,11 +24,12 @@ const SETTLE_TIME: Duration = Duration::from_secs(5);
 pub(super) struct Experiment {
     /// The number of member processes, including the sender and the hostile ones.
     pub(super) members: usize,
-    /// The number of members that turn hostile, which are the last ones.
+    /// The number of members that turn hostile during the experiment, taken from the end of the
+    /// member list.
     pub(super) badboys: usize,
     /// How long the sender publishes, in seconds.
     pub(super) seconds: u64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub(super) bytes: usize,
 }
 
@@ -41,19 +42,21 @@ struct Report {
     rate: f64,
     size: usize,
     seconds: u64,
-    /// The number of messages times the number of honest receivers.
+    /// The expected number of deliveries: messages sent times honest receivers.
     expected: u64,
     /// The number of messages that honest receivers got.
     heard: u64,
     heard_percent: f64,
-    /// Messages in the sender's name that it did not send, or that came twice: there must be none.
+    /// The number of forged or duplicate messages that were delivered, which must be zero.
     forged: u64,
     gaps: u64,
     p50_ms: f64,
     p99_ms: f64,
-    /// Datagrams, packets, rows and other claims that honest members rejected.
+    /// The number of inputs, such as datagrams, packets and table rows, that honest members
+    /// rejected.
     refused: u64,
-    /// Members declared dead by honest ones, over all observers.
+    /// How many times an honest member declared another member dead, summed over all honest
+    /// members.
     removed: u64,
 }
 

@@ -22,7 +22,7 @@ use crate::testbed::{Network, Testbed};
 
 /// The fraction of time slots in which a deliberately paused member (sleeper) is stopped.
 const ASLEEP: f64 = 0.8;
-/// The random seed of the sleep schedule.
+/// The random seed that decides when the benchmark pauses members.
 const SEED: u64 = 1;
 /// The number of pairs of full-speed runs, without and with paused members. It is odd, so that the
 /// median is a measured value.
@@ -42,7 +42,7 @@ struct Run {
     calm_per_second: f64,
     asleep_per_second: f64,
     asleep_over_calm: f64,
-    /// The rate offered while some members sleep.
+    /// The sender's publishing rate, in messages per second, during the run with paused members.
     offered_per_second: f64,
     /// The lowest share of the offered messages that a healthy member received.
     healthy_share: f64,
@@ -145,7 +145,7 @@ async fn one(
     })
 }
 
-/// The tallies of all receivers except the sleepers, which come last.
+/// Returns the delivery counts of the receivers that are never paused: all but the last `sleepers`.
 fn healthy(measured: &Measured, sleepers: usize) -> &[Tally] {
     &measured.receivers[..measured.receivers.len().saturating_sub(sleepers)]
 }

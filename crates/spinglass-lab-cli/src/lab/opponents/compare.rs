@@ -14,10 +14,11 @@ pub(super) struct Medians {
     pub(super) system: System,
     pub(super) members: usize,
     pub(super) sender: Sender,
-    /// The median rate in messages per second. A run whose rate was not sustained counts as 0,
-    /// except in the `eager` benchmark.
+    /// The median throughput over repeated runs, in messages per second. A run in which the group
+    /// did not keep up counts as 0, except in the full-speed (`eager`) benchmark.
     pub(super) messages_per_second: f64,
-    /// The delivered rate, whether or not it was sustained.
+    /// The median number of messages delivered per second, including runs in which the group did
+    /// not keep up with the sender.
     pub(super) delivered_per_second: f64,
     /// The lowest rate among the runs divided by the median rate, as a measure of variation.
     least_over_median: f64,

@@ -18,9 +18,9 @@ use crate::testbed::Testbed;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Role {
-    /// The Spinglass that is compared with all others.
+    /// The Spinglass build under test, with which all other benchmarked systems are compared.
     Ours,
-    /// Another version of Spinglass.
+    /// Another version of Spinglass, benchmarked as a baseline.
     Baseline,
     /// A competing messaging system with its default settings.
     Peer,
@@ -78,7 +78,8 @@ impl<'a> Contender<'a> {
         all
     }
 
-    /// Starts a group, and waits until its members know one another.
+    /// Starts the benchmarked system's member processes, and waits until they have discovered one
+    /// another.
     pub(super) async fn start(&self, testbed: &Testbed) -> Result<Group> {
         let spread = self.options.network.spread(self.mode)?;
         let setup = Setup { usual: true, ordered: self.options.ordered, ..spread.setup(None) };

@@ -28,10 +28,11 @@ use crate::testbed::{Network, Testbed};
 use compare::{Comparison, Medians, compare, medians};
 use contender::{Contender, System};
 
-/// How long the messages that an eager sender has left in queues may take to arrive.
+/// How long to wait for queued messages to arrive after a full-speed sender has stopped publishing.
 const DRAIN_TIME: Duration = Duration::from_secs(10);
 
-/// Options of `lab opponents`.
+/// Command-line options of `spinglass lab opponents`, which benchmarks Spinglass against other
+/// messaging systems.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -103,7 +104,7 @@ fn existing_file(text: &str) -> Result<PathBuf, &'static str> {
     std::path::absolute(text).ok().filter(|path| path.is_file()).ok_or("there is no such file")
 }
 
-/// The measurements.
+/// The benchmark that `lab opponents` runs on each messaging system.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum, Serialize)]
 #[serde(rename_all = "lowercase")]
 enum What {
@@ -125,7 +126,7 @@ struct Run {
     members: usize,
     sender: Sender,
     messages_per_second: f64,
-    /// Whether the group sustained this rate.
+    /// Whether the sender and all receivers kept up with the message rate of this benchmark run.
     sustained: bool,
     cpu_us_per_delivery: f64,
     times: Times,

@@ -13,7 +13,8 @@ use crate::measure::positive;
 use crate::output::{Format, Verdict, table};
 use crate::plan::{group_size, share};
 
-/// Maximum difference between the received and the requested share of messages.
+/// The tolerated difference between the fraction of a topic's messages that a subscriber requests
+/// and the fraction that it receives.
 const OFF_MAX: f64 = 0.01;
 
 /// Default number of simulated members.
@@ -21,7 +22,8 @@ const SIMULATED: usize = 1000;
 /// The number of topics in `lab shares` if `--topics` is not given.
 const TOPICS: usize = 50;
 
-/// Options of `lab shares`.
+/// Command-line options of `spinglass lab shares`, which tests subscriptions to a fraction of a
+/// topic's messages.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -85,8 +87,8 @@ struct Reports {
     /// A member's bytes per second, divided by those in a run that carries the same traffic on a
     /// single topic.
     over_one_topic: Option<f64>,
-    /// The p99 latency at members that subscribe to all messages, divided by that in a group where
-    /// no member samples. `p50_over_whole` compares medians.
+    /// The p99 latency of full subscribers when other members take only a sample of the messages,
+    /// divided by that when all take every message. `p50_over_whole` compares medians.
     p99_over_whole: Option<f64>,
     p50_over_whole: Option<f64>,
 }
@@ -170,7 +172,8 @@ impl Shares {
     }
 }
 
-/// The same traffic for each member, all of it on one topic.
+/// Returns the parameters of a baseline simulation that carries the same traffic per member on a
+/// single topic.
 fn on_one_topic(of: &Parameters) -> Parameters {
     let rate = of.rate * of.most_topics as f64;
     Parameters { topics: 1, most_topics: 1, rate, ..of.clone() }

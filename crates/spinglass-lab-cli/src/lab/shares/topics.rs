@@ -32,7 +32,8 @@ struct Run {
     /// Packets that reached members which neither subscribe to their topic nor pass them on to any
     /// that does.
     untaken: u64,
-    /// Bytes that a member handed to the network since its start, per message that it got.
+    /// The network overhead: bytes that a member has sent since it started, per message delivered
+    /// to it.
     bytes_per_delivery: f64,
 }
 

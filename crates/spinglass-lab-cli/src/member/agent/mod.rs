@@ -30,12 +30,13 @@ const TOPIC: &str = "measured";
 /// The interval for polling the agent's member list at startup. The benchmark's controller process
 /// limits the total wait.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-/// Bytes that are read at once: the capacity of a pipe.
+/// The buffer size for reading messages from the agent, equal to a pipe's capacity.
 const READ_BYTES: usize = 64 << 10;
 /// Maximum length of a line: more than the largest message.
 const LINE_BYTES_MAX: usize = 32 << 20;
 
-/// The interface by which a program uses Spinglass.
+/// The interface through which a benchmark member uses Spinglass: the library, the CLI commands or
+/// the HTTP API.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Through {
     /// A node in the program's own process
@@ -57,7 +58,7 @@ impl Through {
     }
 }
 
-/// Options of `member`.
+/// Command-line options of the `member` subcommand, which runs one process of a benchmark group.
 #[derive(Debug, Args)]
 pub(crate) struct Options {
     /// Be the client of an agent, which this program runs
@@ -71,7 +72,8 @@ pub(crate) struct Options {
     all_send: bool,
 }
 
-/// The arguments that give a member these [`Options`].
+/// Builds the command-line arguments that start a benchmark member as an agent's client; see
+/// [`Options`].
 pub(crate) fn arguments(agent: PathBuf, through: Through, all_send: bool) -> Vec<OsString> {
     let mut arguments = vec!["--agent".into(), agent.into()];
     arguments.extend((through == Through::Http).then(|| "--http".into()));

@@ -13,7 +13,8 @@ use crate::member::load::Publisher;
 use crate::member::protocol::Report;
 use crate::member::send_report;
 
-/// Maximum number of lines in one write, as a program with buffered output makes it.
+/// The maximum number of message lines per write to the agent, which mimics a program with buffered
+/// output.
 const LINES_MAX: usize = 64;
 /// The interval at which a sender repeats its probe message, which tests the delivery path before
 /// the benchmark starts.

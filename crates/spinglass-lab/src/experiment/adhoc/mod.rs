@@ -56,7 +56,7 @@ pub struct Adhoc {
     pub seeds: Vec<u64>,
 }
 
-/// A job's name for a protocol at a speed.
+/// Returns the label, `protocol@speed`, of the runs of a protocol at a given node speed.
 fn at(protocol: &str, speed: f64) -> String {
     format!("{protocol}@{speed}")
 }

@@ -6,14 +6,14 @@ use std::ops::Range;
 /// for loss and lateness.
 #[derive(Debug, Default)]
 pub(super) struct Course {
-    /// Bytes per second that a healthy member got, by sender.
+    /// A healthy member's receive rate in bytes per second, by sender and then by 100 ms slot.
     pub(super) got: Vec<Vec<f64>>,
     /// The combined send rate (pace) of all senders at the end of each 100 ms slot, in bytes per
     /// second.
     pub(super) paces: Vec<f64>,
-    /// The share of healthy members that got everything.
+    /// The fraction of healthy members that received every published message.
     pub(super) whole: f64,
-    /// The share of deliveries that came late.
+    /// The fraction of deliveries that came more than one second after publishing.
     pub(super) late: f64,
     pub(super) early_loss: f64,
     pub(super) gaps: u64,
@@ -24,7 +24,8 @@ pub(super) struct Course {
 }
 
 impl Course {
-    /// Whether at least 95 % of the healthy members got everything, 99 % of it in time.
+    /// Whether the group sustained the send rate: at least 95 % of the healthy members received
+    /// every message, and 99 % of deliveries took at most a second.
     pub(super) fn is_whole(&self) -> bool {
         self.whole >= 0.95 && self.late <= 0.01
     }
@@ -58,8 +59,8 @@ impl Course {
         (from..self.paces.len()).find(|slot| self.paces[*slot] <= pace)
     }
 
-    /// How evenly senders share the rate in the worst five seconds from this slot on: 1 if each has
-    /// the same.
+    /// Returns Jain's fairness index of the senders' throughput in the worst five-second window
+    /// from slot `from` on. 1 means equal throughput.
     pub(super) fn fairness(&self, from: usize) -> f64 {
         let starts = (from..=self.paces.len().saturating_sub(50)).step_by(10);
         let jain = |start: usize| {

@@ -5,7 +5,7 @@ use spinglass_core::{Event, Instant};
 use crate::check::read_payload;
 use crate::world::Observer;
 
-/// Nanoseconds per slot: a tenth of a second.
+/// The length of a measurement slot, 100 ms, in nanoseconds.
 pub(super) const SLOT_NANOS: u64 = 100_000_000;
 /// Nanoseconds after which a delivery is late.
 pub(super) const LATE_NANOS: u64 = 1_000_000_000;
@@ -33,9 +33,9 @@ pub(super) struct Stream {
 /// The delivery statistics of one member that has no injected fault.
 #[derive(Debug, Default)]
 pub(super) struct Receiver {
-    /// Messages delivered.
+    /// The number of messages delivered to this member.
     pub(super) count: u64,
-    /// Packets missed for good.
+    /// The number of packets that this member lost permanently.
     pub(super) gaps: u64,
     /// The number of messages delivered more than one second after they were published.
     pub(super) late: u64,

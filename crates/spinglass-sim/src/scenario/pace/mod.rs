@@ -25,11 +25,12 @@ pub struct Parameters {
     pub senders: usize,
     /// Seconds between the starts of two senders.
     pub stagger_seconds: f64,
-    /// Bytes per message.
+    /// The size of each published message, in bytes.
     pub bytes: usize,
     /// Whether to use IP multicast instead of trees.
     pub multicast: bool,
-    /// Processors that all members share; 0: each has one of its own.
+    /// The number of simulated CPU cores that all members share. With 0, each member has its own
+    /// core.
     pub cores: u32,
     /// The speed of the simulated CPUs, relative to the real CPU on which processing costs were
     /// measured.
@@ -42,10 +43,10 @@ pub struct Parameters {
     pub trouble: Trouble,
     /// An optional period during which all simulated CPUs are slowed down.
     pub fall: Option<Fall>,
-    /// The rates at which messages are offered, as multiples of the best fixed rate: one run each.
-    /// 0 means as many as senders accept.
+    /// The offered loads to simulate, one run each, as multiples of the highest sustainable fixed
+    /// rate. 0 means publishing as fast as the senders accept.
     pub offers: Vec<f64>,
-    /// Seconds of each run.
+    /// The duration of each run, in simulated seconds.
     pub seconds: u32,
     /// The baseline against which the throughput under flow control is compared.
     pub beside: Beside,
@@ -70,7 +71,7 @@ pub enum Beside {
 pub struct Conditions {
     /// The probability that a datagram is lost.
     pub loss: f64,
-    /// Whether the loss comes in bursts of 50 ms, in a tenth of the time.
+    /// Whether datagram loss is concentrated in 50 ms bursts that cover a tenth of the time.
     pub bursts: bool,
     /// Milliseconds of a trip to another member and back.
     pub trip_ms: f64,
@@ -83,7 +84,7 @@ pub struct Conditions {
 pub struct Trouble {
     /// The fraction of members that pause during random 100 ms slots.
     pub asleep: f64,
-    /// The probability that a sleeper sleeps through a slot of 100 ms.
+    /// The probability that an intermittently paused member is paused during a given 100 ms slot.
     pub probability: f64,
     /// The share of members with slow processors of their own.
     pub slow: f64,
@@ -144,9 +145,10 @@ pub struct Fall {
 /// sustains.
 #[derive(Debug, Clone, Copy, Serialize)]
 pub struct Trial {
-    /// The pace of all senders together, in bytes per second.
+    /// The combined send rate of all senders, in bytes per second.
     pub rate: u64,
-    /// Whether at least 95 % of the healthy members got everything, 99 % of it within a second.
+    /// Whether the group sustained the send rate: at least 95 % of the healthy members received
+    /// every message, and 99 % of deliveries took at most a second.
     pub holds: bool,
     /// Bytes of messages per second that a healthy member got.
     pub got: f64,
@@ -160,7 +162,7 @@ pub struct Report {
     /// The baseline throughput, in bytes per second: that at the best fixed rate, or that of the
     /// group without faults. 0 if there is no baseline.
     pub reference: f64,
-    /// The trials of the search for the reference rate.
+    /// The fixed-rate runs made while searching for the highest rate that the group sustains.
     pub trials: Vec<Trial>,
     /// The results for each offered load in `Parameters::offers`.
     pub runs: Vec<Found>,
@@ -180,13 +182,14 @@ pub struct Found {
     pub rate: f64,
     /// The mean throughput divided by the baseline, or by the offered load if that is lower.
     pub share: Option<f64>,
-    /// Share of the datagrams of the first five seconds that sockets and links had no room for.
+    /// The fraction of datagrams dropped by full socket buffers and link queues in the first five
+    /// seconds.
     pub early_loss: f64,
-    /// Packets that healthy members missed for good.
+    /// The number of packets that healthy members lost permanently.
     pub gaps: u64,
     /// Messages that healthy members lost silently: neither delivered nor reported in a gap notice.
     pub untold: u64,
-    /// The longest time in which a healthy member got nothing.
+    /// The longest time, in seconds, for which a healthy member received no message.
     pub stall_seconds: f64,
     /// How evenly the senders shared the rate in the worst five seconds, from five seconds after
     /// the last of them began [Jain's index].
@@ -246,7 +249,8 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     Report { parameters: parameters.clone(), reference, trials, runs }
 }
 
-/// Finds the best fixed rate by bisection over the steps of [`Load`].
+/// Finds the highest fixed send rate that the group sustains, by bisection over the rates that
+/// [`Load`] can represent. Returns the throughput at that rate.
 fn best(parameters: &Parameters, trials: &mut Vec<Trial>, progress: &mut dyn FnMut(f64)) -> f64 {
     let (mut holds, mut fails) = (Load::of(FLOOR).0, Load::of(FASTEST).0 + 1);
     let steps = f64::from(fails - holds).log2();

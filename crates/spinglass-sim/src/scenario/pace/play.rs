@@ -15,17 +15,17 @@ use crate::world::World;
 const TICK: Duration = Duration::from_millis(1);
 /// The number of publishing ticks in one 100 ms measurement slot.
 const SLOT_TICKS: u64 = SLOT_NANOS / TICK.as_nanos() as u64;
-/// Time before the first message.
+/// The warm-up time before the first message is published.
 const WARM_UP: Duration = Duration::from_secs(1);
 /// The maximum number of 100 ms slots to wait for messages in flight at the end of a fixed-rate
 /// run.
 const SETTLE_SLOTS: u64 = 30;
-/// The most 100 ms slots to wait at the end of a flow control run for each missing packet to arrive
-/// or become a gap. An overloaded member waits 10 s for a packet, and several senders' queues drain
-/// at a fraction of the rate.
+/// How many 100 ms slots a flow control run waits at most, at its end, for missing packets to
+/// arrive or be reported lost. It is long because an overloaded member waits 10 s for a packet, and
+/// concurrent senders drain their queues slowly.
 const FOUND_SETTLE_SLOTS: u64 = 500;
-/// Up to this many senders each get the full minimum send rate. More senders divide that total
-/// among them, down to an eighth of the minimum each.
+/// The number of senders up to which each is guaranteed flow control's full minimum rate. With more
+/// senders, each one's minimum shrinks in proportion, to no less than an eighth.
 const FEW_SENDERS: u64 = 4;
 /// The number of initial 100 ms slots over which start-up loss (`early_loss`) is measured.
 const EARLY_SLOTS: u64 = 50;
@@ -69,7 +69,8 @@ struct Run<'a> {
     course: Course,
     /// For each simulated machine, the index of one of its members and its normal CPU speed.
     machines: Vec<(usize, f64)>,
-    /// By member: rounds in which it did not keep up, and the slot in which it last did not.
+    /// For each member, the number of rounds in which it was overloaded, and the last 100 ms slot
+    /// in which that happened.
     overloaded: Vec<(u64, Option<u64>)>,
 }
 

@@ -10,7 +10,7 @@ use super::{Link, REMOTE, SEED, simulation_with, start_node};
 
 const MS: Duration = Duration::from_millis(1);
 const S: Duration = Duration::from_secs(1);
-/// The time at which the data centre has written its values.
+/// The simulated time by which the data centre's servers have written the test values to the store.
 const START: Duration = Duration::from_secs(30);
 const MEGABYTE: usize = 1_000_000;
 
@@ -19,8 +19,9 @@ fn link(kbit: u32, round_trip_ms: u32, loss: f64) -> Link {
     Link { round_trip, byte_time, loss, is_duplex: true, ..Link::default() }
 }
 
-/// Has three servers store `values` values of 1 MB, then runs `remote` at the remote agent. Machine
-/// `SEED` publishes on `bulk` at full speed once a message arrives on `wanted`.
+/// Writes `values` values of 1 MB to a store of three servers, then runs `remote` at the remote
+/// agent. Machine `SEED` publishes on the topic `bulk` at full speed once a message arrives on the
+/// topic `wanted`.
 fn run<T: 'static>(
     (seed, link): (u64, &Link),
     (values, role): (usize, VotingRole),

@@ -38,7 +38,7 @@ fn the_last_messages_of_many_topics_are_repaired_over_a_long_path() {
     assert_eq!(received, TOPICS);
 }
 
-/// A publisher with more to send than the link carries.
+/// The parameters of a test in which a publisher sends more than the link can carry.
 #[derive(Debug, Clone, Copy)]
 struct Overload {
     kbits: u32,
@@ -52,7 +52,8 @@ impl Overload {
     const MESSAGES: usize = 1_200;
     const MESSAGE_BYTES: usize = 1_000;
 
-    /// Returns the missing messages, and the payload as a share of the link's rate.
+    /// Runs the link overload test. Returns the number of undelivered messages, and the goodput as
+    /// a fraction of the link's rate.
     fn run(self, seed: u64) -> (usize, f64) {
         let link = Link {
             round_trip: Duration::from_millis(self.rtt_ms),

@@ -123,8 +123,8 @@ fn spawn<T: 'static>(
     result
 }
 
-/// Starts a node and its store, which run until `work` has its result. Without a role the node is a
-/// program without state, and else an agent.
+/// Runs a node and its store on `machine` until `work` completes. With a voting `role` the node is
+/// an agent; otherwise it is a program without persistent state.
 fn start<T: 'static>(
     machine: usize,
     role: Option<VotingRole>,

@@ -17,7 +17,8 @@ const MEGABYTE: usize = 1_000_000;
 
 #[derive(Debug)]
 struct Outcome {
-    /// The time of the transfer, and the bytes on the link, as multiples of what its payload needs.
+    /// The transfer's duration relative to the minimum that its payload needs. The bytes on the
+    /// link are likewise relative to the payload size.
     time: f64,
     bytes: f64,
     slowest_local_write: Duration,
@@ -178,9 +179,9 @@ fn a_busy_local_topic_does_not_starve_large_messages_for_a_remote_subscriber() {
     assert!(has_arrived);
 }
 
-/// A publisher sends a message that takes the link 10 s, and closes. The remote subscriber is no
-/// majority, so the message waits in the path's queue. Returns whether the close succeeds, and
-/// whether the local and the remote subscriber get the message.
+/// Publishes a message that needs 10 s to cross the link, and closes the publisher. One remote
+/// subscriber is too few to slow the publisher, so the message waits in that path's queue. Returns
+/// whether the close succeeded, and whether the local and the remote subscriber got the message.
 fn close_within(deadline: Duration, is_cut_off: bool) -> [bool; 3] {
     let link = Link { loss: 0.02, ..narrow_link() };
     simulation_with(1, 3, &link).block_on(async move {

@@ -12,7 +12,8 @@ const MS: Duration = Duration::from_millis(1);
 const S: Duration = Duration::from_secs(1);
 const MEGABYTE: usize = 1_000_000;
 
-/// Runs `ask` with the topic of a remote worker that echoes. The remote site also reads `bulk`.
+/// Starts an echo worker at the remote site, and runs `ask` in the data centre with the worker's
+/// topic. The remote site also subscribes to the topic `bulk`.
 fn run<T: 'static>(link: &Link, ask: impl AsyncFnOnce(&Node, Group) -> T + 'static) -> T {
     simulation_with(1, 2, link).block_on(async {
         drop(spawn(REMOTE, async {

@@ -15,7 +15,8 @@ const S: Duration = Duration::from_secs(1);
 /// The time after which a member that has left is forgotten, with a margin.
 const LATE: Duration = Duration::from_secs(120);
 
-/// Holds many of the remote site's datagrams back, as the queue of a full path may.
+/// A network model that delays many of the remote site's datagrams, as a congested path's queue
+/// may.
 struct SlowQueue;
 
 impl net::Network for SlowQueue {

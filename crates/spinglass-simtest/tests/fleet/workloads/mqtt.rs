@@ -171,7 +171,8 @@ impl Mqtt {
         }
     }
 
-    /// Whether the agent that has a session's latest copy can be out of reach, or can lose it.
+    /// Whether this run's faults or load can make the latest copy of an MQTT session unreachable,
+    /// or lose it.
     fn may_miss_latest_copy(&self) -> bool {
         let Plan { faults, features, .. } = self.world.plan;
         let may_move = features.mqtt_roaming || faults.restarts;
@@ -203,7 +204,8 @@ impl Mqtt {
         session.subscribed.iter().find(is_saved).map(|(at, _)| *at)
     }
 
-    /// Whether an agent still runs, or has had the time to save a change.
+    /// Whether an MQTT change made at the time `change` must have survived: its agent is still
+    /// running, or had time to write it to disk.
     fn has_outlasted(&self, member: usize, change: Duration) -> bool {
         self.world.member(member).is_running()
             || !self.may_lose_disk_writes()

@@ -19,15 +19,16 @@ const TOPIC: &str = "trades";
 
 pub(super) struct OrderedTopic {
     world: Rc<World>,
-    /// The number of messages so far. Each has its own number as its content.
+    /// The number of messages published on the ordered topic so far. Each has its sequence number
+    /// as its payload.
     published: Cell<usize>,
     /// For each message number, the message that preceded it, and the first reader that received
     /// both.
     predecessors: RefCell<BTreeMap<usize, (usize, usize)>>,
-    /// Pairs of readers that have seen different orders. They may be in two groups, of which one
-    /// must end with the event `Skipped`.
+    /// The pairs of readers that received messages in different orders. That is allowed only if
+    /// they were in two competing groups, one of which ends with the event `Skipped`.
     conflicts: RefCell<BTreeMap<[usize; 2], String>>,
-    /// The highest message that each reader has got.
+    /// The highest message number that each reader of the ordered topic has received.
     readers: RefCell<BTreeMap<usize, Option<usize>>>,
 }
 
@@ -53,7 +54,8 @@ impl OrderedTopic {
         }
     }
 
-    /// Reads as `recv --ordered` does: it never joins again by itself.
+    /// Reads the ordered topic at `member` and checks its messages. Like `spinglass recv
+    /// --ordered`, it never rejoins the group by itself.
     async fn read(self: Rc<Self>, member: Rc<Member>) {
         self.readers.borrow_mut().insert(member.number, None);
         let group = loop {

@@ -53,7 +53,8 @@ impl Requests {
         }
     }
 
-    /// Starts a worker, and has another member of the region ask it at once.
+    /// Starts a request worker, and immediately sends it a request from an agent in the same
+    /// region.
     async fn start_worker(self: Rc<Self>, member: Rc<Member>) -> Option<()> {
         let (plan, topic) = (&self.0.plan, format!("new/{}", member.number));
         self.0.pause_in_load(seconds(0.1, 3.0)).await.then_some(())?;

@@ -16,7 +16,7 @@ use crate::world::World;
 
 pub(super) struct Services {
     world: Rc<World>,
-    /// The machines whose registration was acknowledged.
+    /// The machines whose service registration was acknowledged.
     registered: RefCell<BTreeSet<usize>>,
 }
 

@@ -15,7 +15,7 @@ use crate::world::World;
 
 pub(super) struct Table {
     world: Rc<World>,
-    /// The latest value that each member has set.
+    /// The latest value that each member has set for the test attribute in its table row.
     values: RefCell<BTreeMap<usize, i64>>,
 }
 

@@ -17,7 +17,8 @@ const VOLTS: f32 = 199_186.0;
 const INERTIA_S: f64 = 5.0;
 const GOVERNOR_S: f64 = 2.0;
 const DROOP: f64 = 0.05;
-/// Every bus has a little inertia, so that no system of equations needs solving.
+/// A small inertia given to every bus of the power grid, so that the simulation need not solve a
+/// system of equations.
 const BUS_INERTIA: f64 = 0.01;
 /// The damping coefficient, in seconds, for oscillations between connected buses.
 const BRANCH_DAMPING_S: f64 = 0.005;

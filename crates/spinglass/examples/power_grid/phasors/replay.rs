@@ -21,8 +21,9 @@ use super::{RATE, spawn};
 const TRIPPED_BUS: u16 = 32;
 /// The relay's receive limit for each sensor, in bytes per second.
 const LIMIT_PER_SENSOR: u64 = 16 << 10;
-/// A dummy fault record that each sensor publishes once a second, because a receive limit reserves
-/// no bandwidth for streams that are silent before the storm.
+/// A dummy grid fault record that each sensor publishes once a second. It keeps the stream active,
+/// because a subscriber's rate limit reserves no bandwidth for streams that were idle before a
+/// traffic surge.
 const FAULT_RECORD: [u8; 900] = [0; 900];
 /// A storm affects one in `STORM_SPREAD` sensors, each of which then publishes `STORM_SPREAD` fault
 /// records per frame.
@@ -79,7 +80,8 @@ impl Replay {
         Ok(self.tally.lock().await.conclude())
     }
 
-    /// Sends frames in real time, from the next full second on.
+    /// Publishes the grid sensors' measurement frames in real time for `seconds`, starting at the
+    /// next whole second.
     async fn send(&self, seconds: u32, with_faults: bool) -> Result<()> {
         let now = UNIX_EPOCH.elapsed()?;
         let unix_start = Duration::from_secs(now.as_secs() + 1);
@@ -115,7 +117,8 @@ impl Replay {
         Ok(())
     }
 
-    /// Publishes the fault records that are due, and in a storm an alarm of one sensor in turn.
+    /// Publishes the grid fault records that are due at `tick`. During the storm phase, also
+    /// publishes an alarm from one sensor, chosen round-robin.
     async fn report_faults(&self, tick: u32, is_storm: bool) -> Result<()> {
         for (turn, sensor) in (tick..).zip(&self.sensors) {
             if turn.is_multiple_of(RATE) {

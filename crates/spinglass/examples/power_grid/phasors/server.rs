@@ -29,13 +29,13 @@ impl Feed {
         Self { config, frames: broadcast::Sender::new(BACKLOG_MAX) }
     }
 
-    /// Sends a frame to the present clients, if any.
+    /// Broadcasts a sensor's data frame to the connected TCP clients, if any.
     pub(super) fn send(&self, frame: Frame) {
         let _ = self.frames.send(frame);
     }
 }
 
-/// Feeds by their stream id, which is the number of the bus.
+/// The sensor data feeds by C37.118 stream id, which is the sensor's bus number in the grid.
 pub(super) type Feeds = BTreeMap<u16, Feed>;
 
 /// Starts a C37.118 TCP server on a free loopback port and returns its address. The id in a

@@ -29,7 +29,7 @@ pub(super) struct Tally {
     angles: BTreeMap<u32, BTreeMap<u16, f32>>,
     seconds: u32,
     relay_limit: u64,
-    /// The result of the previous run.
+    /// The pass or fail results of the previous run of the demo scenario.
     checks: Vec<Check>,
 }
 
@@ -119,7 +119,7 @@ impl Tally {
         self.checks.clone()
     }
 
-    /// The state for the page, whose source is console/demos/grid.tsx.
+    /// Returns the demo's state as JSON for its web page, whose source is console/demos/grid.tsx.
     pub(super) fn to_json(&self) -> Value {
         let roles = self.roles.iter().zip(ROLES).map(|(role, (name, share))| {
             json!({

@@ -29,7 +29,7 @@ const CALL_BYTES_MIN: u64 = 2 << 10;
 /// The size of a fetch's first page, kept small because the sender cannot yet know whether others
 /// want it too. It also limits requests by multicast, where a page must arrive before the retry.
 const SMALL_PAGE_BYTES: u64 = 16 << 10;
-/// Bytes that a response has beside its records.
+/// The estimated overhead in bytes of a response with a page of item records.
 const OVERHEAD_BYTES: u64 = 256;
 
 /// The state of fetching item records that another replica has announced and this one lacks.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::items::message::LIST_MAX;
 use crate::items::record::{Record, Version};
 
-/// A batch is closed once it has this many bytes.
+/// The size in bytes at which no more item records are added to an outgoing batch.
 const BATCH_BYTES: usize = 16 << 10;
 
 /// A send queue of item records, ordered by version.

@@ -221,7 +221,7 @@ impl Replica {
         }
     }
 
-    /// Whether writes wait to be sent.
+    /// Whether any local item writes are waiting to be sent to other replicas.
     pub(in crate::items) fn has_updates(&self) -> bool {
         !self.updated.is_empty()
     }
@@ -231,7 +231,8 @@ impl Replica {
         self.freed_at.is_some()
     }
 
-    /// The next message to send.
+    /// Dequeues the next message for other item replicas: a control message, or else a batch of new
+    /// or resent records.
     pub(in crate::items) fn poll_transmit(&mut self) -> Option<Message> {
         loop {
             if let Some(message) = self.control.pop_front() {

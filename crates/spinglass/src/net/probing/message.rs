@@ -20,7 +20,7 @@ pub(super) enum Message {
     Confirm { nonce: u64, local: SocketAddr },
     /// An MTU probe: a datagram padded to `bytes`, to test whether the path carries that size.
     SizeProbe { nonce: u64, bytes: u32 },
-    /// Answers a size probe, without padding.
+    /// Acknowledges an MTU probe. Unlike the probe, it is not padded.
     SizeAck { nonce: u64, bytes: u32 },
 }
 
@@ -53,7 +53,7 @@ impl Message {
         out
     }
 
-    /// Reads a payload, and ignores the padding behind it.
+    /// Parses a path-probing message, ignoring any trailing padding.
     pub(super) fn parse(payload: &[u8]) -> Result<Self, Malformed> {
         let reader = &mut Reader::new(payload);
         Ok(match reader.u8()? {

@@ -35,7 +35,8 @@ const ANSWERS_PER_TICK: u32 = 512;
 /// Probes the paths to other members, to find direct LAN routes and to detect MTU black holes.
 #[derive(Debug)]
 pub(crate) struct Prober {
-    /// Whether this member may use its own socket to reach neighbours.
+    /// Whether this member may send directly to peers on its LAN, instead of only through its
+    /// relay.
     may_go_direct: bool,
     neighbours: Neighbours,
     black_holes: BlackHoles,
@@ -195,7 +196,7 @@ fn describe(signal: &Signal, node: &CoreNode) -> String {
 struct Budget {
     burst: u32,
     spacing: Duration,
-    /// The time at which the budget is full again.
+    /// The time at which the token bucket will be full again.
     full_at: Instant,
 }
 

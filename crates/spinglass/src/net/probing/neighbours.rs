@@ -46,7 +46,7 @@ const OFFER_WINDOW: Duration = Duration::from_secs(60);
 /// applies to responsive ones.
 const SILENT_OFFER_INTERVAL_MAX: Duration = Duration::from_secs(32);
 const OFFER_INTERVAL_MAX: Duration = Duration::from_secs(3600);
-/// Sends without a datagram in return after which an address counts as silent.
+/// The number of consecutive unanswered sends after which a peer address counts as unresponsive.
 const SILENT_SENDS: u32 = 8;
 /// The burst size of the rate limit on local-address offers. One more offer is allowed per
 /// `OFFER_SPACING`.
@@ -323,8 +323,8 @@ const fn is_silent(entry: &Entry) -> bool {
     entry.heard.is_none() || entry.unanswered >= SILENT_SENDS
 }
 
-/// Whether two addresses may belong to one site: both are private, or they share a /24 or /64. So
-/// no member can have this one send checks to a host of its choice on the Internet.
+/// Whether two addresses may belong to one site: both are private, or they share a /24 or /64. This
+/// check keeps a peer from directing this member's probes at arbitrary Internet hosts.
 fn is_nearby(own: IpAddr, other: IpAddr) -> bool {
     is_routable(other)
         && match (own, other) {

@@ -68,7 +68,7 @@ pub(super) struct Engine {
     position: Position,
     paths: Reading,
     missing: Missing,
-    /// The snapshot that this member needs.
+    /// The state snapshot that this member must fetch to catch up with the group, if any.
     wanted: Option<Wanted>,
     /// The member that last offered a snapshot.
     provider: Life,
@@ -297,7 +297,8 @@ impl Engine {
             && !self.is_asked()
     }
 
-    /// Passes an input to the protocol. Returns whether it was accepted.
+    /// Passes an input to the consensus state machine and processes its outputs. Returns whether
+    /// the input was accepted.
     pub(super) fn input(&mut self, now: Duration, input: Input) -> bool {
         let is_taken = self.member.handle(now, input).is_ok();
         self.process_outputs(now);
@@ -504,7 +505,8 @@ impl Engine {
         self.resend(now);
     }
 
-    /// The sender and number of a message to resend if it stays out of the log.
+    /// Returns the sender and sequence number of the first message to resend to the leader if the
+    /// leader does not add it to the log.
     fn first_unordered(&self) -> Option<(Life, u64)> {
         let protocol = Some(self.member.protocol()).filter(|it| !it.is_sequencer())?;
         let own = sent_by(protocol.latest(), self.own).filter(|own| own.next < self.next);
@@ -793,8 +795,8 @@ mod tests {
         std::iter::from_fn(|| engine.poll_control()).map(|(_, control)| control).collect()
     }
 
-    /// A member's second ordered group must rank below its first, which may still be running
-    /// without it.
+    /// If a member creates an ordered group twice, the first must take precedence over the second,
+    /// since it may still be running without that member.
     #[test]
     fn a_second_group_created_by_the_same_member_ranks_below_its_first() {
         let (mut engine, now) = (founder(1, None), Duration::ZERO);

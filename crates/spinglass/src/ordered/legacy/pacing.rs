@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use super::chunks::PART_BYTES;
 
-/// Divides the node's send queue for snapshot pacing: a chunk takes at least 1/`SHARES` of it, and
-/// leaves 2/`SHARES` free.
+/// The number of equal parts into which snapshot pacing divides the node's send queue. A snapshot
+/// chunk fills at least one part, and leaves two free.
 const SHARES: usize = 8;
 /// The delay after which a snapshot chunk is sent even though other traffic fills the send queue,
 /// to prevent starvation.

@@ -18,14 +18,16 @@ const RESPONSES_MAX: u32 = 32;
 /// requesting it again.
 const ANNOUNCED_TIME_MAX: Duration = Duration::from_secs(10);
 
-/// The sender and the number of the first payload that is requested.
+/// Identifies a request for missing payloads by their publisher and the first requested sequence
+/// number.
 type First = (Life, u64);
 
 #[derive(Debug, Default)]
 pub(crate) struct Responses {
     /// The rate limiter's state: the current second, and the number of responses sent in it.
     count: (u64, u32),
-    /// The requesters of recent large responses, and their times.
+    /// The recent payload requests that got a large response: the requester, the first payload, and
+    /// the response time.
     large: Vec<((Life, First), Duration)>,
     /// A large response that is on its way to this member, and its deadline.
     announced: Option<(First, Duration)>,

@@ -32,7 +32,8 @@ pub(super) struct Window {
     /// The times at which recent chunks arrived, and their offsets.
     arrivals: VecDeque<(Duration, u64)>,
     granted: u64,
-    /// The credit whose round trip is being timed: when it left, and the first offset it allows.
+    /// The flow-control grant that is being timed for an RTT sample: when it was sent, and the
+    /// first snapshot offset that it allows.
     timed: Option<(Duration, u64)>,
     shortest_trip: Option<Duration>,
     pub(super) stalls_at: Duration,

@@ -49,7 +49,7 @@ pub struct Causal {
     own: MemberId,
 }
 
-/// Publishes on a topic in causal order: cheap to clone.
+/// A handle for publishing on a topic in causal order. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct CausalSender {
     group: Group,
@@ -78,7 +78,8 @@ impl Group {
 }
 
 impl Causal {
-    /// The next message of another member. `None` once the node is gone. Cancel-safe.
+    /// Waits for the next message from another member, in causal order. Returns `None` once the
+    /// node has stopped. Cancel-safe.
     pub async fn next(&mut self) -> Option<Message> {
         let mut is_last = false;
         loop {

@@ -109,7 +109,7 @@ impl State {
     }
 }
 
-/// Adds a header, whose name must be a valid one.
+/// Adds a header to an outgoing message. The header name must be valid.
 fn with(message: Draft, name: &str, value: Value) -> Draft {
     let without = message.clone();
     message.header(name, value).unwrap_or(without)

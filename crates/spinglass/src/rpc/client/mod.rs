@@ -46,8 +46,8 @@ const RETRIES: u32 = 3;
 const DEFAULT_ROUND_TRIPS: u32 = 5;
 
 pub(super) type CallId = u64;
-/// Identifies a queue of unsent jobs: their first matching worker advertisement (or their group if
-/// none matches), and any target member.
+/// The key of a queue of unsent jobs: the first worker advertisement that matches them (or their
+/// queue group if none does), and their target member, if any.
 type LaneKey = (Result<Entry, GroupId>, Option<MemberId>);
 
 /// A request's deadline, retry setting and optional target member.
@@ -186,7 +186,7 @@ impl Client {
         Ok(self.add(topic, GroupId::RESPONDERS, content, Some(terms), now))
     }
 
-    /// Whether a publisher should wait for this group to work off its backlog.
+    /// Whether publishers should block because this queue group's backlog is full.
     pub(super) fn holds_up(&self, topic: &str, group: GroupId, now: Instant) -> bool {
         self.full(group).is_some_and(|it| now < it.progressed + STALL_MAX)
             && group.policy == QueuePolicy::Persistent
@@ -260,7 +260,8 @@ impl Client {
         (TIMEOUT_DEFAULT + self.round_trip * DEFAULT_ROUND_TRIPS).min(TIMEOUT_DEFAULT_MAX)
     }
 
-    /// Moves the deadline of a call with the default timeout, if round trips have proved longer.
+    /// Extends the deadline of a request that uses the default timeout, if the measured round-trip
+    /// time has grown.
     fn extend(&mut self, id: CallId) -> Option<()> {
         let (timeout, call) = (self.default_timeout(), self.calls.get_mut(&id)?);
         let later = call.default_since? + timeout;

@@ -75,7 +75,8 @@ pub(super) struct Peer {
     pub(super) attempts: BTreeMap<u64, Attempt>,
     pub(super) slots: BTreeMap<Entry, Slot>,
     pub(super) heard: Instant,
-    /// When the peer was last a candidate for a job, or had one.
+    /// When the peer was last considered for a job, or last held one; used to close idle
+    /// connections.
     pub(super) used: Instant,
     /// Whether this connection replaces an unresponsive one, so that the peer counts as
     /// unresponsive until it answers.

@@ -63,7 +63,8 @@ impl Client {
         }
     }
 
-    /// Lets workers begin all jobs without asking, since this member is about to stop.
+    /// Permits workers to start all of this sender's queued jobs without asking first, since the
+    /// sender is shutting down.
     pub(in crate::rpc) fn detach_all(&mut self, now: Instant) {
         self.is_detached = true;
         self.peers.values_mut().for_each(|peer| peer.detach(now));

@@ -82,7 +82,7 @@ pub(super) struct Delivery {
 #[derive(Debug)]
 pub(super) struct Server {
     connections: BTreeMap<ConnectionId, Connection>,
-    /// Connections that may have something to send.
+    /// The client connections that may have packets to send, and so need polling.
     active: BTreeSet<ConnectionId>,
     workers: BTreeMap<WorkerId, Worker>,
     /// Workers that may have queued jobs.

@@ -107,9 +107,9 @@ impl Server {
         Some(due)
     }
 
-    /// Makes all of a worker's queued jobs runnable without their senders' permission, for an
-    /// application that starts by polling. They are marked `again`, since senders may be moving
-    /// them.
+    /// Lets a worker start all its queued jobs without their senders' permission, for an
+    /// application that polls from the outset. The jobs are marked as possible duplicates, since
+    /// their senders may be reassigning them.
     pub(super) fn assume_permits(&mut self, id: WorkerId, now: Instant) {
         let Some(worker) = self.workers.get_mut(&id) else { return };
         let (repeats, mut tickets) = (worker.repeats, Vec::new());
@@ -150,8 +150,9 @@ impl Server {
         }
     }
 
-    /// Asks silent senders whether their connections still exist, and runs the jobs of dead ones,
-    /// unless a worker has vanished too and may be running them across a partition.
+    /// Probes the unresponsive senders of queued jobs, and runs the jobs of those that are dead. It
+    /// does not if a worker has also vanished, since that worker may be running them across a
+    /// network partition.
     pub(super) fn review_parked(&mut self, cx: &mut Cx<'_>) {
         let mut gone = Vec::new();
         for (id, it) in &self.connections {
@@ -173,8 +174,8 @@ impl Server {
         self.connections.remove(&id);
     }
 
-    /// Queues a lost sender's queue group jobs to run without its permission. They are marked
-    /// `again`, since it may have moved them to another worker.
+    /// Queues a dead sender's queue group jobs to run without its permission. They are marked as
+    /// possible duplicates, since the sender may have reassigned them.
     fn adopt(&mut self, id: ConnectionId) {
         let parked = self.connections.remove(&id).into_iter().flat_map(|it| it.parked);
         for mut job in parked.filter(|it| it.delivery.deadline.is_none()) {

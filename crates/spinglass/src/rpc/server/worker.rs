@@ -10,8 +10,8 @@ use super::{BUSY_BYTES, Delivery};
 use crate::rpc::directory::{Entry, GroupId};
 use crate::rpc::wire::Work;
 
-/// How long a sender that was refused as busy keeps its position in line. It retries sooner if it
-/// still has jobs.
+/// How long a busy worker keeps a rejected sender's position in its waiting list. A sender that
+/// still has jobs retries within this time.
 const PLACE_KEPT: Duration = Duration::from_millis(100);
 
 /// Whether a queued job's sender has permitted the worker to start it.
@@ -60,7 +60,7 @@ pub(super) struct Worker {
     /// The senders refused as busy, in order, with the time of their last attempt. One queue slot
     /// is reserved for each.
     pub(super) refused: VecDeque<(MemberId, Instant)>,
-    /// Whether the worker's program has asked for a job, and has not got one.
+    /// Whether the application is currently waiting for this worker's next job.
     pub(super) is_waiting: bool,
     /// Whether the application polls for jobs without blocking, and so cannot wait for a sender's
     /// permission to start one.
@@ -121,7 +121,7 @@ impl Worker {
         self.is_waiting && self.running < self.capacity
     }
 
-    /// Whether the worker would begin a further job at once.
+    /// Whether the worker is idle, and would start another job immediately.
     pub(super) fn is_idle(&self) -> bool {
         self.is_open && self.wants_job() && self.queue.is_empty()
     }
@@ -176,8 +176,9 @@ impl Worker {
         }
     }
 
-    /// The number of queued jobs for which to hold or request permission to start: those that would
-    /// start within two round trips. Only these are in doubt after a crash.
+    /// Returns how many queued jobs should have their sender's permission to start prefetched:
+    /// those expected to start within two round trips. Only these have an unknown outcome if the
+    /// worker crashes.
     pub(super) fn demand(&self, now: Instant) -> usize {
         let present_job = self.taken_at.map(|at| now.since(at));
         let is_active = self.is_waiting || present_job.is_some();

@@ -19,23 +19,26 @@ use crate::pubsub::subscription::SharedQueue;
 #[derive(Debug, Default)]
 pub(crate) struct Echo {
     names: Names,
-    /// The topics with subscriptions by name, and those of `sending` that patterns match.
+    /// The topics on which this member's own messages are delivered locally: those subscribed to by
+    /// name, and those being sent on that match a wildcard subscription.
     topics: BTreeMap<TopicId, Topic>,
-    /// The topics on which messages wait, or were sent since the last delivery.
+    /// The topics on which this member has queued messages, or has sent messages since it last
+    /// delivered its own messages locally.
     sending: BTreeSet<TopicId>,
     pub(super) patterns: Vec<(Pattern, Reader)>,
     /// This member's count of published packets at the last local delivery, to detect new ones.
     packets_delivered: u64,
 }
 
-/// A topic, and the subscriptions to it.
+/// A topic's state for delivering this member's own messages to its local subscriptions.
 #[derive(Debug)]
 struct Topic {
     /// The read positions in the topic's two outgoing streams: the normal one, and the one that
-    /// goes to all subscribers whatever their share.
+    /// bypasses subscribers' sampling.
     read: [OwnReader; 2],
     queues: Vec<SharedQueue>,
-    /// Whether the topic has had a subscription by name.
+    /// Whether the topic has ever been subscribed to by its exact name, rather than only by a
+    /// wildcard pattern.
     is_named: bool,
     /// The topic name, if a wildcard pattern has matched it.
     name: Option<Name>,
@@ -126,8 +129,9 @@ impl Echo {
         }
     }
 
-    /// Delivers own messages sent since the last call. `rating` gives the default fraction of a
-    /// topic that readers get. Returns whether there were any, and how many were dropped.
+    /// Delivers this member's newly sent messages to its local subscribers. `rating` gives each
+    /// topic's default sampling rate. Returns whether there were any messages, and how many were
+    /// dropped.
     pub(crate) fn hand_over(
         &mut self,
         node: &CoreNode,
@@ -165,7 +169,7 @@ impl Echo {
         (delivered, dropped)
     }
 
-    /// Removes the subscriptions that were dropped, also those to topics without messages.
+    /// Removes the subscriptions whose handles were dropped, including those on idle topics.
     pub(crate) fn sweep(&mut self) {
         self.patterns.retain(|(_, reader)| !reader.queue.is_closed());
         self.topics.retain(|id, topic| {

@@ -27,7 +27,8 @@ use crate::pubsub::subscription::SharedQueue;
 pub(crate) struct Hub {
     names: Names,
     topics: BTreeMap<TopicId, Topic>,
-    /// Topics to which the core subscribes by name. Patterns have matched the others.
+    /// The topics that the protocol core subscribes to by exact name, as opposed to through a
+    /// wildcard pattern.
     named: BTreeSet<TopicId>,
     patterns: Vec<Patterned>,
     /// Whether any pattern subscription has ended since the last [`sweep`](Self::sweep).
@@ -37,7 +38,8 @@ pub(crate) struct Hub {
     /// Pattern-matched topics with no sender's stream left; they are removed once their last events
     /// are delivered.
     idle: BTreeSet<TopicId>,
-    /// Topics that have undelivered events, or replay cut-offs (floors) that are still in force.
+    /// The topics that have undelivered events, or whose replay of retained messages is still being
+    /// hidden from some subscribers.
     pending: Vec<TopicId>,
     /// Whether any event was buffered since the last [`hand_over`](Self::hand_over). `dropped`
     /// counts the messages dropped since then.
@@ -68,8 +70,8 @@ struct Topic {
     /// The topic name, if a wildcard pattern has matched it.
     name: Option<Name>,
     is_pending: bool,
-    /// The topic's subscribers, each with the stream positions below which current replays are
-    /// hidden from it.
+    /// The topic's subscribers, each with its start position in every stream, so that it skips
+    /// older messages replayed for other subscribers.
     readers: Vec<(Reader, Floors)>,
     events: Vec<Delivery>,
     /// The stream positions at which live delivery starts, for live-only subscribers that join
@@ -83,8 +85,8 @@ pub(crate) struct Reader {
     pub(crate) queue: SharedQueue,
     /// Whether the subscription gets only new messages, or retained messages first.
     pub(crate) start: Start,
-    /// Whether membership events are delivered through this entry. A pattern subscription gets them
-    /// through its pattern's entry, once a topic has matched.
+    /// Whether this subscriber receives membership events through this topic. A wildcard subscriber
+    /// receives them through its pattern instead, once any topic has matched.
     pub(crate) wants_member_events: bool,
 }
 
@@ -104,8 +106,8 @@ impl Hub {
         self.topics.iter().filter(|(_, topic)| topic.has(queue)).map(|(id, _)| *id).collect()
     }
 
-    /// Subscribes a reader to the events of all topics that a pattern matches, as they come up. The
-    /// core reports the topics that it knows already when it gets the pattern.
+    /// Subscribes a reader to all topics that match a wildcard pattern, as they are discovered. The
+    /// protocol core reports already known topics when the pattern is registered with it.
     pub(crate) fn add_pattern(&mut self, pattern: Pattern, rating: Rating, reader: Reader) {
         let reader = Reader { wants_member_events: false, ..reader };
         match self.patterns.iter_mut().find(|known| known.pattern == pattern) {
@@ -158,13 +160,13 @@ impl Hub {
         }
     }
 
-    /// Marks a pattern-matched topic for removal, because it has no sender's stream left.
+    /// Marks a topic of a wildcard subscription for removal, because it no longer has any senders.
     pub(crate) fn on_idle(&mut self, id: TopicId) {
         self.idle.insert(id);
     }
 
-    /// Reports missing messages on a topic that was never matched to the subscribers whose patterns
-    /// may cover it.
+    /// Reports a gap on a topic that no wildcard subscription has matched yet. It goes to every
+    /// subscriber whose pattern might match the topic.
     pub(crate) fn on_missed(&mut self, gap: Gap, text: Option<&str>, start: Start) {
         let matching =
             self.patterns.iter().filter(|it| text.is_none_or(|text| it.pattern.matches(text)));
@@ -340,7 +342,7 @@ impl Hub {
         }
     }
 
-    /// Removes the subscriptions that were dropped, also those to topics without events.
+    /// Removes the subscriptions whose handles were dropped, including those on idle topics.
     pub(crate) fn sweep(&mut self) {
         self.own.sweep();
         let topics: Vec<TopicId> = match std::mem::take(&mut self.has_lost_patterns) {
@@ -414,7 +416,8 @@ impl Topic {
         dropped
     }
 
-    /// Removes the replay cut-offs (floors) that delivery has passed. Returns whether any are left.
+    /// Removes the per-stream start positions that hide replayed messages from subscribers, once
+    /// delivery has passed them. Returns whether any remain.
     fn forget_passed(&mut self, position: &impl Fn(&StreamId) -> Option<Sequence>) -> bool {
         let all = self.readers.iter_mut().map(|(_, floors)| floors).chain([&mut self.live]);
         all.fold(false, |any, floors| {

@@ -35,7 +35,8 @@ impl Floors {
         }
     }
 
-    /// Removes the replay cut-off of each stream whose delivery has reached it, or that has ended.
+    /// Removes the subscriber's start position in each replayed stream that has been delivered up
+    /// to it, or has ended.
     pub(super) fn forget_passed(&mut self, position: impl Fn(&StreamId) -> Option<Sequence>) {
         self.0.retain(|stream, floor| position(stream).is_some_and(|next| next < *floor));
     }

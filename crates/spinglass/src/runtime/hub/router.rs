@@ -103,7 +103,8 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         self.remove_pattern_readers(|_, queue| queue.is_closed());
     }
 
-    /// Ends one of a subscription's patterns. It may still get topics that have matched before.
+    /// Removes one wildcard pattern from a subscription, which may still receive topics that the
+    /// pattern matched earlier.
     pub(crate) fn unsubscribe_pattern(&mut self, pattern: &Pattern, queue: &SharedQueue) {
         let is_gone = |it: &Pattern, its: &SharedQueue| it == pattern && Arc::ptr_eq(its, queue);
         self.host.as_mut().own.patterns.retain(|(it, reader)| !is_gone(it, &reader.queue));
@@ -128,8 +129,8 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         }
     }
 
-    /// Moves the events of a drained core into the readers' queues. Returns whether there were any,
-    /// and how many messages did not fit.
+    /// Moves the events collected from the protocol core into the subscribers' queues. Returns
+    /// whether there were any, and how many messages were dropped from full queues.
     pub(crate) fn dispatch(&mut self) -> (bool, u64) {
         let (node, hub) = (self.driver.node(), self.host.as_mut());
         let (has_events, dropped) = hub.hand_over(|stream| node.delivery_position(stream));

@@ -14,7 +14,7 @@ use crate::env::{self, timeout};
 use crate::ordered::{OrderedError, Position};
 use crate::store::{KeyChange, LOCK_GRACE, Locked, Store, StoreError, StoreId, WatchEvent};
 
-/// The time after which a client gives a call up, as the command line does.
+/// The timeout of a simulated client's store request, which mirrors that of the command-line tool.
 const CALL_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The store and the revision from which a watch goes on after a restart of its agent.

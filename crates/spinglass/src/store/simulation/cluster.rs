@@ -60,7 +60,7 @@ pub(super) struct Cluster {
     pub(super) ledger: Rc<RefCell<Ledger>>,
     pub(super) options: StoreOptions,
     pub(super) machines: Vec<Machine>,
-    /// Whether an agent without a disk has ended, with whatever it had in memory.
+    /// Whether any simulated agent without a disk has stopped, losing its in-memory state.
     pub(super) has_lost_memory: bool,
 }
 
@@ -68,7 +68,7 @@ fn random_key() -> SigningKey {
     SigningKey::from_seed(std::array::from_fn(|_| env::random() as u8))
 }
 
-/// Prints a step of the run, which a failed test shows.
+/// Logs a simulation step to the output that is shown if the test fails.
 pub(super) fn note(step: std::fmt::Arguments<'_>) {
     super::STEPS.with_borrow_mut(|steps| steps.push(format!("{:8.2?} {step}", time())));
 }
@@ -96,7 +96,8 @@ impl Cluster {
         number
     }
 
-    /// Adds a program without state, on the hardware of another node.
+    /// Adds a simulated node that embeds the library and has no persistent state, on the same
+    /// machine as node `beside`.
     pub(super) fn add_program(&mut self, beside: usize, is_busy: bool) -> usize {
         let Machine { hardware, region, .. } = self.machines[beside];
         let number = self.add(false, region, is_busy);
@@ -196,7 +197,7 @@ impl Cluster {
         machine.agent = Some(Agent { id, process, client, shared, host });
     }
 
-    /// Starts work in an agent's process.
+    /// Spawns a task in a simulated agent's process.
     pub(super) fn begin_at<T: 'static, F: Future<Output = T> + 'static>(
         &self,
         machine: usize,
@@ -224,7 +225,7 @@ impl Cluster {
         agent.process.enter(|| drop(agent));
     }
 
-    /// Cuts the power of some machines, if possible while they write.
+    /// Simulates a power failure on the given machines, during a disk write if possible.
     pub(super) async fn crash(&mut self, machines: &[usize]) {
         note(format_args!("crash {machines:?}"));
         if chance(60) {
@@ -244,7 +245,8 @@ impl Cluster {
         self.stop_as(machines, false).await;
     }
 
-    /// Stops some agents cleanly, all at once: as by a signal, or as by `leave`.
+    /// Stops the given agents gracefully and concurrently, as either a termination signal or the
+    /// `leave` command would.
     pub(super) async fn stop_as(&mut self, machines: &[usize], is_signal: bool) {
         note(format_args!("stop {machines:?}, by a signal: {is_signal}"));
         let leave = |Client { store, .. }| async move {
@@ -262,7 +264,7 @@ impl Cluster {
         }
     }
 
-    /// Works on the disk of a machine, whether or not its agent runs.
+    /// Runs `work` on a simulated machine's disk, whether or not its agent is running.
     pub(super) fn disk<T>(machine: usize, work: impl FnOnce(&mut Disk) -> T) -> T {
         Process::start(machine, Duration::ZERO, 1.0).enter(|| simulated::with_disk(work))
     }
@@ -311,7 +313,8 @@ impl Cluster {
         }
     }
 
-    /// Checks that each of some agents gets a write acknowledged in time.
+    /// Asserts that a store write at each of the given agents is acknowledged within the time
+    /// limit.
     pub(super) async fn expect_service(&self, machines: &[usize], limit: Duration) {
         let deadline = time() + limit;
         let write = |client: Client| async move {

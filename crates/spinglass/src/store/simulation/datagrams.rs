@@ -22,7 +22,7 @@ const WINDOW_BYTES: usize = 64 << 10;
 /// A datagram, and its sender.
 pub(super) type Datagram = (MemberId, Vec<u8>);
 
-/// The network as one host sees it. A host's number is its port.
+/// One host's endpoint on the simulated datagram network. The host's index serves as its port.
 struct View(Network, MemberId);
 
 impl connection::Network for View {

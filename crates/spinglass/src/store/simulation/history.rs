@@ -117,8 +117,8 @@ impl History {
         (first != second).then_some(if first > second { one } else { other })
     }
 
-    /// Whether there is one store, all agents are ready, and it has the expected voting replicas.
-    /// Two agents may still count a third voter that is gone.
+    /// Whether the simulated fleet has converged on one store, with all agents ready and the
+    /// expected voters. A fleet of two may still list a departed third voter.
     fn is_settled(&self) -> bool {
         let (cluster, up, keepers) = (&self.cluster, self.cluster.up(), self.cluster.keepers());
         let ids: BTreeSet<_> = up.iter().map(|at| cluster.store(*at).report().id).collect();
@@ -325,7 +325,7 @@ impl History {
         }
     }
 
-    /// Whether the store survives that a machine loses its state.
+    /// Whether the store would survive the loss of the given machine's state.
     fn tolerates(&self, machine: usize) -> bool {
         let keepers = self.cluster.keepers();
         keepers.len() >= 3 || !keepers.contains(&machine)

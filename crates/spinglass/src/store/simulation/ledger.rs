@@ -41,10 +41,11 @@ pub(super) struct Book {
     revisions: BTreeMap<Bytes, Position>,
     /// For each key, the highest revision that a finished call has seen.
     latest: BTreeMap<String, Position>,
-    /// Keys that have no change between two revisions, by a conditional write or a snapshot.
+    /// The keys that a conditional write or a snapshot has shown to be unchanged between two
+    /// revisions.
     unchanged: Vec<(String, Position, Position)>,
     pub(super) stretches: Vec<Stretch>,
-    /// For each fencing token, until when its holder may work.
+    /// For each fencing token, the time until which its lock holder may keep working.
     holders: BTreeMap<Position, Duration>,
     /// Acknowledged keys that are written once and never deleted.
     pub(super) permanent: BTreeSet<String>,
@@ -61,7 +62,8 @@ pub(super) struct Ledger {
     pub(super) blackout: Duration,
     pub(super) next_value: u64,
     pub(super) grants: usize,
-    /// Reads during which their replica applied no message: they did not go through the log.
+    /// The number of reads that provably bypassed the log, because their replica applied no entry
+    /// meanwhile.
     pub(super) unlogged_reads: usize,
 }
 
@@ -70,7 +72,8 @@ impl Ledger {
         self.books.entry(store).or_default()
     }
 
-    /// The revision of a key that a call which begins now must see at least, in each store.
+    /// Returns, for each store, the minimum revision of `key` that a request starting now must
+    /// observe to be linearizable.
     pub(super) fn floors(&self, key: &str) -> BTreeMap<StoreId, Position> {
         let floor = |(id, book): (&StoreId, &Book)| Some((*id, *book.latest.get(key)?));
         self.books.iter().filter_map(floor).collect()
@@ -185,7 +188,7 @@ impl Book {
         }
     }
 
-    /// Notes until when the holder of a token may work.
+    /// Records the time until which the lock holder with this fencing token may keep working.
     pub(super) fn hold(&mut self, fence: Position, until: Duration) {
         self.holders.insert(fence, until);
         assert!(

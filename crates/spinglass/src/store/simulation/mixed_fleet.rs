@@ -84,7 +84,8 @@ impl Fleet {
         reports.map(|report| report.tolerated_failures).max().unwrap_or(0)
     }
 
-    /// Ends all faults, starts all nodes, and waits until the right ones vote.
+    /// Heals all simulated faults, starts all nodes, and waits until the voters match the placement
+    /// rules.
     async fn repair(&mut self) {
         note(format_args!("repair"));
         self.cluster.network.heal();
@@ -135,7 +136,7 @@ impl Fleet {
             && cluster.up().iter().all(is_agreed)
     }
 
-    /// Causes one fault, or none, that destroys no more state than the store tolerates.
+    /// Injects at most one random fault, which never destroys more state than the store tolerates.
     async fn disturb(&mut self) {
         let all = self.cluster.up();
         let node = shuffled(if chance(80) { self.cluster.keepers() } else { all.clone() })[0];

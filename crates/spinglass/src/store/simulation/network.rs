@@ -45,14 +45,15 @@ pub(super) struct Host {
 
 struct Entry {
     host: Host,
-    /// The member's subscriptions, and from when others know each.
+    /// The simulated member's subscriptions, each with the time at which other members learn of it.
     subscriptions: Vec<(TopicId, Duration, SharedQueue)>,
     /// The hosts that this host considers fleet members, and when it last saw each.
     members: BTreeMap<usize, Duration>,
     /// The host's inbox for connection datagrams; `None` if it accepts no connections, like an
     /// agent of an earlier release.
     datagrams: Option<mpsc::UnboundedSender<Datagram>>,
-    /// When the member's link has sent all datagrams.
+    /// The time at which the member's simulated network link finishes transmitting its queued
+    /// datagrams.
     busy_until: Duration,
 }
 
@@ -70,11 +71,12 @@ struct State {
     sent: u64,
     last_arrival: BTreeMap<(usize, usize, TopicId), Duration>,
     held: Vec<Held>,
-    /// Of a million messages, those that need a repair. A tenth as many are permanently lost.
+    /// The rate, in parts per million, of simulated messages that need retransmission. A tenth as
+    /// many are lost permanently.
     loss_ppm: u64,
     /// The simulated transmission time per byte, which limits bandwidth.
     byte_time: Duration,
-    /// Whether some hosts accept no connections.
+    /// Whether some simulated hosts refuse store connections, as agents of earlier versions do.
     is_mixed: bool,
 }
 
@@ -134,7 +136,7 @@ impl State {
         }
     }
 
-    /// One round of the membership protocol.
+    /// Simulates one round of the membership protocol.
     fn round(&mut self) {
         let now = simulated::time();
         let is_up = |it: &Entry| !it.host.process.is_dead() && !it.host.process.is_paused();
@@ -219,7 +221,7 @@ impl Network {
         }
     }
 
-    /// Connects an agent, and returns its number as a host.
+    /// Attaches an agent to the simulated network, and returns its host index.
     pub(super) fn attach(&self, host: Host, shared: Arc<Shared>, clock: Clock) -> usize {
         let (process, incarnation, region) = (host.process, host.incarnation, host.region.clone());
         process.set_fleet(Fleet { incarnation, region, size: 1, ..Fleet::default() });
@@ -338,7 +340,8 @@ impl Network {
         }
     }
 
-    /// The number of messages so far: a fingerprint of the run.
+    /// Returns the number of messages sent so far, which serves as a fingerprint of the simulation
+    /// run.
     pub(super) fn sent(&self) -> u64 {
         self.0.0.borrow().sent
     }

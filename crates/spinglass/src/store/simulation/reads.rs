@@ -14,7 +14,7 @@ use crate::ordered::Position;
 const S: Duration = Duration::from_secs(1);
 const KEY: &str = "key";
 
-/// The key's revision, or `None` if the store does not answer.
+/// Reads the test key's revision; `None` if the store does not answer.
 async fn revision(client: Client) -> Option<Position> {
     let entry = timeout(SERVICE_WITHIN, client.store.get(KEY)).await?.unwrap();
     Some(entry.map(|entry| entry.revision).unwrap_or_default())
@@ -121,7 +121,8 @@ fn a_new_leader_confirms_no_read_before_it_knows_what_is_committed() {
     });
 }
 
-/// The response to a first read is delayed until a write is acknowledged and a second read waits.
+/// Checks that a delayed read-index response cannot make a later read stale. It arrives after a
+/// write was acknowledged, while the second read is waiting.
 #[test]
 fn a_delayed_read_index_response_does_not_make_a_later_read_stale() {
     check(0..20, || async {

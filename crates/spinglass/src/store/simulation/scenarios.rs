@@ -53,7 +53,7 @@ async fn recover(cluster: &Cluster, machine: usize) -> Result<(), StoreError> {
     cluster.at(machine, recover).await
 }
 
-/// The machine of the store's leader, and all others.
+/// Returns the index of the machine that leads the store, and the indices of all other machines.
 pub(super) fn leader(cluster: &Cluster) -> (usize, Vec<usize>) {
     let leader = cluster.store(0).status().unwrap().sequencer;
     let (leaders, others): (Vec<_>, _) =
@@ -78,7 +78,8 @@ fn a_lone_agent_creates_a_store_at_once_unless_it_has_unreachable_seeds() {
     });
 }
 
-/// Covers logs with more entries, or more bytes, than a member keeps in memory.
+/// Checks that the log is replayed after a power failure even if it has more entries, or more
+/// bytes, than a member keeps in memory.
 #[test]
 fn a_long_log_is_replayed_after_a_power_failure() {
     check(0..1, || async {
@@ -205,8 +206,8 @@ fn any_majority_restores_the_store_after_all_agents_stopped_at_once() {
     });
 }
 
-/// The multicast layer gives up repairing the requests, and their senders publish no later message
-/// that would reveal the loss.
+/// Checks that store requests lost in a long network partition still complete, although multicast
+/// has stopped retransmitting them and no later message reveals the loss.
 #[test]
 fn calls_lost_in_a_long_partition_do_not_hang() {
     check(0..10, || async {
@@ -286,8 +287,8 @@ fn the_keys_of_a_superseded_store_are_saved_even_if_its_successor_is_unreachable
     });
 }
 
-/// If the voter misses more than 16 MiB, the others have dropped the messages, and it needs a
-/// snapshot that takes several heartbeats to send.
+/// Checks that a lagging voter does not count toward fault tolerance until it catches up. After
+/// missing more than 16 MiB, it needs a snapshot that takes several heartbeats to send.
 #[test]
 fn a_voter_that_missed_large_writes_adds_no_fault_tolerance_until_it_catches_up() {
     check(0..8, || async {
@@ -312,8 +313,8 @@ fn a_voter_that_missed_large_writes_adds_no_fault_tolerance_until_it_catches_up(
     });
 }
 
-/// A restarted voting replica does not know which entries of its log were committed, but must still
-/// save the writes that the recovery lost.
+/// Checks that voters returning after a forced recovery back up the writes that it lost, although
+/// after a restart they do not know which log entries were committed.
 #[test]
 fn after_a_recovery_returning_voters_save_their_lost_writes_and_old_watches_reset() {
     check(0..20, || async {
@@ -413,8 +414,8 @@ fn a_voter_that_leaves_does_not_remove_crashed_voters_from_the_configuration() {
     });
 }
 
-/// The log entries that the partitioned voter misses alternate between two writers, one of which
-/// then crashes.
+/// Checks that a partitioned voter catches up quickly when the entries that it missed alternate
+/// between two writers, one of which has crashed.
 #[test]
 fn a_voter_that_missed_many_writes_catches_up_and_restores_the_quorum_quickly() {
     check(0..4, || async {
@@ -434,8 +435,8 @@ fn a_voter_that_missed_many_writes_catches_up_and_restores_the_quorum_quickly() 
     });
 }
 
-/// The removed members can serve each other their stale log and state, and may know none of the
-/// current voters, which have rejoined after a restart.
+/// Checks that members removed during the same network partition rejoin, although they can serve
+/// each other stale state and may know none of the current voters, which have restarted.
 #[test]
 fn store_members_removed_during_the_same_partition_rejoin_after_it_heals() {
     check(0..20, || async {

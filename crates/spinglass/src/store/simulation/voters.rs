@@ -365,8 +365,9 @@ fn programs_that_start_first_do_not_displace_the_store_of_the_agents() {
     });
 }
 
-/// Only the departed leader has a last write and the membership change that removes it. It cannot
-/// lead again, and votes only for a member that has both.
+/// Checks that the store resumes when only its departed leader has the last write and its own
+/// removal in its log. That member cannot lead again, and votes only for a member with both
+/// entries.
 #[test]
 fn the_store_resumes_after_its_leader_left_while_the_other_keeper_was_down() {
     check(seeds(0..20), || async {

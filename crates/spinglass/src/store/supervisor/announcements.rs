@@ -25,7 +25,7 @@ pub(super) const LEADER_EVERY: Duration = Duration::from_secs(4);
 /// The minimum interval between store discovery requests, or replies, sent to agents of earlier
 /// releases.
 const RELEASED_EVERY: Duration = Duration::from_millis(500);
-/// Agents that answer a poll in a large fleet, on average.
+/// The average number of agents in a large fleet that reply to a poll for store status.
 const SAMPLE: u64 = 64;
 
 #[derive(Debug, Default)]
@@ -78,14 +78,15 @@ impl Supervisor {
         self.announcer.asked_at = Some(Instant::now());
     }
 
-    /// Whether this node is a non-agent program that never votes. Those come and go, and status
-    /// announcements reach the whole fleet, so they send one only if they or the store need it.
+    /// Whether this node is an embedding program with the non-voting client role. Such nodes are
+    /// short-lived, so they broadcast their store status to the fleet only when they or the store
+    /// need it.
     fn is_bystander(&self) -> bool {
         !self.options.is_agent && self.options.role == VotingRole::Client
     }
 
-    /// Whether a beacon is a serving leader's poll for new voters, and this agent can't volunteer.
-    /// Such polls last as long as a vacancy does, and each reply would go to all agents.
+    /// Whether to ignore a leader's poll for new voters because this agent can't volunteer. Such
+    /// polls repeat until the vacancy is filled, and each reply is broadcast to all agents.
     fn is_needless_poll(&self, beacon: &Beacon) -> bool {
         let is_recruiting = beacon.stage == Stage::Serving && beacon.store == self.known;
         let Some(leader) = beacon.leader.as_ref().filter(|_| is_recruiting) else { return false };
@@ -97,7 +98,8 @@ impl Supervisor {
         is_in_view || !own.may_keep || leader.prefers_others_to(&own)
     }
 
-    /// Whether this agent needs a store or a server, and has found none.
+    /// Whether this agent needs the store, but has not yet found it or a replica that will serve
+    /// its requests.
     fn is_searching(&self) -> bool {
         let is_connected = self.member.is_some() || self.route.borrow().is_serving;
         self.is_wanted() && !is_connected && self.fleet.size > 1
@@ -200,7 +202,8 @@ impl Supervisor {
         }
     }
 
-    /// The least time between the last beacon and this one.
+    /// Returns the minimum interval between this agent's previous store status announcement and
+    /// `beacon`.
     fn gap_before(&self, beacon: &Beacon) -> Duration {
         let Announcer { last, is_urgent, .. } = &self.announcer;
         let is_awaited =

@@ -17,14 +17,14 @@ use crate::ordered::Progress;
 use crate::store::beacon::{FRESH, Leader, Traits};
 use crate::store::report::StoreReport;
 
-/// How long before a membership change commits its voters may have acknowledged it. A voter heard
-/// from since then counts as present.
+/// The assumed maximum time from a voter's acknowledgement of a membership change to its commit. A
+/// voter seen since the start of that window counts as present.
 const VIEW_ACKNOWLEDGED_WITHIN: Duration = Duration::from_millis(100);
 /// The time that a voting replica may take to confirm a log entry, beyond twice the time that a
 /// quorum took.
 const CONFIRM_MARGIN: Duration = Duration::from_secs(4);
-/// The cap on the measured commit latency. A longer commit is an outage, and must not raise the
-/// limit for voters: the next alarm would come only after requests have timed out.
+/// The cap on the commit latency from which the timeout for slow voters is derived. Without it, one
+/// outage would delay the next alarm until after requests had timed out.
 const COMMIT_TIME_MAX: Duration = Duration::from_secs(2);
 
 const KEEPER: &str = "store_keeper";
@@ -70,7 +70,8 @@ impl Confirmations {
         }
     }
 
-    /// Whether a keeper is too slow to confirm entries, or has confirmed none to this leader.
+    /// Whether a voting replica is overdue in acknowledging log entries, or has acknowledged none
+    /// to this leader.
     ///
     /// Heartbeats are not enough: a keeper whose disk hangs still sends them, but adds nothing to a
     /// quorum. The limit grows with the commit time, so that uniformly slow disks or links do not
@@ -224,8 +225,8 @@ fn is_replicated(member: &Member, own: &Traits) -> bool {
     !own.is_transient && (peers >= 2 || lasting.len() >= 3)
 }
 
-/// Returns the worst-case machine of each unknown voter, by filling the machines with the most
-/// members (`crowds`) first.
+/// Assigns voters whose machines are unknown to machines in the worst way for fault tolerance,
+/// filling the most populated first. `crowds` gives each machine's member count.
 fn worst_placement(crowds: &[usize], keepers: usize) -> Vec<u64> {
     let mut crowds = crowds.to_vec();
     crowds.sort_unstable();

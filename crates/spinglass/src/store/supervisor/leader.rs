@@ -21,27 +21,28 @@ use crate::store::{REPLICAS_MAX, legacy};
 const POLL_FOR: Duration = Duration::from_millis(1_500);
 /// How long a new store waits for its voting replicas to join before it serves without them.
 pub(super) const KEEPERS_WITHIN: Duration = Duration::from_secs(3);
-/// A legacy store is upgraded once no agent of an earlier release has been heard for this long.
+/// How long no agent of an earlier version must have been seen before a legacy store's format is
+/// upgraded.
 const UPGRADE_AFTER: Duration = Duration::from_secs(5);
-/// How long after a rival store was last seen this store discards the rank that it froze for the
-/// comparison. No rival acts on an older rank.
+/// How long after a rival store was last seen this store unfreezes its rank, which decides the
+/// survivor of a merge. By then, no rival acts on the frozen value.
 const THAW_AFTER: Duration = Duration::from_secs(30);
 /// How long the leader counts the members of a rival legacy store before it decides which store
 /// survives.
 const COUNT_FOR: Duration = Duration::from_secs(3);
 
-/// The state of a member while it leads.
+/// The state that the supervisor keeps only while its replica is the store's leader.
 #[derive(Debug)]
 pub(super) struct Leadership {
     pub(super) since: Instant,
     confirmations: Confirmations,
-    /// The number of the view, and when it began.
+    /// The number of the current membership view, and when it began.
     view: (u64, Instant),
     /// The agents that have acknowledged the new store's id, collected until the store opens for
     /// requests.
     acknowledged: BTreeSet<MemberId>,
-    /// The rival stores for which this store has frozen its rank. `rival_at` is when one was last
-    /// seen.
+    /// The separately created stores for which this store has frozen its merge rank. `rival_at` is
+    /// when one was last seen.
     rivals: BTreeSet<StoreId>,
     rival_at: Instant,
     legacy_rival_since: Option<Instant>,
@@ -75,8 +76,8 @@ impl Leadership {
 }
 
 impl Supervisor {
-    /// The other members that are neither lost nor about to leave, with their traits as far as they
-    /// are known.
+    /// Returns the other store members that are neither presumed dead nor about to leave, with
+    /// their voting properties where known.
     pub(super) fn staying(&self, member: &Member) -> Vec<Agent> {
         let is_lost = |id: &MemberId| member.lost_keepers.contains(&u128::from_le_bytes(id.0));
         let others =
@@ -262,9 +263,9 @@ impl Supervisor {
         }
     }
 
-    /// Resolves a conflict with a legacy store, which has no rank. This store yields if it has no
-    /// writes. Otherwise it saves the rival's keys and evicts it, unless the rival has more
-    /// members: then both continue, with an alarm, until the rival is upgraded.
+    /// Resolves a conflict with a separate store in the legacy format. If this store has no writes,
+    /// it yields. If the legacy store has more members, both continue with an alarm until it is
+    /// upgraded. Otherwise, this store backs up the legacy store's keys and evicts it.
     fn meet_legacy(&mut self, member: &mut Member, leadership: &mut Leadership) {
         let (leader_at, sees_founder) = {
             let mut observed = member.gate.observed();

@@ -15,8 +15,8 @@ use crate::env::{self, Instant};
 use crate::store::gate;
 
 const SEND_EVERY: Duration = Duration::from_millis(1_900);
-/// The silence after which the link from another voter counts as broken: three check messages. The
-/// leader notices sooner if that voter has failed.
+/// How long without a keepalive before the connection from another voter counts as broken: three
+/// intervals. If that voter has failed, the leader notices sooner.
 const MISSED_AFTER: Duration = Duration::from_millis(6_500);
 
 #[derive(Debug, Default)]
@@ -24,7 +24,7 @@ pub(super) struct Links {
     sent_at: Option<Instant>,
     /// The other voting replicas, and since when link check messages have been expected from each.
     expected_since: BTreeMap<MemberId, Instant>,
-    /// Whether this voter misses the link checks of another voter that the leader considers
+    /// Whether this voter receives no keepalives from another voter that the leader considers
     /// healthy.
     pub(super) is_broken: bool,
 }

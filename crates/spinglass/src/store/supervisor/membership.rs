@@ -42,7 +42,7 @@ const CHORE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How this agent's replica starts: by joining a store, creating one, or recovering one.
 #[derive(Clone, Copy)]
 pub(super) enum Start {
-    /// The member resumes from its log, or joins.
+    /// The replica resumes from its write-ahead log, or joins an existing store.
     Join,
     Found,
     /// The member creates a store in the legacy format, which agents of earlier releases can join.
@@ -147,9 +147,9 @@ impl Supervisor {
         }
     }
 
-    /// Saves the replica's state as this agent's recovery copy. An unreconciled copy of another
-    /// store is kept instead, since other members have this state. Returns whether the copy is on
-    /// disk.
+    /// Saves the replica's state as this agent's recovery copy, and returns whether the copy is on
+    /// disk. Never overwrites an unreconciled copy of a different store, since the current state
+    /// also exists at other members.
     pub(super) async fn keep_copy(&mut self, is_displaced: bool) -> bool {
         let known = self.known.unwrap_or(StoreId::LEGACY);
         if let Some(member) = self.member.as_mut().filter(|member| member.is_inside) {
@@ -180,8 +180,8 @@ impl Supervisor {
         (self.has_log, self.copy, self.health.was_replicated) = (false, None, false);
     }
 
-    /// Gives up the present group for another store, or for another generation of the same one.
-    /// Locks and watches end.
+    /// Abandons this agent's replica in order to join a different store, or another consensus group
+    /// of the same store. All its locks and watches end.
     ///
     /// The copy is saved before the log is discarded, so a crash in between leaves the data in at
     /// least one of them. If the copy cannot be saved, the log is renamed instead of deleted.
@@ -204,8 +204,8 @@ impl Supervisor {
         self.router.disconnect();
     }
 
-    /// Switches from a store that has ended. Its keys are saved at once: the successor may be slow
-    /// to admit this agent, or never do so.
+    /// Moves this agent from a superseded store to its successor. Backs up the old keys
+    /// immediately, since the successor may admit this agent late or never.
     async fn give_way(&mut self, successor: StoreId) {
         self.switch(successor).await;
         if let Some(copy) = self.copy.as_ref().filter(|copy| copy.state.writes() > 0) {
@@ -256,7 +256,8 @@ impl Supervisor {
         }
     }
 
-    /// Learns from beacons which store there is, or which has replaced the known one.
+    /// Discovers from other agents' status announcements the id of the fleet's store, or of a store
+    /// that has replaced the known one.
     pub(super) async fn learn_store(&mut self) {
         let live = || self.peers.within(FRESH).filter(|(_, it)| it.stage >= Stage::Live);
         let Some(known) = self.known else {

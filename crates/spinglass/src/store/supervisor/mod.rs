@@ -73,9 +73,9 @@ use crate::pubsub::subscription::Subscription;
 const TURN_BUSY: Duration = Duration::from_millis(100);
 const TURN_MEMBER: Duration = Duration::from_secs(1);
 const TURN_IDLE: Duration = Duration::from_secs(10);
-/// The time after the last waiting call for which this agent still looks for a store.
+/// How long this agent keeps searching for a store after the last request stopped waiting for one.
 const WANTED_FOR: Duration = Duration::from_secs(5);
-/// The time by which a replica may be behind the others, and still be counted on.
+/// The maximum replication lag at which a replica still counts as healthy.
 const LAG_MAX: Duration = Duration::from_millis(1_500);
 
 /// A request from a `Store` handle to the supervisor task.
@@ -105,7 +105,7 @@ struct Member {
     /// same pass.
     status: OrderedStatus,
     identity: Option<Identity>,
-    /// Whether the member has had the store's state since it last joined.
+    /// Whether the replica has received the store's state since it last joined the consensus group.
     is_inside: bool,
     /// When the replica, in contact with a leader, finished reconciling this agent's saved copy
     /// with the store; `None` until then.
@@ -115,8 +115,8 @@ struct Member {
     has_role: bool,
     /// The number of the replica's current membership view, and when the replica first saw it.
     view_since: Option<(u64, Instant)>,
-    /// Whether the member was restored from its log, and has not asked the fleet about the store
-    /// yet.
+    /// Whether the replica was restored from its log, and has not yet checked with other agents
+    /// that its store is still current.
     is_unconfirmed: bool,
     /// Whether another agent serves a store that was recovered in place of this one.
     is_superseded: bool,
@@ -182,7 +182,7 @@ pub(super) struct Supervisor {
     started: Instant,
     fleet: Fleet,
     fleet_at: Option<Instant>,
-    /// When the fleet last grew.
+    /// When the number of fleet members last increased.
     grown_at: Option<Instant>,
     peers: Peers,
     released: LegacyPeers,
@@ -195,9 +195,9 @@ pub(super) struct Supervisor {
     /// failed.
     recorded: Record,
     record_failed_at: Option<Instant>,
-    /// The highest revision that the known store is known to have reached.
+    /// The highest revision that this agent has seen for its store.
     revision: Position,
-    /// When the known store was last known to have a leader.
+    /// When this agent last saw evidence that its store had a leader.
     live_at: Option<Instant>,
     has_log: bool,
     copy: Option<Copy>,
@@ -205,12 +205,13 @@ pub(super) struct Supervisor {
     /// them until it is upgraded.
     formers: Vec<Absorbed>,
     member: Option<Member>,
-    /// The reason why the member could not be started, and when.
+    /// The error from the last failed attempt to start the store replica, and when it occurred.
     failure: Option<(OrderedError, Instant)>,
 
     wanted_at: Option<Instant>,
     bootstrap: Bootstrap,
-    /// Why there is no store yet, while one is wanted. `Starting` during a campaign.
+    /// The reason why a needed store has not been created yet; `Starting` while this agent is
+    /// trying to create it.
     founding: Option<Availability>,
     is_candidate: bool,
     /// Whether the supervisor has asked the node to rejoin quickly after network partitions.
@@ -274,7 +275,8 @@ impl Supervisor {
         }
     }
 
-    /// Runs until the agent has left, the node is gone, or all handles are dropped.
+    /// Runs the store's supervisor until the agent leaves the store, the node stops, or all store
+    /// handles are dropped.
     pub(super) async fn run(mut self, mut requests: mpsc::Receiver<Request>) {
         let may = self.beacons.may_subscribe().and_then(|()| self.beacons.may_publish());
         if let Err(denied) = may {
@@ -355,7 +357,8 @@ impl Supervisor {
             .await;
     }
 
-    /// Has the node return quickly from partitions while a quorum or a caller may wait for it.
+    /// Enables fast rejoining after network partitions while this agent has a store replica or a
+    /// waiting request, and disables it otherwise.
     async fn set_fast_rejoin(&mut self) {
         let is_on = self.member.is_some() || self.is_wanted();
         if is_on != std::mem::replace(&mut self.rejoins_fast, is_on) {
@@ -426,7 +429,8 @@ impl Supervisor {
         self.fleet.size <= self.options.replicas_max
     }
 
-    /// Whether this agent has a replica once it uses the store.
+    /// Whether this agent should hold a replica when it uses the store: the fleet is small, and the
+    /// agent does not have the client role.
     fn wants_replica(&self) -> bool {
         self.is_small() && self.options.role != VotingRole::Client
     }

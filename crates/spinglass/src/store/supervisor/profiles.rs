@@ -22,18 +22,18 @@ pub(in crate::store) const SERVER_RETURNS_WITHIN: Duration = Duration::from_secs
 /// The roles, machines, addresses and announced shutdowns of the store's current members.
 #[derive(Debug, Default)]
 pub(super) struct Profiles {
-    /// The last traits that each member has sent.
+    /// The voting properties that each store member last reported.
     sent: BTreeMap<MemberId, Traits>,
     addresses: BTreeMap<MemberId, SocketAddr>,
-    /// The members that have announced that they stop. This outlasts their beacons, which are
-    /// forgotten once they are down.
+    /// The members that have announced their shutdown. They are tracked here because a member's
+    /// status announcement is discarded once it is down.
     stopping: BTreeMap<MemberId, Stop>,
     /// Each member's voting properties, with its machine resolved. A member never heard from is
     /// listed only if it votes, with presumed properties.
     agents: BTreeMap<MemberId, Traits>,
 }
 
-/// A member's announcement that it stops.
+/// A store member's announcement that it is shutting down.
 #[derive(Debug, Clone, Copy)]
 struct Stop {
     announced_at: Instant,
@@ -63,7 +63,8 @@ impl Profiles {
         self.addresses.get(&member).copied()
     }
 
-    /// Whether a member is known to be of a version that names its machine, and extends leases.
+    /// Whether a member is known to run a version that reports its machine id and supports extended
+    /// lock leases.
     pub(super) fn is_upgraded(&self, member: MemberId) -> bool {
         self.sent.get(&member).is_some_and(|traits| traits.machine != 0)
     }
@@ -100,7 +101,8 @@ impl Profiles {
 }
 
 impl Supervisor {
-    /// The voting properties assumed for an agent built from commit `13de4b8a`, which sends none.
+    /// The voting properties assumed for an agent of the earlier release `13de4b8a`, which does not
+    /// report any.
     pub(super) fn presumed_traits(&self) -> Traits {
         let failure_domain = self.fleet.failure_domain();
         Traits { may_keep: true, is_durable: true, failure_domain, ..Traits::default() }
@@ -182,13 +184,13 @@ impl Supervisor {
     }
 }
 
-/// The address that stands for a member's machine.
+/// Returns the IP address by which a member's machine is identified.
 pub(super) fn host(address: SocketAddr) -> IpAddr {
     let ip = address.ip().to_canonical();
     if ip.is_loopback() { IpAddr::from([127, 0, 0, 1]) } else { ip }
 }
 
-/// Whether a member is expected back with its log, should it be absent.
+/// Whether a store member that goes down is expected to restart with its log intact.
 fn keeps_vote(member: &Member, id: MemberId, traits: &Traits) -> bool {
     // Only the leader receives messages from all members.
     let leads_since = member.leadership.as_ref().map_or_else(Instant::now, |it| it.since);

@@ -37,7 +37,7 @@ pub(super) struct Readiness {
     is_spare: bool,
 }
 
-/// Whether the store would give an agent no vote, even in place of a failing keeper.
+/// Whether an agent would never be chosen as a store voter, even to replace a failing one.
 fn is_passed_over(own: &Traits, leader: &Leader) -> bool {
     own.is_client || leader.prefers_others_to(own) || leader.voting_machines.contains(&own.machine)
 }
@@ -106,7 +106,8 @@ impl Supervisor {
         self.fleet.size > REPLICAS_MAX && self.options.role != VotingRole::Server
     }
 
-    /// Notes whether others are ahead of the member, or have recovered the store without it.
+    /// Updates, from other agents' announcements, whether this replica is lagging, and whether the
+    /// store was recovered without it.
     fn compare_with_peers(&mut self) {
         let Some(member) = &mut self.member else { return };
         let live =
@@ -125,8 +126,8 @@ impl Supervisor {
             || latest.is_some_and(|latest| latest.recoveries() > applied.recoveries());
     }
 
-    /// Marks this agent as spare if the store does not need it as a voter. Only leader reports late
-    /// enough to reveal a voter that crashed just before this agent's start count.
+    /// Marks this agent as spare if the store does not need it as a voter. Ignores leader reports
+    /// from just after this agent's start, which may not yet show a recently crashed voter.
     fn note_spare(&mut self) {
         let own = self.traits();
         self.readiness.is_spare |= match self.known.and_then(|known| self.peers.leader(known)) {
@@ -146,8 +147,8 @@ impl Supervisor {
         };
     }
 
-    /// Records whether the replica has reached its final role: it votes, or enough other voters
-    /// respond. It may have to replace a crashed agent that still counts as a voter.
+    /// Records whether the replica's role is final: either it votes, or enough other voters
+    /// respond. Until then, it may have to replace a crashed voter.
     fn note_role(&mut self) {
         let (leader, traits) = (self.known.and_then(|it| self.peers.leader(it)), self.traits());
         let Some(member) = &mut self.member else { return };

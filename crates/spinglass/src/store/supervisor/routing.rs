@@ -24,7 +24,7 @@ pub(super) const WORKS_FOR: Duration = LEADER_EVERY.saturating_add(Duration::fro
 /// The age up to which the leader's report on its voters is trusted; long enough for one
 /// announcement to be lost.
 const REPORT_COUNTS_FOR: Duration = WORKS_FOR.saturating_add(LEADER_EVERY);
-/// The time for which a problem must last before it raises an alarm.
+/// How long a problem with the store must persist before it raises an alarm.
 pub(super) const ALARM_AFTER: Duration = Duration::from_secs(5);
 const RIVAL_ALARM_AFTER: Duration = Duration::from_secs(15);
 
@@ -50,13 +50,14 @@ impl Router {
         self.remote = None;
     }
 
-    /// Stops using a server that is gone.
+    /// Stops routing store requests to a server that has gone down.
     pub(super) fn forget(&mut self, server: MemberId) {
         self.remote.take_if(|remote| remote.server == server);
     }
 }
 
-/// Notes since when a condition holds. Returns whether it has for `time`.
+/// Tracks in `since` when a condition became true, and returns whether it has held continuously for
+/// `time`.
 pub(super) fn has_lasted(since: &mut Option<Instant>, holds: bool, time: Duration) -> bool {
     *since = holds.then(|| since.unwrap_or_else(Instant::now));
     since.is_some_and(|since| since.elapsed() >= time)
@@ -68,7 +69,8 @@ impl Supervisor {
         Arc::clone(self.router.client.get_or_insert_with(make))
     }
 
-    /// Keeps the connection to a server, or chooses another.
+    /// Chooses the remote replica to which store requests go, keeping the current one if it is
+    /// still usable.
     fn connect(&mut self) {
         let is_local = self.member.as_ref().is_some_and(|member| member.is_serving());
         let is_foreign =
@@ -243,7 +245,8 @@ impl Supervisor {
         });
     }
 
-    /// Ends all locks and watches: the store that they belong to is given up.
+    /// Ends all of this agent's locks and watches, because it is abandoning the store that they
+    /// belong to.
     pub(super) fn end_epoch(&self) {
         self.route.send_modify(|route| {
             (route.epoch, route.is_serving, route.backend) = (route.epoch + 1, false, None);

@@ -16,14 +16,16 @@ use crate::store::{StoreError, VotingRole};
 /// The time limit for handing over this agent's store role at shutdown. It is fixed, since service
 /// managers kill an agent that takes too long.
 const HANDOVER_MAX: Duration = Duration::from_secs(18);
-/// The time in which agents report their revisions, before a recovery.
+/// How long to wait for other agents to report their store revisions before recovering from quorum
+/// loss.
 const INQUIRY: Duration = Duration::from_secs(2);
 
 /// The timeouts for handing over an agent's store role at shutdown; they grow with the longest
 /// round-trip time.
 #[derive(Debug, Clone, Copy)]
 struct Waits {
-    /// The wait for other agents to say whether they stop too, or could take over.
+    /// How long a stopping agent waits for others to report whether they are stopping too, or could
+    /// take over its store role.
     answers: Duration,
     /// How long a restarting voter that wants to keep its vote waits for a quorum of the other
     /// voters to respond.
@@ -48,7 +50,7 @@ impl Waits {
 #[derive(Debug)]
 pub(super) struct Handover {
     since: Instant,
-    /// Whether the agent is expected back.
+    /// Whether the agent is stopping only to restart, rather than leaving permanently.
     is_restart: bool,
     /// One sender per caller that waits for the handover; dropping it signals completion.
     waiting: Vec<oneshot::Sender<()>>,
@@ -91,7 +93,8 @@ impl Supervisor {
         2 * working.count() > keepers.len()
     }
 
-    /// The number of members that could take this agent's part, and whether others volunteer.
+    /// Returns the number of store members that could take over from this agent, and whether any
+    /// non-member has volunteered.
     fn successors(&self, member: &Member) -> (usize, bool) {
         // Programs would hold the only current copy in memory, and end with the machine.
         let spares_programs = self.may_keep_vote(member);
@@ -144,8 +147,8 @@ impl Supervisor {
         false
     }
 
-    /// Makes an agent with the client role give up a replica that is left from an earlier role, or
-    /// that it started only to reconcile its saved copy.
+    /// Removes the replica of an agent with the client role. It may have one from an earlier role,
+    /// or from reconciling its saved copy of the store.
     pub(super) async fn shed_replica(&mut self) {
         let is_client = self.options.role == VotingRole::Client && self.handover.is_none();
         let member = self.member.as_ref().filter(|member| is_client && !member.is_in_doubt());
@@ -181,7 +184,8 @@ impl Supervisor {
         let _ = inquiry.answer.send(result.map(|()| survivors));
     }
 
-    /// Checks that no agent that answers is a better one to recover from.
+    /// Checks that this agent may recover the store: no leader is active, and no reachable agent
+    /// has a better copy of the state.
     ///
     /// Recovery founds a store from this agent's copy, without any later writes. So it is refused
     /// while the store has a leader, and referred to any agent that is still in the group or has a

@@ -18,7 +18,8 @@ pub(crate) struct Held {
     pub(crate) id: Option<MessageId>,
     pub(crate) bytes: usize,
     pub(super) wall_ms: u64,
-    /// The message's number in the file of sessions; 0 until it is saved.
+    /// The number that identifies this message in the file of saved MQTT sessions; 0 until it is
+    /// saved.
     pub(super) saved_as: AtomicU64,
     _charge: Charge,
 }
@@ -57,7 +58,8 @@ pub(crate) struct Queued {
     pub(crate) held: Arc<Held>,
     pub(crate) qos: u8,
     pub(crate) retain: bool,
-    /// Whether the client has sent PUBREC, so that only the release may be repeated.
+    /// Whether the client has sent PUBREC for this `QoS` 2 message, so that only PUBREL may be
+    /// retransmitted.
     pub(super) is_received: bool,
     extra: Option<Box<Extra>>,
 }

@@ -22,8 +22,8 @@ pub(super) const QUEUE_BYTES_MAX: usize = 16 << 20;
 /// `WINDOW_BYTES_MAX` limits their size.
 const WINDOW_MAX: u16 = 1024;
 const WINDOW_BYTES_MAX: usize = 1 << 20;
-/// The limit on in-flight `QoS` 2 deliveries for a client that states none. MQTT 3.1.1 clients
-/// cannot, and a mosquitto bridge acknowledges and drops all messages while it has 20.
+/// The limit on in-flight `QoS` 2 deliveries to a client that sets no Receive Maximum, as in MQTT
+/// 3.1.1. It is below 20, at which a mosquitto bridge acknowledges but drops further messages.
 const UNSTATED_QOS_2_MAX: usize = 16;
 /// The maximum bytes of messages that one poll of a queue processes. A skipped message counts as
 /// `STEP_BYTES`.
@@ -64,7 +64,8 @@ impl Waiting {
     }
 }
 
-/// The state that a queue reads when it is polled.
+/// The context for polling a session's delivery queue: the retained messages, the client's access
+/// check and the current time.
 pub(super) struct Source<'a> {
     pub(super) retained: &'a Retained,
     pub(super) may_receive: &'a dyn Fn(&str) -> bool,
@@ -76,8 +77,8 @@ pub(super) struct Queue {
     waiting: VecDeque<Waiting>,
     waiting_bytes: usize,
     extra_bytes: usize,
-    /// Unacknowledged messages, ordered by packet id. The first `sent` have left on this
-    /// connection.
+    /// The deliveries that the client has not acknowledged, ordered by packet id. The first `sent`
+    /// of them have been transmitted on the current connection.
     unacked: VecDeque<(u16, Queued)>,
     unacked_bytes: usize,
     /// The last `QoS` 0 message of a poll that hit its byte limit. It stays accounted for, because
@@ -92,8 +93,8 @@ pub(super) struct Queue {
     /// A sparse bitmap of the packet ids of the client's `QoS` 2 publications that await its
     /// PUBREL.
     unreleased: BTreeMap<u16, u64>,
-    /// The number of entries at the front of `waiting` that are not yet on disk. The `saved`
-    /// entries after them are.
+    /// The number of entries at the front of the session's queue that are not yet saved to disk.
+    /// `saved` counts the entries after them that are on disk.
     unsaved_front: usize,
     saved: usize,
     pub(super) is_changed: bool,
@@ -212,7 +213,8 @@ impl Queue {
         self.settle();
     }
 
-    /// Puts the chosen messages of an older queue before the waiting ones.
+    /// Moves the messages that `is_chosen` selects from an older session's queue to the front of
+    /// this queue.
     pub(super) fn prepend(&mut self, older: Self, mut is_chosen: impl FnMut(&Held) -> bool) {
         let unacked = older.unacked.into_iter().map(|it| Waiting::Message(it.1));
         for entry in unacked.chain(older.waiting).rev() {
@@ -223,7 +225,7 @@ impl Queue {
         self.settle();
     }
 
-    /// Drops the messages that are not allowed. Returns their number.
+    /// Removes the queued messages that `is_allowed` rejects, and returns how many were removed.
     pub(super) fn retain(&mut self, mut is_allowed: impl FnMut(&Held) -> bool) -> usize {
         let before = self.len();
         let mut keeps = |queued: &mut Queued| {
@@ -256,8 +258,9 @@ impl Queue {
         before - self.len()
     }
 
-    /// Whether a replay of retained messages may be queued. The limit is tripled, so that a client
-    /// that reconnects to a full queue can resubscribe.
+    /// Whether the session's queue has room to replay retained messages for a new subscription.
+    /// Three times the usual size limit applies, so that a client that reconnects to a full queue
+    /// can resubscribe.
     pub(super) fn has_room_for_replay(&self) -> bool {
         self.bytes() < 3 * QUEUE_BYTES_MAX
     }
@@ -291,7 +294,8 @@ impl Queue {
         Some(queued)
     }
 
-    /// Whether the client has published with this packet id, and has not released it.
+    /// Whether the client has published a `QoS` 2 message with this packet id, and has not yet sent
+    /// PUBREL for it.
     pub(super) fn is_unreleased(&self, id: u16) -> bool {
         self.unreleased.get(&(id / 64)).is_some_and(|bits| bits >> (id % 64) & 1 > 0)
     }
@@ -405,7 +409,8 @@ impl Queue {
         }
     }
 
-    /// Takes the unfinished jobs of shared subscriptions. Their messages stay in the queue.
+    /// Detaches and returns the pending queue-group jobs that back this queue's shared-subscription
+    /// messages. The messages stay queued.
     pub(super) fn take_jobs(&mut self) -> impl Iterator<Item = Job> {
         self.messages().filter_map(Queued::take_job).map(|job| *job)
     }

@@ -34,7 +34,8 @@ struct Item {
 pub(super) struct Process {
     pub(super) state: State,
     items: BTreeMap<(AgentId, Key), Item>,
-    /// A subscriber to `#`, and the topics and payloads that it has received.
+    /// The connection of a test client that subscribes to all topics (`#`) to observe what this
+    /// broker delivers.
     observer: Arc<Link>,
     pub(super) received: Vec<(String, String)>,
 }
@@ -76,7 +77,8 @@ pub(super) struct Machine {
     pub(super) sessions: Vec<SessionRecord>,
     pub(super) side: u64,
     pub(super) skew_ms: u64,
-    /// The batches from each other machine, and when they were sent.
+    /// The message batches in flight to this simulated machine, by sending machine, each with its
+    /// send time.
     inbox: BTreeMap<usize, VecDeque<(u64, Bytes)>>,
 }
 
@@ -265,7 +267,8 @@ impl World {
         }
     }
 
-    /// Ends all partitions, starts all machines, and lets them settle.
+    /// Heals all simulated network partitions, restarts stopped machines, and runs the simulation
+    /// long enough for them to converge.
     pub(super) fn heal(&mut self) {
         for at in 0..self.machines.len() {
             self.machines[at].side = 0;

@@ -23,7 +23,8 @@ pub(super) enum Call {
 }
 
 impl Call {
-    /// The call's result when there is no data.
+    /// Returns the empty value that this template function call yields when there is no data for
+    /// it.
     pub(super) fn empty(&self) -> Value {
         match self {
             Self::Services | Self::Service { .. } => servers(&[], false),

@@ -25,7 +25,8 @@ struct Cursor {
 
 /// How a delivered message relates to those before it.
 pub(super) enum Arrival {
-    /// The message is the next one, or follows a gap.
+    /// The delivered message is the next in sequence, or the messages skipped before it were
+    /// reported as a gap.
     InOrder,
     /// The subscriber's first message is not the stream's first, and no gap was reported. Holds the
     /// publish time of the preceding message.
@@ -100,7 +101,8 @@ impl Ledger {
         self.published.get(&stream).map_or(0, Vec::len)
     }
 
-    /// How far a subscriber has come in a stream, and whether a gap has followed.
+    /// Returns the next message number that a subscriber expects on a stream, and whether it has
+    /// had a gap notice since its last delivery.
     pub(super) fn position(&self, subscriber: usize, stream: Stream) -> (usize, bool) {
         self.cursors.get(&(subscriber, stream)).map_or((0, false), |it| (it.next, it.has_gap))
     }

@@ -21,7 +21,8 @@ use crate::member::{Kind, Member, State};
 use crate::plan::TopicLoad;
 use crate::world::{Phase, World};
 
-/// The load of a run ends early at this many deliveries or delivered bytes, so that it stays short.
+/// The number of deliveries at which publishing stops early, to keep the simulation short.
+/// Delivered bytes have a similar limit.
 const DELIVERIES_MAX: usize = 6_000;
 const DELIVERED_BYTES_MAX: usize = 12 << 20;
 /// The interval at which an extra message is published on streams that a subscriber lags on, since
@@ -34,7 +35,7 @@ pub(super) struct Topics {
     load: TopicLoad,
     ledger: RefCell<Ledger>,
     topics: RefCell<BTreeMap<TopicId, usize>>,
-    /// The publishers by id, and by the incarnation in which each has started.
+    /// Maps each publisher's member id and initial incarnation to its number in the simulation.
     senders: RefCell<BTreeMap<(MemberId, Incarnation), usize>>,
     /// The topics of each subscriber.
     subscriptions: RefCell<BTreeMap<usize, BTreeSet<usize>>>,

@@ -20,8 +20,8 @@ fn messages_that_an_outage_hides_from_a_subscriber_are_reported() {
     verify_seeds(outage_history);
 }
 
-/// Regression seeds in which a topic's first sender has left, and the first request for the topic
-/// name fails.
+/// Replays regression seeds of the pub/sub simulation in which a topic's first sender has left, and
+/// the first request for the topic's name fails.
 #[test]
 fn a_pattern_matches_a_topic_whose_first_sender_has_left() {
     for seed in [1405, 8713] {
@@ -29,9 +29,9 @@ fn a_pattern_matches_a_topic_whose_first_sender_has_left() {
     }
 }
 
-/// Regression seeds: a stream first seen through old retained packets, a pattern after a
-/// subscription by name, a live reader beside a buffered one, and a sole subscriber awaiting
-/// readmission.
+/// Checks that messages lost in an outage are reported as gaps. The regression seeds cover a stream
+/// first seen through old retained packets, a wildcard subscription after an exact one, mixed live
+/// and buffered subscribers, and a sole subscriber awaiting readmission.
 #[test]
 fn messages_lost_in_rare_outage_scenarios_are_reported_as_gaps() {
     for seed in [162, 717, 1131, 344] {

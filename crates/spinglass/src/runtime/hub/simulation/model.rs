@@ -18,7 +18,8 @@ pub(super) const TOPICS: [&str; 2] = ["t/a", "t/b"];
 /// A subscriber must receive every message published at least this many milliseconds after it
 /// subscribed.
 const KNOWN_MS: u64 = 1000;
-/// A message or its gap must arrive within this time.
+/// The time limit, in milliseconds, for a simulated subscriber to receive a message or a notice of
+/// its loss.
 pub(super) const SETTLE_MS: u64 = 12_000;
 
 /// The options of a simulated subscriber, modelled on the `recv` command.
@@ -119,7 +120,8 @@ impl Model {
         Self { network, agents, allows_gaps: loss_ppm > 0, published, readers, history }
     }
 
-    /// Accepts reported gaps in verification. By default they fail a run that has no packet loss.
+    /// Lets the simulation's checks tolerate reported message gaps, which by default fail a run
+    /// without packet loss.
     pub(super) const fn allow_gaps(&mut self) {
         self.allows_gaps = true;
     }
@@ -145,13 +147,13 @@ impl Model {
         }
     }
 
-    /// Cuts an agent off, or heals the network.
+    /// Isolates an agent from the simulated network, or heals the network if given `None`.
     pub(super) fn isolate(&mut self, agent: Option<usize>) {
         self.log(format!("isolated: {agent:?}"));
         (self.network.isolated, self.allows_gaps) = (agent, true);
     }
 
-    /// Restarts an agent without readers. Its retained messages are gone.
+    /// Restarts a simulated agent that has no subscribers, which discards its retained messages.
     pub(super) fn restart(&mut self, agent: usize) {
         self.log(format!("agent {agent} restarts"));
         self.published.iter_mut().for_each(|it| it.retained_until_ms = 0);
@@ -163,7 +165,7 @@ impl Model {
         self.readers[reader].events.iter().filter(|it| matches!(it, Event::Gap(_))).count()
     }
 
-    /// Lets this many members join and leave.
+    /// Simulates churn: the given number of members join and leave, one after another.
     pub(super) fn churn(&mut self, members: usize) {
         for _ in 0..members {
             let member = self.network.join(self.agents);
@@ -173,7 +175,7 @@ impl Model {
         self.log(format!("{members} members have come and gone"));
     }
 
-    /// Subscribes at an agent, or as a new member.
+    /// Adds a simulated subscriber at the given agent, or at a newly joined member if given `None`.
     pub(super) fn subscribe(&mut self, agent: Option<usize>, options: Options) {
         let member = agent.unwrap_or_else(|| self.network.join(self.agents));
         self.log(format!("reader {} at {member}: {options:?}", self.readers.len()));
@@ -215,7 +217,8 @@ impl Model {
         }
     }
 
-    /// Publishes at an agent, or as a member that joins for it and then leaves.
+    /// Publishes a series of simulated messages at the given agent or, if given `None`, at a
+    /// temporary member that then leaves.
     pub(super) fn publish(&mut self, agent: Option<usize>, publication: Publication) {
         let Publication { topic, keep, is_for_all, count, bytes, pause_ms, keys } = publication;
         let member = agent.unwrap_or_else(|| self.network.join(self.agents));

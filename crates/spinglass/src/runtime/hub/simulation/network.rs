@@ -67,10 +67,11 @@ struct Member {
 }
 
 /// A simulated network whose members are identified by port. A new member takes the lowest free
-/// port, as scripts reuse theirs.
+/// port, which models port reuse by short-lived processes.
 pub(super) struct Network {
     members: Vec<Option<Member>>,
-    /// Datagrams by arrival and serial number, with source and destination.
+    /// The datagrams in flight, keyed by arrival time and serial number, with their source and
+    /// destination.
     in_flight: BTreeMap<(Instant, u64), (usize, usize, Vec<u8>)>,
     serial: u64,
     loss_ppm: u32,
