@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_test_without_its_requirement_is_skipped_and_not_passed() {
+    fn a_test_with_a_missing_prerequisite_is_counted_as_skipped_rather_than_passed() {
         let stdout = vec!["test result: ok. 7 passed; 0 failed; 1 ignored".to_owned()];
         let mut count = Count::default();
         count.add_run("tests", &Finished { stdout, stderr: Vec::new(), success: true });

@@ -61,7 +61,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_test_with_several_missing_requirements_counts_once() {
+    fn a_test_skipped_for_several_missing_prerequisites_is_counted_once() {
         let log = "cli b\tpsql\ncli a\troot\ncli b\tdig\ncli b\tdig\n";
         assert_eq!(parse(log), ["cli a: needs root", "cli b: needs dig; psql"]);
     }

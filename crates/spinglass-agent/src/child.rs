@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn background_jobs_of_a_successful_child_live_on_and_may_print() {
+    async fn background_jobs_of_a_successful_child_process_keep_running_and_can_print() {
         let file = std::env::temp_dir().join(format!("spinglass-child-{}", std::process::id()));
         let script = format!(
             "F={}; (for i in $(seq 600); do [ -e $F ] && break; sleep .1; done
@@ -292,7 +292,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn background_jobs_are_killed_if_the_child_fails_or_cleanup_is_always() {
+    async fn background_jobs_of_a_child_process_are_killed_on_failure_or_with_forced_cleanup() {
         for (code, cleanup) in [(1, Cleanup::OnFailure), (0, Cleanup::Always)] {
             let job = run(&format!("sleep 90 & echo $!; exit {code}"), cleanup).await.text();
             let stat = || std::fs::read_to_string(format!("/proc/{job}/stat"));

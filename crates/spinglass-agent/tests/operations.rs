@@ -96,7 +96,7 @@ async fn operations_after_shutdown_fail_with_closed_rather_than_denied() {
 }
 
 #[tokio::test]
-async fn only_a_successful_user_write_overrides_a_measured_attribute() {
+async fn a_user_write_overrides_an_auto_detected_attribute_only_if_the_write_succeeds() {
     let ((node, agent), owner) = (start().await, &Caller::owner());
     let after_fact = async || {
         agent.set_fact("os", Value::text("measured")).await.unwrap();
@@ -111,7 +111,7 @@ async fn only_a_successful_user_write_overrides_a_measured_attribute() {
 }
 
 #[tokio::test]
-async fn no_echo_hides_one_publisher_from_one_subscriber() {
+async fn echo_suppression_hides_a_publishers_messages_only_from_the_paired_subscriber() {
     let ((node, agent), owner) = (start().await, &Caller::owner());
     assert_eq!(kind(agent.publisher(owner, "a/+")), Some(ErrorKind::Invalid));
     assert_eq!(kind(agent.subscribe("#/a", Wanted::live())), Some(ErrorKind::Invalid));

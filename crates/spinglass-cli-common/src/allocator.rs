@@ -109,13 +109,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_counts_as_idle_only_below_the_cpu_use_of_light_traffic() {
+    fn a_process_is_idle_at_0_3_percent_cpu_but_not_at_1_5_percent() {
         let is_idle_at = |share: f64| is_idle(share * INTERVAL.as_secs_f64());
         assert_eq!([0.003, 0.015].map(is_idle_at), [true, false]);
     }
 
     #[test]
-    fn only_code_and_constant_pages_are_unmapped() {
+    fn releasing_program_memory_unmaps_only_code_and_read_only_data_pages() {
         let code = "55d0c0e00000-55d0c1a6a000 r-xp 00303000 fe:00 5450162    /usr/bin/spinglass";
         assert_eq!(program_pages(code), Some(0x55d0_c0e0_0000..0x55d0_c1a6_a000));
         let first = "55d0c0a00000-55d0c0e00000 r--p 00000000 fe:00 5450162    /usr/bin/spinglass";
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn shared_library_pages_are_not_unmapped() {
+    fn releasing_program_memory_leaves_shared_library_pages_mapped() {
         let maps = "0500-1000 r--p 00000000 fe:00 9 /lib/small.so\n\
                     1000-2000 r--p 00000000 fe:00 7 /usr/bin/spinglass (deleted)\n\
                     2000-3000 r-xp 00001000 fe:00 7 /usr/bin/spinglass (deleted)\n\

@@ -263,7 +263,7 @@ allow = ["join /**", "write * in /**"]
 "#;
 
 #[test]
-fn key_rotation_and_directives_require_authorization() {
+fn key_rotation_and_fleet_wide_admin_commands_require_authorization() {
     let papers = Papers::new("directives", OPERATED);
     let first = papers.agent("a1", "127.0.0.1:1");
     let [second, third] = ["a2", "a3"].map(|name| papers.agent(name, &first.address));

@@ -196,7 +196,7 @@ fn payloads_and_headers_pass_through_an_agent_unchanged() {
 /// Checks that the agent retains messages from `spinglass send --keep` for later subscribers, and
 /// that without an agent the command warns that they are lost.
 #[test]
-fn send_keep_retains_messages_or_warns_without_an_agent() {
+fn the_send_commands_keep_flag_retains_messages_or_warns_if_no_agent_runs() {
     let socket = file("kept.sock");
     let _agent = agent(&socket, &["--region", "/usa/ithaca"]);
     assert_eq!(send(&socket, 2, &["--keep", "1", "--whole", "prices"], b"42"), "");
@@ -210,7 +210,7 @@ fn send_keep_retains_messages_or_warns_without_an_agent() {
 /// Checks that `spinglass recv` switches to an agent that starts later, waits while the agent is
 /// down, and resumes when it restarts.
 #[test]
-fn recv_switches_to_a_new_agent_and_survives_its_restart() {
+fn the_recv_command_switches_to_a_new_agent_and_survives_its_restart() {
     let script = r#"
         fail() { echo "$1"; cat said heard; exit 1; }
         until_says() {

@@ -60,7 +60,7 @@ fn the_wan_demo_delivers_the_file_over_emulated_intercontinental_links() {
 /// Without `--members` or `--file`, the demo picks its numbers of members and messages from the
 /// machine's measured capacity.
 #[test]
-fn a_demo_chooses_its_size_and_streams_two_megabytes_whole() {
+fn the_demo_picks_its_member_count_and_delivers_a_two_megabyte_file_intact() {
     let svg = scratch("sized.svg");
     let output = spinglass(&["demo", "--seconds", "3", "--json", "--svg"]).arg(&svg).output();
     let output = output.unwrap();
@@ -192,7 +192,7 @@ fn has_ended(pid: &str) -> bool {
 }
 
 #[test]
-fn lines_from_send_reach_recv_and_its_recording_replays_them() {
+fn the_recv_command_prints_sent_lines_and_its_recording_replays_them() {
     let recording = scratch("run.rec");
     let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let mut receiver = spinglass(&["recv", "--count", "3", "--bind", &port, "lines", "--record"])
@@ -225,7 +225,7 @@ fn lines_from_send_reach_recv_and_its_recording_replays_them() {
 /// Checks that two members whose regions are nested cannot communicate, and that both report the
 /// conflict.
 #[test]
-fn members_in_nested_regions_both_report_the_conflict() {
+fn two_members_both_report_an_error_if_one_region_is_nested_inside_the_other() {
     let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let mut receiver = spinglass(&["recv", "--bind", &port, "--region", "/usa", "trades"])
         .stdout(Stdio::null())
@@ -244,7 +244,7 @@ fn members_in_nested_regions_both_report_the_conflict() {
 }
 
 #[test]
-fn recv_filters_by_header_and_for_all_messages_bypass_sampling() {
+fn the_recv_command_filters_by_header_and_gets_urgent_messages_despite_sampling() {
     let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let mut chosen = vec!["recv", "--json", "--bind", &port, "--rating", "0.000001"];
     chosen.extend(["--where", "price > 10 AND symbol = 'IBM'", "--count", "1", "trades"]);
@@ -274,7 +274,7 @@ fn recv_filters_by_header_and_for_all_messages_bypass_sampling() {
 }
 
 #[test]
-fn recv_of_several_topics_names_each_messages_topic() {
+fn the_recv_command_names_each_messages_topic_when_given_several_topics() {
     let port = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().to_string();
     let mut receiver = spinglass(&["sub", "--json", "--bind", &port, "grid", "market"])
         .stdout(Stdio::piped())
@@ -436,7 +436,7 @@ fn without_the_lab_binary_the_demo_runs_and_lab_commands_report_it_missing() {
 }
 
 #[test]
-fn a_lab_scenario_resumes_from_saved_runs_but_never_mixes_small_and_full_runs() {
+fn a_lab_scenario_resumes_from_saved_results_only_if_they_are_of_the_same_scale() {
     let (folder, file) = (scratch("lab"), scratch("tiny.toml"));
     let setting = |seconds| {
         format!(

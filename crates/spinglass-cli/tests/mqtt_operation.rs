@@ -53,7 +53,7 @@ fn unsafe_or_incomplete_mqtt_options_are_rejected() {
 }
 
 #[test]
-fn a_reload_disconnects_only_changed_and_removed_users() {
+fn reloading_mqtt_users_disconnects_only_changed_and_removed_users() {
     let folder = Folder::new("mqtt-reload");
     let [users, config, password] = ["users", "config", "password"].map(|it| folder.0.join(it));
     fs::write(&password, "secret\n").unwrap();

@@ -276,7 +276,7 @@ fn each_queue_group_gets_each_message_once() {
 }
 
 #[test]
-fn send_with_wait_fails_unless_all_jobs_are_done() {
+fn the_send_command_with_the_wait_flag_fails_unless_all_jobs_complete() {
     let (folder, agent) = first("wait");
     let send = |lines: &[u8]| result(start(via(&agent, "send --json --wait --members 1 t"), lines));
     assert_eq!(send(b"0\n"), "incomplete", "there is no worker");
@@ -288,7 +288,7 @@ fn send_with_wait_fails_unless_all_jobs_are_done() {
 }
 
 #[test]
-fn with_repeats_all_of_100_000_jobs_are_done_while_workers_are_killed_stopped_and_added() {
+fn with_redelivery_100_000_jobs_complete_while_workers_are_killed_paused_and_added() {
     const JOBS: usize = 100_000;
     let (folder, agent) = first("repeats");
     let file = |number: usize| folder.0.join(format!("{number}.json"));

@@ -17,7 +17,7 @@ fn start() -> Agent {
 }
 
 #[test]
-fn top_draws_the_agents_state_until_the_user_quits() {
+fn the_top_command_draws_the_agents_state_until_the_user_quits() {
     if !require(&[Need::Program("script")]) {
         return;
     }

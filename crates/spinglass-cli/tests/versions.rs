@@ -4,7 +4,7 @@ use crate::released::Folder;
 use crate::released::running::{HttpAgent, wait_for};
 
 #[test]
-fn members_and_doctor_report_versions_only_while_they_are_mixed() {
+fn the_members_and_doctor_commands_show_versions_only_in_a_mixed_version_fleet() {
     let folder = Folder::new("mixed-versions");
     let new = HttpAgent::start(&folder, "new", &["--no-dns"]);
     let print = |command: &str| {

@@ -394,7 +394,7 @@ mod tests {
     }
 
     #[test]
-    fn clocks_that_are_too_far_apart_and_have_no_majority_are_disputed() {
+    fn large_clock_skew_without_a_majority_is_flagged_as_unresolved() {
         for (off_ms, is_disputed) in [
             (&[0, 42_000, 0, 300_000], true),
             (&[0, 42_000, 0, -42_000], false),
@@ -407,7 +407,7 @@ mod tests {
     }
 
     #[test]
-    fn clock_votes_of_departed_members_expire_unless_no_neighbour_remains() {
+    fn clock_offsets_of_departed_members_expire_unless_no_peer_remains() {
         for (neighbours, expected) in [(2, 0), (0, 90_000)] {
             let mut clock = Clock::default();
             for gone in 10..20 {
@@ -422,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn the_correction_ends_as_soon_as_the_host_clock_is_fixed() {
+    fn clock_skew_correction_ends_as_soon_as_the_host_clock_is_fixed() {
         let mut group = Group::new(&[0, 300_000, 0]);
         group.run(10);
         assert_eq!(group.clocks[1].correction_ms(), -300_000);
@@ -449,7 +449,7 @@ mod tests {
     }
 
     #[test]
-    fn delayed_rows_cause_no_clock_correction() {
+    fn timestamps_in_delayed_gossip_cause_no_clock_correction() {
         let mut clock = Clock::default();
         for second in 1..600 {
             let now = clock.date(host(second, 0));
@@ -462,7 +462,7 @@ mod tests {
     }
 
     #[test]
-    fn unsolicited_and_duplicate_time_answers_are_ignored() {
+    fn unsolicited_and_duplicate_clock_sync_replies_are_ignored() {
         let (mut clock, now) = (Clock::default(), host(1, 0));
         let far_ms = now.wall_ms + 300_000;
         clock.on_answer(member(1), 0, far_ms, now);

@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_index_finds_positions_by_hash_bits() {
+    fn the_hash_index_returns_all_positions_for_a_hash_after_inserts_and_removals() {
         let mut index = Index::new();
         for (position, bits) in [7, 3, 7, 9, 3, 7].into_iter().enumerate() {
             index.insert(bits, position);
@@ -195,7 +195,7 @@ mod tests {
     }
 
     #[test]
-    fn list_growth_bounds_spare_capacity() {
+    fn a_growing_list_keeps_its_unused_capacity_bounded() {
         let mut list = Vec::new();
         for item in 0..1000 {
             make_room(&mut list);

@@ -307,7 +307,7 @@ fn a_lossless_group_receives_every_message() {
 }
 
 #[test]
-fn a_lossy_group_receives_every_message_over_trees() {
+fn a_lossy_group_receives_every_message_over_multicast_trees() {
     everybody_hears(&Config::lan(), 12, 200_000, &[100; 200]);
 }
 

@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_right_key_over_the_right_bytes_verifies() {
+    fn a_signature_verifies_only_with_the_right_key_and_message() {
         let (mut a, b) = (crypto(1, 1), crypto(2, 1));
         let signature = a.sign(b"message");
         let (own, other) = (a.public_key(), b.public_key());
@@ -388,7 +388,7 @@ mod tests {
     }
 
     #[test]
-    fn a_forgotten_key_handle_decrypts_nothing_and_is_reused() {
+    fn a_freed_key_handle_cannot_decrypt_and_is_reused_for_the_next_key() {
         let mut crypto = crypto(1, 1);
         let (id, salt) = (MemberId([9; 16]), Salt([8; 16]));
         let key = crypto.link_key(Epoch(0), &id, &salt, 0).unwrap();

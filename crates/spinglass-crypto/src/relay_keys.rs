@@ -76,7 +76,7 @@ mod tests {
     use crate::GroupKeys;
 
     #[test]
-    fn relay_keys_verify_group_macs_but_are_not_group_keys() {
+    fn relay_keys_verify_their_groups_macs_but_cannot_be_loaded_as_group_keys() {
         let group = GroupKeys::from_key([1; 32]);
         let (keys, others) = (group.relay_keys(), GroupKeys::from_key([2; 32]).relay_keys());
         let mac = keys.mac(Epoch(0), b"message").expect("epoch 0 has a key");

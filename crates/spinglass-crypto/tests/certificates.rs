@@ -88,7 +88,7 @@ fn a_verified_chain_yields_the_name_key_and_scope_of_its_member() {
 }
 
 #[test]
-fn a_certifier_issues_certificates_only_within_its_zone() {
+fn an_intermediate_ca_issues_certificates_only_within_its_zone() {
     let root = root(1);
     let usa = certifier(&root, "/usa", 2);
     let outside = usa.issue(&name("/asia/n1"), &key(3).public_key(), days(7));
@@ -155,7 +155,7 @@ fn certificates_with_an_unknown_issuer_foreign_domain_or_wrong_role_are_rejected
 }
 
 #[test]
-fn two_roots_are_trusted_while_one_replaces_the_other() {
+fn two_root_certificates_are_trusted_while_one_replaces_the_other() {
     let (old, new) = (root(1), root(2));
     let both = verifier(&[&old, &new]);
     for root in [&old, &new] {

@@ -356,7 +356,7 @@ fn vector(name: &str) -> Vec<u8> {
 }
 
 #[test]
-fn the_encoders_produce_the_documented_vectors() {
+fn the_encoders_produce_the_documented_wire_test_vectors() {
     let vectors = made();
     if std::env::var_os("SPINGLASS_BLESS").is_some() {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(DOCUMENT);
@@ -370,7 +370,7 @@ fn the_encoders_produce_the_documented_vectors() {
 }
 
 #[test]
-fn another_member_decrypts_the_documented_datagrams() {
+fn another_member_decrypts_the_datagrams_in_the_wire_test_vectors() {
     let mut crypto = member(2);
     let sender = SigningKey::from_seed([2; 32]).member_id();
     let own = Boot { sender, ..boot() };
@@ -388,7 +388,7 @@ fn another_member_decrypts_the_documented_datagrams() {
 }
 
 #[test]
-fn the_documented_record_and_packets_have_valid_signatures() {
+fn the_member_record_and_packets_in_the_wire_test_vectors_have_valid_signatures() {
     let mut crypto = member(2);
     let record = vector("record");
     let mut reader = Reader::new(&record);
@@ -415,7 +415,7 @@ fn the_documented_record_and_packets_have_valid_signatures() {
 }
 
 #[test]
-fn the_documented_object_piece_verifies_unless_it_is_altered() {
+fn the_object_chunk_in_the_wire_test_vectors_verifies_unless_it_is_altered() {
     let text = String::from_utf8(vector("object-name")).unwrap();
     let name = ObjectName::parse(&text).unwrap();
     assert_eq!((name.bytes(), name.pieces()), (1000, 2));
@@ -456,7 +456,7 @@ fn the_frame(name: &str, check: impl FnOnce(Frame<'_>)) {
 }
 
 #[test]
-fn the_documented_rows_verify_and_have_the_expected_content() {
+fn table_rows_in_the_wire_test_vectors_verify_and_have_the_expected_content() {
     let key = PublicKey(vector("member-a-public-key").try_into().unwrap());
     let verified = |row: UnverifiedRow<'_>| {
         let key = row.key(&mut member(2));
@@ -527,7 +527,7 @@ fn the_wire_test_vectors_for_flow_control_frames_parse_to_the_expected_values() 
 }
 
 #[test]
-fn the_documented_detector_frames_parse_and_the_accusation_verifies() {
+fn the_failure_detectors_wire_test_vectors_parse_and_their_failure_report_verifies() {
     the_frame("frame-probe", |frame| assert!(matches!(frame, Frame::Probe(NUMBER))));
     the_frame("frame-answer", |frame| assert!(matches!(frame, Frame::Answer(NUMBER))));
     the_frame("frame-time", |frame| {

@@ -58,7 +58,7 @@ async fn traces_of(collected: &Collected, spans: usize) -> BTreeMap<Vec<u8>, Vec
 }
 
 #[tokio::test]
-async fn a_collector_sees_the_path_of_each_message() {
+async fn a_trace_collector_receives_the_delivery_path_of_each_message() {
     let collected = Collected::default();
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let url = format!("http://{}", listener.local_addr().unwrap());

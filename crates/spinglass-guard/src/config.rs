@@ -148,7 +148,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn packaged_and_default_settings_do_not_enforce_bans() {
+    fn the_login_guards_packaged_and_default_settings_do_not_enforce_bans() {
         for text in [include_str!("../../../deploy/guard.toml"), "[guard.a]\nports = [22]"] {
             assert!(Config::parse(text).unwrap().rules.iter().all(|rule| !rule.enforce));
         }

@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn sample_log_lines_yield_the_expected_failure_counts() {
+    fn sample_log_lines_yield_the_expected_login_failure_counts() {
         for (pattern, count, line) in samples() {
             for (client, counted) in [
                 ("192.0.2.7", "192.0.2.7"),
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn text_from_the_client_never_blames_another_address() {
+    fn a_crafted_user_name_cannot_attribute_a_login_failure_to_another_ip_address() {
         let forged: Vec<_> = samples().map(|it| it.2.replace("CLIENT", "203.0.113.9")).collect();
         let mut rng = Prng::new(1);
         for (pattern, _, line) in samples().filter(|it| it.2.contains("USER")) {
@@ -266,14 +266,14 @@ mod tests {
     }
 
     #[test]
-    fn an_address_injected_around_the_real_one_is_not_matched() {
+    fn a_log_line_with_injected_ip_addresses_around_the_real_one_is_not_matched() {
         let mut pattern = Pattern::own(&["login of .* from <ADDRESS> failed.*"]).unwrap();
         let user = "x from 203.0.113.9 failed";
         assert!(pattern.find(&format!("login of {user} from 192.0.2.7 failed: {user}")).is_none());
     }
 
     #[test]
-    fn a_keyboard_interactive_failure_counts_once_in_each_of_its_forms() {
+    fn an_ssh_keyboard_interactive_failure_counts_once_in_each_log_format() {
         let verdict = |reason| format!("error: PAM: {reason} for ada from 192.0.2.7");
         let summary = "Failed keyboard-interactive/pam for ada from 192.0.2.7 port 2 ssh2";
         let (wrong, outage) = (verdict("Authentication failure"), verdict("System error"));

@@ -68,7 +68,7 @@ fn bans(guard: &mut Detector, now: u64) -> usize {
 }
 
 #[test]
-fn failures_from_one_machine_ban_only_locally_even_under_many_member_ids() {
+fn login_failures_reported_by_one_machine_under_many_ids_cause_only_a_local_ban() {
     let (mut guard, mut other) = (here(), detector(reporter("other", 0)));
     for id in 0..100 {
         guard.on_failures(CLIENT, 10, NOW + id);
@@ -95,7 +95,7 @@ fn allow_listed_addresses_are_not_banned_by_failures_or_by_operators() {
 }
 
 #[test]
-fn only_operators_and_the_local_machine_can_ban_or_pardon() {
+fn only_operators_and_the_local_machine_can_ban_or_unban_an_address() {
     for (machine, obeyed) in [("ops", 1), ("here", 1), ("other", 0)] {
         let mut guard = here();
         give(&mut guard, machine, OrderKind::Ban, CLIENT.address, NOW);
@@ -109,7 +109,7 @@ fn only_operators_and_the_local_machine_can_ban_or_pardon() {
 }
 
 #[test]
-fn future_dated_failures_and_pardons_are_ignored_until_their_time() {
+fn future_dated_login_failures_and_unbans_are_ignored_until_their_timestamp() {
     let mut guard = here();
     report(&mut guard, &["a", "b", "c"], CLIENT.address, NOW + BAN);
     report(&mut guard, &["d", "e", "f", "here"], CLIENT.address, u64::MAX);
@@ -119,7 +119,7 @@ fn future_dated_failures_and_pardons_are_ignored_until_their_time() {
 }
 
 #[test]
-fn further_failures_do_not_lift_a_ban() {
+fn further_login_failures_do_not_lift_an_address_ban() {
     let (mut guard, mut other) = (here(), detector(reporter("other", 0)));
     report(&mut other, &["a", "b"], CLIENT.address, NOW);
     for now in (NOW..NOW + BAN).step_by(60_000) {
@@ -134,7 +134,7 @@ fn further_failures_do_not_lift_a_ban() {
 }
 
 #[test]
-fn bans_survive_a_reconnection_until_resync_and_the_republish_period_end() {
+fn after_reconnecting_the_login_guard_keeps_bans_until_resync_plus_a_grace_period() {
     let mut guard = here();
     report(&mut guard, &["a", "b", "c"], CLIENT.address, NOW);
     guard.on_failures(key(8), 10, NOW);
@@ -148,7 +148,7 @@ fn bans_survive_a_reconnection_until_resync_and_the_republish_period_end() {
 }
 
 #[test]
-fn a_republished_pardon_does_not_cancel_later_failures() {
+fn a_republished_unban_does_not_cancel_later_login_failures() {
     let (mut guard, mut other) = (detector(reporter("ops", 0)), here());
     give(&mut guard, "ops", OrderKind::Pardon, CLIENT.address, NOW);
     assert_eq!(guard.orders().missing(NOW).count(), 0);

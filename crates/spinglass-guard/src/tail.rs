@@ -100,7 +100,7 @@ mod tests {
     use crate::source::Lines;
 
     #[test]
-    fn each_new_line_is_read_once_through_rotation() {
+    fn tailing_a_log_reads_each_new_line_once_across_file_rotation() {
         let folder = std::env::temp_dir().join(format!("spinglass-tail-{}", std::process::id()));
         fs::create_dir_all(&folder).unwrap();
         let (log, other) = (folder.join("log"), folder.join("other"));

@@ -557,7 +557,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_sleeps_through_the_configured_share_of_slots() {
+    fn a_simulated_member_is_paused_for_the_configured_fraction_of_time() {
         let mut stage = stage(Costs::default());
         stage.set_sleep(0, 300_000);
         let mut asleep = 0;

@@ -105,7 +105,7 @@ mod tests {
     }
 
     #[test]
-    fn timeouts_grow_during_a_wait_and_shrink_slowly_once_entries_commit() {
+    fn consensus_timeouts_grow_while_stalled_and_shrink_slowly_once_entries_commit() {
         let round_trips = |mut backoff: Backoff| {
             [(0, 0), (0, 2_000), (0, 8_000), (1, 16_000), (2, 32_000)].map(|(committed, ms)| {
                 backoff.update(Some(Index(committed)), MS * ms);
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn heartbeats_repeat_their_entries_once_in_two_round_trips() {
+    fn heartbeats_resend_log_entries_only_once_every_two_round_trips() {
         let (mut backoff, epoch) = (on_path(200), Term(1));
         let entries = vec![Entry { epoch, kind: Kind::Run { seat: Seat(0), until: 1 } }];
         let slice = Slice { before: Reach { epoch, index: Index(7) }, entries };

@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn exactly_one_of_two_rival_generations_yields() {
+    fn exactly_one_of_two_competing_consensus_group_generations_takes_precedence() {
         let generation = |number, incarnation| {
             let member = MemberId([number as u8; 16]);
             let founder = Life { member, incarnation: Incarnation(incarnation) };

@@ -353,7 +353,7 @@ mod tests {
     }
 
     #[test]
-    fn entries_count_as_held_only_once_they_are_on_disk() {
+    fn log_entries_count_as_durable_only_once_they_are_on_disk() {
         let (mut journal, _) = written();
         assert_eq!(journal.held(), Index(3));
         journal.on_stored(9);
@@ -361,7 +361,7 @@ mod tests {
     }
 
     #[test]
-    fn packets_arriving_after_their_entry_need_another_synced_record_to_be_durable() {
+    fn a_payload_arriving_after_its_log_entry_needs_another_disk_sync_to_be_durable() {
         let (mut journal, _) = written();
         journal.on_stored(3);
         let mut out = Outbox::default();

@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slice_fits_the_log_only_if_its_preceding_entry_matches() {
+    fn entries_can_be_appended_only_if_the_preceding_log_entry_matches() {
         let log = log(&[1, 1, 2, 2], 2);
         let joined = |keep, new| Fit::Joined { keep: Index(keep), new };
         assert_eq!(log.fit(&slice(2, 4, &[3])), joined(4, 0));
@@ -194,7 +194,7 @@ mod tests {
     }
 
     #[test]
-    fn compacted_entries_count_as_matching_when_a_slice_is_fitted() {
+    fn the_append_consistency_check_treats_compacted_log_entries_as_matching() {
         let mut log = log(&[1, 1, 2, 2], 3);
         assert_eq!((log.drop_first(), log.drop_first()), (Some(entry(1)), Some(entry(1))));
         let joined = |keep, new| Fit::Joined { keep: Index(keep), new };

@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn voters_are_added_only_to_reach_an_odd_count_or_a_pair() {
+    fn voters_are_added_only_if_the_total_becomes_odd_or_two() {
         assert_eq!(chosen(&[ABLE, ABLE, ABLE, SPARE], 5), [0, 1, 2]);
         assert_eq!(chosen(&[ABLE, ABLE, ABLE, SPARE, SPARE], 5), [0, 1, 2, 3, 4]);
         assert_eq!(chosen(&[ABLE, SPARE], 2), [0, 1]);
@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn existing_voters_stay_only_while_preferred_members_alone_tolerate_fewer_failures() {
+    fn non_preferred_voters_are_kept_only_while_they_improve_fault_tolerance() {
         let [a, b, c] = [1, 2, 3].map(|machine| on(machine, ABLE));
         let [x, y, z] = [4, 5, 6].map(|machine| preferred(on(machine, SPARE)));
         assert_eq!(placed(&[a, b, c, x]), [0, 1, 3]);

@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn fetched_packets_close_a_gap_piece_by_piece() {
+    fn fetching_lost_packets_closes_a_sequence_gap_incrementally() {
         let mut streams = Streams::default();
         streams.lost(SENDER, packets(2, 8));
         let missing =
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn too_many_gaps_are_merged_into_one_wide_gap() {
+    fn too_many_sequence_gaps_are_merged_into_one_wide_gap() {
         let has = |streams: &Streams, packet| {
             streams.missing(SENDER, packets(packet, packet + 1)).is_none()
         };

@@ -178,14 +178,14 @@ proptest! {
     }
 
     #[test]
-    fn arbitrary_bytes_are_rejected_or_encode_back_unchanged(bytes in vec(any::<u8>(), 0..200)) {
+    fn arbitrary_bytes_are_rejected_as_consensus_messages_or_round_trip(bytes in vec(any::<u8>(), 0..200)) {
         if let Ok((from, message)) = parse(MemberId([1; 16]), &bytes) {
             prop_assert_eq!(encode(from, &message), bytes);
         }
     }
 
     #[test]
-    fn signed_texts_differ_by_message_sender_and_topic(
+    fn the_bytes_to_sign_differ_if_the_message_or_sender_or_topic_differs(
         one in message(), other in message(), from in life(), by in life(),
     ) {
         let text = signed_text([1; 8], from, &one);
@@ -198,7 +198,7 @@ proptest! {
 /// A vote's signature must be verifiable from the election certificate alone, without the original
 /// vote message.
 #[test]
-fn an_election_certificate_yields_the_text_and_signature_of_each_vote() {
+fn an_election_certificate_yields_the_signed_bytes_and_signature_of_each_vote() {
     let life = |number| Life { member: MemberId([number; 16]), incarnation: Incarnation(1) };
     let generation = Generation { number: 1, founder: life(1) };
     let (epoch, view, claimer, intent) = (Term(7), 3, life(1), Intent::Lead);

@@ -92,7 +92,7 @@ fn packets_arriving_within_one_pacing_interval_share_a_log_entry() {
 /// A member must not fetch packets that are only slightly late, because that would use up bandwidth
 /// that their sender needs for new messages.
 #[test]
-fn a_member_does_not_fetch_packets_that_each_come_a_little_after_their_entry() {
+fn a_member_does_not_fetch_payloads_that_arrive_shortly_after_their_log_entry() {
     let mut world = group(5, 3);
     settle(&mut world);
     world.nodes[3].packet_delay = 30 * MS;
@@ -433,7 +433,7 @@ fn founders_that_restart_during_bootstrap_create_only_one_group() {
 /// After a restart without a log, a founder cannot know whether the old group is still running, so
 /// it must not create a new one.
 #[test]
-fn founders_that_all_lost_their_state_do_not_found_a_second_group() {
+fn initial_members_that_all_lost_their_state_do_not_bootstrap_a_second_group() {
     let settings = Settings { keep: Keep::Promises, ..Settings::lan() };
     let mut world = World::new(3, 3, 3, settings);
     world.run(5_000 * MS);
@@ -467,7 +467,7 @@ fn a_delayed_join_request_does_not_readmit_a_former_member() {
 }
 
 #[test]
-fn no_group_is_founded_if_the_founder_count_is_wrong() {
+fn no_group_is_bootstrapped_if_the_expected_number_of_initial_members_is_wrong() {
     let mut world = World::new(5, 3, 0, Settings::lan());
     for node in 0..3 {
         world.input(node, Input::Join(Join { founders: 2, ..Join::default() }));
@@ -578,7 +578,7 @@ fn run_until(world: &mut World, holds: impl Fn(&World) -> bool) -> bool {
 /// A member that has voted must not acknowledge the leader of an earlier term. Otherwise both the
 /// old and the new leader could commit with its acknowledgments.
 #[test]
-fn a_vote_stays_binding_for_a_member_that_missed_its_promotion_to_voter() {
+fn a_member_unaware_of_its_promotion_to_voter_still_honours_the_vote_it_cast() {
     fn protocol(world: &World, node: usize) -> &spinglass_order::Protocol {
         world.nodes[node].member.protocol()
     }

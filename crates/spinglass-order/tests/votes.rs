@@ -112,7 +112,7 @@ impl Group {
 }
 
 #[test]
-fn a_member_stops_asking_for_entries_once_it_leads() {
+fn a_member_stops_requesting_log_entries_once_it_becomes_leader() {
     let asks = |it: &Group| it.sent.iter().any(|(_, _, it)| matches!(it.body, Body::Want { .. }));
     let mut it = Group::promoting();
     it.fire(A, Timer::Beat);
@@ -128,7 +128,7 @@ fn a_member_stops_asking_for_entries_once_it_leads() {
 }
 
 #[test]
-fn a_vote_binds_a_keeper_whose_promotion_is_overwritten_and_restored() {
+fn a_deposed_leader_cannot_commit_through_a_voter_whose_promotion_was_overwritten() {
     let mut group = Group::with_overwritten_promotion();
     let before = group.members[A].committed();
     group.fire(A, Timer::Beat);

@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_proof_is_valid_only_for_its_group_key_and_connection() {
+    fn a_relay_authentication_proof_is_valid_only_for_its_group_key_and_connection() {
         let guard = Guard::Keys(GroupKeys::from_key([1; 32]).relay_keys());
         let proof = credentials(1).prove(&[7; 32], 9);
         assert_eq!(guard.check(&[7; 32], &proof), Ok(u64::MAX));

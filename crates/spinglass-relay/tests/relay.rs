@@ -171,7 +171,7 @@ async fn receive(tunnel: &Tunnel) -> Incoming {
 }
 
 #[tokio::test]
-async fn clients_without_a_valid_proof_are_not_admitted() {
+async fn the_relay_rejects_clients_without_a_valid_authentication_proof() {
     let relay = Running::start("nothing", Limits::default()).await;
     let error = connect(&relay.way(1, 2), 0).await.expect_err("of another group");
     assert!(matches!(&error, RelayError::Refused { refusal: Refusal::Unproven, .. }), "{error}");
@@ -270,7 +270,7 @@ async fn the_relay_forwards_both_ways_but_drops_bad_formats_and_forbidden_destin
 }
 
 #[tokio::test]
-async fn a_newer_connection_of_a_member_takes_its_port_over() {
+async fn a_members_newer_relay_connection_takes_over_the_port_of_its_older_one() {
     let relay = Running::start("takes-over", Limits { members_max: 2, ..Limits::default() }).await;
     let (first, second) = (relay.member(1).await, relay.member(2).await);
     let again = relay.member(1).await;

@@ -171,7 +171,7 @@ fn stand_still(repair_bytes_per_round: usize) -> (u64, u64, u64) {
 }
 
 #[test]
-fn a_small_group_repairs_a_fast_stream_before_its_buffers_release_it() {
+fn a_small_group_retransmits_a_fast_streams_lost_packets_before_buffers_evict_them() {
     let (lost, most, _) = stand_still(Config::lan().multicast.repair_bytes_per_round);
     assert_eq!(lost, 0);
     // A measured round overlaps two of the member's.

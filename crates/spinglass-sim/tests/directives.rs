@@ -192,7 +192,7 @@ fn a_quarantined_member_is_ignored_until_it_is_released_or_the_quarantine_expire
 }
 
 #[test]
-fn directives_are_accepted_only_from_authorized_members() {
+fn admin_directives_are_accepted_only_from_authorized_members() {
     for seed in 0..4 {
         let policy = Policy::new(vec![
             rule(Effect::Deny, "spiffe://sim.example/*/*/n0000005", &["rotate", "respond"]),
@@ -317,7 +317,7 @@ fn receivers_drop_messages_that_violate_access_rules_set_by_a_directive() {
 }
 
 #[test]
-fn a_rules_directive_is_refused_in_a_group_without_configured_rules() {
+fn a_command_to_update_access_rules_is_refused_in_a_group_without_configured_rules() {
     let (mut world, _) = listening(0, 0);
     let given = world.give_directive(0, NewDirective::Rules(Some(one_governs())), &mut Blind);
     assert_eq!(given, Err(DirectiveError::NoRules));
@@ -336,7 +336,7 @@ fn functions(world: &World, agent: usize) -> usize {
 }
 
 #[test]
-fn rows_signed_before_a_clear_directive_are_removed_permanently() {
+fn a_fleet_wide_clear_command_permanently_removes_table_rows_signed_before_it() {
     for seed in 0..6 {
         let (mut world, _) = listening(seed, [0, 100_000][usize::try_from(seed % 2).unwrap()]);
         let odd = "SELECT MAX(odd) AS odd FROM zone";
@@ -506,7 +506,7 @@ fn a_member_that_renews_its_certificate_before_expiry_loses_no_message() {
 }
 
 #[test]
-fn a_rotation_whose_key_was_lost_is_superseded_by_the_next() {
+fn a_group_key_rotation_whose_key_was_lost_is_superseded_by_the_next_rotation() {
     for seed in 0..4 {
         let mut world = world(seed, 50_000);
         world.run(Duration::from_secs(20), &mut Blind);
@@ -542,7 +542,7 @@ impl Observer for Leaks {
 }
 
 #[test]
-fn applications_get_no_events_from_the_directives_topic() {
+fn applications_get_no_events_from_the_internal_topic_for_admin_commands() {
     for seed in 0..4 {
         let (mut world, _) = listening(seed, 200_000);
         let mut leaks = Leaks { topic: world.topic(DIRECTIVES_TOPIC), events: 0 };

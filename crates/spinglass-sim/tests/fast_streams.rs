@@ -178,7 +178,7 @@ fn healthy_members_have_no_gaps_when_30_percent_of_members_feign_overload() {
 }
 
 #[test]
-fn a_new_publisher_reaches_its_rate_at_once_and_signs_full_bursts() {
+fn a_new_publisher_quickly_reaches_full_throughput_and_signs_large_batches() {
     for seed in spinglass_testbed::seeds(0..1) {
         let mut group = Group::new(seed, MEMBERS);
         (1..MEMBERS).for_each(|member| group.world.set_speed(member, 2.0 * SPEED));
@@ -195,7 +195,7 @@ fn a_new_publisher_reaches_its_rate_at_once_and_signs_full_bursts() {
 /// The member that forwards to the subscriber drops more consecutive packets than the subscriber
 /// can track as missing.
 #[test]
-fn a_subscriber_behind_a_far_too_narrow_link_gets_what_the_link_carries() {
+fn a_subscriber_on_a_link_far_slower_than_the_stream_receives_at_link_capacity() {
     let mut setup = Setup::new(2, Config::lan(), 0);
     setup.config.multicast.send_rate = 100_000_000;
     let mut world = World::new(setup, Network::default());

@@ -275,7 +275,7 @@ fn retained_messages_of_idle_topics_fill_at_most_half_of_the_packet_buffer() {
 /// Under heavy loss, a stream's last packet is announced repeatedly: if the stream has few
 /// subscribers, one may have missed all the early announcements.
 #[test]
-fn a_subscriber_that_missed_the_first_announcements_gets_the_last_message() {
+fn a_subscriber_that_was_briefly_cut_off_as_a_stream_ended_gets_its_last_message() {
     for seed in 0..10 {
         let mut fleet = Fleet::new(Config::lan(), 200_000, seed);
         let deaf = 17;

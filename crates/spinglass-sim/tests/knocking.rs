@@ -128,7 +128,7 @@ fn petition(issuer: &Authority, trusted: &Authority) -> (Driver, Driver, Vec<u8>
 }
 
 #[test]
-fn a_certified_joiner_gets_the_key_in_a_reply_no_larger_than_its_request() {
+fn a_joiner_with_a_certificate_gets_the_group_key_in_a_reply_no_larger_than_its_request() {
     let root = authority(9);
     let (mut first, mut stranger, petition) = petition(&root, &root);
     let [welcome] = &give(&mut first, address(2), &petition, 1000)[..] else { panic!("one") };

@@ -33,7 +33,7 @@ fn lives(world: &World) -> u64 {
 }
 
 #[test]
-fn a_restart_with_an_older_incarnation_advances_it_and_delivers_messages_once() {
+fn a_member_restarted_with_a_stale_incarnation_rejoins_and_its_message_arrives_once() {
     for (seed, down) in (0..).zip([0, 2, 20, 300]) {
         let setup = Setup { region_members: 0, ..Setup::new(AGENTS, Config::lan(), seed) };
         let mut world = World::new(setup, Network { loss_ppm: 20_000, ..Network::default() });

@@ -353,7 +353,7 @@ fn object_transfers_use_their_configured_budgets_without_exceeding_them() {
 /// A file transfer mistakes a rise in path latency for queueing: the downloader waits 5 s, and the
 /// source does not exceed its base rate.
 #[test]
-fn a_transfer_adapts_when_its_path_changes() {
+fn an_object_transfer_adapts_when_its_network_path_changes() {
     for seed in seeds() {
         let changes = [
             ("longer path", path(200), 20.0),

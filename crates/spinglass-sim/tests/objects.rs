@@ -162,7 +162,7 @@ fn all_agents_fetch_two_objects_without_exceeding_the_per_round_budgets() {
 }
 
 #[test]
-fn a_dead_source_does_not_stop_a_fetch() {
+fn an_object_fetch_succeeds_despite_a_dead_source() {
     let mut gave_up = 0;
     for seed in 0..SEEDS {
         let mut world = limited_fabric(seed);

@@ -28,7 +28,7 @@ fn small() -> Parameters {
 }
 
 #[test]
-fn the_best_fixed_rate_is_where_members_begin_to_fall_behind() {
+fn the_rate_search_finds_the_highest_fixed_send_rate_that_receivers_sustain() {
     // With the slower processors, a few seeds still reach only a quarter of the rate.
     let seed = spinglass_testbed::seeds(2..3).start;
     let parameters = Parameters { offers: Vec::new(), seed, ..small() };

@@ -193,7 +193,7 @@ fn shared_ended_and_kept(seed: u64) {
 /// Messages published with `for_all` reach wildcard subscribers in every region, as soon as members
 /// know that the pattern matches the topic.
 #[test]
-fn messages_marked_for_all_reach_wildcard_subscribers_that_only_sample_the_topic() {
+fn urgent_messages_reach_wildcard_subscribers_that_only_sample_the_topic() {
     for (seed, loss_ppm) in (0..6).map(|seed| (seed, [0, 50_000, 200_000][seed as usize % 3])) {
         let mut fleet = Fleet::new(loss_ppm, seed);
         let takers = [(9, "grid/#", 0.2), (25, "#", 0.01), (41, "market/+", 0.5)];
@@ -224,7 +224,7 @@ fn messages_marked_for_all_reach_wildcard_subscribers_that_only_sample_the_topic
 /// A member that forwards a topic to its region buffers retained messages, but delivers them to its
 /// own subscription only on request.
 #[test]
-fn a_live_wildcard_subscription_gets_no_old_messages_even_on_their_forwarder() {
+fn a_live_only_wildcard_subscription_skips_old_messages_that_its_own_node_buffers() {
     const CARRIERS: [usize; 3] = [8, 9, 10];
     let mut fleet = Fleet::new(0, 1);
     let topic = fleet.world.topic(TOPICS[0]);

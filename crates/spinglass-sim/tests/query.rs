@@ -147,7 +147,7 @@ fn summaries_prune_zones_that_cannot_match_a_query() {
 }
 
 #[test]
-fn a_zone_that_redefines_a_summary_is_not_pruned_by_it() {
+fn query_pruning_does_not_skip_a_zone_that_overrides_the_summary_function() {
     let mut world = fabric(2, Network::default());
     // In this zone, the attribute for the least load holds the greatest one.
     let zone = world.setup().region(20).ancestor(1);

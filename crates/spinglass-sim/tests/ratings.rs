@@ -94,7 +94,7 @@ fn variation(numbers: &[u32]) -> f64 {
 }
 
 #[test]
-fn each_subscriber_gets_its_requested_fraction_evenly_spaced_despite_loss() {
+fn each_subscriber_gets_an_evenly_spaced_sample_at_its_requested_rate_despite_loss() {
     for dissemination in [Dissemination::Multicast, Dissemination::Trees] {
         for loss_ppm in [0, 50_000, 200_000] {
             let mut group = Group::new(dissemination, loss_ppm, 1);
@@ -162,7 +162,7 @@ const ONE_FOR_ALL_IN: u32 = 10;
 /// Members that subscribe to any nonzero fraction of a topic get every `for_all` message, and
 /// others get none. The sampling of ordinary messages is unaffected.
 #[test]
-fn messages_marked_for_all_reach_every_subscriber_with_a_nonzero_sampling_rate() {
+fn urgent_messages_reach_every_subscriber_with_a_nonzero_sampling_rate() {
     let is_for_all = |number: &u32| number.is_multiple_of(ONE_FOR_ALL_IN);
     for dissemination in [Dissemination::Multicast, Dissemination::Trees] {
         for (seed, loss_ppm) in [(5, 0), (6, 50_000), (7, 200_000)] {
@@ -260,7 +260,7 @@ fn messages_marked_for_all_subscribers_bypass_the_signature_rate_limit() {
 }
 
 #[test]
-fn a_subscriber_can_change_its_fraction_of_a_topic_during_a_stream() {
+fn a_subscriber_can_change_its_sampling_rate_during_a_stream() {
     let mut group = Group::new(Dissemination::Trees, 50_000, 4);
     let (member, sent) = (7, 500);
     let mut got = Vec::new();
@@ -361,7 +361,7 @@ fn a_topic_is_forwarded_only_to_zones_with_subscribers() {
 /// For a subscriber to 1 % of a topic, a missed packet is already far behind the stream's newest
 /// one when a gossip digest reveals it.
 #[test]
-fn a_one_percent_subscriber_recovers_missed_packets_far_behind_the_newest() {
+fn a_subscriber_sampling_one_percent_recovers_lost_packets_far_behind_the_newest() {
     let mut config = Config::lan();
     // Quiet streams are not announced: only digests report them.
     config.multicast.tail_wait = Duration::ZERO;
@@ -404,7 +404,7 @@ fn a_late_subscriber_gets_all_messages_sent_after_it_subscribed() {
 /// `most_topics` exceeds the number of topics, so each member subscribes to all topics except the
 /// one that it publishes.
 #[test]
-fn members_get_their_requested_fractions_of_many_topics_at_once() {
+fn members_sample_many_topics_at_once_at_their_requested_rates() {
     for (region_members, loss) in [(0, 0.0), (0, 0.1), (16, 0.1)] {
         let report = run(
             &Parameters {

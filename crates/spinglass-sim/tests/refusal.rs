@@ -158,7 +158,7 @@ fn signature_checks_are_throttled_only_for_a_sender_of_invalid_signatures() {
 }
 
 #[test]
-fn a_fabricated_datagram_takes_no_memory_and_no_signature_check_and_has_no_answer() {
+fn a_forged_datagram_costs_no_memory_or_signature_check_and_gets_no_reply() {
     let (mut victim, genuine) = victim();
     let mut quiet = Outside::default();
     victim.handle_timeout(now(3000));

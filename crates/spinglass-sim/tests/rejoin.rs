@@ -77,7 +77,7 @@ fn slowest_heal(seed: u64, is_fast: bool) -> Duration {
 }
 
 #[test]
-fn members_with_fast_rejoin_are_connected_soon_after_each_heal() {
+fn members_with_fast_rejoin_enabled_reconnect_soon_after_each_partition_heals() {
     let mut seeds = spinglass_testbed::seeds(0..20);
     let slow: Vec<_> =
         seeds.clone().filter(|it| slowest_heal(*it, true) > CONNECTED_WITHIN).collect();
@@ -86,7 +86,7 @@ fn members_with_fast_rejoin_are_connected_soon_after_each_heal() {
 }
 
 #[test]
-fn a_removed_subscriber_rejoins_for_a_stream_that_is_too_fast_for_repairs() {
+fn a_subscriber_removed_during_a_partition_rejoins_and_gets_all_of_a_fast_stream() {
     for seed in spinglass_testbed::seeds(0..3) {
         let mut world = World::new(Setup::new(4, Config::lan(), seed), Network::default());
         let topic = world.topic("fast");

@@ -69,7 +69,7 @@ async fn question(node: &Node) -> Result<(), Box<dyn Error>> {
 }
 
 #[test]
-fn a_recording_from_sockets_replays_byte_for_byte() {
+fn a_node_recording_made_on_real_sockets_replays_byte_for_byte() {
     let path = std::env::temp_dir().join(format!("spinglass-replay-{}.rec", std::process::id()));
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let run = async { tokio::time::timeout(Duration::from_secs(30), record(path.clone())).await };

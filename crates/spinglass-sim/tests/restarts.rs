@@ -144,7 +144,7 @@ impl Observer for GapStarts {
 }
 
 #[test]
-fn a_missed_stream_start_is_reported_even_after_more_loss_with_the_sender_unreachable() {
+fn a_streams_lost_first_packets_are_reported_as_a_gap_even_after_a_second_outage() {
     let mut config = Config::lan();
     config.multicast.give_up_rounds_min = 100;
     let mut world = World::new(Setup::new(MEMBERS, config, 1), Network::default());

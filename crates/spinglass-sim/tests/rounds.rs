@@ -18,7 +18,7 @@ fn measured(loss: f64, seed: u64) -> Report {
 }
 
 #[test]
-fn loss_increases_the_propagation_rounds_by_at_most_half() {
+fn packet_loss_adds_at_most_50_percent_to_the_gossip_rounds_that_an_update_needs() {
     for seed in 1..=3 {
         let clean = measured(0.0, seed);
         for loss in [0.05, 0.15] {

@@ -99,7 +99,7 @@ impl Fleet {
 const SUBSCRIBERS: [usize; 2] = [5, 11];
 
 #[test]
-fn thousands_of_topics_are_delivered_under_loss_and_keep_only_a_position_when_idle() {
+fn thousands_of_topics_deliver_despite_loss_and_keep_only_an_offset_when_idle() {
     let mut fleet = Fleet::with_pattern(Config::lan(), 50_000, 1);
     for _ in 0..2 {
         fleet.send_to_each(5_000, Keep::Last(0));
@@ -115,7 +115,7 @@ fn thousands_of_topics_are_delivered_under_loss_and_keep_only_a_position_when_id
 }
 
 #[test]
-fn a_message_that_is_lost_while_its_stream_is_idle_becomes_a_gap() {
+fn a_message_lost_while_its_stream_is_idle_is_reported_as_a_gap() {
     let mut fleet = Fleet::with_pattern(Config::lan(), 0, 2);
     fleet.send_to_each(2_000, Keep::Last(0));
     fleet.run(25_000);
@@ -166,7 +166,7 @@ fn idle_streams_with_retained_messages_become_inactive_but_reach_a_late_subscrib
 }
 
 #[test]
-fn retained_messages_beyond_the_buffer_are_gaps_for_a_late_subscriber() {
+fn retained_messages_that_overflow_the_buffer_are_reported_as_lost_to_late_subscribers() {
     let mut config = Config::lan();
     config.multicast.buffer_bytes_max = 64 << 10;
     let mut fleet = Fleet::new(Setup { region_members: 0, ..Setup::new(3, config, 1) }, 0);
@@ -289,7 +289,7 @@ fn a_member_that_missed_a_failure_verdict_still_removes_the_dead_member() {
 /// The sides of a healed partition merge at once, because each was too small to declare agents
 /// failed by quorum, which would delay their return.
 #[test]
-fn the_parts_of_a_region_that_have_dropped_each_other_merge_at_once() {
+fn parts_of_a_region_that_declared_each_other_dead_merge_within_15_s_of_healing() {
     let mut fleet = Fleet::new(Setup { region_members: 0, ..Setup::new(30, Config::lan(), 1) }, 0);
     fleet.run(15_000);
     let pairs = (0..30).flat_map(|one| (0..30).map(move |other| (one, other)));
@@ -311,7 +311,7 @@ fn a_member_with_a_few_broken_links_removes_no_other_member_within_30_seconds() 
 }
 
 #[test]
-fn a_full_region_and_a_joining_member_both_report_refusal_until_another_leaves() {
+fn joining_a_full_region_is_reported_as_refused_on_both_sides_until_a_member_leaves() {
     let mut config = Config::lan();
     config.table.rows_max = 8;
     let setup = Setup { acquainted: false, region_members: 0, ..Setup::new(9, config, 1) };
@@ -331,7 +331,7 @@ fn a_full_region_and_a_joining_member_both_report_refusal_until_another_leaves()
 }
 
 #[test]
-fn a_newcomer_is_synchronized_only_once_it_has_all_live_rows() {
+fn a_new_member_counts_as_synchronized_only_once_it_has_every_live_members_row() {
     for (seed, loss_ppm, within_ms) in [(1, 0, 50), (2, 100_000, 9_000)] {
         let setup =
             Setup { acquainted: false, region_members: 0, ..Setup::new(300, Config::lan(), seed) };

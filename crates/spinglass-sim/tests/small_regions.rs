@@ -154,7 +154,7 @@ fn only_an_unexpectedly_isolated_agent_reports_that_it_is_cut_off() {
 /// After the restart, the version counter of the zone's summary row starts again, far below the
 /// version that the other agents removed.
 #[test]
-fn a_region_returns_after_all_its_agents_have_restarted() {
+fn a_region_rejoins_the_fleet_after_all_its_agents_have_restarted() {
     for of in 1..=3 {
         let mut world = regions(of, 3, of as u64, 0);
         run(&mut world, 600);

@@ -57,7 +57,7 @@ fn a_traffic_surge_is_delivered_in_full_without_receive_caps() {
 /// A zone's representative forwards all topics subscribed to in its zone, so members with a cap on
 /// incoming traffic are chosen only if there are no others.
 #[test]
-fn uncapped_members_are_preferred_as_zone_representatives() {
+fn members_without_a_receive_rate_limit_are_preferred_as_zone_representatives() {
     let mut setup = Setup::new(64, Config::lan(), 1);
     setup.region_members = 16;
     // Three of each region's sixteen members have no cap.

@@ -113,7 +113,7 @@ fn partitions_merge_without_restoring_removed_entries() {
 }
 
 #[test]
-fn an_agent_that_leaves_is_removed_from_all_tables_within_rounds() {
+fn an_agent_that_leaves_is_removed_from_all_tables_within_20_gossip_rounds() {
     let mut world = fabric(45, 4, Network::default());
     rounds(&mut world, 60);
     world.leave(44, &mut Blind);

@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn infinities_that_cancel_are_null() {
+    fn arithmetic_in_which_infinities_cancel_returns_null() {
         let infinite = Value::float(f64::INFINITY);
         assert_eq!(calculate(Operator::Subtract, &infinite, &infinite), Value::Null);
         assert_eq!(calculate(Operator::Add, &infinite, &infinite), infinite);

@@ -473,7 +473,7 @@ mod tests {
     }
 
     #[test]
-    fn a_union_that_overflowed_makes_the_unions_of_parent_zones_unknown() {
+    fn an_overflowed_union_aggregate_makes_the_result_unknown_in_parent_zones() {
         let overflowed = over("UNION(x, 2)", &ints(&[1, 2, 3]));
         assert_eq!(overflowed, Value::list([Value::Null]));
         assert_eq!(over("UNION(x, 2)", &[overflowed.clone(), Value::Int(1)]), overflowed);
@@ -492,7 +492,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failing_output_does_not_affect_other_outputs() {
+    fn an_error_in_one_summary_column_does_not_affect_the_other_columns() {
         let sql = "SELECT MIN(x) AS a, FIRST(64, x || x || x) AS b, COUNT(*) AS c FROM zone";
         let long = row(&[("x", Value::text(&"y".repeat(1000)))]);
         let function = Function::parse(sql).unwrap();
@@ -508,7 +508,7 @@ mod tests {
     }
 
     #[test]
-    fn evaluation_within_a_budget_does_not_depend_on_row_order() {
+    fn sql_evaluation_under_a_work_limit_does_not_depend_on_row_order() {
         let rows = [1, 2, 3].map(|x| row(&[("x", Value::Int(x))]));
         let sorted: Vec<(&str, &Row)> = ["1", "2", "3"].into_iter().zip(&rows).collect();
         let reversed: Vec<(&str, &Row)> = sorted.iter().rev().copied().collect();
@@ -520,7 +520,7 @@ mod tests {
     }
 
     #[test]
-    fn only_outputs_that_aggregate_their_own_column_are_bounds() {
+    fn only_aggregates_named_after_their_input_column_can_be_used_for_query_pruning() {
         let bounds = |sql: &str| -> Vec<String> {
             let function = Function::parse(sql).unwrap();
             let describe =
@@ -537,7 +537,7 @@ mod tests {
     }
 
     #[test]
-    fn errors_name_the_cause_and_the_remedy() {
+    fn summary_function_errors_name_the_cause_and_the_remedy() {
         let error = |sql: &str| Function::parse(sql).unwrap_err();
         let wrong = error("SELECT\n  MINN(load) AS load FROM zone");
         assert_eq!(wrong.kind, SqlErrorKind::UnknownFunction);

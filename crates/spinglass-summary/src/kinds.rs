@@ -94,7 +94,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn null_is_compatible_with_every_kind() {
+    fn null_is_compatible_with_every_sql_type() {
         assert!(Kinds::NONE.can_be(Kinds::TEXT));
         assert!(Kinds::NONE.compare_with(Kinds::TEXT) && Kinds::TEXT.compare_with(Kinds::NONE));
         assert!(!Kinds::TEXT.compare_with(Kinds::INT));
@@ -102,7 +102,7 @@ mod tests {
     }
 
     #[test]
-    fn sets_of_kinds_are_described_in_words() {
+    fn sets_of_sql_types_are_described_in_words() {
         assert_eq!(Kinds::NUMBER.names(), "number");
         assert_eq!(Kinds::LONG.names(), "text, bytes or list");
         assert_eq!(Kinds::TIME.names(), "time");

@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn like_wildcards_match_runs_and_single_characters() {
+    fn sql_like_wildcards_match_substrings_and_single_characters() {
         assert!(like("Linux", "l%X"));
         assert!(like("", "%"));
         assert!(like("é", "_"));

@@ -157,7 +157,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn functions_are_sorted_by_name() {
+    fn the_table_of_scalar_sql_functions_is_sorted_by_name() {
         assert!(SIGNATURES.is_sorted_by_key(|signature| signature.name));
     }
 

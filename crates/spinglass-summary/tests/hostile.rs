@@ -41,7 +41,7 @@ fn each_hostile_statement_gives_its_expected_error_or_stays_within_budget() {
 }
 
 #[test]
-fn a_failing_output_does_not_affect_other_outputs() {
+fn a_failing_column_of_a_hostile_statement_does_not_affect_the_other_columns() {
     let rows = hostile::zone();
     let keys = keys(rows.len());
     let sql = "SELECT MAX(REPLACE(long, 'a', 'aaaaaaaaaaaaaaaa')) AS memory, \
@@ -56,7 +56,7 @@ fn a_failing_output_does_not_affect_other_outputs() {
 /// Deciding whether a query can skip a zone costs no more than evaluating a row. Covers nested
 /// `OR`s, which once took exponential time, and long `LIKE` patterns on long strings.
 #[test]
-fn the_work_of_pruning_a_zone_is_bounded() {
+fn deciding_whether_a_query_can_skip_a_zone_takes_bounded_work() {
     let function = Function::parse("SELECT UNION(os) AS os FROM zone").expect("valid SQL");
     let nested = (0..26).fold("os = 'x'".to_owned(), |inner, _| format!("({inner} OR os = 'y')"));
     let pattern = format!("os LIKE '{}b'", "%a".repeat(15));

@@ -168,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn frames_wait_for_the_rate_and_a_full_queue_drops_them() {
+    fn an_emulated_link_rate_limits_frames_and_drops_them_when_its_queue_is_full() {
         let (start, ms) = (Instant::now(), Duration::from_millis);
         let shape = Shape { delay: ms(50), rate: 80_000, queue: ms(200), loss: 0.0 };
         let mut schedule = Schedule { idle_at: start, random: 1 };

@@ -41,7 +41,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_seed_or_a_range_is_accepted_and_an_empty_range_is_refused() {
+    fn seed_parsing_accepts_a_number_or_a_range_and_rejects_an_empty_range() {
         assert_eq!([parse("17"), parse("5..1000")], [Some(17..18), Some(5..1000)]);
         for text in ["", "5..5", "9..2", "..9", "1..=9", "-1", "x", "18446744073709551615"] {
             assert_eq!(parse(text), None, "{text}");

@@ -67,7 +67,7 @@ fn an_emulated_link_delays_datagrams_in_both_directions() {
 }
 
 #[test]
-fn the_rate_slows_a_burst_and_a_short_queue_drops_a_part_of_it() {
+fn a_rate_limited_link_slows_a_burst_and_drops_part_of_it_if_its_queue_is_short() {
     if !can_emulate() {
         return;
     }

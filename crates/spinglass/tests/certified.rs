@@ -179,7 +179,7 @@ async fn start_fails_with_incomplete_or_mismatched_credentials() {
 }
 
 #[tokio::test]
-async fn actions_that_the_rules_deny_fail_locally() {
+async fn actions_that_the_access_rules_deny_fail_locally() {
     let papers = Papers::new("rules");
     let policy = papers.folder.join("policy.toml");
     let text = "[[rule]]\nwho = \"spiffe://example.org/**\"\n\
@@ -238,7 +238,7 @@ const TWO_REGIONS: [&str; 5] =
     ["/usa/core/n0", "/usa/core/n1", "/usa/core/n2", "/usa/edge/n3", "/usa/edge/n4"];
 
 #[tokio::test(flavor = "multi_thread")]
-async fn rules_restrict_founding_voting_and_recovery_of_an_ordered_group() {
+async fn access_rules_restrict_who_can_create_vote_in_and_recover_an_ordered_group() {
     let papers = Papers::new("keepers");
     let nodes = with_rules_for_groups(&papers, &TWO_REGIONS).await;
     let join = |at: usize, founders| nodes[at].group("trades").ordered(founders).join();
@@ -337,7 +337,7 @@ async fn key_rotation_in_a_certified_group_excludes_quarantined_members() {
 }
 
 #[tokio::test]
-async fn existing_handles_enforce_rules_updated_by_a_directive() {
+async fn existing_handles_enforce_access_rules_that_are_updated_at_runtime() {
     let papers = Papers::new("govern");
     let policy = papers.folder.join("policy.toml");
     let text = "[[rule]]\nwho = \"spiffe://example.org/**\"\nallow = [\"join /**\", \"govern\"]\n";

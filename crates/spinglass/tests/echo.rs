@@ -73,7 +73,7 @@ async fn own_retained_messages_reach_later_local_subscriptions() {
 /// Each subscription may ask for its own fraction of a topic's messages. A smaller fraction is a
 /// subset of a larger one.
 #[tokio::test]
-async fn subscriptions_of_one_member_can_receive_different_fractions_of_a_topic() {
+async fn subscriptions_of_one_member_can_sample_a_topic_at_different_rates() {
     let nodes = members(2, |_, builder| builder).await;
     let [here, there] = &nodes[..] else { panic!("two") };
     let fifth = || Wanted::live().with_own().share(Rating::new(0.2).unwrap());

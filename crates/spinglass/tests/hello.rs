@@ -8,7 +8,7 @@ use crate::require::{Need, require};
 mod example;
 
 #[test]
-#[ignore = "a subprocess of copies_of_the_program_hear_one_another"]
+#[ignore = "a subprocess of instances_of_the_hello_example_receive_each_others_messages"]
 fn program() {
     example::main().unwrap();
 }
@@ -25,7 +25,7 @@ fn the_code_in_the_readme_matches_the_hello_example() {
 /// Checks that two copies of the `hello` example, with no agent on the network, receive their own
 /// and each other's messages. After the first exits, the second must receive those of a third.
 #[test]
-fn copies_of_the_program_hear_one_another() {
+fn instances_of_the_hello_example_receive_each_others_messages() {
     if !require(&[Need::UserNamespaces]) {
         return;
     }

@@ -36,7 +36,7 @@ pub(crate) async fn next(watch: &mut ItemWatch) -> String {
 }
 
 #[tokio::test]
-async fn a_watch_reports_matches_as_they_enter_change_and_leave() {
+async fn an_item_watch_reports_items_that_start_matching_change_and_stop_matching() {
     let nodes = members(3, |_, builder| builder).await;
     let items = nodes[0].items();
     items.put("harbour/ships", "a", ship(20), HOUR).await.unwrap();
@@ -77,7 +77,7 @@ async fn items_outlive_their_publisher_which_can_delete_them_after_a_restart() {
 }
 
 #[tokio::test]
-async fn a_slow_watch_skips_to_the_present_state() {
+async fn a_slow_item_watcher_skips_intermediate_updates_and_gets_the_current_state() {
     let node = Node::builder().start().await.unwrap();
     let items = node.items();
     items.put("ships", "a", ship(0), HOUR).await.unwrap();

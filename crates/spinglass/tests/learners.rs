@@ -62,7 +62,7 @@ async fn run(count: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_crowd_of_followers_gets_the_state_and_every_message() {
+async fn many_learners_each_get_the_state_snapshot_and_every_ordered_message() {
     let count = std::env::var("FOLLOWERS").map_or(30, |count| count.parse().expect("valid number"));
     timeout(Duration::from_secs(60 + count as u64 / 2), run(count))
         .await

@@ -25,7 +25,7 @@ async fn read_all(subscription: &mut Subscription) -> usize {
 }
 
 #[tokio::test]
-async fn a_later_pattern_subscription_gets_gaps_for_evicted_retained_messages() {
+async fn a_late_wildcard_subscriber_gets_gap_notices_for_evicted_retained_messages() {
     let nodes = members(2, |_, builder| builder.streams_max(8)).await;
     let pattern = nodes[1].groups("t/#").unwrap();
     let mut first = pattern.subscribe_from(Start::Buffered);

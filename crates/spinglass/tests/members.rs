@@ -52,7 +52,7 @@ fn file(name: &str) -> PathBuf {
 }
 
 #[tokio::test]
-async fn members_exchange_messages_over_trees() {
+async fn members_exchange_messages_over_multicast_trees() {
     let nodes = members(3, |_, builder| builder).await;
     everybody_hears_everybody(&nodes).await;
     assert_eq!(nodes[0].members().await.len(), 3);
@@ -265,7 +265,7 @@ async fn a_slow_subscriber_gets_lagged_events_while_others_lose_nothing() {
 }
 
 #[tokio::test]
-async fn messages_that_arrive_together_count_singly_against_a_subscription_limit() {
+async fn batched_messages_count_individually_against_a_subscriptions_queue_limit() {
     for (events, bytes) in [(50, 1 << 20), (1 << 20, 500)] {
         let nodes =
             members(2, |_, builder: Builder| builder.subscription_limits(events, bytes)).await;

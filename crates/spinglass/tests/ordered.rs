@@ -178,7 +178,7 @@ async fn a_member_can_leave_and_join_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn founding_fails_if_the_founders_disagree_on_their_number() {
+async fn group_bootstrap_fails_if_the_initial_members_disagree_on_the_group_size() {
     let nodes = nodes(2).await;
     let joins = [
         nodes[0].group("x").ordered(Founders::of(2)),

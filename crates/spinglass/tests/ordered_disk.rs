@@ -111,7 +111,7 @@ async fn a_restarted_member_rejoins_with_or_without_its_log_file() {
 /// A majority of the voting replicas is lost with its disks, and an operator forces the group to
 /// continue without them.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_group_that_lost_most_keepers_is_recovered() {
+async fn a_group_that_lost_a_majority_of_its_voters_can_be_recovered() {
     let folder = Folder::new("recover");
     let mut nodes = nodes().await;
     let mut members = joined(&nodes, &folder).await;

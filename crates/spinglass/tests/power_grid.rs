@@ -13,7 +13,7 @@ use std::error::Error;
 type Outcome<T = ()> = Result<T, Box<dyn Error + Send + Sync>>;
 
 #[test]
-fn in_the_power_grid_storm_producers_miss_no_reading_while_relays_have_gaps() {
+fn in_the_power_grid_example_a_traffic_surge_drops_readings_at_relays_not_producers() {
     let seen = simulated::run(128, [2, 3, 1]).unwrap();
     let storm = seen.split("storm").nth(1).unwrap();
     let line = |role: &str| storm.lines().find(|line| line.trim().starts_with(role)).unwrap();

@@ -119,7 +119,7 @@ async fn each_queue_group_and_each_subscriber_gets_a_message_from_a_publisher_th
 }
 
 #[tokio::test]
-async fn a_stuck_queue_group_holds_its_publisher_up_for_a_while_and_the_loss_is_reported() {
+async fn a_stuck_queue_group_blocks_its_publisher_temporarily_and_lost_jobs_are_reported() {
     let node = members(1, |_, builder| builder).await.remove(0);
     let topic = node.topic("jobs");
     let _stuck = topic.subscribe_queue("a").capacity(1).await.unwrap();
@@ -136,7 +136,7 @@ async fn a_stuck_queue_group_holds_its_publisher_up_for_a_while_and_the_loss_is_
 }
 
 #[tokio::test]
-async fn the_maximum_number_of_workers_fits_a_table_row_with_topics_and_attributes() {
+async fn the_maximum_number_of_workers_can_be_advertised_along_with_topics_and_attributes() {
     let nodes = members(2, |_, builder| builder).await;
     let _topics: Vec<_> = (0..90).map(|it| nodes[1].topic(&format!("t{it}")).subscribe()).collect();
     for number in 0..20 {

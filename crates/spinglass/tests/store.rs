@@ -63,7 +63,7 @@ async fn a_lock_is_exclusive_and_passes_to_a_waiter_when_its_holders_agent_dies(
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn exactly_one_agent_gets_the_lock_for_a_named_run() {
+async fn exactly_one_agent_gets_a_run_once_lock_for_the_same_job_id() {
     let (_nodes, stores) = stores(3).await;
     let runs = stores.iter().map(async |store| {
         match store.lock("backup", true, Some("2026-12-24")).await.unwrap() {

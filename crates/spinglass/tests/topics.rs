@@ -9,7 +9,7 @@ use crate::common::{members, next_message, patiently, subscribe_to};
 /// A subscriber that asks for a fifth of a topic receives every fifth message, without gaps, while
 /// another receives all of them.
 #[tokio::test]
-async fn a_subscriber_with_a_share_of_a_fifth_receives_every_fifth_message() {
+async fn a_subscriber_with_a_20_percent_sampling_rate_receives_every_fifth_message() {
     let nodes = members(3, |_, builder| builder).await;
     let [sender, fifth, all] = &nodes[..] else { panic!("three") };
     fifth.group("news").set_rating(Rating::new(0.2).expect("valid share"));
@@ -93,7 +93,7 @@ async fn a_member_stops_receiving_a_topic_after_its_last_subscription_ends() {
 /// A subscriber that asks for only 0.1 % of a topic still gets every message published with
 /// `for_all`.
 #[tokio::test]
-async fn messages_marked_for_all_reach_a_subscriber_that_samples_only_part_of_the_topic() {
+async fn urgent_messages_reach_a_subscriber_that_samples_only_part_of_the_topic() {
     let nodes = members(2, |_, builder| builder).await;
     let [sender, reader] = &nodes[..] else { panic!("two") };
     reader.group("readings").set_rating(Rating::new(0.001).expect("valid share"));
@@ -266,7 +266,7 @@ async fn a_late_subscriber_gets_the_latest_value_of_each_key() {
 }
 
 #[tokio::test]
-async fn a_dropped_subscription_is_detected_also_if_no_message_comes() {
+async fn dropping_a_subscription_unsubscribes_even_if_the_topic_is_idle() {
     let nodes = members(1, |_, builder| builder).await;
     let taken = async || {
         let topics = nodes[0].topics().await;

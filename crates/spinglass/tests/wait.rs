@@ -6,7 +6,7 @@ use spinglass::{Node, StartError, WaitError};
 
 /// A member bound to loopback can't reach seeds on other machines, so it does not start.
 #[tokio::test]
-async fn seeds_beyond_a_loopback_bind_are_refused() {
+async fn a_node_bound_to_loopback_fails_to_start_with_remote_seeds() {
     // An address for documentation (RFC 5737), which no machine has.
     let started = Node::builder().region("/").seed_names(["192.0.2.1:7710"]).start().await;
     let error = started.expect_err("nobody is reached");
@@ -15,7 +15,7 @@ async fn seeds_beyond_a_loopback_bind_are_refused() {
 }
 
 #[tokio::test]
-async fn a_member_wait_timeout_names_the_mismatched_region_that_keeps_members_apart() {
+async fn a_timeout_waiting_for_members_reports_the_region_mismatch_that_caused_it() {
     let first = Node::builder().region("/usa/ithaca").start().await.unwrap();
     let seeds = [first.local_addr()];
     let other = Node::builder().region("/").seeds(seeds).start().await.unwrap();
@@ -34,7 +34,7 @@ async fn a_member_wait_timeout_names_the_mismatched_region_that_keeps_members_ap
 }
 
 #[tokio::test]
-async fn a_member_wait_timeout_names_the_seeds_that_did_not_answer() {
+async fn a_timeout_waiting_for_members_names_the_seeds_that_did_not_answer() {
     let silent = std::net::UdpSocket::bind("127.0.0.1:0").unwrap();
     let address = silent.local_addr().unwrap();
     let node = Node::builder().region("/").seeds([address]).start().await.unwrap();

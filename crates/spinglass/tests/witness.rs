@@ -106,7 +106,7 @@ async fn a_node_is_a_witness_for_at_most_sixteen_groups() {
 }
 
 #[tokio::test]
-async fn a_witness_cannot_found_a_group_and_a_learner_cannot_use_a_log_file() {
+async fn a_witness_cannot_bootstrap_a_group_and_a_learner_cannot_use_a_log_file() {
     let nodes = members(1, |_, builder: Builder| builder).await;
     let group = |founders| nodes[0].group("pair").ordered(founders);
     assert_eq!(group(Founders::of(2)).witness().await.unwrap_err(), OrderedError::NoMember);

@@ -41,7 +41,7 @@ pub(super) const BARS: &[Bar] = &[
         about: "20 processes whose links change for five minutes, beside the simulator",
         runs: &[Run {
             label: "",
-            full: test("processes_that_move"),
+            full: test("mobile_ad_hoc_nodes_receive"),
             quick: None,
             figures: &[
                 at_most("points_apart", "/points_apart", 2.0),

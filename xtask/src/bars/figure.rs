@@ -199,13 +199,13 @@ mod tests {
     }
 
     #[test]
-    fn a_figure_can_be_a_boolean_and_a_target_can_be_another_field() {
+    fn a_benchmark_result_can_be_a_boolean_and_its_target_can_be_another_report_field() {
         assert_eq!(line("/whole", Target::AtLeast(1.0)), "BAR core.y.x 1 >=1 PASS (n=3)");
         assert_eq!(line("/n", Target::SameAs("/of")), "BAR core.y.x 3 =3 PASS (n=3)");
     }
 
     #[test]
-    fn targets_can_compare_figures_by_ratio_spread_or_trend() {
+    fn benchmark_targets_can_compare_measurements_by_ratio_spread_or_trend() {
         assert_eq!(
             line("/points/0/p", Target::AtMostTimes(2.0, "/points/1/p")),
             "BAR core.y.x 2 <=2 PASS (n=3)"
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn sample_sizes_are_named_by_the_last_part_of_their_pointer() {
+    fn benchmark_parameters_are_labelled_with_the_last_segment_of_their_json_pointer() {
         let report = json!({"seed": 7, "points": [{"n": 1}, {"n": 2}]});
         assert_eq!(context(&report, &["/seed", "/points/*/n", "/none"]), "seed=7 n=1,2");
     }

@@ -481,7 +481,7 @@ mod tests {
     }
 
     #[test]
-    fn programs_are_displayed_as_shell_commands() {
+    fn benchmark_programs_are_displayed_as_shell_commands() {
         let words = Program::Spinglass("lab  flat");
         assert_eq!(words.to_string(), "spinglass lab flat --json");
         let bench = Program::Bench { package: "a", name: "b", words: "--c 1" };

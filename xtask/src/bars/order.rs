@@ -86,7 +86,7 @@ pub(super) const BARS: &[Bar] = &[
             label: "",
             full: Test {
                 package: "spinglass",
-                name: "a_crowd_of_followers",
+                name: "many_learners_each_get",
                 setting: ("FOLLOWERS", "300"),
             },
             quick: None,

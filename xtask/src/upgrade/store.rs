@@ -314,7 +314,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn missing_keys_and_changed_revisions_are_lost_writes() {
+    fn the_upgrade_check_counts_missing_keys_and_changed_revisions_as_lost_writes() {
         let entry =
             |key: &str, revision: u64| (key.into(), json!({ "text": key, "revision": revision }));
         let before = Listing::from([entry("a", 1)]);

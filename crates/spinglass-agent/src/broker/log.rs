@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn an_interrupted_write_is_dropped_and_any_changed_byte_is_noticed() {
+    fn the_broker_log_drops_an_interrupted_write_and_detects_any_changed_byte() {
         let (records, mut bytes, mut ends) = (records(), Vec::new(), Vec::new());
         for record in &records {
             append(record, &mut bytes);

@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn mean_usage_is_weighted_by_machine_size() {
+    fn mean_cpu_and_memory_usage_is_weighted_by_machine_size() {
         let rows = [
             row(&[("load", 6.0), ("cpus", 6.0), ("memory", 100.0), ("memory_used", 0.5)]),
             row(&[("load", 0.0), ("cpus", 2.0), ("memory", 300.0), ("memory_used", 0.1)]),

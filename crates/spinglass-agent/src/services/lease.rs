@@ -175,7 +175,7 @@ mod tests {
     /// Checks that there are never two primaries while three instances are randomly partitioned and
     /// paused, even during store calls. Their clocks have large offsets and drift by up to 8 %.
     #[test]
-    fn no_two_primaries_in_ten_thousand_seeds() {
+    fn lease_simulation_never_has_two_primaries_in_ten_thousand_random_runs() {
         for seed in 0..10_000 {
             let (mut rng, mut stored, mut term) = (Prng::new(seed), Position(0), Position(0));
             let clocks = [(); 3].map(|()| (rng.below(1 << 20) as u32, 96 + rng.below(9) as u32));

@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn the_short_form_of_a_load_source_round_trips() {
+    fn the_short_text_form_of_a_services_load_metric_source_round_trips() {
         for text in ["cpu", "http:/load", "run:cat load"] {
             assert_eq!(text.parse::<Load>().unwrap().to_string(), text);
         }

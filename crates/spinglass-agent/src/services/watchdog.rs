@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn the_watchdog_stops_served_partitions_before_a_restarted_agent_starts_one() {
+    async fn the_watchdog_stops_a_dead_agents_partitions_before_its_successor_starts_any() {
         let log = Log::new("restart");
         let stop =
             format!("sleep 0.3; {}", log.append("stop $SPINGLASS_PARTITION $SPINGLASS_TERM"));
@@ -337,7 +337,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn on_lease_expiry_the_watchdog_kills_the_start_hook_and_extend_fails_once() {
+    async fn on_lease_expiry_the_watchdog_kills_the_start_hook_and_rejects_the_next_renewal() {
         let log = Log::new("lease");
         let watchdog = Watchdog::new("a", &log.append("stop"), Slots::Primary, Vec::new());
         assert!(watchdog.extend(Instant::now() + Duration::from_secs(2)));

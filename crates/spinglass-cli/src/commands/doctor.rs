@@ -636,7 +636,7 @@ mod tests {
     }
 
     #[test]
-    fn a_fault_counter_is_reported_with_advice() {
+    fn the_doctor_command_reports_a_fault_counter_with_advice() {
         let counters = BTreeMap::from([("packets_lost".to_owned(), 3), ("x".to_owned(), 1)]);
         let found = troubles(&counters);
         assert_eq!((found.len(), found[0].state), (1, State::Weak));

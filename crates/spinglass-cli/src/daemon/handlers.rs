@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn queue_overflow_marks_the_next_message_as_following_a_gap() {
+    fn handler_queue_overflow_flags_the_next_message_to_show_that_some_were_dropped() {
         let (mut queue, topic) = (Queue::default(), EventKind::Topic("deploy".into()));
         let message = Some(crate::socket::protocol::Hex::of(b"v2"));
         let message = HandlerEvent { message, ..event(topic.clone(), "a") };

@@ -90,7 +90,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_silence_threshold_grows_with_region_size() {
+    fn the_timeout_for_reporting_a_peer_as_silent_grows_with_region_size() {
         assert_eq!(silence(2), SILENCE_MIN);
         assert_eq!(silence(64), Duration::from_secs(960));
     }

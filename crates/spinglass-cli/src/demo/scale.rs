@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_weaker_machine_gets_fewer_members_and_never_fewer_than_eight() {
+    fn the_demo_starts_fewer_members_on_a_slower_machine_but_at_least_eight() {
         let members = |datagrams| Scale::carried_by(datagrams, 12.0).members;
         assert_eq!(members(1e9), 32);
         assert_eq!(members(0.0), 8);

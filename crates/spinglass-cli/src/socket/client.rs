@@ -399,7 +399,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_publisher_keeps_a_flush_confirmation_buffered_with_the_stream_start() {
+    async fn a_socket_publisher_does_not_lose_a_flush_ack_read_together_with_the_handshake() {
         let (client, mut agent) = UnixStream::pair().unwrap();
         agent.write_all(b"\"begun\"\n{\"flushed\":0}\n").await.unwrap();
         let mut client = BufReader::new(client);

@@ -456,7 +456,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_machine_is_doubtful_when_two_peers_report_it_silent() {
+    fn a_machine_is_shown_as_suspect_when_two_peers_report_it_silent() {
         let deaf = |id: &str, zone: &str, unheard: &[&str]| -> serde_json::Value {
             json!({"id": id, "zone": zone, "unheard": unheard})
         };

@@ -641,7 +641,7 @@ mod tests {
     }
 
     #[test]
-    fn top_opens_at_the_deepest_zone_with_several_rows_or_a_failure() {
+    fn the_top_command_opens_at_the_deepest_zone_with_several_children_or_a_dead_machine() {
         assert_eq!(screen(fleet()).zone(), "/usa/ithaca");
         let mut alone = fleet();
         alone.path[2].rows.truncate(1);
@@ -659,7 +659,7 @@ mod tests {
     }
 
     #[test]
-    fn machines_that_are_down_stay_in_the_list() {
+    fn the_top_command_keeps_listing_machines_that_are_down() {
         let mut snapshot = fleet();
         snapshot.lost = Some(vec![lost("web10", "/usa/ithaca", &at(14, 5))]);
         // Two others report it as silent.
@@ -713,7 +713,7 @@ mod tests {
     }
 
     #[test]
-    fn zone_rows_show_their_statistics() {
+    fn the_top_command_shows_statistics_for_each_zone() {
         let mut screen = screen(fleet());
         press(&mut screen, KeyCode::Left);
         press(&mut screen, KeyCode::Backspace);
@@ -852,7 +852,7 @@ mod tests {
     }
 
     #[test]
-    fn a_note_explains_data_missing_from_an_older_agent() {
+    fn the_top_command_explains_when_an_older_agent_version_provides_less_data() {
         let mut snapshot = fleet();
         snapshot.lost = None;
         snapshot.path[2].summary.remove("fleet_down");
@@ -913,7 +913,7 @@ mod tests {
     }
 
     #[test]
-    fn without_colours_only_shapes_show_the_state() {
+    fn without_colours_the_top_command_shows_status_by_symbols_alone() {
         let colours = |theme| {
             let mut screen = Screen::new(fleet(), None, now(), theme);
             let terminal = terminal(&mut screen, 80, 24);

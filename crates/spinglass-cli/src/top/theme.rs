@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bars_are_filled_in_proportion_to_their_value() {
+    fn terminal_gauges_are_filled_in_proportion_to_their_value() {
         let theme = Theme { is_coloured: false };
         let bar = |share| theme.bar(share, 4).map(|span| span.content.into_owned()).concat();
         let bars = [0.0, 0.13, 0.25, 0.7, 1.0, 1.8, f64::NAN].map(bar);

@@ -198,7 +198,7 @@ mod tests {
     }
 
     #[test]
-    fn the_fleet_verdict_reports_the_most_severe_state() {
+    fn the_overall_fleet_status_reports_the_most_severe_state() {
         let now = at(14, 17);
         let failed = |times: &[(u32, u32)]| -> Vec<Failed> {
             times.iter().map(|(hour, minute)| ("fra-017".into(), at(*hour, *minute))).collect()

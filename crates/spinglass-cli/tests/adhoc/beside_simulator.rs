@@ -38,7 +38,7 @@ fn resident_bytes(process: &Process) -> Option<u64> {
 }
 
 #[test]
-fn processes_that_move_receive_all_messages_once_they_are_in_radio_range() {
+fn mobile_ad_hoc_nodes_receive_all_messages_once_they_are_in_radio_range() {
     let (nodes, times) =
         if number("ADHOC_FULL", 0) > 0 { (20, [5, 295, 300]) } else { (8, [2, 8, 9]) };
     let Some(fleet) = Fleet::new("moving", nodes) else { return };

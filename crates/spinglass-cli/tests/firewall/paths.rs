@@ -104,7 +104,7 @@ fn agents_behind_the_same_nat_communicate_over_their_local_network() {
 }
 
 #[test]
-fn agents_behind_nat_use_the_relay_only_between_sites_with_equal_addresses() {
+fn nat_sites_with_identical_private_addresses_relay_only_traffic_between_sites() {
     let Some(outside) = internet() else { return };
     let folder = Folder::new("relayed-neighbours");
     let _relay = relay(&folder, &outside);

@@ -78,7 +78,7 @@ fn a_store_of_many_small_keys_can_be_read() {
 }
 
 #[test]
-fn when_two_stores_meet_the_losing_one_ends_its_watches_and_can_be_exported() {
+fn when_two_stores_meet_the_superseded_one_ends_its_watches_and_can_be_exported() {
     let scene = Scene::new("displaced");
     let agents = [0, 1].map(|number| scene.agent(number, &[]));
     let mut watches = [0, 1].map(|number| {

@@ -130,7 +130,7 @@ fn an_http_key_watch_resumed_from_any_event_id_skips_no_change() {
 }
 
 #[test]
-fn the_connection_of_a_holder_is_closed_when_its_lock_is_lost() {
+fn a_lock_holders_http_connection_is_closed_when_its_lock_is_lost() {
     let (scene, http) = (Scene::new("holder"), Http::new());
     let [_holder, second, third] = scene.fleet(&http.options());
     let (status, mut stream) = http.send("1.1", "POST /v1/locks/job", "");

@@ -54,7 +54,7 @@ fn a_watch_misses_and_repeats_nothing_over_restarts_of_its_agent() {
 }
 
 #[test]
-fn a_watch_announces_a_reset_if_its_agent_returns_with_another_store() {
+fn a_key_watch_reports_a_reset_if_its_agent_restarts_with_a_different_store() {
     let scene = Scene::new("reset");
     let agent = scene.agent(0, &[]);
     set(&agent, "old", "v");

@@ -19,7 +19,7 @@ fn wait_for_addresses(fleet: &Fleet, machine: usize, addresses: &[&str]) {
 }
 
 #[test]
-fn a_wildcard_bind_follows_address_changes_and_a_lost_bound_address_fails_readiness() {
+fn an_ip_change_is_followed_with_a_wildcard_bind_but_fails_readiness_with_a_fixed_one() {
     let Some(fleet) = Fleet::new("moved", 3) else { return };
     let _first = fleet.agent(1, "");
     let _bound = fleet.agent(2, "");

@@ -95,7 +95,7 @@ fn an_agent_starts_on_a_full_disk_and_reports_it_until_space_is_freed() {
 }
 
 #[test]
-fn a_foreign_state_file_is_not_overwritten_and_a_key_survives_a_full_disk() {
+fn an_unrecognized_state_file_is_kept_and_keygen_on_a_full_disk_keeps_the_old_key() {
     let Some(fleet) = Fleet::new("guard", 1) else { return };
     let disk = Disk::new(&fleet, "disk");
     let letter = disk.0.join("letter");

@@ -83,7 +83,7 @@ const POLICY: &str = "[[rule]]\nwho = \"spiffe://example.org/**\"\nallow = [\"jo
 /// Starts two agents in two regions, and checks their HTTP, metrics, SQL and CLI output against the
 /// fields recorded from earlier releases.
 #[test]
-fn agent_responses_keep_all_released_fields() {
+fn agent_responses_keep_all_fields_of_earlier_releases() {
     let folder = Folder::new("answers");
     let first = HttpAgent::start(
         &folder,
@@ -201,7 +201,7 @@ fn columns(agent: &HttpAgent) -> BTreeSet<String> {
 /// Checks the exit codes that scripts rely on: 0 for success, 1 for failure and 2 for a usage
 /// error.
 #[test]
-fn released_exit_codes_are_unchanged() {
+fn exit_codes_are_unchanged_from_earlier_releases() {
     let folder = Folder::new("codes");
     let code = |words: &str| {
         let output = spinglass().args(words.split(' ')).current_dir(&folder.0).output();

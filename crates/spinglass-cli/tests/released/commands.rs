@@ -9,7 +9,7 @@ const UNKNOWN: &str = "--no-such-option";
 /// Checks that the current parser accepts each line of `commands.txt`, which lists the commands of
 /// earlier releases with all their options and sample values.
 #[test]
-fn all_released_commands_and_options_are_accepted() {
+fn all_commands_and_options_of_earlier_releases_are_still_accepted() {
     for line in lines("commands.txt") {
         let output = spinglass().args(words(&line)).arg(UNKNOWN).output().expect("spinglass runs");
         let (said, code) = (said(&output), output.status.code());
@@ -30,7 +30,7 @@ fn words(line: &str) -> Vec<String> {
 
 /// Checks that `--help` succeeds for every command listed in `commands.txt`.
 #[test]
-fn all_released_commands_have_help() {
+fn all_commands_of_earlier_releases_still_have_help() {
     for line in lines("commands.txt") {
         let names =
             line.split(' ').take_while(|word| word.bytes().all(|it| it.is_ascii_lowercase()));

@@ -9,7 +9,7 @@ use super::{Folder, compare, hold};
 
 /// Checks that commands write files with the same names and permissions as in earlier releases.
 #[test]
-fn commands_keep_the_released_file_names_and_permissions() {
+fn commands_keep_the_file_names_and_permissions_of_earlier_releases() {
     let folder = Folder::new("files");
     for words in [
         "keygen --group group.key --identity me.key --public me.pub",
@@ -30,7 +30,7 @@ fn commands_keep_the_released_file_names_and_permissions() {
 /// Checks that the files in `deploy/` and the Helm values of earlier releases still exist, since
 /// users copy or refer to them.
 #[test]
-fn released_deployment_files_still_exist() {
+fn deployment_files_of_earlier_releases_still_exist() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let mut found = BTreeSet::new();
     list(&root.join("deploy"), &root, &mut found);

@@ -33,7 +33,7 @@ const COMMANDS: [&str; 7] = [
 ];
 
 #[test]
-fn item_request_and_mqtt_responses_keep_all_released_fields() {
+fn responses_of_the_item_rpc_and_mqtt_apis_keep_all_fields_of_earlier_releases() {
     let folder = Folder::new("messaging");
     let options = ["--no-dns", "--store-expect", "1", "--mqtt", "127.0.0.1:0", "--mqtt-anonymous"];
     let agent = HttpAgent::start(&folder, "web1", &options);

@@ -12,7 +12,7 @@ fn groups() -> Vec<String> {
 
 /// Checks that the current agent accepts every setting of earlier releases in a settings file.
 #[test]
-fn all_released_settings_are_accepted_in_a_settings_file() {
+fn all_settings_of_earlier_releases_are_accepted_in_a_settings_file() {
     let folder = Folder::new("settings");
     let file = folder.0.join("agent.toml");
     for group in groups().into_iter().chain([read_all("handlers.toml")]) {
@@ -27,7 +27,7 @@ fn all_released_settings_are_accepted_in_a_settings_file() {
 /// Checks that every setting of earlier releases, except `attributes`, is accepted as a
 /// `SPINGLASS_*` environment variable.
 #[test]
-fn all_released_settings_are_accepted_as_environment_variables() {
+fn all_settings_of_earlier_releases_are_accepted_as_environment_variables() {
     for group in groups() {
         let table: toml::Table = group.parse().expect("valid TOML");
         let mut command = spinglass();

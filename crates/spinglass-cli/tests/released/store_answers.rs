@@ -62,7 +62,7 @@ const COMMANDS: [&str; 15] = [
 ];
 
 #[test]
-fn store_and_service_responses_keep_all_released_fields() {
+fn store_and_service_responses_keep_all_fields_of_earlier_releases() {
     let folder = Folder::new("store");
     let first = HttpAgent::start(&folder, "web1", &["--no-dns", "--seeds", "127.0.0.1:1"]);
     let _second = HttpAgent::start(&folder, "web2", &["--no-dns", "--seeds", first.at("address")]);

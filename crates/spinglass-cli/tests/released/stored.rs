@@ -48,7 +48,7 @@ fn json(folder: &Folder, words: &str) -> Json {
 /// Checks that an earlier release's certificates and revocation list still apply, and that its CAs
 /// can issue new certificates.
 #[test]
-fn released_certificates_and_authorities_remain_usable() {
+fn certificates_and_cas_created_by_an_earlier_release_remain_usable() {
     let folder = folder("authorities");
     for (member, name) in [("n1", "usa/n1"), ("n3", "eu/n3"), ("n4", "usa/n4")] {
         let verify = format!("ca verify {member}.crt --root ca/ca.crt --revoked revoked.crl");
@@ -67,7 +67,7 @@ fn released_certificates_and_authorities_remain_usable() {
 /// Checks that an agent restarts, with a new incarnation number, from the identity, state and
 /// certificate files of an earlier release.
 #[test]
-fn an_agent_restarts_from_released_identity_and_state_files() {
+fn an_agent_restarts_from_the_identity_and_state_files_of_an_earlier_release() {
     let folder = folder("agent");
     let path = |name: &str| folder.0.join(name).display().to_string();
     let life = || -> u64 {
@@ -105,7 +105,7 @@ fn an_agent_restarts_from_released_identity_and_state_files() {
 /// Guards against truncated fixtures: the recorded lists of commands, HTTP fields, metrics and SQL
 /// columns must have a minimum length.
 #[test]
-fn the_recorded_release_interface_lists_are_not_truncated() {
+fn the_backward_compatibility_fixture_lists_are_not_truncated() {
     assert!(lines("commands.txt").len() > 100 && lines("http.txt").len() > 100);
     assert!(lines("metrics.txt").len() > 60 && lines("sql.txt").len() > 20);
 }

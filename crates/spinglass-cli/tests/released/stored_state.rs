@@ -200,7 +200,7 @@ fn service_definition_files_of_an_earlier_release_are_still_accepted() {
 }
 
 #[test]
-fn a_released_store_export_can_be_imported() {
+fn a_store_export_from_an_earlier_release_can_be_imported() {
     let folder = Folder::new("export");
     let export = folder.copy("be049dba/stored/export.json");
     let agent = HttpAgent::start(&folder, "new", &["--no-dns", "--store-expect", "1"]);
@@ -217,7 +217,7 @@ fn a_released_store_export_can_be_imported() {
 }
 
 #[test]
-fn released_mqtt_users_and_retained_messages_are_restored() {
+fn mqtt_users_and_retained_messages_saved_by_an_earlier_release_are_restored() {
     let stored = Stored::restore("be049dba", "broker", "broker");
     let users = stored.folders[0].1.copy("be049dba/stored/mqtt-users.toml");
     let options = ["--mqtt", "127.0.0.1:0", "--mqtt-users", users.to_str().expect("a UTF-8 path")];

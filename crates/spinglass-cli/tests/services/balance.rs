@@ -77,7 +77,7 @@ fn load_based_weighting_gives_slower_servers_a_lower_weight() {
 }
 
 #[test]
-fn envoy_sends_the_excess_of_a_busy_region_to_another() {
+fn envoy_sends_a_busy_regions_excess_traffic_to_another_region() {
     let Some(program) = envoy() else { return };
     let Some(fleet) = Fleet::new("excess", 2) else { return };
     let _agents = [fleet.agent(1, "--region /near"), fleet.agent(2, "--region /far")];

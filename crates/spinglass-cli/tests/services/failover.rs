@@ -213,12 +213,12 @@ fn restart(fleet: &Fleet, victim: &mut Process) {
 }
 
 #[test]
-fn roles_fail_over_when_their_holder_is_cut_off() {
+fn service_roles_fail_over_when_their_holder_is_cut_off() {
     fail_over("cut", |fleet, _| plug(fleet, VICTIM, 1), |fleet, _| plug(fleet, VICTIM, 0));
 }
 
 #[test]
-fn roles_fail_over_when_their_holder_is_frozen() {
+fn service_roles_fail_over_when_their_holder_is_frozen() {
     fail_over(
         "frozen",
         |_, agent| agent.signal(Signal::STOP),
@@ -227,19 +227,19 @@ fn roles_fail_over_when_their_holder_is_frozen() {
 }
 
 #[test]
-fn roles_fail_over_when_their_holder_crashes() {
+fn service_roles_fail_over_when_their_holder_crashes() {
     fail_over("crash", |_, agent| agent.signal(Signal::KILL), restart);
 }
 
 #[test]
-fn roles_fail_over_when_their_holder_stops_cleanly() {
+fn service_roles_fail_over_when_their_holder_stops_cleanly() {
     fail_over("stop", |_, agent| agent.signal(Signal::TERM), restart);
 }
 
 /// Drops all traffic to the primary's machine, so that its writes reach the store but it never
 /// learns their outcome.
 #[test]
-fn roles_fail_over_when_their_holder_can_send_but_not_receive() {
+fn service_roles_fail_over_when_their_holder_can_send_but_not_receive() {
     if !require(&[Need::Program("tc")]) {
         return;
     }
@@ -280,12 +280,12 @@ fn restart_at_once(test: &str, kill: impl FnOnce(&Fleet, &Process)) {
 }
 
 #[test]
-fn roles_stay_exclusive_when_their_holder_crashes_and_restarts_at_once() {
+fn a_service_role_never_has_two_holders_when_one_crashes_and_restarts_at_once() {
     restart_at_once("restart", |_, agent| agent.signal(Signal::KILL));
 }
 
 #[test]
-fn roles_stay_exclusive_when_their_holder_is_killed_with_its_watchdogs_and_restarts() {
+fn a_service_role_never_has_two_holders_when_one_dies_with_its_watchdogs_and_restarts() {
     restart_at_once("all", |fleet, _| {
         fleet.namespace(VICTIM).signal_all(Signal::STOP);
         fleet.namespace(VICTIM).signal_all(Signal::KILL);
@@ -293,7 +293,7 @@ fn roles_stay_exclusive_when_their_holder_is_killed_with_its_watchdogs_and_resta
 }
 
 #[test]
-fn roles_stop_without_a_quorum_and_resume_when_it_returns() {
+fn primaries_and_partition_owners_stop_without_a_quorum_and_resume_when_it_returns() {
     let Some(fleet) = Fleet::new("quorum", 3) else { return };
     let _teardown = Teardown(&fleet, 3);
     let _agents = start(&fleet);
@@ -314,7 +314,7 @@ fn roles_stop_without_a_quorum_and_resume_when_it_returns() {
 }
 
 #[test]
-fn roles_stay_exclusive_when_their_keys_are_deleted_or_rolled_back() {
+fn a_service_role_never_has_two_holders_when_its_store_key_is_deleted_or_rolled_back() {
     let Some(fleet) = Fleet::new("keys", 3) else { return };
     let _teardown = Teardown(&fleet, 3);
     let _agents = start(&fleet);
@@ -369,7 +369,7 @@ fn primary_and_partition_owners_get_new_terms_when_the_store_is_replaced() {
 }
 
 #[test]
-fn a_demotion_that_fails_raises_an_alarm_and_is_repeated() {
+fn a_failed_demotion_of_a_primary_raises_an_alarm_and_is_retried() {
     let Some(fleet) = Fleet::new("stuck", 1) else { return };
     let _teardown = Teardown(&fleet, 1);
     let _agent = agent(&fleet, 1, &[1]);

@@ -62,7 +62,7 @@ fn a_sql_load_balancing_policy_can_be_previewed_and_then_applies_on_all_agents()
 }
 
 #[test]
-fn a_failing_policy_program_keeps_its_last_weights() {
+fn load_balancing_keeps_the_last_weights_when_the_policy_program_fails() {
     let files = folder("program");
     let (answer, program) = (format!("{files}/answer"), format!("cat {files}/answer"));
     fs::write(&answer, r#"{"weights": [1, 9]}"#).expect("the file is written");

@@ -480,7 +480,7 @@ mod tests {
     }
 
     #[test]
-    fn newer_calls_decode_from_both_the_extension_and_the_legacy_encoding() {
+    fn recorded_api_calls_decode_from_both_the_current_and_the_legacy_encoding() {
         let (topic, to) = (TopicId([7; 8]), MemberId([9; 16]));
         let address: SocketAddr = "192.0.2.1:7710".parse().unwrap();
         let stretch = |times| Call::Stretch { topic, times };

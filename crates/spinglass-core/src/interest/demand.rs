@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_receives_all_for_passive_subscribers_but_only_active_ones_are_demand() {
+    fn passive_subscribers_receive_a_whole_topic_but_do_not_count_as_demand_for_it() {
         let (topic, pattern) = (TopicId([2; 8]).plain(), Pattern::new("a/#").unwrap());
         let agent = |rating| row(Interest::of([].into_iter(), Load::ANY).and(&pattern, rating));
         let fifth = Rating::new(0.2).unwrap();

@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stream_at_twice_the_rate_ceiling_halves_the_fraction_received() {
+    fn a_stream_at_twice_the_subscribers_rate_limit_is_downsampled_by_half() {
         let ceiling = Load::of(1_024);
         let left = |times: u64| ceiling.leaves(Load::of(1_024 * times), 1_000_000);
         assert_eq!([left(1), left(2), left(32)], [1_000_000, 500_000, 31_250]);
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn the_load_meter_covers_the_last_100_ms() {
+    fn a_streams_data_rate_is_measured_over_the_last_100_ms() {
         let mut meter = LoadMeter::default();
         let mut note =
             |bytes, ms: u64| meter.note(bytes, false, Instant::from_nanos(ms * 1_000_000));
@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn a_streams_measured_rate_rises_only_between_messages() {
+    fn a_streams_measured_rate_does_not_rise_in_the_middle_of_a_multi_packet_message() {
         let mut meter = LoadMeter::default();
         let first = meter.note(1_000, false, Instant::START);
         assert!((0..100).all(|_| meter.note(1_000, true, Instant::START) == first));

@@ -389,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_row_lists_the_subscribed_fraction_of_each_topic() {
+    fn a_members_gossiped_row_lists_its_sampling_rate_for_each_topic() {
         let taken = [(topic(1), Rating::ALL), (topic(2), share(0.01)), (topic(3), Rating::NONE)];
         let row = row(of_topics(taken.into_iter()));
         let read = [1, 2, 3, 4].map(|number| of(&row, number));
@@ -397,7 +397,7 @@ mod tests {
     }
 
     #[test]
-    fn a_row_with_missing_or_malformed_subscriptions_receives_every_topic() {
+    fn a_member_that_advertises_missing_or_malformed_subscriptions_is_sent_every_topic() {
         assert_eq!(of(&Row::default(), 1), Rating::ALL);
         for bytes in [&b""[..], b"?", b"F", b"F\x00\x00\x01", b"L\x00\x01abcd"] {
             let mut builder = RowBuilder::default();
@@ -407,7 +407,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_subscribes_to_the_largest_fraction_that_any_member_wants() {
+    fn a_zone_subscribes_to_a_topic_at_the_highest_sampling_rate_of_its_members() {
         let one = row(of_topics([(topic(1), share(0.2)), (topic(2), share(0.5))].into_iter()));
         let other = row(of_topics([(topic(1), share(0.3))].into_iter()));
         let zone = row(Interest::of_rows([&one, &other].into_iter()));
@@ -418,7 +418,7 @@ mod tests {
     }
 
     #[test]
-    fn a_zone_has_the_highest_load_ceiling_of_its_members() {
+    fn a_zone_advertises_the_highest_per_stream_rate_limit_of_its_members() {
         let bearing = |ceiling| row(Interest::of([(topic(1), share(0.2))].into_iter(), ceiling));
         let rows = [bearing(Load(40)), bearing(Load(60)), bearing(Load(20))];
         let zone = row(Interest::of_rows(rows.iter()));
@@ -439,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn rows_list_patterns_beside_topics_and_a_zone_merges_its_members_patterns() {
+    fn wildcard_subscriptions_are_advertised_with_exact_topics_and_merged_per_zone() {
         let pattern = |text| Pattern::new(text).unwrap();
         let of = |row: &Row, matching: &Matching| {
             share_in(said(row).map(AsRef::as_ref), topic(9), matching).rating
@@ -476,7 +476,7 @@ mod tests {
     }
 
     #[test]
-    fn feature_flags_are_added_only_if_they_fit_and_leave_subscriptions_unchanged() {
+    fn feature_flags_are_advertised_only_if_they_fit_and_leave_subscriptions_unchanged() {
         let topic = |number: u64| TopicId(mix(1, number).to_le_bytes());
         let bytes = |value: Value| match value {
             Value::Bytes(bytes) => bytes,

@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn plus_matches_one_level_and_hash_all_remaining_levels() {
+    fn the_plus_wildcard_matches_one_topic_level_and_hash_matches_all_remaining_levels() {
         assert!(matches("grid/ny/+/hz", "grid/ny/7/hz") && matches("grid/ny/+/hz", "grid/ny//hz"));
         assert!(!matches("grid/ny/+/hz", "grid/ny/hz") && !matches("grid/ny/+/hz", "grid/ny/7/mw"));
         assert!(matches("grid/#", "grid/ny/7/hz") && matches("grid/#", "grid"));

@@ -294,7 +294,7 @@ mod tests {
 
     /// The formula for a packet's sampling threshold (rank) is defined in docs/reference/wire.md.
     #[test]
-    fn packet_ranks_match_the_documented_formula() {
+    fn packet_sampling_thresholds_match_the_documented_formula() {
         for number in [0_u32, 5, 123_456, 999_999, 700_001] {
             let digit = |at: u32| number / 10_u32.pow(at) % 10;
             let worth = |at: u32| 10_u32.pow(PAIRS - 1 - at);
@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stream_above_the_rate_ceiling_is_thinned_to_an_even_subset_of_the_sample() {
+    fn a_stream_above_the_subscribers_rate_limit_is_downsampled_evenly() {
         let ceiling = Load::of(8_192);
         let share = Share { rating: Rating::new(0.5).unwrap(), ceiling };
         let sieve = Sieve::new(share, &StreamId::default());
@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn shares_outside_zero_to_one_are_rejected() {
+    fn sampling_fractions_outside_zero_to_one_are_rejected() {
         for text in ["-0.1", "1.01", "NaN", "inf", "", "half"] {
             assert_eq!(text.parse::<Rating>(), Err(NoShare), "{text}");
         }

@@ -171,7 +171,7 @@ mod tests {
     use crate::rng::Prng;
 
     #[test]
-    fn a_members_local_hash_ring_check_matches_the_full_choice_of_bufferers() {
+    fn a_members_local_decision_to_buffer_a_packet_matches_the_full_hash_ring_selection() {
         let mut rng = Prng::new(1);
         for case in 0..20_000 {
             // Few distinct values, so that points also hit keys.
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn buffered_copies_per_region_fall_by_one_as_the_group_quadruples_down_to_two() {
+    fn a_region_buffers_one_less_packet_copy_per_fourfold_group_growth_but_at_least_two() {
         let in_two_packets =
             |count, doublings| (0..2).map(|packet| bufferers_of(packet, count, doublings)).sum();
         let all: Vec<u32> = (0..12).map(|doublings| in_two_packets(6, doublings)).collect();

@@ -253,7 +253,7 @@ mod tests {
     /// Above the lowest rate ceiling of any subscriber, the receivers of a packet depend on the
     /// stream's data rate.
     #[test]
-    fn a_subscriber_set_is_valid_up_to_the_lowest_load_ceiling() {
+    fn a_cached_subscriber_set_is_reusable_until_a_stream_exceeds_a_subscribers_rate_limit() {
         let at = |load| Subscribers {
             load: Load(load),
             borne: Load(50),

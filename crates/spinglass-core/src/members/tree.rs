@@ -356,7 +356,7 @@ mod tests {
     }
 
     #[test]
-    fn the_tree_reaches_every_member_exactly_once() {
+    fn the_multicast_tree_reaches_every_member_exactly_once() {
         for (length, root, arity) in [(1, 0, 2), (7, 3, 2), (32, 31, 8), (100, 5, 3), (9, 2, 1)] {
             for cut in cuts(length as u32, 3, arity).iter().map(Some).chain([None]) {
                 let heap = Heap::new(root, 0..length, arity, cut);
@@ -375,28 +375,28 @@ mod tests {
     }
 
     #[test]
-    fn forwarders_are_the_inner_nodes_of_the_tree() {
+    fn forwarders_are_the_inner_nodes_of_the_multicast_tree() {
         let heap = Heap::new(2, 0..32, 8, None);
         assert_eq!(heap.forwarders().collect::<Vec<_>>(), [(3, 8), (4, 8), (5, 7)]);
         assert_eq!(Heap::new(2, 0..9, 8, None).forwarders().count(), 0);
     }
 
     #[test]
-    fn the_root_is_in_the_tree_even_if_it_does_not_subscribe() {
+    fn the_multicast_tree_includes_its_root_even_if_the_root_does_not_subscribe() {
         let heap = Heap::new(4, [1, 3, 6, 9].into_iter(), 2, None);
         assert_eq!(heap.nodes, [4, 6, 9, 1, 3]);
         assert_eq!(heap.below(2).count(), 0, "nobody's who takes nothing");
     }
 
     #[test]
-    fn the_root_reduces_its_fanout_without_deepening_the_tree() {
+    fn the_multicast_root_reduces_its_fanout_without_deepening_the_tree() {
         let few: Vec<_> = [0, 1, 8, 9, 14, 72, 73, 100, 584].map(|it| fewest(it, 8)).into();
         assert_eq!(few, [0, 1, 8, 3, 3, 8, 3, 3, 8]);
         assert_eq!([fewest(2, 1), fewest(5, 1), fewest(500, 5)], [2, 3, 4]);
     }
 
     #[test]
-    fn the_subtrees_of_the_root_are_balanced() {
+    fn the_subtrees_of_the_multicast_root_are_balanced() {
         let cut = &cuts(88, 1, 8)[0];
         let heap = Heap::new(88, 0..88, 8, Some(cut));
         let mut below: Vec<usize> = heap.below(88).collect();

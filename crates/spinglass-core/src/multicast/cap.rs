@@ -242,7 +242,7 @@ mod tests {
     }
 
     #[test]
-    fn the_per_stream_rate_ceiling_divides_half_the_receive_limit_among_streams() {
+    fn per_stream_rate_limits_split_half_of_the_receive_bandwidth_limit_evenly() {
         let streams = [(ALL, Load::of(1_000)); 10];
         let ceilings = after(20, &streams, |_| 10_000);
         assert!(ceilings.iter().all(|ceiling| *ceiling == Load::of(5_000)), "{ceilings:?}");
@@ -277,7 +277,7 @@ mod tests {
     }
 
     #[test]
-    fn brief_lulls_in_busy_streams_do_not_raise_the_load_ceiling() {
+    fn brief_lulls_in_busy_streams_do_not_raise_the_per_stream_rate_limit() {
         let mut cap = Cap::new(100_000);
         for check in 1..60 {
             let mut streams = [(ALL, Load::of(if check % 3 == 0 { 1_000 } else { 50_000 })); 10];
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn the_receive_cap_holds_when_streams_understate_their_load() {
+    fn the_receive_bandwidth_limit_holds_when_streams_understate_their_rate() {
         let streams = [(ALL, Load::of(50_000)); 10];
         let doubled = |ceiling: Load| 10 * ceiling.min(Load::of(50_000)).bytes_per_second() * 2;
         let ceilings = after(60, &streams, doubled);

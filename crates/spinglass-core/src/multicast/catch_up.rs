@@ -235,7 +235,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_fast_stream_of_a_small_group_raises_the_default_budget_of_repairs() {
+    fn the_default_retransmission_budget_grows_only_for_a_fast_stream_in_a_small_group() {
         let budget = |fastest_bytes, buffered_bytes, configured, members| {
             Flow { fastest_bytes, buffered_bytes }.repair_bytes(configured, members)
         };
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn the_catch_up_budget_scales_with_the_repairs_received() {
+    fn a_lagging_members_request_budget_scales_with_the_retransmissions_it_receives() {
         let mut catch_up = CatchUp::default();
         let mut round = |asked, budget, came| {
             catch_up.note(came);

@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn repair_requests_go_to_one_more_member_on_long_paths() {
+    fn retransmission_requests_go_to_one_extra_member_on_high_latency_paths() {
         assert_eq!(asked(Duration::from_millis(60)), [2, 3, 1, 0, 0]);
     }
 }

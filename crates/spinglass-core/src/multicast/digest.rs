@@ -253,7 +253,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn digests_round_trip(
+        fn multicast_gossip_digests_round_trip(
             round: u32,
             missing in prop::collection::btree_set(0_u64..500, 0..40),
             kept in 0_u64..500,

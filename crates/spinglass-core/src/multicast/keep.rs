@@ -378,7 +378,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn retention_covers_the_packets_of_the_last_messages() {
+    fn retaining_the_last_n_messages_keeps_all_of_their_packets() {
         let mut keeper = Keeper::default();
         assert_eq!([keeper.note(0, 1), keeper.note(1, 5)], [0, 0], "nothing unless it is wished");
         keeper.set(Keep::Last(3));
@@ -405,7 +405,7 @@ mod tests {
     }
 
     #[test]
-    fn retention_covers_the_latest_value_of_every_key() {
+    fn per_key_retention_keeps_the_latest_message_of_every_key() {
         let mut keeper = Keeper::default();
         keeper.set(Keep::Latest(b'='));
         let mut kept = |sequence, messages: &[&str]| {

@@ -158,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn members_that_catch_up_leave_repair_budget_for_one_that_lacks_few_packets() {
+    fn far_behind_members_do_not_starve_a_slightly_lagging_one_of_retransmissions() {
         let mut ledger = Ledger::default();
         assert_eq!(round(&mut ledger, &[999, 999, 999, 8]), [256, 0, 0, 0]);
         assert_eq!(round(&mut ledger, &[999, 999, 999, 8]), [128, 64, 32, 8]);

@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn the_multicast_repair_threshold_is_rarely_reached_by_chance() {
+    fn independent_packet_losses_rarely_trigger_a_multicast_retransmission() {
         // By hand, at 5 %: 5.3e-3 times at most; P(2 or more) = 1.2e-3, P(3 or more) = 2.0e-5.
         assert_eq!((crowd(4, 5), crowd(8, 5), crowd(200, 5)), (2, 3, 3));
         // P(4 or more) = 2.5e-7, so 5.1e-4 times with 2,048 members; 100,000 need five askers.
@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn the_gossip_once_model_matches_reference_values() {
+    fn the_model_of_gossip_that_forwards_each_message_once_matches_reference_values() {
         let table = [
             (1.0, 2.8e-1, 5.0),
             (2.0, 7.0e-1, 28.3),
@@ -390,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn higher_reliability_or_loss_needs_more_rounds() {
+    fn higher_reliability_or_packet_loss_needs_more_gossip_rounds() {
         let ask = |nines, loss_percent| {
             give_up_rounds(&Question { members: 100, loss_percent, nines, fanout: 1 })
         };

@@ -58,7 +58,7 @@ fn add(table: &mut Reassembly, port: u16, body: &[u8]) -> Result<Option<Reassemb
 }
 
 #[test]
-fn any_part_of_a_burst_is_rebuilt_from_its_fragments_over_two_hops() {
+fn any_range_of_a_packet_batch_survives_fragmentation_and_reassembly_over_two_hops() {
     let (mut rng, mut table, mut rebuilt) = (Prng::new(1), Reassembly::default(), 0);
     for count in 1..=128 {
         let (packets, runs) = burst(0, count, &mut rng);
@@ -110,7 +110,7 @@ fn reassembly_of_corrupt_fragments_never_yields_a_malformed_packet() {
 }
 
 #[test]
-fn a_reassembly_overflow_or_timeout_stops_requesting_fragments_for_a_while() {
+fn a_receiver_temporarily_opts_out_of_fragments_after_a_reassembly_overflow_or_timeout() {
     let (mut rng, mut table) = (Prng::new(3), Reassembly::default());
     let draw = || fragments(&burst(0, 64, &mut rng).1[0], &mut rng);
     let bodies = core::iter::repeat_with(draw).take(99).find(|it| it.len() > 1).unwrap();

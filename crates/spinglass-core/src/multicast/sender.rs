@@ -483,7 +483,7 @@ mod tests {
     }
 
     #[test]
-    fn only_messages_of_a_busy_sender_share_signatures() {
+    fn messages_are_batched_under_one_signature_only_at_high_send_rates() {
         let stretched = |every_us: u64, stretch| {
             let mut pacer = Pacer { stretch, ..Pacer::new(1000, 100, Instant::START) };
             let times =

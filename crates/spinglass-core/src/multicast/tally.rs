@@ -131,7 +131,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn counters_of_the_least_used_past_topics_are_evicted() {
+    fn traffic_counters_of_the_least_used_inactive_topics_are_evicted() {
         let mut past = Past::default();
         let topic = |at: usize| TopicId((at as u64).to_le_bytes());
         for at in 0..=TOPICS_MAX {

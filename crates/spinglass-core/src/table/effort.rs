@@ -66,7 +66,7 @@ mod tests {
     }
 
     #[test]
-    fn gossip_effort_grows_with_loss_up_to_a_limit() {
+    fn the_gossip_rate_grows_with_packet_loss_to_at_most_three_times_its_base() {
         assert!((average(0) - 4.0).abs() < f64::EPSILON, "no more than is enough");
         let expected = 4.0 / (1.0_f64 - 0.2).powi(3);
         assert!((average(200_000) - expected).abs() < 0.1, "as many more as fail");

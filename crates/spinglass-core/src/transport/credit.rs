@@ -358,7 +358,7 @@ mod tests {
     const ROUND: Duration = Duration::from_millis(100);
 
     #[test]
-    fn paths_without_send_credit_together_send_only_a_few_datagrams_per_second() {
+    fn paths_that_are_out_of_send_credit_share_a_budget_of_a_few_datagrams_per_second() {
         let sent_in_six_seconds = |starved| {
             let common = CommonLoss { paths: 32, starved, ..CommonLoss::default() };
             let mut credit = Credit::new(1_200, &common);
@@ -373,7 +373,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_record_sent_before_a_packet_does_not_use_up_the_packets_credit() {
+    fn sending_the_publishers_identity_first_leaves_send_credit_for_its_packet() {
         let mut credit = Credit::new(1_200, &CommonLoss::default());
         credit.spend(Class::Essential, credit.available(Class::Essential) - 300);
         credit.on_introduction(330);

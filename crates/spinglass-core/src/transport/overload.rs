@@ -268,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn a_policer_is_detected_by_loss_without_delay() {
+    fn a_traffic_policer_is_detected_by_packet_loss_without_queueing_delay() {
         let verdicts = verdicts(&[(100, 2, 0), (400, 2, 100), (20, 2, 0)]);
         assert_eq!([99, 499, 519].map(|at| verdicts[at]), [false, true, false]);
     }

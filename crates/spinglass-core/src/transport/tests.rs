@@ -196,7 +196,7 @@ fn send_credit_for_reordered_data_is_refunded_even_if_acked_together_with_gossip
 }
 
 #[test]
-fn many_new_paths_share_their_initial_credit() {
+fn many_new_network_paths_share_one_initial_send_budget() {
     let first_round = |paths| Member::new().round((paths, 100), Class::Essential, |_| 0);
     assert!(first_round(40) < 4 * first_round(4), "{}", first_round(40));
 }
@@ -242,7 +242,7 @@ fn the_gossip_queue_is_bounded_and_sends_table_digests_and_small_requests_first(
 }
 
 #[test]
-fn waiting_direct_datagrams_are_bounded_and_their_drops_counted() {
+fn the_queue_of_point_to_point_datagrams_is_bounded_and_counts_its_drops() {
     let (mut windows, to) = (Windows::new(DATAGRAM), address(1));
     (0..2_000).for_each(|_| windows.enqueue_direct(to, Unicast::Pieces, Instant::START));
     let waiting = core::iter::from_fn(|| windows.pop_direct(to)).count();

@@ -133,7 +133,7 @@ mod tests {
     use crate::wire::frame::types::Frame;
 
     #[test]
-    fn damaged_frames_are_refused_or_encode_to_the_same_bytes() {
+    fn damaged_mtu_probe_frames_are_rejected_or_round_trip() {
         let (mut rng, mut accepted) = (Prng::new(1), 0);
         for frame in [MtuFrame::Probe(7), MtuFrame::Ack(7)].repeat(1000) {
             let (mut bytes, mut again) = (Vec::new(), Vec::new());

@@ -590,7 +590,7 @@ mod tests {
     /// Keys must be renewed before q packets of l blocks reach q l = 2^35. Beyond that, an
     /// attacker's advantage, 2 (q l)^2 / 2^128, exceeds RFC 9001's bound of 2^-57.
     #[test]
-    fn a_key_is_renewed_within_the_confidentiality_limit() {
+    fn an_encryption_key_is_renewed_before_the_aead_confidentiality_limit() {
         for bytes in [1200, 2048, 2049, 9000, 65_507] {
             let blocks = renewal_threshold(bytes) * bytes.div_ceil(16) as u64;
             assert!(blocks < 1 << 35, "datagrams of {bytes} bytes");

@@ -389,7 +389,7 @@ mod tests {
     }
 
     #[test]
-    fn a_run_of_packets_stays_queued_until_fully_sent() {
+    fn a_range_of_packets_stays_in_the_outbox_until_fully_sent() {
         let mut outbox = Outbox::default();
         let stream = StreamId::default();
         outbox.post(None).packets(stream, Way::Multicast, 3, 5);

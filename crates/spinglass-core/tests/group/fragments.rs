@@ -49,7 +49,7 @@ impl Stream {
 }
 
 #[test]
-fn loss_free_paths_send_one_proof_per_packet_batch_throughout_the_multicast_tree() {
+fn loss_free_paths_carry_one_authentication_proof_per_packet_batch_on_every_hop() {
     for batch in [1, 7, 256] {
         let mut stream = Stream::clean(12, batch);
         let bytes = stream.bytes_per_message();
@@ -105,7 +105,7 @@ fn a_lost_fragment_is_repaired_by_other_receivers() {
 }
 
 #[test]
-fn after_a_lost_fragment_packets_carry_individual_proofs_until_loss_has_stopped() {
+fn after_a_lost_fragment_packets_are_authenticated_individually_until_loss_stops() {
     // The receiver notices a lost fragment, and only the sender a lost run.
     for lost in [1, 10] {
         let mut stream = Stream::clean(2, 64);

@@ -103,7 +103,7 @@ fn no_message_is_lost_when_the_root_of_a_multicast_tree_has_a_slow_uplink() {
 /// The publish rate must grow even without remote subscribers, since the messages may be for queue
 /// groups or local subscriptions.
 #[test]
-fn a_sender_without_subscribers_does_not_stay_at_the_initial_rate() {
+fn a_sender_without_subscribers_ramps_up_beyond_its_initial_send_rate() {
     let mut eager = Eager::new(3, 0);
     eager.topic = eager.group.nodes[0].0.topic("nobody's");
     let rate = (0..500).map(|_| eager.step()).max().unwrap();

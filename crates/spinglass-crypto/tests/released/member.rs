@@ -106,13 +106,13 @@ fn check(driver: &Driver, events: &[Event]) {
 }
 
 #[test]
-fn a_current_member_accepts_traffic_captured_from_the_release() {
+fn a_current_member_accepts_traffic_captured_from_an_earlier_release() {
     let (driver, events) = hear("plain.pcap", Config::lan(), member("n4"));
     check(&driver, &events);
 }
 
 #[test]
-fn a_current_certified_member_accepts_traffic_captured_from_the_release() {
+fn a_member_with_a_certificate_accepts_traffic_captured_from_an_earlier_release() {
     let load = |name| load_chain(&released(name)).unwrap();
     let domain = TrustDomain::parse("example.org").unwrap();
     let verifier = Verifier::new(domain, load("stored/ca/ca.crt")).unwrap();

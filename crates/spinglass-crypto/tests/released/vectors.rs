@@ -16,7 +16,7 @@ fn vectors(text: &str) -> BTreeMap<&str, String> {
 }
 
 #[test]
-fn the_released_wire_vectors_are_unchanged() {
+fn the_wire_test_vectors_of_an_earlier_release_are_unchanged() {
     let then = std::fs::read_to_string(released("vectors.md")).unwrap();
     let now = std::fs::read_to_string(released("../../docs/reference/wire.md")).unwrap();
     let (then, now) = (vectors(&then), vectors(&now));

@@ -223,7 +223,7 @@ mod tests {
     }
 
     #[test]
-    fn other_sites_reach_only_the_console_unless_their_origin_is_allowed() {
+    fn cross_site_requests_reach_only_the_console_page_unless_their_origin_is_allowed() {
         let proxied = origins(&["https://fleet.example.org"]);
         for (path, site, origin, is_allowed) in [
             ("/v1/kv/a", "cross-site", None, false),

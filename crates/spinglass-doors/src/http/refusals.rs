@@ -235,7 +235,7 @@ mod tests {
     }
 
     #[test]
-    fn only_error_responses_without_a_body_are_replaced() {
+    fn only_http_errors_without_a_body_are_selected_to_get_an_explanatory_body() {
         let bare = b"HTTP/1.1 400 Bad Request\r\ncontent-length: 0\r\ndate: x\r\n\r\n";
         assert_eq!(bare_refusal(bare), Some(StatusCode::BAD_REQUEST));
         for other in [

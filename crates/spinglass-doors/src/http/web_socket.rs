@@ -306,7 +306,7 @@ mod tests {
 
     /// Simulates a WebSocket client that never answers a ping, as if its machine had vanished.
     #[tokio::test]
-    async fn quiet_clients_are_pinged_and_dead_ones_closed() {
+    async fn idle_websocket_clients_are_pinged_and_dead_ones_are_disconnected() {
         let (ours, mut theirs) = duplex(1 << 10);
         let socket = WebSocketStream::from_raw_socket(ours, Role::Server, None).await;
         let ms = Duration::from_millis;

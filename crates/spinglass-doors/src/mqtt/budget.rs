@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn at_the_receive_memory_limit_only_the_oldest_packet_may_grow_until_it_is_evicted() {
+    fn at_the_mqtt_memory_limit_only_the_oldest_partial_packet_is_read_until_it_times_out() {
         let (budget, now, waker) = (Budget::default(), Instant::now(), Waker::noop());
         let [mut oldest, mut second, mut newest] = [(); 3].map(|()| budget.account());
         assert!(oldest.charge(BYTES_MAX / 2, now, waker) && second.may_grow(now));

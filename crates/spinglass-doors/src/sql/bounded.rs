@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn only_complete_valid_messages_pass_regardless_of_fragmentation() {
+    fn the_postgres_reader_yields_only_complete_valid_messages_at_any_read_size() {
         let mut all = [8_u32.to_be_bytes(), [4, 210, 22, 47]].concat();
         all.extend([9_u32.to_be_bytes().as_slice(), &[0, 3, 0, 0, 0]].concat());
         all.extend(message(b'Q', &[&[b'a'; 99][..], b"\0"].concat()));

@@ -654,7 +654,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_are_found_whatever_their_case() {
+    fn sql_setting_names_are_case_insensitive() {
         assert_eq!(setting("datestyle"), Some("ISO, YMD"));
         assert_eq!(setting("nothing"), None);
     }

@@ -331,7 +331,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn assigned_parameters_take_the_type_of_their_column() {
+    fn sql_parameters_assigned_to_a_column_take_its_type() {
         let assigned = || vec![(0, Some(Type::FLOAT8)), (1, None)];
         let types = |declared: &[Option<Type>]| -> Vec<Type> {
             let wanted = wanted(vec![None; 3], assigned(), declared);
@@ -343,7 +343,7 @@ mod tests {
     }
 
     #[test]
-    fn a_parameter_is_read_as_its_type_or_refused() {
+    fn a_sql_parameter_is_decoded_as_its_type_or_rejected() {
         let text = |text: &str| Cell::Text(text.into());
         let read = |text: &str, of: &Type, is_assigned| {
             let wanted = Wanted { of: of.clone(), is_assigned };

@@ -124,7 +124,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn client_messages_are_valid_only_at_their_exact_length() {
+    fn postgres_client_messages_are_valid_only_at_their_exact_length() {
         let bind = b"\0p\0\0\x01\0\x01\0\x02\0\0\0\x01a\xff\xff\xff\xff\0\x01\0\0";
         let messages: [(u8, &[u8]); 8] = [
             (b'Q', b"SELECT 1\0"),

@@ -336,7 +336,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn arbitrary_input_yields_no_empty_token(sql in ".{0,80}") {
+        fn the_sql_lexer_yields_no_empty_token_for_arbitrary_input(sql in ".{0,80}") {
             for token in tokens(&sql) {
                 prop_assert!(!token.text.is_empty());
             }

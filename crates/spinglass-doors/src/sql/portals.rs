@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn portals_close_with_their_transaction_or_savepoint_unless_held() {
+    fn sql_cursors_close_with_their_transaction_or_savepoint_unless_declared_with_hold() {
         let mut portals = Portals::default();
         portals.add("held", portal(true)).unwrap();
         portals.add("short", portal(false)).unwrap();

@@ -372,7 +372,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn set_survives_only_a_commit_and_set_local_ends_with_its_transaction() {
+    fn sql_set_persists_only_on_commit_and_set_local_ends_with_its_transaction() {
         let mut settings = Scoped::new(Settings::default());
         let zone = |settings: &Scoped| settings.now.zone.to_string();
         settings.set("TimeZone", "Europe/Berlin", false).unwrap();
@@ -444,7 +444,7 @@ mod tests {
     }
 
     #[test]
-    fn transactions_are_read_only_while_the_setting_is_on() {
+    fn transactions_are_read_only_while_the_sessions_read_only_setting_is_on() {
         let mut settings = Scoped::new(Settings::default());
         settings.set("default_transaction_read_only", "on", false).unwrap();
         assert!(!settings.now.reads_only, "it applies from the next transaction on");

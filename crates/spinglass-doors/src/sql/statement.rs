@@ -576,7 +576,7 @@ mod tests {
     }
 
     #[test]
-    fn update_self_parses_into_column_names_and_a_query_for_the_values() {
+    fn a_sql_update_of_the_self_table_parses_into_column_names_and_a_value_query() {
         let sql = "UPDATE self SET role = 'db', \"n\" = (SELECT max(a, b)) WHERE up";
         let Ok(Verb::Update { names, values }) = read(sql) else { panic!("{sql}") };
         assert_eq!(names, ["role", "n"]);
@@ -623,7 +623,7 @@ mod tests {
     }
 
     #[test]
-    fn prepared_statements_are_freed_by_name_or_all() {
+    fn prepared_statements_are_deallocated_by_name_or_all_at_once() {
         for sql in ["DEALLOCATE _pg3_0", "DEALLOCATE PREPARE _pg3_0"] {
             assert!(matches!(read(sql), Ok(Verb::Deallocate(Some(name))) if name == "_pg3_0"));
         }
@@ -635,7 +635,7 @@ mod tests {
     }
 
     #[test]
-    fn every_syntax_of_set_parses() {
+    fn every_form_of_the_sql_set_statement_parses() {
         for (sql, expected, of) in [
             ("SET jit = off", "jit", "off"),
             ("SET LOCAL search_path TO a, \"B\"", "search_path", "a, B"),
@@ -714,7 +714,7 @@ mod tests {
     }
 
     #[test]
-    fn fetch_accepts_only_forward_directions() {
+    fn sql_fetch_accepts_only_forward_cursor_directions() {
         let Ok(Verb::Fetch { name, count, .. }) = read("FETCH FORWARD 5 FROM \"a b\"") else {
             panic!("it fetches")
         };

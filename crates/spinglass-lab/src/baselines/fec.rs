@@ -269,7 +269,7 @@ mod tests {
     }
 
     #[test]
-    fn receivers_complete_their_blocks_with_the_predicted_number_of_parities() {
+    fn fec_receivers_decode_their_blocks_with_the_predicted_number_of_parity_packets() {
         for members in [2, 40] {
             let stage = run(members, 0, 50_000, 1_000);
             let whole: Vec<u64> = (1..members).map(|at| stage.member(at).whole()).collect();
@@ -282,7 +282,7 @@ mod tests {
     }
 
     #[test]
-    fn enough_proactive_parities_make_repair_requests_rare() {
+    fn enough_proactive_fec_parity_packets_make_repair_requests_rare() {
         let stage = run(10, 10, 20_000, 100);
         let asked: u64 = (1..10).map(|member| stage.sent(member).requests).sum();
         assert!(asked <= 2, "{asked}");

@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn member_indices_map_to_levels_and_groups() {
+    fn member_indices_map_to_the_expected_levels_and_groups_of_a_hierarchy() {
         assert_eq!(SHAPE.members(), 1 + 3 + 9 + 27);
         let levels = [0, 1, 3, 4, 12, 13, 39].map(|member| SHAPE.level(member));
         assert_eq!(levels, [0, 1, 1, 2, 2, 3, 3]);

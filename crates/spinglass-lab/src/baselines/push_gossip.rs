@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn the_unreached_share_matches_the_epidemic_model_for_each_fanout() {
+    fn the_fraction_of_members_missed_by_push_gossip_matches_the_epidemic_model() {
         // The share not reached is the solution of s = e^(-f (1 - s)): 6 % at 3, 2 % at 4.
         for (fanout, left) in [(3, 0.0595), (4, 0.0198)] {
             let (members, messages) = (1_000, 100);

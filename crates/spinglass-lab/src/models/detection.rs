@@ -175,7 +175,7 @@ mod tests {
     }
 
     #[test]
-    fn detection_times_match_the_paper() {
+    fn modelled_failure_detection_times_match_the_published_values() {
         let seconds = |members, failed, mistake| {
             Gossip { members, failed, arrives: 1.0, mistake }.seconds(250.0)
         };
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn sampled_detection_times_match_the_formulas() {
+    fn simulated_failure_detection_times_match_the_analytical_model() {
         let gossip = Gossip { members: 50, failed: 1, arrives: 0.95, mistake: 2.0 };
         // 49 times the probability is at most 2.
         let late = gossip.late_drawn(gossip.rounds(), 5_000, 3);

@@ -184,7 +184,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn calibrated_gossip_delivers_each_class_its_target_fraction_of_messages() {
+    fn calibrated_gossip_gives_each_subscriber_class_its_target_fraction_of_messages() {
         let classes: Vec<Class> =
             [0.999, 0.75, 0.5, 0.25, 0.1].map(|rating| Class { members: 20, rating }).to_vec();
         let group = Ratings::new(classes, 12).fitted(1, 400, 1);

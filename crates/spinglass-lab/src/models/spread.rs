@@ -56,7 +56,7 @@ mod tests {
     use spinglass_core::plan::gossip_once;
 
     #[test]
-    fn the_sampled_spread_matches_the_computed_distribution() {
+    fn the_simulated_number_of_members_reached_by_gossip_matches_the_computed_distribution() {
         let model = GossipOnce { members: 50, fanout: 3.0, loss: 0.05, failure: 0.001, rounds: 10 };
         let messages = 20_000;
         let drawn = model.drawn(messages, 4);

@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn propagation_rounds_in_small_trees_match_the_reference_values() {
+    fn gossip_propagation_rounds_in_small_zone_trees_match_the_reference_values() {
         for (branching, contacts, last, on_average) in [
             (&[1_000][..], 1, 9.2, 7.2),
             (&[25, 25], 1, 12.5, 8.4),

@@ -84,7 +84,7 @@ fn every_promise_holds_outside_known_failing_conditions_in_random_fleets() {
 /// These random seeds give fleets with round trips of 250 ms to 1 s, between regions and within
 /// one. They fail if timeouts do not adapt to the round-trip time.
 #[test]
-fn every_promise_of_the_manual_holds_over_high_latency_network_paths() {
+fn all_documented_guarantees_hold_over_high_latency_network_paths() {
     let seeds = [88, 169, 727, 2405, 3403].into_iter();
     let options = Options { is_logged: false, is_thorough: true };
     for report in for_each(seeds, |seed| run::run(seed, options)) {
@@ -122,7 +122,7 @@ fn no_subscriber_falls_behind_on_a_link_that_its_publisher_fills() {
 /// Members of a region behind a saturated link get gaps if its representative declares a packet
 /// lost too early, or if a neighbour that fetched the packet late discards it too early.
 #[test]
-fn members_behind_a_saturated_link_repair_each_other_with_packets_fetched_late() {
+fn members_behind_a_saturated_link_retransmit_late_recovered_packets_to_each_other() {
     let options = Options { is_logged: false, is_thorough: true };
     let report = run::run(2049, options);
     assert!(report.broken_for_issue(68).is_empty(), "{report}");
@@ -146,7 +146,7 @@ fn assert_transport_holds<const N: usize>(seeds: [u64; N]) {
 /// mistakes that for a full link, low-rate streams wait in queues, and no item query ever
 /// completes.
 #[test]
-fn every_promise_of_the_manual_holds_under_high_random_packet_loss() {
+fn all_documented_guarantees_hold_under_high_random_packet_loss() {
     let report = run::run(153, Options { is_logged: false, is_thorough: true });
     assert!(report.unexpected().next().is_none(), "{report}");
 }
@@ -155,7 +155,7 @@ fn every_promise_of_the_manual_holds_under_high_random_packet_loss() {
 /// topics. They stay congested if requests are retried without backoff, or if a path that has
 /// overdrawn its credit sends nothing.
 #[test]
-fn a_fleet_works_behind_a_link_that_its_gossip_could_fill() {
+fn a_fleet_works_over_a_link_so_slow_that_gossip_alone_could_saturate_it() {
     let options = Options { is_logged: false, is_thorough: true };
     for report in for_each([18, 103, 136].into_iter(), |seed| run::run(seed, options)) {
         // Members that join together can still flood the link for some seconds.
@@ -179,7 +179,7 @@ fn the_last_member_of_an_ordered_topic_does_not_wait_for_a_successor() {
 }
 
 #[test]
-fn each_known_failure_exclusion_still_fails_with_its_recorded_seed() {
+fn each_known_simulation_failure_still_reproduces_with_its_recorded_seed() {
     let pinned = || EXCLUSIONS.iter().filter_map(|it| Some((it, it.failing_seed?)));
     let reports = for_each(0..pinned().count() as u64, |index| {
         let (_, seed) = pinned().nth(index as usize).unwrap();

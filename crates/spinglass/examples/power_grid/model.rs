@@ -87,7 +87,7 @@ pub(crate) fn wanted(load: f64, hz: f64) -> f64 {
 }
 
 #[test]
-fn frequency_is_stable_only_if_producers_receive_readings() {
+fn power_grid_frequency_is_stable_only_if_producers_receive_sensor_readings() {
     let farthest = |hears: bool| {
         let mut grid = Grid::new(4);
         let mut worst = 0.0_f64;

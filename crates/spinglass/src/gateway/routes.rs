@@ -113,7 +113,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn pattern_subscriptions_leave_part_of_the_gateway_stream_limit_for_exact_topics() {
+    fn wildcard_subscriptions_cannot_use_gateway_streams_reserved_for_exact_topics() {
         let mut routes = Routes { gateways: 2, ..Routes::default() };
         let mut open = |prefix: &str, kind| {
             (0..1200).filter(|it| routes.open(id_of(&format!("{prefix}/{it}")), kind)).count()

@@ -408,7 +408,7 @@ fn a_deletion_after_a_restart_reaches_a_member_that_was_away_for_days() {
 }
 
 #[tokio::test]
-async fn a_publisher_remembers_the_deletion_of_its_last_item() {
+async fn a_publisher_keeps_the_tombstone_of_its_last_item_until_the_ttl_expires() {
     let (mut world, mut follows) = (World::new(1, 2, Limits::DEFAULT), Follows::new(Reach::Region));
     let (topic, task) = (Pattern::new(TOPIC).unwrap(), || crate::env::Scoped::spawn(async {}));
     follows.lease(&topic, &mut world.members[0].replica, 0, task).unwrap();
@@ -441,7 +441,7 @@ fn refetch(world: &mut World, members: usize, seconds: u64) -> usize {
 }
 
 #[test]
-fn a_reader_at_250_kbit_fetches_each_record_about_once() {
+fn an_item_reader_on_a_250_kbit_link_fetches_each_record_about_once() {
     for (publishers, is_legacy) in [(1, false), (8, false), (1, true), (8, true)] {
         let mut world = World { is_legacy, ..World::new(1, 1 + publishers, Limits::DEFAULT) };
         for key in 0..8_000 {
@@ -538,7 +538,7 @@ fn a_relay_cannot_change_a_record_or_move_it_to_another_topic() {
 }
 
 #[test]
-fn a_full_item_index_is_incomplete_until_items_are_deleted() {
+fn an_item_index_at_its_memory_limit_reports_incomplete_until_items_are_deleted() {
     let limits = Limits { items: 20, index_bytes: 14_000, garbage_bytes: 500, ..Limits::DEFAULT };
     let mut world = World::new(1, 2, limits);
     for at in [0, 1] {
@@ -565,7 +565,7 @@ fn idle_anti_entropy_traffic_does_not_grow_with_the_number_of_item_replicas() {
 }
 
 #[test]
-fn damaged_messages_are_refused_or_encode_to_the_same_bytes() {
+fn damaged_item_replication_messages_are_rejected_or_round_trip() {
     let mut world = World::new(1, 2, Limits { garbage_bytes: 0, ..Limits::DEFAULT });
     (0..4).for_each(|key| world.write(0, key, Some(HOUR_MS).filter(|_| key > 1)).unwrap());
     world.run(1_000);

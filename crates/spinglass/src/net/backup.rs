@@ -143,7 +143,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn switching_networks_needs_consecutive_checks_that_agree() {
+    fn switching_between_primary_and_backup_networks_needs_consecutive_agreeing_checks() {
         let (mut rng, mut choice, mut checks) = (Prng::new(1), Choice::default(), Vec::new());
         for _ in 0..10_000 {
             let (before, working) = (choice.current, [None, Some(0), Some(1)][rng.index(3)]);

@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_ledger_evicts_the_least_recently_used_address() {
+    fn a_full_traffic_counter_table_evicts_the_least_recently_used_address() {
         let mut ledger = Ledger::default();
         for (turn, port) in (1..).zip(0..=u16::try_from(ADDRESSES_MAX).unwrap()) {
             ledger.turn(Instant::from_nanos(turn));

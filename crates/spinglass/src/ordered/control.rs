@@ -248,7 +248,7 @@ mod tests {
         }
 
         #[test]
-        fn decoding_arbitrary_bytes_does_not_panic(bytes: Vec<u8>) {
+        fn decoding_arbitrary_bytes_as_a_control_message_does_not_panic(bytes: Vec<u8>) {
             let read = ControlMessage::read(TOPIC, MemberId([1; 16]), bytes.clone().into());
             if let Some(control) = read {
                 prop_assert_eq!(control.encode(), bytes);

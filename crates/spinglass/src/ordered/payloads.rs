@@ -315,7 +315,7 @@ mod tests {
     }
 
     #[test]
-    fn delivered_payloads_are_retained_until_their_entry_is_released() {
+    fn delivered_payloads_are_retained_until_their_log_entry_is_released() {
         let mut payloads = Payloads::default();
         (0..10).for_each(|number| drop(take(&mut payloads, number)));
         let delivered = payloads.deliver(Index(5), SENDER, packets(0, 8));

@@ -47,7 +47,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn positions_increase_across_messages_and_generations() {
+    fn total_order_positions_increase_across_messages_and_group_generations() {
         let first = Position::default().in_generation(1).next();
         assert_eq!(first.to_string(), "1");
         let recovered = first.in_generation(2);

@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn large_messages_overrun_only_the_subscriber_that_does_not_read_them() {
+    async fn large_messages_overflow_only_the_queue_of_the_subscriber_that_does_not_read() {
         let mut readers = Readers::default();
         let (mut slow, mut fast) = (readers.add(), readers.add());
         let (position, from, payload) =

@@ -94,7 +94,7 @@ mod tests {
         /// Under random inserts and removals, `Runs` holds the same messages as a plain map keyed
         /// by sequence number.
         #[test]
-        fn message_runs_behave_like_a_map_of_single_messages(
+        fn messages_stored_in_contiguous_ranges_behave_like_a_map_by_sequence_number(
             steps in prop::collection::vec((any::<bool>(), 0..40_u64, 0..9_u64), 0..60),
         ) {
             let (mut runs, mut map) = (Runs::default(), BTreeMap::new());

@@ -97,7 +97,7 @@ mod tests {
     }
 
     #[test]
-    fn the_wal_buffers_messages_until_a_record_and_a_new_file_until_its_snapshot() {
+    fn the_wal_defers_payloads_until_a_log_record_and_a_rewrite_until_its_snapshot() {
         let (mut written, sender) = (WalBuffer::default(), Life::default());
         written.message(sender, 0, b"first");
         assert_eq!(written.poll(), None);

@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn a_torn_file_is_read_up_to_its_last_whole_frame() {
+    fn a_wal_with_a_torn_write_is_read_up_to_its_last_complete_frame() {
         let whole = file(3);
         let content = read(&whole).unwrap();
         assert_eq!(content.state, Some((Position(9), Bytes::from_static(b"state"))));
@@ -256,7 +256,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn decoding_arbitrary_bytes_does_not_panic(bytes: Vec<u8>) {
+        fn decoding_arbitrary_bytes_as_a_wal_does_not_panic(bytes: Vec<u8>) {
             let _ = read(&[TAG, &bytes].concat().into());
         }
     }

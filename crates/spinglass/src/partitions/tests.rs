@@ -242,7 +242,7 @@ fn a_partition_whose_only_copy_is_down_has_no_owner_until_that_server_is_removed
 }
 
 #[test]
-fn a_server_that_is_slow_to_release_keeps_its_lease_when_it_is_cut_off() {
+fn a_server_cut_off_while_releasing_a_partition_keeps_it_until_its_lease_expires() {
     let mut world = World::new(1, Layout { partitions: 16, ..PLAIN });
     world.settle(|_| ());
     let partition = *world.machines[0].serves.first().unwrap();
@@ -262,7 +262,7 @@ fn a_server_that_is_slow_to_release_keeps_its_lease_when_it_is_cut_off() {
 }
 
 #[test]
-fn a_server_reruns_the_own_hook_for_its_partitions_after_its_lease_expires() {
+fn a_server_reruns_its_partition_ownership_hook_after_its_lease_expires() {
     let mut world = World::new(1, Layout { partitions: 16, ..PLAIN });
     world.settle(|_| ());
     let mut duties = world.machines[0].duties.take().unwrap();

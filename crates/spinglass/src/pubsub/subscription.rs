@@ -491,7 +491,7 @@ mod tests {
     }
 
     #[test]
-    fn a_newer_message_that_is_too_large_does_not_replace_an_older_one() {
+    fn a_conflating_queue_does_not_replace_a_message_with_an_oversized_newer_one() {
         let by_topic = |message: &Message| Bytes::copy_from_slice(&message.stream.topic.0);
         let queue = Queue::new(LIMITS, Wanted::live().latest(by_topic));
         assert_eq!(queue.extend([message(1, 0, 1), message(1, 1, 1000)].into_iter()), Some(0));
@@ -529,7 +529,7 @@ mod tests {
     }
 
     #[test]
-    fn a_closed_queue_is_read_to_its_end_and_refuses_more() {
+    fn a_closed_queue_can_be_drained_but_rejects_new_events() {
         let queue = new();
         queue.extend([message(1, 0, 1)].into_iter());
         queue.close();

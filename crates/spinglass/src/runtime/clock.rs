@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_alarm_reports_the_size_and_direction_of_the_offset() {
+    fn the_clock_skew_alarm_reports_the_size_and_direction_of_the_offset() {
         for (correction_ms, expected) in [
             (-299_600, "5 min ahead of"),
             (7_200_400, "2 h behind"),

@@ -586,7 +586,7 @@ mod tests {
     }
 
     #[test]
-    fn the_inbox_limit_shrinks_while_pacing_delays_messages() {
+    fn the_publish_queue_limit_shrinks_while_rate_limiting_delays_messages() {
         let inbox = Inbox::default();
         let cx = Context::from_waker(Waker::noop());
         let fits = |most, is_slow| {
@@ -602,7 +602,7 @@ mod tests {
     }
 
     #[test]
-    fn blocking_publishers_get_a_small_inbox_until_the_pace_is_known() {
+    fn blocking_publishers_get_a_small_queue_until_the_send_rate_is_known() {
         let inbox = Inbox::default();
         let published = || inbox.publish(TOPIC, vec![0; 1 << 10].into(), Caller::Blocking).is_ok();
         assert_eq!(std::iter::repeat_with(published).take_while(|is_ok| *is_ok).count(), 16);

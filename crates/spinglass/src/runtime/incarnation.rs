@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn a_torn_state_file_is_replaced_and_a_foreign_one_is_rejected() {
+    fn a_partly_written_state_file_is_replaced_and_an_unrecognized_one_is_rejected() {
         let path = file("torn");
         let whole = text(1_800_000_000);
         for left in 0..TAG.len() {

@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn near_instances_are_used_until_they_are_busy() {
+    fn nearby_service_instances_are_preferred_until_they_are_busy() {
         let weights = |all: &[Arc<Instance>]| -> Vec<(usize, u8)> {
             usable(all).iter().map(|it| (it.distance, it.service.weight)).collect()
         };

@@ -259,7 +259,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_row_encodes_services_compactly() {
+    fn service_definitions_are_encoded_compactly_in_the_gossiped_row() {
         let web = Service::new("web", 8080);
         let mut db = Service::new("db", 5432).tag("primary");
         (db.health, db.weight, db.load) = (Health::Failing, 50, Some(7));

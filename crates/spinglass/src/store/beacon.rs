@@ -243,7 +243,7 @@ mod tests {
     use crate::pubsub::topics::id_of;
 
     #[test]
-    fn a_beacon_leaves_out_the_fields_that_are_usually_unset() {
+    fn a_serialized_store_announcement_omits_unset_fields() {
         let beacon = Beacon { leader: Some(Leader::default()), ..Beacon::default() };
         let json = codec::json(&beacon);
         assert!(json.len() < 300, "{} bytes", json.len());
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn the_beacon_topic_shares_its_id_prefix_with_events_so_table_rows_do_not_grow() {
+    fn the_store_announcement_topic_has_the_same_id_prefix_as_the_events_topic() {
         assert_eq!(id_of(WANTED).0[..4], id_of("&events").0[..4]);
     }
 }

@@ -341,7 +341,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn decoding_arbitrary_bytes_does_not_panic(bytes: Vec<u8>) {
+        fn the_store_codec_does_not_panic_on_arbitrary_bytes(bytes: Vec<u8>) {
             if let Some(read) = read_change(&bytes).filter(|_| bytes[0] != 4) {
                 prop_assert_eq!(change(&read), bytes.clone());
             }

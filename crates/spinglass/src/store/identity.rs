@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn stores_rank_by_having_writes_then_keepers_then_writes_then_the_lower_id() {
+    fn competing_stores_rank_by_any_writes_then_voter_count_then_write_count_then_lower_id() {
         let rising = [rank(5, 0, 1), rank(1, 1, 3), rank(1, 1, 2), rank(1, 9, 4), rank(3, 1, 5)];
         for pair in rising.windows(2) {
             assert!(pair[1].beats(pair[0]) && !pair[0].beats(pair[1]), "{pair:?}");
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_store_gives_way_only_to_a_higher_rank_than_its_frozen_one() {
+    fn a_store_is_superseded_only_by_a_rival_that_outranked_it_when_it_was_frozen() {
         let mut store = Identity::new(StoreId(7));
         store.give_way(rank(5, 9, 1));
         assert_eq!(store.successor, None, "its own figures are not frozen");

@@ -94,14 +94,14 @@ mod tests {
     use crate::store::LOCK_GRACE;
 
     #[test]
-    fn the_work_of_a_holder_with_a_slow_clock_ends_within_any_lease() {
+    fn a_lock_holder_with_a_10_percent_slow_clock_stops_before_its_lease_expires() {
         for lease in (Lease::BASE.0..=Lease::MAX.0).map(Lease) {
             assert!((lease.held_for() + LOCK_GRACE).div_f64(0.9) < lease.length(), "{lease:?}");
         }
     }
 
     #[test]
-    fn only_long_round_trips_extend_a_lease() {
+    fn lease_duration_is_increased_only_for_long_round_trip_times() {
         let seconds = |ms| Lease::for_round_trip(Duration::from_millis(ms)).0;
         assert_eq!([0, 160, 300, 600, 1_080, 4_000].map(seconds), [10, 10, 14, 22, 35, 60]);
         assert_eq!(Lease::BASE.held_for(), Duration::from_secs(6));

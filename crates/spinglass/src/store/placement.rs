@@ -75,7 +75,7 @@ mod tests {
     }
 
     #[test]
-    fn placement_invites_up_to_five_agents_by_disk_then_failure_domain() {
+    fn replica_placement_picks_up_to_five_agents_preferring_disks_then_failure_domains() {
         assert_eq!(invited(&agents(9, &[0], true), &agents(1, &[0; 6], true)), [1, 2, 3, 4]);
         assert_eq!(invited(&agents(9, &[0; 5], true), &agents(1, &[0; 3], true)), [0; 0]);
         assert_eq!(invited(&agents(9, &[0; 5], true), &agents(1, &[0, 1, 1, 1], true)), [2, 3]);
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn placement_invites_only_the_best_voter_class_and_prefers_distinct_machines() {
+    fn replica_placement_picks_only_the_most_preferred_role_and_favours_distinct_machines() {
         let changed = |mut agents: Vec<Agent>, change: fn(&mut Traits)| {
             agents.iter_mut().for_each(|(_, traits)| change(traits));
             agents

@@ -321,7 +321,7 @@ mod tests {
         }
 
         #[test]
-        fn decoding_arbitrary_bytes_does_not_panic(bytes: Vec<u8>) {
+        fn decoding_arbitrary_bytes_as_a_store_rpc_does_not_panic(bytes: Vec<u8>) {
             let bytes = Bytes::from(bytes);
             if let Some((id, call)) = Call::read(&bytes) {
                 prop_assert_eq!(call.encode(id), bytes.clone());

@@ -41,7 +41,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_store_started_with_options_is_the_one_that_the_node_returns() {
+    async fn a_node_returns_the_store_instance_that_was_started_with_custom_options() {
         let node = Node::builder().start().await.unwrap();
         let store = Store::with_options(&node, StoreOptions::default().expect(3));
         assert!(Arc::ptr_eq(&store.0, &node.store().0));

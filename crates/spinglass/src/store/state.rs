@@ -561,7 +561,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_changes_only_from_the_expected_revision() {
+    fn compare_and_set_changes_a_key_only_at_the_expected_revision() {
         let mut it = state();
         assert_eq!(apply(&mut it, 1, ONE, set("a", Some(0))), Changed::Done(Position(1)));
         assert_eq!(apply(&mut it, 2, ONE, set("a", Some(0))), Changed::Conflict(Position(1)));
@@ -603,7 +603,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lock_goes_from_one_caller_to_the_next() {
+    fn a_released_lock_passes_to_the_next_waiter() {
         let mut it = state();
         assert_eq!(apply(&mut it, 1, ONE, lock(1, false, None)), Changed::Held(Position(1)));
         assert_eq!(apply(&mut it, 2, ONE, lock(1, false, None)), Changed::Held(Position(1)));
@@ -626,7 +626,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lock_request_for_already_completed_work_is_not_granted() {
+    fn a_run_once_lock_is_not_granted_again_after_its_job_has_completed() {
         let mut it = state();
         let monday = Some("monday");
         assert!(matches!(apply(&mut it, 1, ONE, lock(1, true, monday)), Changed::Held(_)));
@@ -671,7 +671,7 @@ mod tests {
     }
 
     #[test]
-    fn new_commands_change_nothing_until_every_member_supports_them() {
+    fn new_store_command_types_have_no_effect_until_every_member_supports_them() {
         let mut it = state();
         it.members(Position(0), &[ONE, TWO]);
         apply(&mut it, 1, ONE, set("a", None));

@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_timer_counts_down_only_after_a_tick_whose_proposer_had_seen_it() {
+    fn a_replicated_timer_ignores_clock_ticks_proposed_before_it_was_set() {
         let (mut timers, timer) = (Timers::default(), Timer::Session(1));
         timers.arm(timer.clone(), 5, Duration::from_secs(1));
         let mut tick =

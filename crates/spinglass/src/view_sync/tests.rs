@@ -225,7 +225,7 @@ fn buffered_messages_stay_bounded_when_the_application_reads_no_events() {
 
 proptest! {
     #[test]
-    fn arbitrary_flush_input_does_not_block_later_views(
+    fn arbitrary_view_synchrony_flush_messages_do_not_block_later_view_changes(
         inputs in prop::collection::vec((0..3_u64, any::<Vec<u8>>(), any::<u64>()), 0..20),
     ) {
         let (mut flush, now) = (Flush::new(id(0)), Duration::ZERO);

@@ -49,7 +49,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_number_of_kept_batches_adapts_to_their_size_and_is_then_stable() {
+    fn the_broker_retains_fewer_message_batches_when_they_are_large_and_more_when_small() {
         let mut kept = KeptBatches::default();
         for (bytes, expected) in
             [(50, &[4096][..]), (16_000, &[1024, 256, 64]), (50, &[256, 1024, 4096])]

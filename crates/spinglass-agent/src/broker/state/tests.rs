@@ -76,7 +76,7 @@ fn megabyte(topic: &str) -> Message {
 }
 
 #[test]
-fn the_subscription_index_and_covering_patterns_match_every_topic_that_a_filter_matches() {
+fn mqtt_subscription_lookup_agrees_with_matching_each_topic_filter_directly() {
     let (mut rng, mut total) = (Prng::new(1), 0);
     let mut text = |levels: &[&str]| {
         let count = [1, 2, 3, 3, 4, 10][rng.index(6)];
@@ -110,7 +110,7 @@ fn the_subscription_index_and_covering_patterns_match_every_topic_that_a_filter_
 }
 
 #[test]
-fn a_client_id_cannot_widen_its_rights_or_take_another_users_session() {
+fn a_crafted_mqtt_client_id_gains_neither_permissions_nor_another_users_session() {
     let (mut state, publisher) = start();
     state.publish(&publisher, retained("devices/a/b/key", "secret"), None).unwrap();
     let rights = Rights::new(Vec::new(), vec!["devices/%c/#".into(), "news".into()]).unwrap();
@@ -239,7 +239,7 @@ fn the_accounted_queue_memory_is_within_a_quarter_of_the_real_allocation() {
 }
 
 #[test]
-fn at_the_total_queue_limit_the_user_with_the_most_queued_loses_sessions() {
+fn a_full_broker_evicts_sessions_of_the_user_with_the_most_queued_data() {
     let (mut state, _) = start();
     let login = |user: &str, id: &str| Connect { user: Some(user.into()), ..persistent(id) };
     sleeper(&mut state, login("modest", "longest"), "modest", 1);
@@ -292,7 +292,7 @@ fn per_user_limits_refuse_only_that_user_and_only_until_its_usage_drops() {
 }
 
 #[test]
-fn narrower_rights_end_only_the_subscriptions_and_messages_that_they_deny() {
+fn reducing_a_users_permissions_drops_only_the_denied_subscriptions_and_messages() {
     let (mut state, _) = start();
     ["kept", "denied"].into_iter().for_each(|it| sleeper(&mut state, persistent("a"), it, 1));
     ["denied", "kept"].into_iter().for_each(|it| state.receive_native(message(it, "")));
@@ -304,7 +304,7 @@ fn narrower_rights_end_only_the_subscriptions_and_messages_that_they_deny() {
 }
 
 #[test]
-fn narrower_rights_drop_the_pending_will_of_an_absent_client() {
+fn reducing_permissions_drops_the_pending_will_of_an_offline_mqtt_client() {
     let (mut state, watcher) = start();
     subscribe(&mut state, &watcher, "#").unwrap();
     let clients = ["kept", "denied"].map(|id| {
@@ -320,7 +320,7 @@ fn narrower_rights_drop_the_pending_will_of_an_absent_client() {
 }
 
 #[test]
-fn a_will_beyond_its_users_limit_is_delivered_but_not_retained() {
+fn an_mqtt_will_over_the_users_retained_byte_quota_is_delivered_but_not_retained() {
     let (mut state, watcher) = start();
     subscribe(&mut state, &watcher, "#").unwrap();
     let limits = UserLimits { retained_bytes: Some(1_500_000), ..UserLimits::default() };

@@ -171,7 +171,7 @@ mod tests {
     use crate::services::{Check, Kind};
 
     #[test]
-    fn health_changes_only_after_consecutive_results_or_a_certain_failure() {
+    fn service_health_changes_only_after_repeated_check_results_or_a_definitive_failure() {
         let check = Some(Check { fall: Some(3), ..Check::new(Kind::Tcp) });
         let declaration = Declaration { check, ..Declaration::new(80) };
         let mut instance = Instance::new(declaration, Origin::Command, Marks::default());

@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn no_message_of_a_steady_sender_leaves_before_it_is_due() {
+    fn a_fixed_rate_load_generator_sends_no_message_ahead_of_schedule() {
         let (published, taken, before_ns) = run(Taking::default(), STEADY);
         assert_eq!((published.count, published.held.count(), taken.len()), (20, 20, 20));
         for (number, header) in (0..).zip(&taken) {
@@ -291,7 +291,7 @@ mod tests {
     }
 
     #[test]
-    fn batched_messages_are_not_sent_before_their_tick() {
+    fn the_load_generator_sends_no_batch_before_its_scheduled_time() {
         let batches = Emission { tick: Duration::from_millis(5), ..STEADY };
         let (_, taken, before_ns) = run(Taking::default(), batches);
         // Ten messages are due in each tick.

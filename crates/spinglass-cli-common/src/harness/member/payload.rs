@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn header_and_content_round_trip() {
+    fn a_benchmark_payloads_header_and_content_round_trip() {
         for kind in [Kind::Counted, Kind::Piece, Kind::End, Kind::Line] {
             let header = Header { kind, step: 7, number: 1 << 40, sent_ns: 99 };
             let bytes = header.with(b"content");

@@ -161,7 +161,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_messages_without_a_gap_notice_are_counted_separately() {
+    fn the_benchmark_counts_silently_lost_messages_apart_from_reported_losses() {
         let mut counting = counting();
         counting.on_message(&message(Kind::Counted, 0, b""), 20);
         counting.on_gap(3);

@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn a_large_value_does_not_widen_the_other_rows() {
+    fn a_large_value_in_a_key_listing_does_not_widen_the_other_rows() {
         let large = "x".repeat(1000);
         let entries = [entry("東京", b""), entry("b", large.as_bytes()), entry("c", b"\xff")];
         let mut table = Vec::new();

@@ -65,7 +65,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_late_answer_does_not_extend_the_lease() {
+    fn a_lock_lease_is_counted_from_the_request_time_even_if_the_reply_is_late() {
         let (start, second) = (Instant::now(), Duration::from_secs(1));
         let mut lease = Lease::new(start);
         lease.on_answer(5 * second);

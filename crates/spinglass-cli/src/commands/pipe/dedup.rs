@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn a_gap_in_the_for_all_stream_does_not_suppress_regular_messages() {
+    fn deduplication_tracks_a_topics_urgent_stream_apart_from_its_regular_stream() {
         let mut dedup = Dedup::default();
         let mut agent = Positions::default();
         let gap = |for_all| {
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn gap_notices_for_unnamed_topics_under_a_pattern_are_not_deduplicated() {
+    fn gap_notices_that_name_only_a_wildcard_pattern_are_not_deduplicated() {
         let (mut dedup, mut agent) = (Dedup::default(), Positions::default());
         let (topic, from) = ("t/#".into(), "a".into());
         let what = DeliveryKind::Gap { topic, from, first: 0, for_all: false, packets: 1 };
@@ -145,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn the_number_of_tracked_streams_is_bounded() {
+    fn deduplication_tracks_a_bounded_number_of_streams() {
         let mut positions = Positions::default();
         for sender in 0..=STREAMS_MAX {
             positions.next(&message(&sender.to_string(), 0));

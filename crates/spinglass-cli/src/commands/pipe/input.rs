@@ -130,7 +130,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_that_is_too_large_is_reported_by_number_after_those_before_it() {
+    fn an_oversized_input_line_is_reported_by_number_after_earlier_lines_are_returned() {
         let [Ok(first), Err(error)] = &batches(b"a\nb\nc\n".chain(io::repeat(b'x')))[..] else {
             panic!("expected one batch and one error");
         };

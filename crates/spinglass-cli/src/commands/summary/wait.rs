@@ -91,7 +91,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_wait_ends_once_every_zone_shows_an_up_to_date_summary() {
+    fn waiting_for_a_summary_function_ends_once_every_zone_has_an_up_to_date_result() {
         let row = |name: &str, own: bool, attributes: Json| {
             let age = 0.0;
             json!({"name": name, "own": own, "age": age, "attributes": attributes})

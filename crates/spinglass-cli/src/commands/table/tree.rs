@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn the_tree_expands_the_zones_on_the_agents_path() {
+    fn the_zone_tree_view_expands_only_the_zones_that_contain_the_local_agent() {
         let root = zone("/", &[("eu", false, 3), ("usa", true, 1)]);
         let usa = zone("/usa", &[("n1", true, 1), ("n2", false, 2)]);
         let want =
@@ -199,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn the_tree_fits_the_terminal_width() {
+    fn the_zone_tree_view_fits_the_terminal_width() {
         let mut usa = zone("/", &[("n1", true, 1), ("n2", false, 200)]);
         let more =
             json!({ "&topics": "x'4c'", "arch": "x86_64", "note": "a\n\x1b[32m", "up": true });

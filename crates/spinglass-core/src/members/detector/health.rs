@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn having_no_probe_targets_counts_as_isolation() {
+    fn a_failure_detector_with_no_peers_to_probe_considers_itself_isolated() {
         let mut health = Health::default();
         (0..30).for_each(|_| health.judge(3, 1));
         // The only agent that answered has left; the others are gone from the table.
@@ -204,7 +204,7 @@ mod tests {
     }
 
     #[test]
-    fn earlier_health_does_not_let_a_removed_agent_rejoin_at_once() {
+    fn a_removed_agent_must_wait_to_rejoin_even_if_it_was_long_healthy_before() {
         let mut health = Health::default();
         (0..100).for_each(|_| health.judge(1, 1));
         (0..10).for_each(|_| health.judge(2, 0));

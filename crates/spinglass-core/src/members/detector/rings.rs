@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn one_accuser_removes_no_member() {
+    fn a_failure_report_from_a_single_observer_removes_no_member() {
         for count in 1..30 {
             let agents = agents(count);
             let subject = agents[0];
@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn a_quorum_of_accusers_survives_the_departure_of_other_observers() {
+    fn a_quorum_of_failure_reports_stays_valid_when_other_observers_leave() {
         let agents = agents(40);
         let subject = agents[7];
         let observers = observers(subject, agents.iter().copied(), RINGS);

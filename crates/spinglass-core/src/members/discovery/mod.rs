@@ -128,7 +128,7 @@ mod tests {
     }
 
     #[test]
-    fn announcements_come_about_every_ten_seconds_at_any_group_size() {
+    fn discovery_announcements_occur_about_every_ten_seconds_at_any_group_size() {
         for agents in [1, 10, 100, 1000] {
             let mean = mean_turns(agents, agents);
             assert!((5.0..14.0).contains(&mean), "{agents} agents: every {mean} turns");
@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn about_three_agents_contact_an_unknown_announcer() {
+    fn about_three_agents_respond_to_a_discovery_announcement_from_an_unknown_agent() {
         let config = DiscoveryConfig { turn: Duration::from_secs(1) };
         let mut agent = Discovery::new(config, Prng::new(1));
         let tries = (0..10_000).filter(|_| agent.on_announcement(100, false)).count();

@@ -238,7 +238,7 @@ mod tests {
     }
 
     #[test]
-    fn the_fair_rate_divides_the_receive_rate_among_backlogged_senders() {
+    fn a_receiver_divides_its_receive_rate_fairly_among_backlogged_senders() {
         let mut intake = Intake::new(10);
         let ask = |rate, wants_more| PaceAsk { mark: 0, rate, wants_more };
         intake.on_ask(id(1), &ask(500, true), 10);
@@ -285,7 +285,7 @@ mod tests {
     }
 
     #[test]
-    fn the_number_of_measured_senders_is_bounded() {
+    fn flow_control_tracks_a_bounded_number_of_senders() {
         let mut intake = Intake::new(1);
         for round in 1..=u8::MAX {
             intake.note(id(round), 1, CALM, round.into());

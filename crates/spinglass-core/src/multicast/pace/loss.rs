@@ -46,7 +46,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_rate_ceiling_keeps_loss_within_the_repair_budget() {
+    fn the_send_rate_is_capped_so_that_lost_packets_fit_the_retransmission_budget() {
         let mut loss = Loss::default();
         assert!(loss.ceiling(2_621_440) > 1 << 30);
         (0..200).for_each(|_| loss.on_round(51));

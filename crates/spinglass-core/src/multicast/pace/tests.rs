@@ -289,7 +289,7 @@ fn senders_that_start_one_after_another_converge_to_equal_rates() {
 }
 
 #[test]
-fn a_sender_follows_a_capacity_that_falls_and_returns() {
+fn the_send_rate_adapts_when_receiver_capacity_drops_and_recovers() {
     let capacity: fn(usize, u32) -> u64 =
         |_, round| if (80..130).contains(&round) { 5 * MB } else { 20 * MB };
     for seed in 0..20 {

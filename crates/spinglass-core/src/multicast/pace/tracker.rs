@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn only_delay_at_most_receivers_or_their_forwarders_lowers_the_send_rate() {
+    fn queueing_delay_lowers_the_send_rate_only_if_it_affects_a_majority_of_receivers() {
         let undisturbed = rate_after(2 * FAST, 0, &[]);
         assert!(undisturbed > 16 * FAST);
         assert_eq!(rate_after(2 * FAST, 2, &[2, 3, 4].map(address)), undisturbed);

@@ -59,7 +59,7 @@ mod tests {
     use crate::wire::frame::{Frame, types};
 
     #[test]
-    fn random_frames_are_refused_or_encode_to_the_same_bytes() {
+    fn random_stream_position_frames_are_rejected_or_round_trip() {
         let (mut rng, mut accepted) = (Prng::new(1), 0);
         for _ in 0..20_000 {
             let (kind, length) = (POSITION_REQUEST + rng.index(3) as u8, rng.index(64));

@@ -68,7 +68,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn send_log_lookups_omit_no_packet_and_are_exact_for_the_newest() {
+    fn looking_up_sent_packets_by_age_omits_none_and_is_exact_for_recent_ones() {
         let at = |second: u64| Instant::default() + Duration::from_secs(second);
         let mut log = SendLog::default();
         (0..10_000).for_each(|packet| log.record(packet, packet as u32, at(packet)));

@@ -144,7 +144,7 @@ mod tests {
     use alloc::vec;
 
     #[test]
-    fn recorded_certificate_results_round_trip() {
+    fn certificate_verification_results_round_trip_through_a_replay_recording() {
         let claims = Claims {
             name: SpiffeId::parse("spiffe://example.org/usa/n1").unwrap(),
             public_key: PublicKey([1; 32]),

@@ -26,7 +26,7 @@ use crate::time::{Instant, Now};
 use crate::wire::link::HEADER_BYTES_MAX;
 
 #[test]
-fn recorded_requests_round_trip() {
+fn requests_round_trip_through_a_replay_recording() {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 6 };
     let address: SocketAddr = "127.0.0.1:7710".parse().unwrap();
     let sent =
@@ -58,7 +58,7 @@ fn recorded_requests_round_trip() {
 }
 
 #[test]
-fn recorded_entries_round_trip() {
+fn replay_recording_entries_round_trip() {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 6 };
     let address: SocketAddr = "127.0.0.1:7710".parse().unwrap();
     let stream = StreamId { incarnation: Incarnation(9), ..StreamId::default() };
@@ -128,7 +128,7 @@ fn recorded_entries_round_trip() {
 }
 
 #[test]
-fn recorded_topic_calls_round_trip() {
+fn topic_api_calls_round_trip_through_a_replay_recording() {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 6 };
     let (topic, start, rating) = (TopicId([1; 8]), Start::Buffered, Rating::NONE);
     come_back(&[
@@ -143,7 +143,7 @@ fn recorded_topic_calls_round_trip() {
 }
 
 #[test]
-fn recorded_directives_round_trip() {
+fn admin_directives_round_trip_through_a_replay_recording() {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 9 };
     let who = NamePattern::parse("spiffe://example.org/usa/*").unwrap();
     let lasts = Some(Duration::from_millis(7));

@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn a_scope_covers_only_names_within_its_zone() {
+    fn a_certificate_scope_covers_only_spiffe_ids_within_its_zone() {
         let scope = Scope::parse("spiffe://example.org/usa").unwrap();
         let all = Scope::parse("spiffe://example.org").unwrap();
         let covers = |name| scope.covers(&SpiffeId::parse(name).unwrap());

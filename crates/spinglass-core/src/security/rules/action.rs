@@ -296,7 +296,7 @@ mod tests {
     use alloc::string::ToString;
 
     #[test]
-    fn every_action_matches_its_pattern_and_no_other() {
+    fn an_access_rule_pattern_matches_only_actions_of_its_kind_and_scope() {
         let cases = [
             ("join /usa/**", "join /usa/ithaca", "join /asia"),
             ("write load in /usa/*", "write load in /usa/ithaca", "write cpu in /usa/ithaca"),
@@ -331,7 +331,7 @@ mod tests {
     }
 
     #[test]
-    fn invalid_actions_return_specific_errors() {
+    fn invalid_access_rule_actions_return_specific_errors() {
         let check = |text, error| {
             assert_eq!(ActionPattern::parse(text), Err(error), "{text}");
             assert_eq!(Action::parse(text), Err(error), "{text}");

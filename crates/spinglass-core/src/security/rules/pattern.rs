@@ -283,7 +283,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_name_matches_itself_and_wildcards_on_its_prefixes(
+        fn a_spiffe_id_matches_its_exact_pattern_and_wildcard_patterns_on_its_prefixes(
             path in "([a-z]{1,3}/){0,4}[a-zA-Z0-9]{1,3}"
         ) {
             let text = format!("spiffe://example.org/{path}");

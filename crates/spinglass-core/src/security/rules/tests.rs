@@ -91,7 +91,7 @@ fn any_action() -> impl Strategy<Value = String> {
 
 proptest! {
     #[test]
-    fn policies_round_trip(
+    fn access_policies_round_trip(
         rules in proptest::collection::vec((any::<bool>(), any_action(), "(/[a-c*]){1,3}"), 0..9),
     ) {
         let effect = |allow| if allow { Effect::Allow } else { Effect::Deny };

@@ -134,7 +134,7 @@ mod tests {
     use alloc::vec;
 
     #[test]
-    fn a_relay_forwards_topics_that_a_rule_might_allow() {
+    fn a_topic_with_an_unknown_name_is_forwarded_if_an_access_rule_might_allow_it() {
         let rule = |effect, who, what| Rule {
             effect,
             who: vec![NamePattern::parse(who).unwrap()],

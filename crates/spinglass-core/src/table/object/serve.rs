@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn fetchers_take_turns_and_duplicate_requests_are_queued_once() {
+    fn object_downloaders_are_served_in_turn_and_duplicate_requests_are_queued_once() {
         let mut server = Server::new(LIMIT);
         let ask = Ask { pieces: alloc::vec![0, 1], ..Ask::default() };
         for port in [1, 2, 3, 1] {

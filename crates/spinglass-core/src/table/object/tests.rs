@@ -51,7 +51,7 @@ fn objects(store_bytes_max: usize) -> Objects {
 }
 
 #[test]
-fn each_piece_verifies_alone_and_only_for_its_own_object() {
+fn each_object_chunk_verifies_independently_and_only_against_its_own_object() {
     let sizes = [0, 1, PIECE_BYTES, PIECE_BYTES + 1, 2 * PIECE_BYTES, 5 * PIECE_BYTES + 7];
     for size in sizes {
         let bytes = content(size, 0);
@@ -112,7 +112,7 @@ fn oversized_objects_are_rejected() {
 }
 
 #[test]
-fn piece_requests_round_trip_and_invalid_ones_are_rejected() {
+fn object_chunk_requests_round_trip_and_invalid_ones_are_rejected() {
     let name = ObjectName::new(Hash([3; 16]), 5000).unwrap();
     let ask = Ask { name, pieces: vec![0, 1, 5] };
     let mut body = Vec::new();

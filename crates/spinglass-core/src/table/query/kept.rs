@@ -107,7 +107,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_cached_answer_is_evicted_when_full() {
+    fn a_full_query_response_cache_evicts_its_oldest_entry() {
         let mut kept = Kept::default();
         (0..20).for_each(|number| keep(&mut kept, number, KEPT_BYTES_MAX / 8, Instant::START));
         assert_eq!((kept.count(ASKER, Instant::START), kept.bytes), (8, KEPT_BYTES_MAX));
@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn delivered_or_expired_answers_leave_the_cache() {
+    fn delivered_or_expired_query_responses_leave_the_cache() {
         let mut kept = Kept::default();
         keep(&mut kept, 1, 10, Instant::START);
         keep(&mut kept, 2, 10, Instant::START);

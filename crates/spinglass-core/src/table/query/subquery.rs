@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn a_subquery_rotates_through_silent_contacts_and_then_gives_up() {
+    fn a_subquery_tries_each_unresponsive_peer_in_turn_and_then_gives_up() {
         let mut subquery = subquery(3);
         let mut asked = Vec::new();
         for number in 8.. {
@@ -263,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_is_reassembled_despite_lost_pieces() {
+    fn a_subquery_response_is_reassembled_despite_lost_fragments() {
         let mut subquery = subquery(1);
         for index in [0, 1, 3] {
             assert_eq!(subquery.on_piece(piece(index, 20), 5, Instant::START), Taken::Kept);

@@ -207,7 +207,7 @@ mod tests {
     use crate::transport::credit::CommonLoss;
 
     #[test]
-    fn a_path_taking_over_a_stream_gets_a_window_of_50_ms_of_data_up_to_256_datagrams() {
+    fn a_rerouted_stream_starts_with_a_window_of_50_ms_of_data_capped_at_256_datagrams() {
         let now = Instant::START + RECORD_TTL;
         let kilobytes = [10_000, 2_000_000, u64::MAX].map(|rate| {
             let mut window = Window::new(1_000, &CommonLoss::default(), now);

@@ -91,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_switches_to_a_newer_key_that_others_keep_using() {
+    fn a_member_switches_to_a_newer_group_key_that_its_peers_use_steadily() {
         let (mut follower, mut own) = (Follower::default(), OLD);
         for round in 1..200 {
             follower.hear(OLD);
@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn sporadic_use_of_a_newer_key_causes_no_switch() {
+    fn a_member_does_not_switch_to_a_newer_group_key_that_peers_use_only_sporadically() {
         let mut follower = Follower::default();
         for round in 1..1000 {
             if round % 150 == 0 {
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lone_member_alternates_keys_until_one_is_answered() {
+    fn a_member_without_peers_alternates_old_and_new_group_keys_until_it_gets_a_reply() {
         let (mut follower, mut own, mut moves) = (Follower::default(), OLD, 0);
         for round in 1..=100 {
             let moved = follower.on_round((round, own), || true, || Some(other(own)));

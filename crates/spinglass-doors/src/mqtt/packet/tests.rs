@@ -10,7 +10,7 @@ fn read(bytes: &[u8], version: Version) -> Result<Packet, Fault> {
 }
 
 #[test]
-fn invalid_packets_get_their_reason_code() {
+fn invalid_mqtt_packets_are_rejected_with_the_matching_reason_code() {
     let cases: [(&str, &[u8], Reason); 15] = [
         ("five length bytes", b"\x30\xff\xff\xff\xff", Malformed),
         ("only a large header", b"\x30\xff\x7f", TooLarge),
@@ -35,7 +35,7 @@ fn invalid_packets_get_their_reason_code() {
 }
 
 #[test]
-fn a_reason_string_is_left_out_if_it_is_unwanted_or_too_large() {
+fn an_mqtt_reason_string_is_omitted_if_the_client_opts_out_or_it_is_too_large() {
     let puback = |size_max, wants_problems| {
         let (encoder, mut out) = (Encoder { version: V5, size_max, wants_problems }, Vec::new());
         encoder.ack(&mut out, kind::PUBACK, 7, Some(&NotAuthorized.because("no")));

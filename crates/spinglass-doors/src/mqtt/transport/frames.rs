@@ -136,7 +136,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fragments_around_a_ping_are_reassembled_at_every_read_size() {
+    fn websocket_fragments_around_a_ping_are_reassembled_at_every_read_size() {
         let bytes = b"\x02\x85\x01\x02\x03\x04`````\x89\x81\0\0\0\0p\x80\x81\0\0\0\0z";
         for size in 1..=bytes.len() {
             let (mut frames, mut data) = (Frames::default(), Vec::new());

@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_upgrade_needs_an_allowed_origin_and_the_mqtt_subprotocol() {
+    fn a_websocket_upgrade_needs_an_allowed_origin_and_the_mqtt_subprotocol() {
         let status = |origin: &str, protocols: &str| {
             let request = format!(
                 "GET / HTTP/1.1\r\nHost: localhost\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\

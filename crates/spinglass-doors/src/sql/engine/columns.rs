@@ -227,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn missing_attribute_columns_are_added_per_statement() {
+    fn unknown_attributes_named_in_a_sql_statement_become_columns_for_that_statement() {
         let own_row = Shape { name: "self".into(), source: Source::Own, columns: Vec::new() };
         let shapes = Arc::new([shapes(), vec![own_row]].concat());
         let columns = |sql: &str, missing: &[String], own: &Own| {

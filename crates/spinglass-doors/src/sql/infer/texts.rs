@@ -177,7 +177,7 @@ mod tests {
     }
 
     #[test]
-    fn assigned_texts_take_the_type_of_their_column() {
+    fn string_literals_assigned_to_a_column_take_its_type() {
         let from = "SELECT 't' AS \"own\", '5' AS \"cpus\", '5' AS \"id\", 'db' AS \"load\", \
                     '2026-11-28' AS \"since\", '{a}' AS \"tags\", '5' AS \"new\" FROM self \
                     WHERE id = '5'";

@@ -131,7 +131,7 @@ mod tests {
     }
 
     #[test]
-    fn truth_values_become_the_texts_true_and_false() {
+    fn sql_booleans_convert_to_the_strings_true_and_false() {
         let truth = |sql: &str| format!("CASE ({sql}) WHEN 0 THEN 'false' WHEN 1 THEN 'true' END");
         for (from, to) in [
             ("own::text", truth("own") + " :: text"),

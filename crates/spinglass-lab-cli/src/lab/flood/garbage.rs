@@ -131,7 +131,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn fabricated_datagrams_have_valid_headers() {
+    fn the_flood_generators_fake_datagrams_have_valid_headers() {
         let datagrams = datagrams(1);
         let headers = datagrams.iter().map(|bytes| Header::parse(bytes).map(|(header, _)| header));
         let headers: Vec<Header> = headers.collect::<Result<_, _>>().expect("headers parse");

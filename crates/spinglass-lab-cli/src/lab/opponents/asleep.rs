@@ -221,7 +221,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn missing_trailing_messages_count_as_unreported_unless_a_gap_notice_covers_them() {
+    fn messages_missing_at_the_end_of_a_benchmark_are_silent_loss_without_a_gap_notice() {
         let sleeper = Tally { next: 90, missing_untold: 2, ..Tally::default() };
         assert_eq!(unreported(&sleeper, 100), 12);
         assert_eq!(unreported(&Tally { gap_at_end: true, ..sleeper }, 100), 2);

@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn sustained_rates_are_compared_with_the_fastest_other_system() {
+    fn the_benchmark_compares_sustained_throughput_with_the_fastest_competitor() {
         let runs = [
             run("ours", Sender::Steady, 300.0, true),
             run("ours", Sender::Eager, 500.0, false),
@@ -168,14 +168,14 @@ mod tests {
     }
 
     #[test]
-    fn a_system_without_a_sustained_rate_is_compared_by_its_delivered_rate() {
+    fn the_benchmark_falls_back_to_delivered_throughput_if_a_system_sustains_no_rate() {
         let runs =
             [run("ours", Sender::Steady, 300.0, true), run("late", Sender::Eager, 100.0, false)];
         assert_eq!(compare(What::Rate, &runs)[0].rate_over_best, Some(3.0));
     }
 
     #[test]
-    fn cpu_and_latency_are_compared_with_the_best_other_system() {
+    fn the_benchmark_compares_cpu_and_latency_with_the_best_competitor() {
         let runs = [
             run("ours", Sender::Steady, 300.0, true),
             run("slow", Sender::Steady, 600.0, true),
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn eager_rates_are_compared_with_default_tls_and_baseline_systems() {
+    fn unthrottled_throughput_is_compared_with_the_best_rival_best_tls_rival_and_baseline() {
         let runs = [
             run("ours", Sender::Eager, 300.0, true),
             run("multicast", Sender::Eager, 1200.0, true),

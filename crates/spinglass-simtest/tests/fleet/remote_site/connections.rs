@@ -95,7 +95,7 @@ fn a_new_replica_gets_its_snapshot_within_twice_the_time_that_the_link_needs() {
 }
 
 #[test]
-fn a_read_beside_a_bulk_stream_takes_three_round_trips_at_most() {
+fn a_store_read_sharing_a_link_with_a_bulk_stream_takes_at_most_three_round_trips() {
     let is_well = |round_trip_ms| {
         let link = link(20_000, round_trip_ms, 0.0);
         let mut times = run((1, &link), (1, VotingRole::Client), async |node, store| {

@@ -49,7 +49,7 @@ fn run(seed: u64, round_trip: Duration) -> (Duration, bool) {
 }
 
 #[test]
-fn the_survivors_elect_a_leader_in_time_to_keep_their_locks() {
+fn after_a_leader_crash_the_survivors_elect_a_new_one_in_time_to_keep_their_locks() {
     let mut is_well = true;
     for (seed, round_trip_ms) in (0..).zip([2, 80, 80, 300, 300, 300, 600, 600, 600, 1080, 1080]) {
         let (took, are_kept) = run(seed, Duration::from_millis(round_trip_ms));
@@ -90,7 +90,7 @@ fn cut_off_holder(seed: u64, round_trip: Duration, role: VotingRole) -> (Duratio
 }
 
 #[test]
-fn a_holder_with_a_longer_lease_loses_its_lock_before_it_is_granted_again() {
+fn an_isolated_holder_loses_its_lock_before_another_gets_it_even_with_a_longer_lease() {
     let (replica, client) = (VotingRole::Auto, VotingRole::Client);
     let cases = [(2, replica, 4), (600, replica, 12), (1080, replica, 20), (600, client, 12)];
     for (seed, (round_trip_ms, role, held_seconds)) in (0..).zip(cases) {

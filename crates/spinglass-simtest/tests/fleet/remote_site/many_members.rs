@@ -107,7 +107,7 @@ fn replicas_behind_a_full_link_do_not_stall_a_local_quorum() {
 /// Random loss on many lightly used paths looks like a shared bottleneck link, until one path
 /// delivers at a higher rate.
 #[test]
-fn a_large_request_is_quick_on_one_of_many_wide_paths_with_random_loss() {
+fn a_1_mb_request_completes_in_12_s_in_a_group_with_20_percent_packet_loss() {
     let link = Link { round_trip: 2 * MS, loss: 0.2, ..Link::default() };
     let run = |seed| {
         simulation_with(seed, 7, &link).block_on(async {

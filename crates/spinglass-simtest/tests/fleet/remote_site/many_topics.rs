@@ -14,7 +14,7 @@ const TOPICS: usize = 1_000;
 /// Each topic gets one message, so the remote site learns of a loss only from announcements. Those
 /// and the repair requests need many times the path's initial send credit.
 #[test]
-fn the_last_messages_of_many_topics_are_repaired_over_a_long_path() {
+fn the_lost_last_messages_of_many_topics_are_recovered_over_a_high_latency_path() {
     let link = Link { round_trip: Duration::from_millis(300), loss: 0.05, ..Link::default() };
     let received = simulation_with(1, 2, &link).block_on(async {
         drop(spawn(SEED, async {

@@ -91,7 +91,7 @@ fn a_broker_behind_a_narrow_link_does_not_delay_session_handover_to_a_near_one()
 }
 
 #[test]
-fn sessions_that_were_not_handed_over_cross_a_narrow_link_after_the_restart() {
+fn mqtt_sessions_left_on_a_stopped_broker_migrate_over_a_slow_link_once_it_restarts() {
     const DEVICES: usize = 40;
     let served = simulation_with(1, 2, &link(200, 256)).block_on(async {
         let remote = spawn(REMOTE, async {
@@ -120,7 +120,7 @@ fn sessions_that_were_not_handed_over_cross_a_narrow_link_after_the_restart() {
 }
 
 #[test]
-fn the_agents_of_a_region_fetch_missed_messages_across_their_link_once() {
+fn missed_mqtt_messages_cross_a_regions_link_only_once_for_all_of_its_agents() {
     const BYTES: usize = 4_000_000;
     let link = Link { further_machines: 2..5, ..link(50, 4_000) };
     let (cut_off, carried) = (Rc::clone(&link.cut_off), Rc::clone(&link.bytes));

@@ -218,7 +218,7 @@ fn closing_a_publisher_fails_if_packets_are_still_queued_at_the_deadline() {
 }
 
 #[test]
-fn a_close_succeeds_although_packets_wait_for_a_dead_subscriber() {
+fn closing_a_publisher_succeeds_although_packets_are_queued_for_a_dead_subscriber() {
     assert_eq!(close_within(5 * S, true), [true, true, false]);
 }
 

@@ -14,7 +14,7 @@ const CUT: Duration = Duration::from_secs(40);
 const HEALED: Duration = Duration::from_secs(80);
 
 #[test]
-fn a_dropped_member_rejoins_before_its_group_counts_as_abandoned() {
+fn a_member_expelled_in_a_partition_rejoins_its_group_instead_of_creating_a_new_one() {
     for seed in spinglass_testbed::seeds(0..4) {
         let (simulation, link) = simulation(seed, 3, Duration::from_millis(20));
         let (members, took) = simulation.block_on(async move {

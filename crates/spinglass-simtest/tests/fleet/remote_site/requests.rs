@@ -35,7 +35,7 @@ fn run<T: 'static>(link: &Link, ask: impl AsyncFnOnce(&Node, Group) -> T + 'stat
 }
 
 #[test]
-fn the_default_timeout_suffices_for_a_first_request_over_a_long_path() {
+fn the_default_timeout_suffices_for_a_first_request_over_a_high_latency_path() {
     let answers = [600, 1_100].map(|round_trip_ms| {
         let link = Link { round_trip: round_trip_ms * MS, ..Link::default() };
         let one = run(&link, async |_, echo| echo.request("hello").await.map(drop));
@@ -56,7 +56,7 @@ fn an_explicit_request_timeout_is_not_extended() {
 }
 
 #[test]
-fn a_large_request_crosses_slow_lossy_and_long_links() {
+fn a_large_request_succeeds_over_slow_lossy_and_high_latency_links() {
     // Microseconds per byte, per cent of loss, the round trip in milliseconds, and seconds allowed.
     let cases = [(64, 0, 2, 260), (2, 0, 20, 8), (0, 20, 2, 12), (0, 0, 200, 8), (0, 2, 300, 30)];
     let are_well = cases.map(|case @ (byte_us, loss, round_trip_ms, limit)| {

@@ -70,7 +70,7 @@ fn packets_that_arrive_after_their_sender_is_forgotten_are_not_delivered_again()
 /// If the joining member's row were counted as misplaced, `spinglass doctor` would wrongly advise
 /// checking clocks and regions.
 #[test]
-fn a_seed_does_not_count_the_row_of_a_joiner_from_another_region_as_misplaced() {
+fn a_member_joining_from_another_region_causes_no_wrong_zone_rejections_at_its_seed() {
     let stats = simulation(1, 2, 80 * MS).0.block_on(async {
         drop(spawn(REMOTE, visit("/remote")));
         let seed = spawn(SEED, async {

@@ -372,7 +372,7 @@ mod tests {
     }
 
     #[test]
-    fn a_route_needs_a_fresh_confirmation_of_the_checked_address() {
+    fn a_lan_route_is_added_only_after_a_reply_with_the_probes_nonce_and_address() {
         let ((mut neighbours, nonce), now) = (checking(), Instant::START);
         let (peer, local) = ((PEER, at("192.0.2.2")), at("10.0.0.2"));
         assert!(!neighbours.on_confirm(peer, (nonce + 1, local), now));

@@ -233,7 +233,7 @@ fn two_members_joining_behind_a_nat_with_an_existing_member_connect_over_the_lan
 }
 
 #[test]
-fn neighbours_use_their_advertised_addresses_while_their_network_is_down() {
+fn members_behind_one_nat_fall_back_to_public_addresses_while_their_lan_is_down() {
     simulate(1, Plan { hairpins: true, ..Plan::default() }, async |site| {
         let _outside = Member::start(0, "/a").await;
         let (first, second) = (Member::start(2, "/b").await, Member::start(3, "/b").await);

@@ -798,7 +798,7 @@ mod tests {
     /// If a member creates an ordered group twice, the first must take precedence over the second,
     /// since it may still be running without that member.
     #[test]
-    fn a_second_group_created_by_the_same_member_ranks_below_its_first() {
+    fn of_two_consensus_groups_created_by_one_member_the_earlier_takes_precedence() {
         let (mut engine, now) = (founder(1, None), Duration::ZERO);
         engine.yield_when_paused();
         let [first, second] = [(); 2].map(|()| {

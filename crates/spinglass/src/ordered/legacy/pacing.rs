@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn snapshot_chunks_leave_queue_capacity_but_are_not_starved() {
+    fn snapshot_chunks_leave_send_queue_space_for_other_traffic_but_are_not_starved() {
         let mut pacing = SnapshotPacing::default();
         let mut next = |ms, waiting, most| pacing.next(Duration::from_millis(ms), (waiting, most));
         assert_eq!(next(100, 0, 64_000), Some(48_000));

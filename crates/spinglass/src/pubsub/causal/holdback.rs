@@ -193,7 +193,7 @@ mod tests {
         /// With arbitrary delays on each link, no member is delivered a message before one that its
         /// sender had already read.
         #[test]
-        fn a_reply_never_comes_before_what_it_replies_to(
+        fn causal_order_never_delivers_a_reply_before_the_original_message(
             steps in prop::collection::vec((0..4_usize, 0..4_usize, any::<bool>()), 1..300),
         ) {
             let mut links: BTreeMap<(usize, usize), VecDeque<(Cause, Known)>> = BTreeMap::new();

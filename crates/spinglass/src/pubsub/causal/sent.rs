@@ -150,7 +150,7 @@ mod tests {
     use crate::{Event, Node, Wanted};
 
     #[tokio::test]
-    async fn a_long_dependency_list_is_split_across_messages() {
+    async fn a_long_causal_dependency_list_is_split_across_messages() {
         let node = Node::builder().start().await.unwrap();
         let group = node.group("chat");
         let mut incoming = group.subscribe_to(Wanted::live().with_own());

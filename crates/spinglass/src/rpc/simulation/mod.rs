@@ -176,7 +176,7 @@ fn a_request_that_may_have_run_does_not_fail_as_busy() {
 }
 
 #[test]
-fn a_queue_group_outlasts_its_last_worker_by_a_minute() {
+fn a_queue_group_expires_one_minute_after_its_last_worker_stops() {
     for (seconds, lost) in [(55, 0), (65, 1)] {
         let mut world = World::new(1, &[0, 1]);
         world.set_serving(1, false);
@@ -261,7 +261,7 @@ fn an_idle_worker_takes_the_jobs_of_a_stuck_one_also_if_it_joins_later() {
 }
 
 #[test]
-fn an_idle_worker_of_another_region_takes_the_jobs_of_a_stuck_one_but_not_of_a_fast_one() {
+fn jobs_move_to_an_idle_remote_worker_from_a_stuck_worker_but_not_from_a_fast_one() {
     for (capacity, request) in [(1, None), (256, None), (1, ONCE), (256, ONCE)] {
         for (job_ms, far_jobs) in [(20, 0), (30_000, 39)] {
             let mut world = sequential(1, &[0, capacity, capacity], 10, 0);

@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn replayed_packets_are_hidden_until_the_stream_passes_the_floor() {
+    fn replayed_packets_before_a_subscribers_start_offset_are_filtered_out() {
         let mut floors = Floors::default();
         floors.raise(stream(1), Sequence(8));
         floors.raise(stream(1), Sequence(3));

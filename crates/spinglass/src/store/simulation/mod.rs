@@ -48,7 +48,7 @@ fn random_fault_histories_keep_the_stores_consistency_and_liveness_guarantees() 
 }
 
 #[test]
-fn random_fleets_tolerate_the_failures_that_they_report() {
+fn random_fleets_survive_as_many_failures_as_their_reported_fault_tolerance() {
     check(seeds(0..50), mixed_fleet::run);
 }
 

@@ -340,7 +340,7 @@ fn after_a_recovery_returning_voters_save_their_lost_writes_and_old_watches_rese
 }
 
 #[test]
-fn a_last_keeper_that_returns_after_a_recovery_does_not_serve_its_old_store() {
+fn the_last_voter_to_stop_does_not_serve_stale_data_after_others_recover_the_store() {
     check(0..20, || async {
         let mut cluster = fleet(3, true).await;
         for machine in 0..3 {
@@ -460,7 +460,7 @@ fn store_members_removed_during_the_same_partition_rejoin_after_it_heals() {
 }
 
 #[test]
-fn an_ordered_topic_continues_if_the_others_leave_while_a_member_is_outside() {
+fn an_expelled_member_recreates_an_ordered_topic_if_all_others_leave_before_it_rejoins() {
     check(0..5, || async {
         let cluster = fleet(3, false).await;
         let mut groups = Vec::new();

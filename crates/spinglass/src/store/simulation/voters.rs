@@ -63,7 +63,7 @@ fn programs_embedding_the_library_get_no_vote_so_losing_their_machine_is_tolerat
 }
 
 #[test]
-fn agents_on_one_machine_share_a_vote_where_there_are_three_machines() {
+fn a_store_spanning_three_machines_has_one_voter_per_machine() {
     check(0..10, || async {
         let mut cluster = Cluster::new(StoreOptions::default(), 0);
         for hardware in [0, 0, 0, 1, 1, 2] {
@@ -83,7 +83,7 @@ fn agents_on_one_machine_share_a_vote_where_there_are_three_machines() {
 }
 
 #[test]
-fn embedding_programs_host_the_store_until_an_agent_joins_and_takes_over_the_votes() {
+fn library_nodes_host_the_store_until_an_agent_joins_and_replaces_them_as_voter() {
     check(0..10, || async {
         let mut cluster = Cluster::new(StoreOptions::default(), 0);
         for _ in 0..3 {
@@ -102,7 +102,7 @@ fn embedding_programs_host_the_store_until_an_agent_joins_and_takes_over_the_vot
 }
 
 #[test]
-fn only_servers_vote_and_they_keep_their_votes_while_restarting() {
+fn only_agents_with_the_server_role_are_voters_and_stay_voters_across_restarts() {
     check(0..10, || async {
         let mut cluster = servers(3).await;
         let workers = grow(&mut cluster, 4, VotingRole::Auto, true);
@@ -121,7 +121,7 @@ fn only_servers_vote_and_they_keep_their_votes_while_restarting() {
 }
 
 #[test]
-fn votes_move_to_servers_and_a_failure_is_tolerated_throughout() {
+fn the_store_stays_fault_tolerant_while_server_role_agents_replace_its_voters() {
     check(0..40, || async {
         let mut cluster = fleet(3, true).await;
         set(&cluster, 0, "key/kept").await;
@@ -140,7 +140,7 @@ fn votes_move_to_servers_and_a_failure_is_tolerated_throughout() {
 }
 
 #[test]
-fn a_server_gets_no_vote_before_it_has_caught_up() {
+fn a_server_does_not_become_a_voter_before_it_has_caught_up() {
     check(0..5, || async {
         let mut cluster = fleet(3, true).await;
         let server = grow(&mut cluster, 1, VotingRole::Server, true)[0];
@@ -170,7 +170,7 @@ fn agents_with_the_client_role_never_create_a_store() {
 }
 
 #[test]
-fn a_keeper_that_restarts_as_a_client_gives_its_vote_up() {
+fn a_voter_that_restarts_with_the_client_role_stops_being_a_voter() {
     check(0..10, || async {
         let mut cluster = fleet(5, true).await;
         set(&cluster, 0, "key/kept").await;
@@ -226,7 +226,7 @@ fn a_store_that_has_shrunk_to_one_copy_raises_an_alarm() {
 }
 
 #[test]
-fn listing_the_survivors_does_not_keep_the_store_from_regaining_its_quorum() {
+fn listing_surviving_replicas_does_not_keep_the_store_from_regaining_its_quorum() {
     check(0..10, || async {
         let mut cluster = fleet(3, true).await;
         set(&cluster, 0, "key/kept").await;
@@ -267,7 +267,7 @@ fn a_voter_that_confirms_no_writes_is_reported_as_failing_and_raises_an_alarm() 
 }
 
 #[test]
-fn keepers_that_stop_by_a_signal_and_never_return_are_replaced() {
+fn voters_that_are_stopped_by_a_signal_and_never_return_are_replaced() {
     check(seeds(0..20), || async {
         let (count, role) = ([3, 4, 5][below(3)], [VotingRole::Auto, VotingRole::Server][below(2)]);
         let mut cluster = Cluster::new(StoreOptions::default(), 0);
@@ -293,7 +293,7 @@ fn keepers_that_stop_by_a_signal_and_never_return_are_replaced() {
 }
 
 #[test]
-fn a_keeper_whose_disk_hangs_does_not_block_an_election() {
+fn a_voter_whose_disk_hangs_does_not_block_an_election() {
     check(0..100, || async {
         let mut cluster = fleet(5, true).await;
         let (leader, others) = leader(&cluster);
@@ -304,7 +304,7 @@ fn a_keeper_whose_disk_hangs_does_not_block_an_election() {
 }
 
 #[test]
-fn keepers_with_slow_disks_elect_a_leader_and_keep_it() {
+fn voters_with_slow_disks_elect_a_stable_leader() {
     check(0..60, || async {
         let mut cluster = fleet([3, 5][below(2)], true).await;
         let (leader, others) = leader(&cluster);
@@ -344,7 +344,7 @@ fn reported_fault_tolerance_is_zero_while_two_followers_cannot_reach_each_other(
 }
 
 #[test]
-fn programs_that_start_first_do_not_displace_the_store_of_the_agents() {
+fn a_store_created_by_library_nodes_during_an_outage_does_not_replace_the_agents_store() {
     check(0..10, || async {
         let mut cluster = if chance(50) { servers(3).await } else { fleet(1, true).await };
         let count = cluster.machines.len();
@@ -369,7 +369,7 @@ fn programs_that_start_first_do_not_displace_the_store_of_the_agents() {
 /// removal in its log. That member cannot lead again, and votes only for a member with both
 /// entries.
 #[test]
-fn the_store_resumes_after_its_leader_left_while_the_other_keeper_was_down() {
+fn the_store_resumes_after_its_leader_left_while_the_other_voter_was_down() {
     check(seeds(0..20), || async {
         let mut cluster = fleet(2, true).await;
         set(&cluster, 0, "key/kept").await;

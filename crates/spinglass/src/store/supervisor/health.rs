@@ -239,14 +239,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn voters_on_unknown_machines_are_assumed_to_be_on_those_with_the_most_members() {
+    fn fault_tolerance_assumes_the_worst_placement_for_voters_whose_machine_is_unknown() {
         assert_eq!(worst_placement(&[1, 2], 3), [0, 0, 1]);
         assert_eq!(worst_placement(&[1, 1, 1, 1], 3), [0, 1, 2]);
         assert_eq!(worst_placement(&[2], 5), [0, 0, 1, 2, 3]);
     }
 
     #[test]
-    fn a_new_leader_counts_a_keeper_only_once_it_has_confirmed_an_entry() {
+    fn a_new_leader_counts_a_voter_as_healthy_only_after_it_acknowledges_an_entry() {
         let (keeper, mut confirmations) = (MemberId([1; 16]), Confirmations::default());
         for (last, reached, is_overdue) in [(5, 4, true), (6, 4, true), (7, 5, false)] {
             let (last, confirmed) = (Index(last), vec![(keeper, Index(reached))]);

@@ -120,7 +120,7 @@ fn random_writes_and_faults_leave_all_agents_with_the_expected_retained_messages
 }
 
 #[test]
-fn each_will_of_a_killed_agent_arrives_once_within_15_s() {
+fn mqtt_wills_of_a_killed_agents_clients_each_arrive_once_within_15_s() {
     for seed in 0..8 {
         let mut world = World::new(seed, 4);
         let topics: Vec<_> = (10..30).map(|it| format!("will/{it}")).collect();
@@ -149,7 +149,7 @@ fn each_will_of_a_killed_agent_arrives_once_within_15_s() {
 }
 
 #[test]
-fn a_device_that_returns_under_another_client_id_stays_online() {
+fn an_old_mqtt_will_does_not_overwrite_the_status_set_under_a_new_client_id() {
     for is_killed in [true, false] {
         let mut world = World::new(1, 2);
         let old = world.device(0, "first", "status");
@@ -165,7 +165,7 @@ fn a_device_that_returns_under_another_client_id_stays_online() {
 }
 
 #[test]
-fn a_takeover_at_another_agent_ends_the_connection_without_its_will() {
+fn mqtt_session_takeover_at_another_agent_closes_the_old_connection_without_its_will() {
     let mut world = World::new(1, 3);
     world.machines[0].skew_ms = 3_600_000;
     world.run(100);
@@ -244,7 +244,7 @@ fn the_number_of_lost_messages_is_reported_even_if_the_sender_publishes_no_more(
 }
 
 #[test]
-fn a_new_agent_waits_for_a_retained_message_whose_writer_died_at_once() {
+fn a_new_agent_waits_to_receive_a_retained_message_whose_origin_agent_just_crashed() {
     let mut world = World::new(1, 3);
     world.machines[2].process = None;
     world.publish(0, retained("kept", "1"));
@@ -262,7 +262,7 @@ fn a_new_agent_waits_for_a_retained_message_whose_writer_died_at_once() {
 }
 
 #[test]
-fn a_late_write_on_an_abandoned_connection_loses_to_the_new_connection() {
+fn a_late_retained_publish_on_an_old_connection_does_not_override_the_new_connection() {
     for seed in 0..20 {
         let mut world = World::new(seed, 3);
         let old = world.device(0, "device", "status");
@@ -278,7 +278,7 @@ fn a_late_write_on_an_abandoned_connection_loses_to_the_new_connection() {
 }
 
 #[test]
-fn a_connection_at_an_agent_with_a_wrong_clock_does_not_block_later_ones() {
+fn an_mqtt_will_from_an_agent_with_a_fast_clock_does_not_override_later_messages() {
     let mut world = World::new(1, 2);
     world.machines[0].skew_ms = DAY_MS;
     world.run(100);
@@ -303,7 +303,7 @@ fn an_isolated_agent_bounds_its_backlog_and_reports_the_rest_as_a_gap() {
 }
 
 #[test]
-fn a_restarted_agent_retains_a_remote_clients_will_only_if_its_agent_stays_down() {
+fn a_restarted_agent_publishes_a_remote_mqtt_will_only_if_the_clients_agent_is_dead() {
     for (is_lost, status) in [(true, "offline"), (false, "online")] {
         let mut world = World::new(1, 2);
         world.device(0, "device", "status");
@@ -318,7 +318,7 @@ fn a_restarted_agent_retains_a_remote_clients_will_only_if_its_agent_stays_down(
 }
 
 #[test]
-fn a_restart_keeps_the_delay_of_a_will_and_drops_it_if_the_client_is_back() {
+fn a_broker_restart_preserves_a_will_delay_and_a_reconnect_cancels_the_will() {
     for (will_delay, back_at) in [(0, Some(1)), (30, Some(1)), (30, Some(0)), (30, None)] {
         let mut world = World::new(1, 2);
         let will = Some(retained("status", "offline"));

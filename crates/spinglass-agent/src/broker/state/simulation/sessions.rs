@@ -214,7 +214,7 @@ fn messages_missed_from_a_dead_agent_are_fetched_from_another_agent() {
 }
 
 #[test]
-fn a_clean_start_also_ends_the_session_copy_at_an_agent_that_is_down() {
+fn mqtt_clean_start_also_discards_the_session_stored_at_an_agent_that_is_down() {
     let mut world = World::new(1, 2);
     world.resume(0, "device");
     world.run(3_000);
@@ -229,7 +229,7 @@ fn a_clean_start_also_ends_the_session_copy_at_an_agent_that_is_down() {
 }
 
 #[test]
-fn an_imported_session_drops_unverifiable_messages_that_its_agent_may_not_publish() {
+fn mqtt_session_import_drops_unverifiable_messages_from_an_unauthorized_agent() {
     let mut world = World::new(1, 2);
     let link = world.resume(0, "device");
     subscribe(&mut world.process(0).state, &link, "t").unwrap();
@@ -275,7 +275,7 @@ fn a_resumed_stale_session_copy_gains_the_subscriptions_and_queue_of_the_newer_c
 }
 
 #[test]
-fn a_handed_over_session_keeps_queued_native_messages_that_cannot_be_replayed() {
+fn mqtt_session_handover_preserves_queued_messages_from_non_mqtt_publishers() {
     let mut world = World::new(1, 2);
     let link = world.resume(0, "device");
     subscribe(&mut world.process(0).state, &link, "t").unwrap();

@@ -52,7 +52,7 @@ fn restart_with_pending_wills(seed: u64) {
 }
 
 #[test]
-fn each_will_reaches_each_persistent_session_once_across_restarts() {
+fn each_mqtt_will_reaches_each_persistent_session_once_across_restarts() {
     let seeds = spinglass_testbed::seeds(0..200);
     let fails =
         |seed: &u64| std::panic::catch_unwind(|| restart_with_pending_wills(*seed)).is_err();
@@ -61,7 +61,7 @@ fn each_will_reaches_each_persistent_session_once_across_restarts() {
 }
 
 #[test]
-fn a_will_that_an_isolated_agent_has_published_does_not_cross_the_healed_partition() {
+fn an_mqtt_will_published_by_an_isolated_agent_stays_local_after_the_partition_heals() {
     let mut world = World::new(1, 3);
     let will = Some(message("status", "offline"));
     world.process(1).state.connect(Connect { will, ..persistent("device") }).unwrap();

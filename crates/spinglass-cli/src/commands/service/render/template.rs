@@ -136,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn a_template_renders_the_instances_of_a_service_and_records_its_calls() {
+    fn a_template_renders_service_instances_and_records_the_lookups_that_it_makes() {
         let source = "{% for it in service('web') %}{{ it.host }} {{ it.port }}\n{% else %}none\n\
                       {% endfor %}{{ services() }}{{ service('web', all=true)|length }}";
         let (text, calls) = evaluate(source, &Results::new());
@@ -149,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn check_reports_syntax_errors_undefined_variables_and_runaway_loops() {
+    fn template_checking_reports_syntax_errors_undefined_variables_and_runaway_loops() {
         let error = |source: &str| format!("{:#}", check(source).unwrap_err());
         assert!(error("a\n{% for %}").contains("in <string>:2"), "{}", error("a\n{% for %}"));
         assert!(error("{{ nothing.at_all }}").contains("undefined"));

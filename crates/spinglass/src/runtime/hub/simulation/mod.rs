@@ -11,19 +11,19 @@ use spinglass_core::{Keep, Prng, Rating};
 use self::model::{Model, Options, Publication, SETTLE_MS, TOPICS};
 
 #[test]
-fn every_message_is_delivered_or_covered_by_a_gap() {
+fn every_message_is_delivered_or_reported_as_lost() {
     verify_seeds(random_history);
 }
 
 #[test]
-fn messages_that_an_outage_hides_from_a_subscriber_are_reported() {
+fn messages_that_a_subscriber_misses_during_an_outage_are_reported_as_lost() {
     verify_seeds(outage_history);
 }
 
 /// Replays regression seeds of the pub/sub simulation in which a topic's first sender has left, and
 /// the first request for the topic's name fails.
 #[test]
-fn a_pattern_matches_a_topic_whose_first_sender_has_left() {
+fn a_wildcard_subscription_matches_a_topic_whose_first_publisher_has_left() {
     for seed in [1405, 8713] {
         random_history(seed).verify().unwrap();
     }
@@ -173,7 +173,7 @@ fn concurrent_readers_get_all_retained_messages_even_beyond_the_packet_limit() {
 }
 
 #[test]
-fn a_later_reader_does_not_get_a_value_that_was_replaced_meanwhile() {
+fn a_late_subscriber_does_not_get_a_retained_value_that_has_been_replaced() {
     let mut model = Model::new(1, 2, 0);
     for reader in 0..3 {
         model.publish(Some(0), retained(Keep::Last(1), 1));
