@@ -72,10 +72,13 @@ pub use members::discovery::SEEDS_MAX;
 pub use members::{detector, path};
 pub use multicast::draft::{BadHeader, Draft, HEADERS_BYTES_MAX, TooLarge};
 pub use multicast::{MessageBatch, plan};
+/// The former name of [`REPLY_PORT_TTL`].
+#[doc(hidden)]
+pub use node::REPLY_PORT_TTL as REPLY_PORT_LIFE;
 pub use node::driver::{Driver, Host};
 pub use node::record;
 pub use node::{
-    DIRECTIVES_TOPIC, Direct, Identity, NAME_BYTES_MAX, Node, ORDERS_TOPIC, REPLY_PORT_LIFE, Signal,
+    DIRECTIVES_TOPIC, Direct, Identity, NAME_BYTES_MAX, Node, ORDERS_TOPIC, REPLY_PORT_TTL, Signal,
 };
 pub use rng::Prng;
 /// The former name of [`directives`].

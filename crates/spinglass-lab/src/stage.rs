@@ -289,8 +289,14 @@ impl<P: Protocol> Stage<P> {
 
     /// Messages that a member has received.
     #[must_use]
-    pub fn heard(&self, member: usize) -> Counts {
+    pub fn received(&self, member: usize) -> Counts {
         self.hosts[member].heard
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `received`")]
+    pub fn heard(&self, member: usize) -> Counts {
+        self.received(member)
     }
 
     /// Number of datagrams dropped because a socket was full.
@@ -536,7 +542,7 @@ mod tests {
         stage.run(Duration::from_millis(1), &mut heard);
         let at: Vec<u64> = heard.0.iter().filter(|it| it.1 == 2).map(|it| it.0).collect();
         assert_eq!(at, [150_000, 250_000]);
-        assert_eq!((stage.sent(0).data, stage.heard(2).data), (1, 2));
+        assert_eq!((stage.sent(0).data, stage.received(2).data), (1, 2));
     }
 
     #[test]

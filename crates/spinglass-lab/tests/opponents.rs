@@ -134,7 +134,7 @@ fn srm_repairs_everything_by_multicast() {
             stage.run(MS(60_000), &mut heard);
             assert!((1..30).all(|member| stage.member(member).delivered() == 1_000), "{timers:?}");
             assert!(heard.0.values().all(|it| it.iter().copied().eq(0..1_000)));
-            assert!(stage.heard(7).requests > 0 && stage.heard(7).repairs > 0);
+            assert!(stage.received(7).requests > 0 && stage.received(7).repairs > 0);
         }
     }
 }
@@ -144,7 +144,7 @@ fn srm_sends_no_requests_or_repairs_without_packet_loss() {
     let (mut stage, tree) = srm(30, Timers::Plain, 0, 1);
     send(&mut stage, 500, &mut Nobody);
     stage.run(tree.delay(0, 1), &mut Nobody);
-    let counts = stage.heard(9);
+    let counts = stage.received(9);
     assert_eq!((counts.data, counts.requests, counts.repairs), (500, 0, 0));
     // One session message a second from each other member.
     assert!((100..200).contains(&counts.control), "{}", counts.control);

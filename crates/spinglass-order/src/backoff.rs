@@ -96,7 +96,7 @@ mod tests {
 
     use super::*;
     use crate::entry::{Entry, Kind, Slice};
-    use crate::ids::{Seat, Term};
+    use crate::ids::{MemberIndex, Term};
 
     const MS: Duration = Duration::from_millis(1);
 
@@ -119,7 +119,7 @@ mod tests {
     #[test]
     fn heartbeats_resend_log_entries_only_once_every_two_round_trips() {
         let (mut backoff, epoch) = (on_path(200), Term(1));
-        let entries = vec![Entry { epoch, kind: Kind::Run { seat: Seat(0), until: 1 } }];
+        let entries = vec![Entry { epoch, kind: Kind::Run { seat: MemberIndex(0), until: 1 } }];
         let slice = Slice { before: Reach { epoch, index: Index(7) }, entries };
         let has_entries = |beat: &u32| {
             backoff.update(None, MS * 100 * *beat);

@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use crate::ids::{Generation, Incarnation, Life, Reach, Seat, Signature, Term};
+use crate::ids::{Generation, Incarnation, MemberIncarnation, MemberIndex, Reach, Signature, Term};
 use crate::message::{Intent, Join};
 
 /// An entry of the replicated log. It may refer to multicast packets, but never contains their
@@ -27,7 +27,7 @@ pub enum Kind {
     /// excluding `until`.
     Run {
         /// The member index of the sender whose packets are ordered.
-        seat: Seat,
+        seat: MemberIndex,
         /// The exclusive end of the range of packet sequence numbers to deliver.
         until: u64,
     },
@@ -35,7 +35,7 @@ pub enum Kind {
     /// part in them, because the leader could not get them.
     Skip {
         /// The member index of the sender whose packets are skipped.
-        seat: Seat,
+        seat: MemberIndex,
         /// The exclusive end of the range of packet sequence numbers to skip.
         until: u64,
     },
@@ -43,7 +43,7 @@ pub enum Kind {
     /// incarnation.
     Resumed {
         /// The index of the member that restarted.
-        seat: Seat,
+        seat: MemberIndex,
         /// The member's new incarnation, which identifies its packet stream from now on.
         stream: Incarnation,
         /// The first packet of the new incarnation to be ordered.
@@ -64,9 +64,9 @@ pub struct ElectionCertificate {
     /// Whether the candidate continues a generation or recovers the group in a new one.
     pub intent: Intent,
     /// The candidate that was elected leader (sequencer). Its vote for itself is implied.
-    pub claimer: Life,
+    pub claimer: MemberIncarnation,
     /// The other members that voted for the candidate, and their signatures.
-    pub grants: Vec<(Life, Signature)>,
+    pub grants: Vec<(MemberIncarnation, Signature)>,
 }
 
 /// The difference between a view and the one before it.
@@ -78,19 +78,19 @@ pub struct Change {
     /// New members. They take the next free member indices, in this order.
     pub joined: Vec<Joined>,
     /// The indices of the members that this change removes, because they are gone or were excluded.
-    pub left: Vec<Seat>,
+    pub left: Vec<MemberIndex>,
     /// The member indices of all voting replicas (keepers) from this entry on.
-    pub keepers: Vec<Seat>,
+    pub keepers: Vec<MemberIndex>,
     /// The member that sends the application's snapshot to the new members. `None` in the first
     /// view.
-    pub provider: Option<Seat>,
+    pub provider: Option<MemberIndex>,
 }
 
 /// A new member of a view.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Joined {
     /// The id and incarnation of the joining member.
-    pub life: Life,
+    pub life: MemberIncarnation,
     /// The member's failure domain: members with equal numbers may fail together.
     pub place: u32,
     /// The sequence number of the member's first packet to be included in the total order.
@@ -106,7 +106,7 @@ pub struct Joined {
 impl Joined {
     /// Builds the record of a new member from its identity and its join request.
     #[must_use]
-    pub const fn new(life: Life, join: Join) -> Self {
+    pub const fn new(life: MemberIncarnation, join: Join) -> Self {
         let Join { place, next, is_lent, attempt, stream, .. } = join;
         Self { life, place, next, is_lent, attempt, stream }
     }

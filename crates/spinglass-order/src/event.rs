@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use crate::ids::{Generation, Index, Life, MemberId, Packets, Signature};
+use crate::ids::{Generation, Index, MemberId, MemberIncarnation, Packets, Signature};
 use crate::message::{Join, Message, StateName};
 use crate::outbox::Timer;
 use crate::roster::{Member, Roster};
@@ -16,7 +16,7 @@ pub enum Input {
     /// it, and that rules allow the sender to take part.
     Message {
         /// The id and incarnation of the member that sent the message.
-        from: Life,
+        from: MemberIncarnation,
         /// The decoded protocol message, already authenticated by the caller.
         message: Message,
         /// The sender's signature, for messages that are signed individually, such as votes.
@@ -32,7 +32,7 @@ pub enum Input {
     /// have the messages that end in them. May be reported repeatedly.
     Arrived {
         /// The member that published the packets, which may be this one.
-        sender: Life,
+        sender: MemberIncarnation,
         /// The exclusive end of the packet sequence numbers that have arrived.
         until: u64,
     },
@@ -40,14 +40,14 @@ pub enum Input {
     /// the sender's stream.
     Lost {
         /// The member that published the lost packets.
-        sender: Life,
+        sender: MemberIncarnation,
         /// The range of lost packets in the sender's stream.
         packets: Packets,
     },
     /// Packets that the multicast layer had lost have been fetched from another member.
     Fetched {
         /// The member that originally published the fetched packets.
-        sender: Life,
+        sender: MemberIncarnation,
         /// The range of fetched packets in the sender's stream.
         packets: Packets,
     },
@@ -55,7 +55,7 @@ pub enum Input {
     /// reachable member has them.
     Unfetched {
         /// The member that originally published the unavailable packets.
-        sender: Life,
+        sender: MemberIncarnation,
         /// The range of packets that could not be fetched.
         packets: Packets,
     },
@@ -64,7 +64,7 @@ pub enum Input {
     Overrun,
     /// The failure detector has declared the member whose packet stream has this incarnation
     /// permanently failed.
-    Down(Life),
+    Down(MemberIncarnation),
     /// Whether the access rules forbid a member, possibly this one, to be a voting replica.
     /// Reported before that member's first message, and whenever the rules change.
     Barred(MemberId, bool),
@@ -124,7 +124,7 @@ pub enum Input {
     Recover,
     /// Accept log entries and snapshots from this unverified member, in answer to
     /// [`Notice::Estranged`].
-    Trust(Life),
+    Trust(MemberIncarnation),
     /// Abandon this group, because a rival group on the same topic replaces it.
     Dissolve,
 }
@@ -139,7 +139,7 @@ pub enum Delivery {
         /// The index of the log entry that orders these packets.
         at: Index,
         /// The member that published the messages.
-        sender: Life,
+        sender: MemberIncarnation,
         /// The range of packets to deliver from the sender's stream.
         packets: Packets,
     },
@@ -149,7 +149,7 @@ pub enum Delivery {
         /// The index of the log entry that skips these packets.
         at: Index,
         /// The member that published the skipped packets.
-        sender: Life,
+        sender: MemberIncarnation,
         /// The range of skipped packets in the sender's stream.
         packets: Packets,
     },
@@ -177,7 +177,7 @@ pub struct View {
     /// The view's members, oldest first. Excludes witnesses, which only store the log.
     pub members: Vec<Member>,
     /// The view's voting replicas (keepers), including witnesses.
-    pub keepers: Vec<Life>,
+    pub keepers: Vec<MemberIncarnation>,
 }
 
 impl View {
@@ -204,12 +204,12 @@ pub enum Notice {
     Resumed,
     /// This member has begun to follow the log. For each listed sender, the runtime must report
     /// which packets it has, starting at the given sequence number.
-    Following(Vec<(Life, u64)>),
+    Following(Vec<(MemberIncarnation, u64)>),
     /// The next log entry needs packets that the multicast layer lost or that are overdue. They can
     /// be requested from any voting replica (keeper).
     PacketsWanted {
         /// The member that published the missing packets.
-        sender: Life,
+        sender: MemberIncarnation,
         /// The range of packets to fetch from the sender's stream.
         packets: Packets,
     },
@@ -221,7 +221,7 @@ pub enum Notice {
         /// The hash and size that identify the snapshot to fetch.
         state: StateName,
         /// The member that took the snapshot.
-        provider: Life,
+        provider: MemberIncarnation,
     },
     /// This member has left the group, or was removed for being silent. If the last delivery was a
     /// view without it, its undelivered messages never will be delivered; otherwise they may or may
@@ -239,13 +239,13 @@ pub enum Notice {
         /// The generation of the rival group.
         generation: Generation,
         /// The sequencer of the rival group.
-        from: Life,
+        from: MemberIncarnation,
     },
     /// This member was away so long that no voter it knows answers, so it cannot verify a leader or
     /// candidate. The caller decides whether to [trust](Input::Trust) that peer.
     Estranged {
         /// The sequencer or candidate that could not be verified.
-        from: Life,
+        from: MemberIncarnation,
     },
     /// No group has answered this member's join requests for a while. If all members restarted
     /// without a log, the group is lost: an administrator deletes each founder's stored state so
@@ -255,7 +255,7 @@ pub enum Notice {
     /// history among them.
     Survivors {
         /// The surviving members, including this one.
-        lives: Vec<Life>,
+        lives: Vec<MemberIncarnation>,
         /// The number of members in the last view that was delivered.
         members: usize,
         /// Whether the survivors certainly have everything that any member ever delivered.

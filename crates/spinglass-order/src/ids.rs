@@ -16,7 +16,7 @@ pub struct Incarnation(pub u64);
 /// Groups consist of incarnations, not of members: a restarted process remembers no vote, so it
 /// must not pass for the keeper that it was.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Life {
+pub struct MemberIncarnation {
     /// The member's id, which stays the same across restarts.
     pub member: MemberId,
     /// The member's incarnation number.
@@ -34,7 +34,7 @@ pub struct Index(pub u64);
 /// A member's index in the group. Each join takes a new one, so the member with the lowest index is
 /// the oldest.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct Seat(pub u32);
+pub struct MemberIndex(pub u32);
 
 /// An entry's term and index.
 ///
@@ -66,7 +66,7 @@ pub struct Generation {
     pub number: u16,
     /// The leader that created or recovered the group. If it may have created groups before, its id
     /// is offset here so that each group has a distinct identity.
-    pub founder: Life,
+    pub founder: MemberIncarnation,
 }
 
 /// A member's public key and its Ed25519 signature, made and verified by the host. The key is there
@@ -142,7 +142,7 @@ impl fmt::Debug for MemberId {
     }
 }
 
-impl fmt::Debug for Life {
+impl fmt::Debug for MemberIncarnation {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{:?}@{}", self.member, self.incarnation.0)
     }
@@ -162,7 +162,7 @@ mod tests {
     fn exactly_one_of_two_competing_consensus_group_generations_takes_precedence() {
         let generation = |number, incarnation| {
             let member = MemberId([number as u8; 16]);
-            let founder = Life { member, incarnation: Incarnation(incarnation) };
+            let founder = MemberIncarnation { member, incarnation: Incarnation(incarnation) };
             Generation { number, founder }
         };
         let (early, late, recovered) = (generation(1, 5), generation(1, 6), generation(2, 9));

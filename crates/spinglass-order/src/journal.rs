@@ -21,7 +21,7 @@ use alloc::vec::Vec;
 
 use crate::codec::records::{self, HardState, Note};
 use crate::entry::{Entry, Slice};
-use crate::ids::{Index, Life};
+use crate::ids::{Index, MemberIncarnation};
 use crate::outbox::Outbox;
 use crate::roster::Roster;
 
@@ -87,7 +87,7 @@ pub struct Saved {
 /// at the log's start.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SavedLog {
-    pub(crate) life: Life,
+    pub(crate) life: MemberIncarnation,
     pub(crate) attempt: u32,
     pub(crate) start: Roster,
     pub(crate) entries: Vec<Entry>,
@@ -103,8 +103,14 @@ impl Saved {
 
     /// The id and incarnation under which the member resumes, or `None` if no log was saved.
     #[must_use]
-    pub fn life(&self) -> Option<Life> {
+    pub fn incarnation(&self) -> Option<MemberIncarnation> {
         self.log.as_ref().map(|log| log.life)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `incarnation`")]
+    pub fn life(&self) -> Option<MemberIncarnation> {
+        self.incarnation()
     }
 
     fn take(&mut self, note: Note) -> Result<(), Damaged> {
@@ -248,7 +254,7 @@ impl Journal {
     /// membership.
     pub(crate) fn start(
         &mut self,
-        (life, attempt): (Life, u32),
+        (life, attempt): (MemberIncarnation, u32),
         promise: HardState,
         roster: Roster,
         out: &mut Outbox,
@@ -330,10 +336,11 @@ mod tests {
 
     use super::*;
     use crate::entry::Kind;
-    use crate::ids::{Reach, Seat, Term};
+    use crate::ids::{MemberIndex, Reach, Term};
 
     fn slice(before: u64, count: u64) -> Slice {
-        let entry = |until| Entry { epoch: Term(1), kind: Kind::Run { seat: Seat(0), until } };
+        let entry =
+            |until| Entry { epoch: Term(1), kind: Kind::Run { seat: MemberIndex(0), until } };
         let entries = (0..count).map(entry).collect();
         Slice { before: Reach { epoch: Term(1), index: Index(before) }, entries }
     }
@@ -341,7 +348,7 @@ mod tests {
     /// A journal with a start and some entries, and the bytes of its records.
     fn written() -> (Journal, Vec<Vec<u8>>) {
         let (mut journal, mut out) = (Journal::new(Keep::Log), Outbox::default());
-        let life = (Life::default(), 0);
+        let life = (MemberIncarnation::default(), 0);
         journal.start(life, HardState::default(), Roster::default(), &mut out);
         journal.entries(slice(0, 5), &mut out);
         journal.ready(Index(5), &mut out);

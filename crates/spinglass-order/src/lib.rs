@@ -27,7 +27,7 @@
 //! | log replication | `Body::Append`, `Body::Held` | `replication.rs` |
 //! | commit index | the field `settled` | `sequencing.rs` |
 //! | voter, configuration | keeper, view | `views.rs`, and [`placement`] |
-//! | server ID | [`Life`], and its index in the group, the [`Seat`] | `joining.rs` |
+//! | server ID | [`MemberIncarnation`], and its index in the group, the [`MemberIndex`] | `joining.rs` |
 //! | read index | [`ReadRound`] | `read_index.rs` |
 //! | learner | `Input::Follow` | `learner.rs` |
 //! | snapshot | the application's state | `transfer.rs` |
@@ -63,9 +63,12 @@ mod timeouts;
 
 pub use event::{Delivery, Input, Notice, Reject, View};
 pub use ids::{
-    Generation, Incarnation, Index, Life, MemberId, Packets, Reach, SIGNATURE_BYTES, Seat,
-    Signature, Term,
+    Generation, Incarnation, Index, MemberId, MemberIncarnation, MemberIndex, Packets, Reach,
+    SIGNATURE_BYTES, Signature, Term,
 };
+/// The former names of these types.
+#[doc(hidden)]
+pub use ids::{MemberIncarnation as Life, MemberIndex as Seat};
 pub use journal::{Damaged, Keep, Record, Saved, read};
 pub use member::Member;
 pub use outbox::{Outbox, Set, Timer};

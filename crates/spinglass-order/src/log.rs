@@ -161,10 +161,10 @@ mod tests {
 
     use super::*;
     use crate::entry::Kind;
-    use crate::ids::{Seat, Term};
+    use crate::ids::{MemberIndex, Term};
 
     fn entry(term: u64) -> Entry {
-        Entry { epoch: Term(term), kind: Kind::Run { seat: Seat(0), until: 1 } }
+        Entry { epoch: Term(term), kind: Kind::Run { seat: MemberIndex(0), until: 1 } }
     }
 
     fn slice(term: u64, index: u64, entries: &[u64]) -> Slice {

@@ -5,7 +5,7 @@ use core::time::Duration;
 
 use crate::backoff::Backoff;
 use crate::event::{Delivery, Input, Notice, Reject};
-use crate::ids::{Index, Life, MemberId};
+use crate::ids::{Index, MemberId, MemberIncarnation};
 use crate::journal::{Record, Saved};
 use crate::message::{Body, Message, To};
 use crate::outbox::{Outbox, Set, Timer};
@@ -30,11 +30,11 @@ const JOIN_DELAY_MAX: u32 = 16;
 ///
 /// ```
 /// use core::time::Duration;
-/// use spinglass_order::{Delivery, Incarnation, Input, Life, Member, MemberId, Settings};
+/// use spinglass_order::{Delivery, Incarnation, Input, MemberIncarnation, Member, MemberId, Settings};
 /// use spinglass_order::message::Join;
 ///
 /// // A group of one: its only founder orders its own packets.
-/// let own = Life { member: MemberId([1; 16]), incarnation: Incarnation(1) };
+/// let own = MemberIncarnation { member: MemberId([1; 16]), incarnation: Incarnation(1) };
 /// let mut member = Member::new(own, Settings::lan(), 7);
 /// let mut now = Duration::ZERO;
 /// member.handle(now, Input::Join(Join { founders: 1, ..Join::default() })).unwrap();
@@ -62,10 +62,10 @@ pub struct Member {
     backoff: Backoff,
     /// The last rejected snapshot offer, with its provider and log index. It is retried if the
     /// matching `Welcome` arrives later.
-    last_offer: Option<((Life, Index), Input)>,
+    last_offer: Option<((MemberIncarnation, Index), Input)>,
 }
 
-fn offer_of(input: &Input) -> Option<((Life, Index), Input)> {
+fn offer_of(input: &Input) -> Option<((MemberIncarnation, Index), Input)> {
     let Input::Message { from, message, .. } = input else { return None };
     let Body::Offer { at, .. } = message.body else { return None };
     Some(((*from, at), input.clone()))
@@ -74,7 +74,7 @@ fn offer_of(input: &Input) -> Option<((Life, Index), Input)> {
 impl Member {
     /// Creates a member that is in no group yet. `seed` seeds the random jitter of its timers.
     #[must_use]
-    pub fn new(own: Life, settings: Settings, seed: u64) -> Self {
+    pub fn new(own: MemberIncarnation, settings: Settings, seed: u64) -> Self {
         Self::restore(own, settings, seed, Saved::default())
     }
 
@@ -82,7 +82,7 @@ impl Member {
     /// [inside](Protocol::is_inside) its group, pass it [`Input::Resume`] next, otherwise
     /// [`Input::Join`].
     #[must_use]
-    pub fn restore(own: Life, settings: Settings, seed: u64, saved: Saved) -> Self {
+    pub fn restore(own: MemberIncarnation, settings: Settings, seed: u64, saved: Saved) -> Self {
         Self {
             silence: settings.silence,
             joins_received: 0,

@@ -26,7 +26,7 @@ use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use crate::entry::Slice;
-use crate::ids::{Generation, Incarnation, Index, Life, Reach, Term};
+use crate::ids::{Generation, Incarnation, Index, MemberIncarnation, Reach, Term};
 use crate::roster::Roster;
 
 /// A control message between the members of an ordered group, tagged with the group's generation.
@@ -45,7 +45,7 @@ pub enum To {
     /// Every member of the topic.
     All,
     /// Only the given incarnation of one member.
-    One(Life),
+    One(MemberIncarnation),
 }
 
 /// The kinds of control message that the members of an ordered group exchange.
@@ -196,7 +196,7 @@ pub struct Vote {
     /// The number of the candidate's membership view, copied from its request.
     pub view: u64,
     /// The candidate that receives this vote.
-    pub claimer: Life,
+    pub claimer: MemberIncarnation,
     /// Whether this answers a pre-vote, a binding election or a forced recovery.
     pub intent: Intent,
 }

@@ -4,7 +4,7 @@ use alloc::collections::VecDeque;
 use core::time::Duration;
 
 use crate::event::Notice;
-use crate::ids::{Generation, Life};
+use crate::ids::{Generation, MemberIncarnation};
 use crate::journal::Record;
 use crate::message::{Body, Message, To};
 
@@ -87,7 +87,7 @@ pub struct Outbox {
 }
 
 impl Outbox {
-    pub(crate) fn send(&mut self, to: Life, generation: Generation, body: Body) {
+    pub(crate) fn send(&mut self, to: MemberIncarnation, generation: Generation, body: Body) {
         self.messages.push_back((To::One(to), Message { generation, body }));
     }
 

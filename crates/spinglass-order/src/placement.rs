@@ -11,7 +11,7 @@
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
 
-use crate::ids::Seat;
+use crate::ids::MemberIndex;
 use crate::quorum::majority;
 use crate::settings::Settings;
 
@@ -72,7 +72,7 @@ pub fn tolerated_failures(keepers: impl Iterator<Item = (u64, bool)>) -> usize {
 /// ranked.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Eligible {
-    pub(crate) seat: Seat,
+    pub(crate) seat: MemberIndex,
     pub(crate) place: u32,
     pub(crate) is_keeper: bool,
     pub(crate) is_own: bool,
@@ -210,7 +210,7 @@ mod tests {
     use super::*;
 
     const ABLE: Eligible = Eligible {
-        seat: Seat(0),
+        seat: MemberIndex(0),
         place: 0,
         is_keeper: true,
         is_own: false,
@@ -228,7 +228,8 @@ mod tests {
 
     /// Returns the indices of the voting replicas chosen among `members`.
     fn chosen(members: &[Eligible], wanted: usize) -> Vec<u32> {
-        let seated = members.iter().zip(0..).map(|(it, seat)| Eligible { seat: Seat(seat), ..*it });
+        let seated =
+            members.iter().zip(0..).map(|(it, seat)| Eligible { seat: MemberIndex(seat), ..*it });
         choose(seated.collect(), wanted).iter().map(|keeper| keeper.seat.0).collect()
     }
 
@@ -292,7 +293,8 @@ mod tests {
     /// Returns the sorted indices of the `members` that the placement rules want as voting
     /// replicas.
     fn placed(members: &[Eligible]) -> Vec<u32> {
-        let seated = members.iter().zip(0..).map(|(it, seat)| Eligible { seat: Seat(seat), ..*it });
+        let seated =
+            members.iter().zip(0..).map(|(it, seat)| Eligible { seat: MemberIndex(seat), ..*it });
         let size = members.iter().filter(|it| it.is_keeper).count();
         let target = target(&seated.collect::<Vec<_>>(), size, &Settings::lan());
         let mut seats: Vec<u32> = target.keepers.iter().map(|keeper| keeper.seat.0).collect();

@@ -7,7 +7,9 @@
 use alloc::vec::Vec;
 
 use crate::entry::{Change, Entry, Joined, Kind};
-use crate::ids::{Generation, Incarnation, Index, Life, Packets, Reach, Seat, Term};
+use crate::ids::{
+    Generation, Incarnation, Index, MemberIncarnation, MemberIndex, Packets, Reach, Term,
+};
 
 /// Maximum number of members. Joins beyond it wait.
 pub const MEMBERS_MAX: usize = 256;
@@ -31,17 +33,17 @@ pub struct Roster {
     /// The index of the log entry that started the current view.
     pub since: Index,
     /// The latest term that has an entry in the log, and that term's leader (sequencer).
-    pub opened: (Term, Life),
+    pub opened: (Term, MemberIncarnation),
     /// The next free member index.
-    pub next_seat: Seat,
+    pub next_seat: MemberIndex,
     /// The members, sorted by member index.
     pub members: Vec<Member>,
     /// The members that have left, oldest first, each with its join attempt number, so that a
     /// delayed request cannot readmit them.
-    pub former: Vec<(Life, u32)>,
+    pub former: Vec<(MemberIncarnation, u32)>,
     /// The voters of the previous view. The leader that appended the view change commits it only
     /// once a majority of them holds it, too.
-    pub outgoing: Vec<Life>,
+    pub outgoing: Vec<MemberIncarnation>,
 }
 
 /// One member of an ordered group's view: its identity, its role, and how far its packets are
@@ -49,9 +51,9 @@ pub struct Roster {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Member {
     /// The member's index in the group.
-    pub seat: Seat,
+    pub seat: MemberIndex,
     /// The member's id, and the incarnation in which it joined.
-    pub life: Life,
+    pub life: MemberIncarnation,
     /// The member's failure domain: members with equal numbers may fail together.
     pub place: u32,
     /// Whether the member is a voting replica (keeper).
@@ -71,8 +73,8 @@ impl Member {
     /// The identity under which this member's packets are sent: its id with the incarnation of its
     /// stream, which advances when it resumes after a restart.
     #[must_use]
-    pub const fn sender(&self) -> Life {
-        Life { member: self.life.member, incarnation: self.stream }
+    pub const fn sender(&self) -> MemberIncarnation {
+        MemberIncarnation { member: self.life.member, incarnation: self.stream }
     }
 }
 
@@ -106,7 +108,7 @@ impl Roster {
         if change.founds {
             let number = self.generation.number.saturating_add(1);
             // A sole founder may have named its group already.
-            let is_named = number == 1 && self.generation.founder != Life::default();
+            let is_named = number == 1 && self.generation.founder != MemberIncarnation::default();
             let founder = if is_named { self.generation.founder } else { self.opened.1 };
             self.generation = Generation { number, founder };
             self.outgoing.clear();
@@ -123,7 +125,7 @@ impl Roster {
                     Member { seat, life, place, is_keeper, next, is_lent, attempt, stream };
                 self.members.push(member);
             }
-            self.next_seat = Seat(self.next_seat.0.saturating_add(1));
+            self.next_seat = MemberIndex(self.next_seat.0.saturating_add(1));
         }
         for member in &mut self.members {
             member.is_keeper = change.keepers.contains(&member.seat);
@@ -132,29 +134,35 @@ impl Roster {
 
     /// Looks up the member with this id and incarnation.
     #[must_use]
-    pub fn member(&self, life: Life) -> Option<&Member> {
+    pub fn member(&self, life: MemberIncarnation) -> Option<&Member> {
         self.members.iter().find(|member| member.life == life)
     }
 
     /// Looks up the member whose current packet stream has the id and incarnation of `sender`.
-    pub(crate) fn with_sender(&self, sender: Life) -> Option<&Member> {
+    pub(crate) fn with_sender(&self, sender: MemberIncarnation) -> Option<&Member> {
         self.members.iter().find(|member| member.sender() == sender)
     }
 
     /// Whether the member has left the group after joining with this attempt number or a later one.
-    pub(crate) fn is_former(&self, life: Life, attempt: u32) -> bool {
+    pub(crate) fn is_former(&self, life: MemberIncarnation, attempt: u32) -> bool {
         self.former.iter().any(|(left, by)| *left == life && *by >= attempt)
     }
 
     /// The member with the given member index.
     #[must_use]
-    pub fn seated(&self, seat: Seat) -> Option<&Member> {
+    pub fn member_at(&self, seat: MemberIndex) -> Option<&Member> {
         self.members.get(self.position_of(seat)?)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `member_at`")]
+    pub fn seated(&self, seat: MemberIndex) -> Option<&Member> {
+        self.member_at(seat)
     }
 
     /// The position in `members` of the member with index `seat`. Binary search works because each
     /// new member gets a higher index.
-    fn position_of(&self, seat: Seat) -> Option<usize> {
+    fn position_of(&self, seat: MemberIndex) -> Option<usize> {
         self.members.binary_search_by_key(&seat, |member| member.seat).ok()
     }
 
@@ -165,17 +173,17 @@ impl Roster {
 
     /// Whether `life` is a voting replica (keeper) in this view.
     #[must_use]
-    pub fn is_keeper(&self, life: Life) -> bool {
+    pub fn is_keeper(&self, life: MemberIncarnation) -> bool {
         self.member(life).is_some_and(|member| member.is_keeper)
     }
 
     /// The sender and the range of packets that `entry` orders or skips, assuming that it is the
     /// next entry to be applied.
-    pub(crate) fn packets(&self, entry: &Entry) -> Option<(Life, Packets)> {
+    pub(crate) fn packets(&self, entry: &Entry) -> Option<(MemberIncarnation, Packets)> {
         let (Kind::Run { seat, until } | Kind::Skip { seat, until }) = &entry.kind else {
             return None;
         };
-        let member = self.seated(*seat)?;
+        let member = self.member_at(*seat)?;
         let packets = Packets { from: member.next, until: *until };
         (!packets.is_empty()).then_some((member.sender(), packets))
     }

@@ -3,7 +3,7 @@
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
-use crate::ids::{Life, Packets};
+use crate::ids::{MemberIncarnation, Packets};
 use crate::roster::MEMBERS_MAX;
 
 /// Maximum number of tracked packet streams: one per member, and as many for senders whose join has
@@ -16,7 +16,7 @@ pub const GAPS_MAX: usize = 16;
 /// Tracks which multicast packets have arrived from each sender.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub(crate) struct Streams {
-    streams: BTreeMap<Life, Stream>,
+    streams: BTreeMap<MemberIncarnation, Stream>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
@@ -79,22 +79,22 @@ pub(crate) enum Missing {
 
 impl Streams {
     /// Whether `sender`'s stream is already tracked, or there is room to track it.
-    pub(crate) fn has_capacity(&self, sender: Life) -> bool {
+    pub(crate) fn has_capacity(&self, sender: MemberIncarnation) -> bool {
         self.streams.len() < STREAMS_MAX || self.streams.contains_key(&sender)
     }
 
-    fn stream(&mut self, sender: Life) -> Option<&mut Stream> {
+    fn stream(&mut self, sender: MemberIncarnation) -> Option<&mut Stream> {
         self.has_capacity(sender).then(|| self.streams.entry(sender).or_default())
     }
 
-    pub(crate) fn arrived(&mut self, sender: Life, until: u64) {
+    pub(crate) fn arrived(&mut self, sender: MemberIncarnation, until: u64) {
         if let Some(stream) = self.stream(sender) {
             stream.advance(until);
         }
     }
 
     /// Records a range of `sender`'s packets as lost. Ranges must be reported in ascending order.
-    pub(crate) fn lost(&mut self, sender: Life, packets: Packets) {
+    pub(crate) fn lost(&mut self, sender: MemberIncarnation, packets: Packets) {
         let Some(stream) = self.stream(sender) else { return };
         let packets = Packets { from: packets.from.max(stream.until), until: packets.until };
         if packets.is_empty() {
@@ -110,7 +110,7 @@ impl Streams {
 
     /// Records that packets reported by [`missing`](Self::missing) have been fetched from another
     /// member.
-    pub(crate) fn fetched(&mut self, sender: Life, packets: Packets) {
+    pub(crate) fn fetched(&mut self, sender: MemberIncarnation, packets: Packets) {
         let Some(stream) = self.stream(sender) else { return };
         stream.fill(packets);
         if packets.until > stream.until && stream.ahead.len() < GAPS_MAX {
@@ -120,7 +120,7 @@ impl Streams {
     }
 
     /// The first missing range within `sender`'s `packets`, or `None` if all have arrived.
-    pub(crate) fn missing(&self, sender: Life, packets: Packets) -> Option<Missing> {
+    pub(crate) fn missing(&self, sender: MemberIncarnation, packets: Packets) -> Option<Missing> {
         let stream = self.streams.get(&sender);
         let mut gaps = stream.into_iter().flat_map(|stream| &stream.gaps);
         if let Some(gap) = gaps.find(|gap| gap.overlaps(packets)) {
@@ -137,13 +137,13 @@ impl Streams {
     }
 
     /// Whether `sender`'s stream has advanced past sequence number `next`.
-    pub(crate) fn reaches_beyond(&self, sender: Life, next: u64) -> bool {
+    pub(crate) fn reaches_beyond(&self, sender: MemberIncarnation, next: u64) -> bool {
         self.streams.get(&sender).is_some_and(|stream| stream.until > next)
     }
 
     /// Decides whether the leader orders or skips `sender`'s packets from sequence number `next`
     /// on, and how far. `None` if there are no new ones.
-    pub(crate) fn next(&self, sender: Life, next: u64) -> Option<Next> {
+    pub(crate) fn next(&self, sender: MemberIncarnation, next: u64) -> Option<Next> {
         let stream = self.streams.get(&sender).filter(|stream| stream.until > next)?;
         match stream.gaps.iter().find(|gap| gap.until > next) {
             Some(gap) if gap.from <= next => Some(Next::Skip(gap.until)),
@@ -154,14 +154,14 @@ impl Streams {
 
     /// Discards the records of `sender`'s lost packets below sequence number `next`, which are no
     /// longer needed.
-    pub(crate) fn release(&mut self, sender: Life, next: u64) {
+    pub(crate) fn release(&mut self, sender: MemberIncarnation, next: u64) {
         if let Some(stream) = self.streams.get_mut(&sender) {
             stream.gaps.retain(|gap| gap.until > next);
         }
     }
 
     /// Stops tracking the streams of the senders for which `is_gone` returns true.
-    pub(crate) fn forget(&mut self, is_gone: impl Fn(Life) -> bool) {
+    pub(crate) fn forget(&mut self, is_gone: impl Fn(MemberIncarnation) -> bool) {
         self.streams.retain(|life, _| !is_gone(*life));
     }
 }
@@ -170,8 +170,10 @@ impl Streams {
 mod tests {
     use super::*;
 
-    const SENDER: Life =
-        Life { member: crate::ids::MemberId([1; 16]), incarnation: crate::ids::Incarnation(1) };
+    const SENDER: MemberIncarnation = MemberIncarnation {
+        member: crate::ids::MemberId([1; 16]),
+        incarnation: crate::ids::Incarnation(1),
+    };
 
     fn packets(from: u64, until: u64) -> Packets {
         Packets { from, until }

@@ -8,12 +8,12 @@ use spinglass_order::message::{
     Append, Body, Held, Intent, Join, Message, Segment, StateName, Vote, VoteRequest,
 };
 use spinglass_order::{
-    Generation, Incarnation, Index, Life, MemberId, Reach, Roster, Seat, Signature, Term,
-    ViewMember,
+    Generation, Incarnation, Index, MemberId, MemberIncarnation, MemberIndex, Reach, Roster,
+    Signature, Term, ViewMember,
 };
 
-fn life() -> impl Strategy<Value = Life> {
-    (any::<[u8; 16]>(), any::<u64>()).prop_map(|(member, incarnation)| Life {
+fn life() -> impl Strategy<Value = MemberIncarnation> {
+    (any::<[u8; 16]>(), any::<u64>()).prop_map(|(member, incarnation)| MemberIncarnation {
         member: MemberId(member),
         incarnation: Incarnation(incarnation),
     })
@@ -32,8 +32,8 @@ fn reach() -> impl Strategy<Value = Reach> {
     (0..NUMBER_MAX / 2, index()).prop_map(|(epoch, index)| Reach { epoch: Term(epoch), index })
 }
 
-fn seat() -> impl Strategy<Value = Seat> {
-    any::<u32>().prop_map(Seat)
+fn seat() -> impl Strategy<Value = MemberIndex> {
+    any::<u32>().prop_map(MemberIndex)
 }
 
 fn intent() -> impl Strategy<Value = Intent> {
@@ -92,12 +92,13 @@ fn roster() -> impl Strategy<Value = Roster> {
     let former = (vec((life(), any::<u32>()), 0..9), vec(life(), 0..7));
     (reach(), generation(), 0..NUMBER_MAX, index(), life(), members, former).prop_map(
         |(at, generation, view, since, sequencer, members, (former, outgoing))| {
-            let member = |(seat, (life, join, is_keeper)): (u32, (Life, Join, bool))| {
-                let Join { place, next, is_lent, attempt, stream, .. } = join;
-                let seat = Seat(seat);
-                ViewMember { seat, life, place, is_keeper, next, is_lent, attempt, stream }
-            };
-            let next_seat = Seat(members.len() as u32 + 3);
+            let member =
+                |(seat, (life, join, is_keeper)): (u32, (MemberIncarnation, Join, bool))| {
+                    let Join { place, next, is_lent, attempt, stream, .. } = join;
+                    let seat = MemberIndex(seat);
+                    ViewMember { seat, life, place, is_keeper, next, is_lent, attempt, stream }
+                };
+            let next_seat = MemberIndex(members.len() as u32 + 3);
             let members = (2..).zip(members).map(member).collect();
             Roster {
                 at,
@@ -199,7 +200,8 @@ proptest! {
 /// vote message.
 #[test]
 fn an_election_certificate_yields_the_signed_bytes_and_signature_of_each_vote() {
-    let life = |number| Life { member: MemberId([number; 16]), incarnation: Incarnation(1) };
+    let life =
+        |number| MemberIncarnation { member: MemberId([number; 16]), incarnation: Incarnation(1) };
     let generation = Generation { number: 1, founder: life(1) };
     let (epoch, view, claimer, intent) = (Term(7), 3, life(1), Intent::Lead);
     let body = Body::Grant(Vote { epoch, view, claimer, intent });

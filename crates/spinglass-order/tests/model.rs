@@ -14,8 +14,8 @@ use std::time::Duration;
 
 use spinglass_order::message::{Join, Message, StateName, To};
 use spinglass_order::{
-    Delivery, Incarnation, Index, Input, Life, MemberId, Notice, Outbox, Packets, Protocol, Seat,
-    Set, Settings, Signature, Term, Timer, View,
+    Delivery, Incarnation, Index, Input, MemberId, MemberIncarnation, MemberIndex, Notice, Outbox,
+    Packets, Protocol, Set, Settings, Signature, Term, Timer, View,
 };
 use stateright::actor::{Actor, ActorModel, ActorModelState, Id, Network, Out, model_timeout};
 use stateright::{Checker, Expectation, Model, UniformChooser};
@@ -39,7 +39,7 @@ enum Happening {
 /// A message, with the incarnations of its sender and receiver.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Letter {
-    from: Life,
+    from: MemberIncarnation,
     to: To,
     message: Message,
 }
@@ -63,8 +63,8 @@ struct Start {
     timers: u8,
 }
 
-fn life(place: usize) -> Life {
-    Life { member: MemberId([place as u8 + 1; 16]), incarnation: Incarnation(1) }
+fn life(place: usize) -> MemberIncarnation {
+    MemberIncarnation { member: MemberId([place as u8 + 1; 16]), incarnation: Incarnation(1) }
 }
 
 fn settings() -> Settings {
@@ -270,7 +270,7 @@ const CHANGE: &str = "another view";
 static SEEN: AtomicBool = AtomicBool::new(false);
 
 /// The part of a delivery that is the same for all: packets, or a view's number and members.
-type Essence = (Option<(Life, Packets)>, u64, Vec<(Seat, bool)>);
+type Essence = (Option<(MemberIncarnation, Packets)>, u64, Vec<(MemberIndex, bool)>);
 
 /// A delivery's log index and the content on which all members must agree. `None` for a snapshot
 /// request.
@@ -312,11 +312,11 @@ fn keepers_change_slowly(moment: &Moment) -> bool {
             Delivery::View(view) => Some(view),
             _ => None,
         });
-        let keepers = |view: &View| -> BTreeSet<Seat> {
+        let keepers = |view: &View| -> BTreeSet<MemberIndex> {
             view.members.iter().filter(|it| it.is_keeper).map(|it| it.seat).collect()
         };
-        let keepers: Vec<BTreeSet<Seat>> = views.map(keepers).collect();
-        let share = |pair: &[BTreeSet<Seat>]| pair[0].intersection(&pair[1]).count();
+        let keepers: Vec<BTreeSet<MemberIndex>> = views.map(keepers).collect();
+        let share = |pair: &[BTreeSet<MemberIndex>]| pair[0].intersection(&pair[1]).count();
         keepers.windows(2).all(|pair| 2 * share(pair) >= pair[0].len())
     })
 }

@@ -5,8 +5,8 @@ use std::time::Duration;
 use spinglass_order::entry::{ElectionCertificate, Entry, Kind, Slice};
 use spinglass_order::message::{Append, Body, Held, Intent, Join, Message, Vote, VoteRequest};
 use spinglass_order::{
-    Incarnation, Index, Input, Keep, Life, Member, MemberId, Notice, Reach, Reject, Seat, Settings,
-    Signature, Term,
+    Incarnation, Index, Input, Keep, Member, MemberId, MemberIncarnation, MemberIndex, Notice,
+    Reach, Reject, Settings, Signature, Term,
 };
 
 use crate::world::World;
@@ -495,7 +495,7 @@ fn appends_vote_requests_and_votes_from_a_malicious_non_voter_are_rejected() {
         let input = Input::Message { from: insider, message, signature };
         assert_eq!(world.nodes[keeper].member.handle(now, input), Err(reject));
     };
-    let entry = Entry { epoch, kind: Kind::Run { seat: Seat(3), until: 1 << 40 } };
+    let entry = Entry { epoch, kind: Kind::Run { seat: MemberIndex(3), until: 1 << 40 } };
     let slice = |entries| Slice { before: roster.at, entries };
     let append = |entries| Append { epoch, settled: Index(1 << 40), slice: slice(entries) };
     refuse(Body::Append(append(vec![entry.clone()])), Reject::Unwarranted);
@@ -512,7 +512,7 @@ fn appends_vote_requests_and_votes_from_a_malicious_non_voter_are_rejected() {
 
 #[test]
 fn a_member_rejects_a_message_from_itself() {
-    let own = Life { member: MemberId([1; 16]), incarnation: Incarnation(1) };
+    let own = MemberIncarnation { member: MemberId([1; 16]), incarnation: Incarnation(1) };
     let mut member = Member::new(own, Settings::lan(), 1);
     let message = Message { generation: Default::default(), body: Body::Leave };
     let input = Input::Message { from: own, message, signature: Signature::default() };
@@ -521,7 +521,10 @@ fn a_member_rejects_a_message_from_itself() {
 
 #[test]
 fn many_waiting_members_slow_down_their_join_requests() {
-    let life = |it: usize| Life { member: MemberId([it as u8; 16]), incarnation: Incarnation(1) };
+    let life = |it: usize| MemberIncarnation {
+        member: MemberId([it as u8; 16]),
+        incarnation: Incarnation(1),
+    };
     let mut all: Vec<_> =
         (0..100).map(|it| Member::new(life(it), Settings::lan(), it as u64)).collect();
     all.iter_mut().for_each(|it| it.handle(Duration::ZERO, Input::Join(Join::default())).unwrap());

@@ -304,7 +304,7 @@ impl Checker {
             let Some(node) = world.node(member) else { continue };
             node.check_invariants();
             let config = &node.config().multicast;
-            let rounds = stats.rounds + world.life(member);
+            let rounds = stats.rounds + world.incarnation(member);
             let digests = stats.digests_sent - stats.tails_sent;
             let bounds = [
                 ("digests", digests, rounds * u64::from(config.digest_fanout) + 8),

@@ -223,7 +223,7 @@ fn say(world: &mut World, checker: &mut Checker, (member, topic): (usize, TopicI
     if world.node(member).is_none() {
         return;
     }
-    let life = world.life(member);
+    let life = world.incarnation(member);
     let payload = checker.publish(member, life, bytes);
     if world.publish(member, topic, payload, checker).is_err() {
         checker.refuse(member, life);
@@ -250,7 +250,7 @@ fn live(world: &mut World, checker: &mut Checker, topic: TopicId, knobs: &Knobs)
         }
     }
     let delivered = |checker: &Checker, world: &World, to: usize, from: usize| {
-        let key = (to, world.life(to), from, world.life(from));
+        let key = (to, world.incarnation(to), from, world.incarnation(from));
         checker.delivered.get(&key).copied().unwrap_or(0)
     };
     let pairs: Vec<(usize, usize)> = (0..knobs.publishers)

@@ -344,8 +344,14 @@ impl World {
 
     /// The number of a member's current incarnation, from 1.
     #[must_use]
-    pub fn life(&self, index: usize) -> u64 {
+    pub fn incarnation(&self, index: usize) -> u64 {
         self.members.get(index).map_or(0, |member| member.life)
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `incarnation`")]
+    pub fn life(&self, index: usize) -> u64 {
+        self.incarnation(index)
     }
 
     /// The topic's ID on the wire.

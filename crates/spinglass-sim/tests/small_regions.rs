@@ -47,7 +47,7 @@ fn seconds_until(world: &mut World, count: usize) -> u64 {
 
 /// The agents that report that they are cut off from all other members.
 fn cut_off(world: &World) -> Vec<usize> {
-    let says_so = |agent: &usize| world.node(*agent).is_some_and(|node| node.hears_nobody());
+    let says_so = |agent: &usize| world.node(*agent).is_some_and(|node| node.is_isolated());
     (0..world.len()).filter(says_so).collect()
 }
 

@@ -19,7 +19,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     for share in [1.0, 0.5, 0.1] {
         let node = Node::builder().seeds([sensor.local_addr()]).start().await?;
         let frequency = node.group("frequency");
-        frequency.set_rating(Rating::new(share)?);
+        frequency.set_share(Rating::new(share)?);
         let readings = frequency.subscribe();
         node.wait_for_members(2).await?;
         subscribers.push((share, node, readings));

@@ -360,7 +360,7 @@ impl Table {
         let question = Question { zone: zone.clone(), sql: Some(sql.into()), within };
         let has_seeds = self.shared.seeds.has_others();
         let membership = self.inspect(move |node| match node.member_count() {
-            ..=1 => (has_seeds || node.hears_nobody(), false),
+            ..=1 => (has_seeds || node.is_isolated(), false),
             _ => (seems_cut_off(node), !node.table().is_synchronized()),
         });
         let ((is_cut_off, is_synchronizing), Answer { outcome, mut reach }) =
@@ -472,7 +472,7 @@ impl Table {
 /// Whether this member appears isolated: it receives nothing from any other member or, as an
 /// earlier sign, several members have stopped answering its probes.
 pub(crate) fn seems_cut_off(node: &CoreNode) -> bool {
-    node.hears_nobody() || node.silent().len() >= node.member_count().saturating_sub(1).clamp(1, 3)
+    node.is_isolated() || node.silent().len() >= node.member_count().saturating_sub(1).clamp(1, 3)
 }
 
 pub(crate) fn path_of(node: &CoreNode) -> Path {

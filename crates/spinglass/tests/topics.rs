@@ -12,7 +12,7 @@ use crate::common::{members, next_message, patiently, subscribe_to};
 async fn a_subscriber_with_a_20_percent_sampling_rate_receives_every_fifth_message() {
     let nodes = members(3, |_, builder| builder).await;
     let [sender, fifth, all] = &nodes[..] else { panic!("three") };
-    fifth.group("news").set_rating(Rating::new(0.2).expect("valid share"));
+    fifth.group("news").set_share(Rating::new(0.2).expect("valid share"));
     let (mut some, mut every) =
         (subscribe_to(fifth, "news").await, subscribe_to(all, "news").await);
     let (news, count) = (sender.group("news"), 100_u8);
@@ -30,7 +30,7 @@ async fn a_subscriber_with_a_20_percent_sampling_rate_receives_every_fifth_messa
     }
     assert!(got.windows(2).all(|pair| pair[1] - pair[0] == 5), "{got:?}");
     // A member that takes all from now on receives the next message.
-    fifth.group("news").set_rating(Rating::ALL);
+    fifth.group("news").set_share(Rating::ALL);
     fifth.stats().await;
     news.publish(vec![count]).await.expect("publish succeeds");
     let last = got.last().copied().expect("a message arrived");
@@ -96,7 +96,7 @@ async fn a_member_stops_receiving_a_topic_after_its_last_subscription_ends() {
 async fn urgent_messages_reach_a_subscriber_that_samples_only_part_of_the_topic() {
     let nodes = members(2, |_, builder| builder).await;
     let [sender, reader] = &nodes[..] else { panic!("two") };
-    reader.group("readings").set_rating(Rating::new(0.001).expect("valid share"));
+    reader.group("readings").set_share(Rating::new(0.001).expect("valid share"));
     let mut heard = subscribe_to(reader, "readings").await;
     let readings = sender.group("readings");
     let alarms = readings.for_all();
@@ -185,7 +185,7 @@ async fn a_wildcard_subscription_receives_every_topic_whose_name_matches() {
     assert_eq!(got, [("grid/nj/hz".into(), "49".into()), ("grid/ny/hz".into(), "50".into())]);
     assert_eq!(next_message(&mut beside).await, "50");
     let mut all = nodes[1].groups("#").expect("valid pattern").subscribe();
-    groups.set_rating(Rating::NONE);
+    groups.set_share(Rating::NONE);
     drop(beside);
     nodes[1].stats().await;
     nodes[2].group("grid/ny/hz").publish("51").await.expect("publish succeeds");

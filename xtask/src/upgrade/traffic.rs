@@ -31,7 +31,7 @@ const KNOWN: Duration = Duration::from_secs(10);
 
 /// Identifies one run of an agent between restarts: its index in the fleet, and an incarnation
 /// number.
-type Life = (usize, usize);
+type MemberIncarnation = (usize, usize);
 
 /// The number of messages that one incarnation of an agent published, and when it began and
 /// stopped.
@@ -61,7 +61,7 @@ struct Session {
     version: Version,
     begun: Instant,
     ended: Option<Instant>,
-    streams: BTreeMap<Life, Stream>,
+    streams: BTreeMap<MemberIncarnation, Stream>,
     /// The message losses (gaps) that the agent reported to this subscriber, with their times.
     reported: Vec<String>,
 }
@@ -69,7 +69,7 @@ struct Session {
 /// The record of all test messages sent and received during an upgrade.
 #[derive(Debug, Default)]
 struct Ledger {
-    sent: BTreeMap<Life, Sent>,
+    sent: BTreeMap<MemberIncarnation, Sent>,
     sessions: Vec<Session>,
     faults: Vec<String>,
     /// The number of gaps that agents of the earlier release reported soon after their start, which
@@ -197,7 +197,7 @@ impl Ledger {
 impl Session {
     /// Compares the messages that a subscriber received from one incarnation of an agent with those
     /// that the agent sent.
-    fn gap(&self, life: Life, sent: &Sent) -> Option<String> {
+    fn gap(&self, life: MemberIncarnation, sent: &Sent) -> Option<String> {
         let stream = self.streams.get(&life);
         let is_known = |at: Instant| self.begun + KNOWN < at;
         // A receiver that ends soon after a message need not have received it.
@@ -291,7 +291,7 @@ fn read(
             Heard::Missed(_) if is_early => *early += 1,
             Heard::Missed(count) => {
                 let (place, after) = (session.place, session.begun.elapsed().as_secs_f64());
-                let lives: Vec<&Life> = session.streams.keys().collect();
+                let lives: Vec<&MemberIncarnation> = session.streams.keys().collect();
                 let gap =
                     format!("{place} reports {count} after {after:.1}s, having heard {lives:?}");
                 session.reported.push(gap);

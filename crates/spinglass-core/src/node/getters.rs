@@ -147,8 +147,14 @@ impl Node {
     /// Whether this member knows of others, but has received nothing from them for about eight
     /// seconds: it is cut off, or all of them left without a leave message.
     #[must_use]
-    pub const fn hears_nobody(&self) -> bool {
+    pub const fn is_isolated(&self) -> bool {
         self.detector.is_cut_off()
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `is_isolated`")]
+    pub const fn hears_nobody(&self) -> bool {
+        self.is_isolated()
     }
 
     /// The rows of agents of the region that do not answer this one just now. Each may be dead; the

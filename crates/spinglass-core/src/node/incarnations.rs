@@ -63,11 +63,17 @@ impl Node {
     /// The incarnation of another host that uses this member's key, if others accept that one and
     /// not this one.
     #[must_use]
-    pub const fn lives_elsewhere(&self) -> Option<Incarnation> {
+    pub const fn duplicate_incarnation(&self) -> Option<Incarnation> {
         match self.later {
             Later::Elsewhere(incarnation) => Some(incarnation),
             Later::Unknown | Later::Outlived => None,
         }
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `duplicate_incarnation`")]
+    pub const fn lives_elsewhere(&self) -> Option<Incarnation> {
+        self.duplicate_incarnation()
     }
 
     /// The address of another host that uses this member's key, if it was detected in the last two
@@ -115,10 +121,10 @@ impl Node {
             self.on_later_incarnation(incarnation, now);
         }
         let address = record.address;
-        if speaks || self.lives_elsewhere().is_some() {
+        if speaks || self.duplicate_incarnation().is_some() {
             self.twin = Some(Twin { address, round: self.multicast.round() });
         }
-        if self.lives_elsewhere().is_some() && address != self.own.address {
+        if self.duplicate_incarnation().is_some() && address != self.own.address {
             let record = Arc::clone(&self.own);
             self.outbox.post(None).later(address, Content::LaterIncarnation(record));
         }

@@ -129,7 +129,7 @@ mod trust;
 pub use direct::Direct;
 pub(crate) use direct::SignedDirect;
 pub use directives::{DIRECTIVES_TOPIC, ORDERS_TOPIC};
-pub use reply::REPLY_PORT_LIFE;
+pub use reply::REPLY_PORT_TTL;
 pub use signal::Signal;
 pub(crate) use signal::SignedSignal;
 

@@ -17,7 +17,7 @@
 //! in a tree, and probes from the agents that watch them. Both senders are sent each new port.
 //!
 //! Invariants: only answers, packets of trees and probes go to the port that a member named, at the
-//! address that it signed; the latter two for [`REPLY_PORT_LIFE`] after it was named.
+//! address that it signed; the latter two for [`REPLY_PORT_TTL`] after it was named.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
@@ -36,7 +36,7 @@ use crate::wire::outbox::{Content, Route};
 /// How long a reply port stays valid, and its host keeps listening on it, after its last
 /// announcement. The value is an estimate: long enough for datagrams in transit, and too short for
 /// an attacker's port scan.
-pub const REPLY_PORT_LIFE: Duration = Duration::from_secs(5);
+pub const REPLY_PORT_TTL: Duration = Duration::from_secs(5);
 /// Maximum number of members whose reply ports are remembered: more than exchange packets and
 /// probes with this one. When full, the oldest announcement is evicted.
 const PORTS_MAX: usize = 256;
@@ -64,7 +64,7 @@ impl ReplyPorts {
     /// The reply port that the member at `address` has announced, unless it has expired.
     pub(super) fn of(&self, address: SocketAddr, now: Instant) -> Option<ReplyPort> {
         let (port, announced) = self.announced.get(&address)?;
-        (now.since(*announced) < REPLY_PORT_LIFE).then_some(*port)
+        (now.since(*announced) < REPLY_PORT_TTL).then_some(*port)
     }
 
     /// Forgets the reply port of the member at `address`; called when a newer record of it arrives.
@@ -75,7 +75,7 @@ impl ReplyPorts {
 
 impl Node {
     /// Asks peers to reply to another port on which this host listens; `None`: to its usual
-    /// address. A host picks a new port every [`REPLY_PORT_LIFE`], and reads the previous one for
+    /// address. A host picks a new port every [`REPLY_PORT_TTL`], and reads the previous one for
     /// as long again.
     pub fn set_reply_port(&mut self, now: Now, port: Option<NonZeroU16>) {
         self.input(now, |node| {
@@ -157,7 +157,7 @@ mod tests {
         }
         assert_eq!(ports.announced.len(), PORTS_MAX);
         assert_eq!(ports.of(address(0), start), None);
-        assert_eq!(ports.of(address(1), start + REPLY_PORT_LIFE), Some(port));
-        assert_eq!(ports.of(address(1), start + REPLY_PORT_LIFE * 2), None);
+        assert_eq!(ports.of(address(1), start + REPLY_PORT_TTL), Some(port));
+        assert_eq!(ports.of(address(1), start + REPLY_PORT_TTL * 2), None);
     }
 }

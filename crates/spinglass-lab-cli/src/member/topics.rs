@@ -79,7 +79,7 @@ fn take(node: &Node, setup: &Setup, topics: Topics) -> Result<Vec<Taken>> {
         let group = node.group(&name(others.swap_remove(rng.index(others.len()))));
         let share = setup.ratings.get(taken.len() % setup.ratings.len().max(1));
         let rating = Rating::new(share.copied().unwrap_or(1.0))?;
-        group.set_rating(rating);
+        group.set_share(rating);
         let came = Arc::<Came>::default();
         tokio::spawn(count(group.subscribe(), Arc::clone(&came)));
         taken.push(Taken { rating, came });

@@ -71,7 +71,7 @@ impl Figure3 {
                 stage.publish(0, self.bytes, &mut Nobody);
                 stage.run(gap, &mut Nobody);
             }
-            let seen = |member| (stage.heard(member), stage.sent(member));
+            let seen = |member| (stage.received(member), stage.sent(member));
             (1..job.members).map(seen).collect::<Vec<(Counts, Counts)>>()
         };
         let before = stream(WARM_UP);

@@ -5,7 +5,10 @@ use alloc::vec::Vec;
 use super::NUMBER_MAX;
 use super::bytes::{Malformed, Reader, Wire, put_list, put_varint};
 use crate::entry::{Change, ElectionCertificate, Entry, Joined, Kind, Slice};
-use crate::ids::{Generation, Incarnation, Index, Life, MemberId, Reach, Seat, Signature, Term};
+use crate::ids::{
+    Generation, Incarnation, Index, MemberId, MemberIncarnation, MemberIndex, Reach, Signature,
+    Term,
+};
 use crate::message::Intent;
 use crate::roster::{FORMER_MAX, KEEPERS_MAX, MEMBERS_MAX, Member, Roster};
 use crate::settings::SLICE_MAX;
@@ -13,7 +16,7 @@ use crate::settings::SLICE_MAX;
 /// The flag set in an encoded entry's kind byte if its term is higher than the previous entry's.
 const LATER_TERM: u8 = 0x80;
 
-impl Wire for Life {
+impl Wire for MemberIncarnation {
     fn put(&self, bytes: &mut Vec<u8>) {
         bytes.extend_from_slice(&self.member.0);
         put_varint(bytes, self.incarnation.0);
@@ -45,7 +48,7 @@ impl Wire for Index {
     }
 }
 
-impl Wire for Seat {
+impl Wire for MemberIndex {
     fn put(&self, bytes: &mut Vec<u8>) {
         put_varint(bytes, self.0.into());
     }
@@ -76,7 +79,11 @@ impl Wire for Generation {
 
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         let number = u16::try_from(reader.varint(u16::MAX.into())?).map_err(|_| Malformed)?;
-        let founder = if number > 0 { Life::take(reader)? } else { Life::default() };
+        let founder = if number > 0 {
+            MemberIncarnation::take(reader)?
+        } else {
+            MemberIncarnation::default()
+        };
         Ok(Self { number, founder })
     }
 }
@@ -100,25 +107,25 @@ impl Wire for Intent {
     }
 }
 
-impl Wire for (Life, Signature) {
+impl Wire for (MemberIncarnation, Signature) {
     fn put(&self, bytes: &mut Vec<u8>) {
         self.0.put(bytes);
         bytes.extend_from_slice(&self.1.0);
     }
 
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
-        Ok((Life::take(reader)?, Signature(reader.array()?)))
+        Ok((MemberIncarnation::take(reader)?, Signature(reader.array()?)))
     }
 }
 
-impl Wire for (Life, u32) {
+impl Wire for (MemberIncarnation, u32) {
     fn put(&self, bytes: &mut Vec<u8>) {
         self.0.put(bytes);
         put_varint(bytes, self.1.into());
     }
 
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
-        Ok((Life::take(reader)?, reader.u32()?))
+        Ok((MemberIncarnation::take(reader)?, reader.u32()?))
     }
 }
 
@@ -136,7 +143,7 @@ impl Wire for ElectionCertificate {
             generation: Generation::take(reader)?,
             view: reader.varint(NUMBER_MAX)?,
             intent: Intent::take(reader)?,
-            claimer: Life::take(reader)?,
+            claimer: MemberIncarnation::take(reader)?,
             grants: reader.list(MEMBERS_MAX)?,
         })
     }
@@ -154,7 +161,7 @@ impl Wire for Joined {
 
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         Ok(Self {
-            life: Life::take(reader)?,
+            life: MemberIncarnation::take(reader)?,
             place: reader.u32()?,
             next: reader.varint(u64::MAX)?,
             is_lent: reader.flag()?,
@@ -178,7 +185,7 @@ impl Wire for Change {
         let (joined, left) = (reader.list(MEMBERS_MAX)?, reader.list(MEMBERS_MAX)?);
         let keepers = reader.list(KEEPERS_MAX + 1)?;
         let provider = reader.varint(u64::from(u32::MAX) + 1)?.checked_sub(1);
-        let seat = |number: u64| u32::try_from(number).map(Seat).map_err(|_| Malformed);
+        let seat = |number: u64| u32::try_from(number).map(MemberIndex).map_err(|_| Malformed);
         let provider = provider.map(seat).transpose()?;
         Ok(Self { founds, joined, left, keepers, provider })
     }
@@ -214,11 +221,11 @@ impl Kind {
     fn take(number: u8, reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         Ok(match number {
             0 => Self::Opened(ElectionCertificate::take(reader)?),
-            1 => Self::Run { seat: Seat::take(reader)?, until: reader.varint(u64::MAX)? },
-            2 => Self::Skip { seat: Seat::take(reader)?, until: reader.varint(u64::MAX)? },
+            1 => Self::Run { seat: MemberIndex::take(reader)?, until: reader.varint(u64::MAX)? },
+            2 => Self::Skip { seat: MemberIndex::take(reader)?, until: reader.varint(u64::MAX)? },
             3 => Self::View(Change::take(reader)?),
             4 => Self::Resumed {
-                seat: Seat::take(reader)?,
+                seat: MemberIndex::take(reader)?,
                 stream: Incarnation(reader.varint(u64::MAX)?),
                 next: reader.varint(u64::MAX)?,
             },
@@ -278,8 +285,8 @@ impl Wire for Member {
 
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         Ok(Self {
-            seat: Seat::take(reader)?,
-            life: Life::take(reader)?,
+            seat: MemberIndex::take(reader)?,
+            life: MemberIncarnation::take(reader)?,
             place: reader.u32()?,
             is_keeper: reader.flag()?,
             next: reader.varint(u64::MAX)?,
@@ -310,8 +317,8 @@ impl Wire for Roster {
             generation: Generation::take(reader)?,
             view: reader.varint(NUMBER_MAX)?,
             since: Index::take(reader)?,
-            opened: (Term::take(reader)?, Life::take(reader)?),
-            next_seat: Seat::take(reader)?,
+            opened: (Term::take(reader)?, MemberIncarnation::take(reader)?),
+            next_seat: MemberIndex::take(reader)?,
             members: reader.list(MEMBERS_MAX)?,
             former: reader.list(FORMER_MAX)?,
             outgoing: reader.list(KEEPERS_MAX + 1)?,

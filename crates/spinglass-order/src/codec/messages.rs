@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 use super::NUMBER_MAX;
 use super::bytes::{Malformed, Reader, Wire, put_varint};
 use crate::entry::Slice;
-use crate::ids::{Generation, Incarnation, Index, Life, Reach, Term};
+use crate::ids::{Generation, Incarnation, Index, MemberIncarnation, Reach, Term};
 use crate::message::{
     Append, Body, Held, Intent, Join, Message, Segment, StateName, Vote, VoteRequest,
 };
@@ -133,7 +133,7 @@ fn take_body(number: u8, reader: &mut Reader<'_>) -> Result<Body, Malformed> {
         6 => Body::Grant(Vote {
             epoch: Term::take(reader)?,
             view: reader.varint(NUMBER_MAX)?,
-            claimer: Life::take(reader)?,
+            claimer: MemberIncarnation::take(reader)?,
             intent: Intent::take(reader)?,
         }),
         7 => Body::Want { after: Index::take(reader)? },

@@ -59,7 +59,7 @@ use alloc::vec::Vec;
 
 use self::bytes::{Reader, Wire, put_varint};
 use crate::entry::{Entry, Kind};
-use crate::ids::{Incarnation, Life, MemberId, Signature};
+use crate::ids::{Incarnation, MemberId, MemberIncarnation, Signature};
 use crate::message::{Body, Message, Vote};
 
 pub use self::bytes::Malformed;
@@ -74,7 +74,7 @@ const LABEL: &[u8] = b"spinglass order v1";
 
 /// Encodes `message` for the wire, prefixed with the incarnation of its sender.
 #[must_use]
-pub fn encode(from: Life, message: &Message) -> Vec<u8> {
+pub fn encode(from: MemberIncarnation, message: &Message) -> Vec<u8> {
     let mut bytes = Vec::new();
     put_varint(&mut bytes, from.incarnation.0);
     message.put(&mut bytes);
@@ -86,12 +86,12 @@ pub fn encode(from: Life, message: &Message) -> Vec<u8> {
 ///
 /// # Errors
 /// The bytes are not a message's encoding.
-pub fn parse(member: MemberId, bytes: &[u8]) -> Result<(Life, Message), Malformed> {
+pub fn parse(member: MemberId, bytes: &[u8]) -> Result<(MemberIncarnation, Message), Malformed> {
     let mut reader = Reader::new(bytes);
     let incarnation = Incarnation(reader.varint(u64::MAX)?);
     let message = Message::take(&mut reader)?;
     reader.finish()?;
-    Ok((Life { member, incarnation }, message))
+    Ok((MemberIncarnation { member, incarnation }, message))
 }
 
 /// The text that a member signs to cast a vote.
@@ -99,7 +99,7 @@ pub fn parse(member: MemberId, bytes: &[u8]) -> Result<(Life, Message), Malforme
 /// It names the topic and the sender's incarnation, and the message names its generation and view:
 /// a signature is worth nothing in another group, incarnation, generation or view.
 #[must_use]
-pub fn signed_text(topic: [u8; 8], from: Life, message: &Message) -> Vec<u8> {
+pub fn signed_text(topic: [u8; 8], from: MemberIncarnation, message: &Message) -> Vec<u8> {
     let mut text = LABEL.to_vec();
     text.extend_from_slice(&topic);
     from.put(&mut text);
@@ -111,7 +111,7 @@ pub fn signed_text(topic: [u8; 8], from: Life, message: &Message) -> Vec<u8> {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SignedVote {
     /// The voter, whose key must have produced `signature`.
-    pub by: Life,
+    pub by: MemberIncarnation,
     /// The bytes that the signature must cover, as built by `signed_text`.
     pub text: Vec<u8>,
     /// The voter's signature.
@@ -136,7 +136,7 @@ fn votes_of(topic: [u8; 8], entry: &Entry) -> Vec<SignedVote> {
         (entry.epoch, certificate.view, certificate.claimer, certificate.intent);
     let body = Body::Grant(Vote { epoch: term, view, claimer: candidate, intent });
     let vote = Message { generation: certificate.generation, body };
-    let signed = |(by, signature): &(Life, Signature)| SignedVote {
+    let signed = |(by, signature): &(MemberIncarnation, Signature)| SignedVote {
         by: *by,
         text: signed_text(topic, *by, &vote),
         signature: *signature,

@@ -18,7 +18,7 @@ use alloc::vec::Vec;
 
 use super::bytes::{Malformed, Reader, Wire, put_varint};
 use crate::entry::Slice;
-use crate::ids::{Life, Term};
+use crate::ids::{MemberIncarnation, Term};
 use crate::message::Intent;
 use crate::roster::Roster;
 
@@ -29,7 +29,7 @@ const MARK: u8 = 0xa5;
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub(crate) struct HardState {
     pub(crate) term: Term,
-    pub(crate) voted_for: Option<(Life, Intent)>,
+    pub(crate) voted_for: Option<(MemberIncarnation, Intent)>,
 }
 
 /// The payload of one record in a member's on-disk log.
@@ -37,7 +37,7 @@ pub(crate) struct HardState {
 pub(crate) enum Note {
     /// The member's identity, term, vote and group membership at the start of the log, which begins
     /// after the entry `roster.at`.
-    Start { life: Life, attempt: u32, promise: HardState, roster: Box<Roster> },
+    Start { life: MemberIncarnation, attempt: u32, promise: HardState, roster: Box<Roster> },
     /// Records the member's term and vote. It will not vote for another candidate in this or an
     /// earlier term.
     HardState(HardState),
@@ -111,8 +111,11 @@ impl Wire for HardState {
 
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         let term = Term::take(reader)?;
-        let voted_for =
-            if reader.flag()? { Some((Life::take(reader)?, Intent::take(reader)?)) } else { None };
+        let voted_for = if reader.flag()? {
+            Some((MemberIncarnation::take(reader)?, Intent::take(reader)?))
+        } else {
+            None
+        };
         Ok(Self { term, voted_for })
     }
 }
@@ -144,7 +147,7 @@ impl Wire for Note {
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         Ok(match reader.u8()? {
             0 => Self::Start {
-                life: Life::take(reader)?,
+                life: MemberIncarnation::take(reader)?,
                 attempt: reader.u32()?,
                 promise: HardState::take(reader)?,
                 roster: Box::new(Roster::take(reader)?),
@@ -170,7 +173,10 @@ mod tests {
 
     #[test]
     fn records_round_trip_and_truncated_or_corrupt_ones_are_rejected() {
-        let promise = HardState { term: Term(7), voted_for: Some((Life::default(), Intent::Lead)) };
+        let promise = HardState {
+            term: Term(7),
+            voted_for: Some((MemberIncarnation::default(), Intent::Lead)),
+        };
         let bytes = write(3, 2, &Note::HardState(promise));
         let read_back = read(&bytes).unwrap();
         assert_eq!((read_back.number, read_back.stored), (3, 2));

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 use super::{Outbox, Protocol};
 use crate::entry::{Entry, Kind};
 use crate::event::{Delivery, View};
-use crate::ids::Life;
+use crate::ids::MemberIncarnation;
 
 impl Protocol {
     /// Returns the next event for the application, once its log entry is committed and its packets
@@ -59,7 +59,8 @@ impl Protocol {
                 } else if own.is_none() {
                     self.forget_group(out);
                 } else if change.provider == own {
-                    let joined: Vec<Life> = change.joined.iter().map(|it| it.life).collect();
+                    let joined: Vec<MemberIncarnation> =
+                        change.joined.iter().map(|it| it.life).collect();
                     self.provide(&joined, out);
                 }
                 self.forget_absent();
@@ -79,7 +80,7 @@ impl Protocol {
 
     /// If the stream table has no room for `sender`, evicts the streams of all senders that are not
     /// members of this group.
-    pub(super) fn evict_streams(&mut self, sender: Life) {
+    pub(super) fn evict_streams(&mut self, sender: MemberIncarnation) {
         if self.streams.has_capacity(sender) {
             return;
         }

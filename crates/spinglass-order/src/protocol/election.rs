@@ -18,7 +18,7 @@ use super::sequencing::Sequencer;
 use super::{Outbox, Protocol};
 use crate::entry::ElectionCertificate;
 use crate::event::{Notice, Reject};
-use crate::ids::{Generation, Index, Life, Signature, Term};
+use crate::ids::{Generation, Index, MemberIncarnation, Signature, Term};
 use crate::message::{Body, Intent, Message, Segment, Vote, VoteRequest};
 use crate::outbox::Timer;
 use crate::quorum::majority;
@@ -41,7 +41,7 @@ pub(super) enum Role {
 pub(super) struct Candidate {
     term: Term,
     intent: Intent,
-    votes: BTreeMap<Life, Signature>,
+    votes: BTreeMap<MemberIncarnation, Signature>,
 }
 
 impl Protocol {
@@ -50,7 +50,7 @@ impl Protocol {
     ///
     /// They are those as of the last entry whose packets are here. What follows it is dropped when
     /// this member becomes the sequencer, since no other member may have those packets either.
-    fn electorate(&self) -> Vec<Life> {
+    fn electorate(&self) -> Vec<MemberIncarnation> {
         if self.is_inside() {
             return self.ready.keepers().map(|keeper| keeper.life).collect();
         }
@@ -58,7 +58,7 @@ impl Protocol {
     }
 
     /// The members that may be candidates and voters, as far as this one knows.
-    pub(super) fn electors(&self) -> Vec<Life> {
+    pub(super) fn electors(&self) -> Vec<MemberIncarnation> {
         let latest = self.latest.keepers().map(|keeper| keeper.life);
         // A view that is not committed may never count.
         let outgoing = self.outgoing_behind(Index(0)).iter().copied();
@@ -134,7 +134,7 @@ impl Protocol {
     /// Grants or refuses a vote.
     pub(super) fn on_vote_request(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         generation: Generation,
         request: VoteRequest,
         out: &mut Outbox,
@@ -199,7 +199,7 @@ impl Protocol {
     }
 
     /// Sends a candidate the entries that it lacks, so that its next election can succeed.
-    fn send_missing_entries(&self, candidate: Life, last: Index, out: &mut Outbox) {
+    fn send_missing_entries(&self, candidate: MemberIncarnation, last: Index, out: &mut Outbox) {
         let after = last.min(self.log.committed()).max(self.log.start());
         if let Some(slice) = self.log.slice(after, SLICE_MAX) {
             let body = Body::Segment(Segment { settled: self.log.committed(), slice });
@@ -209,7 +209,7 @@ impl Protocol {
 
     pub(super) fn on_vote(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         vote: Vote,
         signature: Signature,
         out: &mut Outbox,
@@ -236,7 +236,8 @@ impl Protocol {
     pub(super) fn count_votes(&mut self, out: &mut Outbox) {
         let electorate = self.electorate();
         let Role::Candidate(candidate) = &self.role else { return };
-        let has_voted = |life: &&Life| **life == self.own || candidate.votes.contains_key(*life);
+        let has_voted =
+            |life: &&MemberIncarnation| **life == self.own || candidate.votes.contains_key(*life);
         let is_promised = candidate.intent == Intent::Ask || self.journal.has_promised();
         let votes = electorate.iter().filter(has_voted).count();
         if !is_promised || votes < majority(electorate.len()) {
@@ -286,7 +287,8 @@ impl Protocol {
         let (view, last) = (self.ready.view, self.ready.at);
         let request = VoteRequest { epoch: Term(0), view, last, intent: Intent::Recover };
         let lives = self.latest.members.iter().map(|member| member.life);
-        let (answered, silent): (Vec<Life>, _) = lives.partition(|life| surveyed.contains(life));
+        let (answered, silent): (Vec<MemberIncarnation>, _) =
+            lives.partition(|life| surveyed.contains(life));
         for life in silent {
             out.send(life, self.ready.generation, Body::Claim(request));
         }
@@ -306,13 +308,13 @@ impl Protocol {
     }
 
     /// The members that have agreed to this member's forced recovery, including itself.
-    fn survivors(&self) -> Vec<Life> {
+    fn survivors(&self) -> Vec<MemberIncarnation> {
         let Role::Candidate(candidate) = &self.role else { return Vec::new() };
         let lives = self.latest.members.iter().map(|member| member.life);
         lives.filter(|life| *life == self.own || candidate.votes.contains_key(life)).collect()
     }
 
-    fn report_survivors(&self, lives: Vec<Life>, out: &mut Outbox) {
+    fn report_survivors(&self, lives: Vec<MemberIncarnation>, out: &mut Outbox) {
         let members = self.delivered.members.len();
         // An entry that was delivered was held by most keepers. Are enough left to meet any
         // majority?

@@ -7,7 +7,7 @@
 use alloc::collections::BTreeMap;
 
 use super::{Outbox, Protocol};
-use crate::ids::{Life, MemberId};
+use crate::ids::{MemberId, MemberIncarnation};
 use crate::message::{Body, Intent, Join};
 use crate::placement::{Profile, keeper_count};
 use crate::roster::{MEMBERS_MAX, Member};
@@ -93,7 +93,7 @@ impl Protocol {
     }
 
     /// Whether the access rules allow a member to be a voting replica (keeper).
-    pub(super) fn may_keep(&self, life: Life) -> bool {
+    pub(super) fn may_keep(&self, life: MemberIncarnation) -> bool {
         !self.ineligible.contains(&life.member)
     }
 
@@ -105,7 +105,7 @@ impl Protocol {
 
     /// Whether `body` is an attempt to lead or create the group by a member that is barred from
     /// voting and is not a current voter.
-    pub(super) fn is_unauthorized(&self, from: Life, body: &Body) -> bool {
+    pub(super) fn is_unauthorized(&self, from: MemberIncarnation, body: &Body) -> bool {
         let leads = match body {
             Body::Append(_) | Body::Join(Join { founders: 1.., .. }) => true,
             Body::Claim(request) => request.intent != Intent::Ask,

@@ -17,7 +17,7 @@ use super::election::Role;
 use super::transfer::Loading;
 use super::{Outbox, Protocol};
 use crate::event::{Notice, Reject};
-use crate::ids::{Incarnation, Index, Life, MemberId};
+use crate::ids::{Incarnation, Index, MemberId, MemberIncarnation};
 use crate::log::Log;
 use crate::message::{Body, Join};
 use crate::outbox::Timer;
@@ -45,7 +45,7 @@ impl Protocol {
             return Err(Reject::Unasked);
         }
         self.learner = None;
-        let Life { member, incarnation } = self.own;
+        let MemberIncarnation { member, incarnation } = self.own;
         // A member that was dropped from a group must not found another: the first may live on.
         let may_found = !self.journal.is_bound() && !join.is_lent;
         let may_found = may_found && self.may_keep(self.own);
@@ -78,7 +78,7 @@ impl Protocol {
     pub(super) fn name_generation(&mut self) {
         if self.yields_when_paused && self.founders.len() == 1 {
             let name = u128::from_be_bytes(self.own.member.0).wrapping_add(self.attempt.into());
-            let founder = Life { member: MemberId(name.to_be_bytes()), ..self.own };
+            let founder = MemberIncarnation { member: MemberId(name.to_be_bytes()), ..self.own };
             (self.ready.generation.founder, self.delivered.generation.founder) = (founder, founder);
         }
     }
@@ -142,15 +142,14 @@ impl Protocol {
 
     /// The members that together create the group, or an empty list unless exactly the expected
     /// number is known.
-    pub(super) fn all_founders(&self) -> Vec<Life> {
+    pub(super) fn all_founders(&self) -> Vec<MemberIncarnation> {
         let wanted = self.pending_join.map_or(0, |pending_join| usize::from(pending_join.founders));
         if wanted == 0 || self.founders.len() != wanted {
             return Vec::new();
         }
         let lives = self.founders.iter();
-        let life = |(member, (incarnation, _)): (&MemberId, &(Incarnation, Join))| Life {
-            member: *member,
-            incarnation: *incarnation,
+        let life = |(member, (incarnation, _)): (&MemberId, &(Incarnation, Join))| {
+            MemberIncarnation { member: *member, incarnation: *incarnation }
         };
         lives.map(life).collect()
     }
@@ -159,7 +158,7 @@ impl Protocol {
     /// is still creating the group records a fellow founder.
     pub(super) fn on_join(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         join: Join,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
@@ -204,7 +203,7 @@ impl Protocol {
 
     fn note_founder(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         join: Join,
         pending_join: Join,
         out: &mut Outbox,
@@ -269,7 +268,7 @@ impl Protocol {
     /// unless this member's log already reaches that far.
     pub(super) fn on_welcome(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         roster: Roster,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
@@ -317,7 +316,11 @@ impl Protocol {
         self.note_change(out);
     }
 
-    pub(super) fn on_leave(&mut self, from: Life, out: &mut Outbox) -> Result<(), Reject> {
+    pub(super) fn on_leave(
+        &mut self,
+        from: MemberIncarnation,
+        out: &mut Outbox,
+    ) -> Result<(), Reject> {
         let Role::Sequencer(sequencer) = &mut self.role else { return Err(Reject::Unasked) };
         let Some(member) = self.latest.member(from) else { return Err(Reject::Stranger) };
         if sequencer.leaving.insert(member.seat) {

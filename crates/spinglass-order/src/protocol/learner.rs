@@ -21,7 +21,7 @@ use core::time::Duration;
 use super::replication::Rotation;
 use super::{Outbox, Protocol};
 use crate::event::{Delivery, Reject};
-use crate::ids::{Index, Life};
+use crate::ids::{Index, MemberIncarnation};
 use crate::message::{Body, Join, StateName};
 use crate::outbox::Timer;
 use crate::roster::{MEMBERS_MAX, Roster};
@@ -35,9 +35,9 @@ const WAITING_MAX: usize = 256;
 pub(super) struct Learner {
     /// The leader that the learner will ask for the group's membership, until it has begun to
     /// follow the log.
-    sequencer: Option<Life>,
+    sequencer: Option<MemberIncarnation>,
     /// The member that the learner has asked for its initial snapshot.
-    provider: Option<Life>,
+    provider: Option<MemberIncarnation>,
     /// The learner's join request, if it wants to become a member.
     pub(super) pending_join: Option<Join>,
 }
@@ -49,7 +49,7 @@ pub(super) struct LearnerSnapshot {
     roster: Roster,
     /// The snapshot's hash and size, or `None` while it is still being taken.
     state: Option<StateName>,
-    waiting: Vec<Life>,
+    waiting: Vec<MemberIncarnation>,
 }
 
 impl Protocol {
@@ -74,7 +74,7 @@ impl Protocol {
 
     /// Records the leader that this new learner will contact after a random delay, so that many
     /// learners do not all ask at once.
-    pub(super) fn note_sequencer(&mut self, sequencer: Life, out: &mut Outbox) {
+    pub(super) fn note_sequencer(&mut self, sequencer: MemberIncarnation, out: &mut Outbox) {
         let Some(learner) = &mut self.learner else { return };
         if learner.sequencer.replace(sequencer).is_none() {
             let spread = self.timeouts.join_every;
@@ -108,7 +108,7 @@ impl Protocol {
     /// nothing if `from` is already its provider, or if this is no new learner.
     pub(super) fn choose_provider(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         roster: &Roster,
         out: &mut Outbox,
     ) -> bool {
@@ -139,7 +139,7 @@ impl Protocol {
     /// taken at that log index or later.
     pub(super) fn on_follow(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         state_from: Option<Index>,
         out: &mut Outbox,
     ) -> Result<(), Reject> {

@@ -43,7 +43,9 @@ pub use self::read_index::{ReadRound, ReadStatus};
 use self::replication::{Following, Rotation};
 use self::transfer::Loading;
 use crate::event::{Delivery, Input, Notice, Reject};
-use crate::ids::{Generation, Incarnation, Index, Life, MemberId, Packets, Signature, Term};
+use crate::ids::{
+    Generation, Incarnation, Index, MemberId, MemberIncarnation, Packets, Signature, Term,
+};
 use crate::journal::Journal;
 use crate::log::Log;
 use crate::message::{Body, Intent, Join, Message};
@@ -61,7 +63,7 @@ use crate::timeouts::{RoundTrips, Timeouts};
 /// [`poll_delivery`](Self::poll_delivery). [`Member`](crate::Member) adds the timers.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct Protocol {
-    own: Life,
+    own: MemberIncarnation,
     /// The incarnation that identifies this member's packet stream. After a restore from disk, it
     /// is later than the one in `own`.
     stream: Incarnation,
@@ -81,7 +83,7 @@ pub struct Protocol {
     /// The members' profiles for choosing voters, if `set_profiles` was called.
     profiles: Option<Profiles>,
     /// The members that have answered the latest dry run of a forced recovery.
-    surveyed: Option<BTreeSet<Life>>,
+    surveyed: Option<BTreeSet<MemberIncarnation>>,
 
     /// The term in which this member last voted, or whose sequencer it followed.
     term: Term,
@@ -90,9 +92,9 @@ pub struct Protocol {
     /// leader of an earlier one.
     abandoned_term: Term,
     /// The candidate that this member voted for in `term`.
-    voted_for: Option<(Life, Intent)>,
+    voted_for: Option<(MemberIncarnation, Intent)>,
     /// An outgoing vote and its recipient, held back until the vote has been synced to disk.
-    withheld: Option<(Life, Message)>,
+    withheld: Option<(MemberIncarnation, Message)>,
     journal: Journal,
     role: Role,
     following: Option<Following>,
@@ -128,7 +130,7 @@ pub struct Protocol {
     delivered_view: u64,
     /// The sender and range of the missing packets that the protocol last asked its caller to
     /// fetch.
-    wanted: Option<(Life, Packets)>,
+    wanted: Option<(MemberIncarnation, Packets)>,
     /// The log index that marks missing packets as overdue: those of all entries up to this index
     /// plus one are fetched without further waiting.
     late: Option<Index>,
@@ -151,7 +153,7 @@ pub struct Protocol {
     quiet: u8,
     is_leaving: bool,
     /// The members that the failure detector has declared dead.
-    downs: BTreeSet<Life>,
+    downs: BTreeSet<MemberIncarnation>,
     /// The round-robin position for choosing the member to ask for missing log entries.
     entry_source: Rotation,
     /// The round-robin position for choosing the member to ask for a snapshot. If shared with
@@ -161,7 +163,7 @@ pub struct Protocol {
     /// The number of consecutive requests for missing log entries that have gone unanswered.
     unanswered: u8,
     /// A leader whose election this member cannot verify, but which the caller has chosen to trust.
-    trusted: Option<Life>,
+    trusted: Option<MemberIncarnation>,
     /// The last rival group on the same topic that was reported to the caller, kept to avoid
     /// repeating the report.
     rival: Option<Generation>,
@@ -170,7 +172,7 @@ pub struct Protocol {
 impl Protocol {
     /// A member that is in no group yet.
     #[must_use]
-    pub fn new(own: Life, settings: Settings) -> Self {
+    pub fn new(own: MemberIncarnation, settings: Settings) -> Self {
         Self {
             own,
             stream: own.incarnation,
@@ -292,7 +294,7 @@ impl Protocol {
 
     fn on_message(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         message: Message,
         signature: Signature,
         out: &mut Outbox,
@@ -346,7 +348,13 @@ impl Protocol {
 
     /// Reports, once, a rival group on the same topic whose leader sent `body`. A group that has
     /// committed nothing yet does not count.
-    fn note_rival(&mut self, from: Life, generation: Generation, body: &Body, out: &mut Outbox) {
+    fn note_rival(
+        &mut self,
+        from: MemberIncarnation,
+        generation: Generation,
+        body: &Body,
+        out: &mut Outbox,
+    ) {
         let is_founded = matches!(body, Body::Append(append) if append.settled > Index(0));
         let is_lost =
             self.is_learner() && !self.has_leader || self.yields_when_paused && self.is_paused;
@@ -387,7 +395,7 @@ impl Protocol {
         }
     }
 
-    fn on_down(&mut self, life: Life, out: &mut Outbox) {
+    fn on_down(&mut self, life: MemberIncarnation, out: &mut Outbox) {
         if self.downs.len() < MEMBERS_MAX && self.latest.with_sender(life).is_some() {
             self.downs.insert(life);
         }
@@ -402,7 +410,7 @@ impl Protocol {
 
     /// The id and incarnation under which this member takes part in the group.
     #[must_use]
-    pub const fn own(&self) -> Life {
+    pub const fn own(&self) -> MemberIncarnation {
         self.own
     }
 

@@ -23,7 +23,7 @@ use core::task::Poll;
 
 use super::Protocol;
 use super::election::Role;
-use crate::ids::{Generation, Index, Life, Term};
+use crate::ids::{Generation, Index, MemberIncarnation, Term};
 use crate::message::To;
 use crate::quorum::majority;
 use crate::roster::Member;
@@ -46,7 +46,7 @@ pub struct ReadStatus {
 pub struct ReadRound {
     /// This member's term and view when the read-index round began.
     begun: ReadStatus,
-    leader: Life,
+    leader: MemberIncarnation,
     /// The voters that have not yet replied to the read-index request.
     awaited: Vec<Member>,
     /// The number of further confirmations needed to reach the read quorum.
@@ -82,7 +82,7 @@ impl Protocol {
         let awaited = self.latest.keepers().copied().collect();
         let mut round =
             ReadRound { begun, leader, awaited, missing: majority(keepers), index: Poll::Pending };
-        round.record(Life { incarnation: self.stream, ..self.own }, begun);
+        round.record(MemberIncarnation { incarnation: self.stream, ..self.own }, begun);
         let asked = match round.missing {
             0 => Vec::new(),
             1 if leader != self.own => [To::One(leader)].into(),
@@ -107,7 +107,7 @@ impl ReadRound {
     /// that voter's current incarnation.
     ///
     /// The host must pass only responses to this round's requests. An earlier one proves nothing.
-    pub fn record(&mut self, sender: Life, status: ReadStatus) {
+    pub fn record(&mut self, sender: MemberIncarnation, status: ReadStatus) {
         let is_sender = |it: &Member| (it.sender(), it.attempt) == (sender, status.attempt);
         let Some(position) = self.awaited.iter().position(is_sender) else { return };
         let keeper = self.awaited.remove(position);

@@ -9,7 +9,7 @@ use super::transfer::Loading;
 use super::{Outbox, Protocol};
 use crate::entry::{ElectionCertificate, Entry, Kind, Slice};
 use crate::event::{Notice, Reject};
-use crate::ids::{Index, Life, Packets, Term};
+use crate::ids::{Index, MemberIncarnation, Packets, Term};
 use crate::log::Fit;
 use crate::message::{Append, Body, Held, Intent, Segment};
 use crate::outbox::Timer;
@@ -25,7 +25,7 @@ const UNANSWERED_MAX: u8 = 30;
 /// A follower's record of its current leader, and of how far it has replicated that leader's log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Following {
-    life: Life,
+    life: MemberIncarnation,
     /// The local log matches the leader's up to this entry.
     matched: Index,
     /// The highest log index that this member has acknowledged to the leader.
@@ -38,7 +38,11 @@ pub(super) struct Rotation(pub(super) usize);
 
 impl Rotation {
     /// Picks the next of the given members in round-robin order, skipping the local member `own`.
-    pub(super) fn next(&mut self, mut lives: Vec<Life>, own: Life) -> Option<Life> {
+    pub(super) fn next(
+        &mut self,
+        mut lives: Vec<MemberIncarnation>,
+        own: MemberIncarnation,
+    ) -> Option<MemberIncarnation> {
         lives.retain(|life| *life != own);
         let next = self.0.checked_rem(lives.len())?;
         self.0 = next.wrapping_add(1);
@@ -51,7 +55,7 @@ impl Protocol {
     /// index and acknowledges.
     pub(super) fn on_append(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         append: Append,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
@@ -117,7 +121,12 @@ impl Protocol {
     }
 
     /// Follows a sequencer, if its election certificate is valid.
-    fn follow(&mut self, from: Life, append: &Append, out: &mut Outbox) -> Result<(), Reject> {
+    fn follow(
+        &mut self,
+        from: MemberIncarnation,
+        append: &Append,
+        out: &mut Outbox,
+    ) -> Result<(), Reject> {
         let is_known = self.latest.opened == (append.epoch, from);
         if !is_known && !self.has_valid_certificate(from, append) {
             if self.is_inside() {
@@ -136,7 +145,7 @@ impl Protocol {
 
     /// Emits `Notice::Estranged` for a leader or candidate that cannot be verified, once no known
     /// voter answers: they may all have been replaced.
-    pub(super) fn report_unverifiable(&mut self, from: Life, out: &mut Outbox) {
+    pub(super) fn report_unverifiable(&mut self, from: MemberIncarnation, out: &mut Outbox) {
         if self.unanswered == UNANSWERED_MAX {
             self.unanswered = 0;
             out.notify(Notice::Estranged { from });
@@ -155,7 +164,7 @@ impl Protocol {
 
     /// Whether an `Append` message carries an election certificate that proves that its sender is
     /// the leader.
-    fn has_valid_certificate(&self, from: Life, append: &Append) -> bool {
+    fn has_valid_certificate(&self, from: MemberIncarnation, append: &Append) -> bool {
         let opened = append.slice.entries.iter().enumerate().find_map(|(position, entry)| {
             let Kind::Opened(certificate) = &entry.kind else { return None };
             let is_meant = entry.epoch == append.epoch && certificate.claimer == from;
@@ -193,7 +202,7 @@ impl Protocol {
         if !self.is_inside() && roster.member(self.own).is_none() {
             return false;
         }
-        let has_voted = |life: Life| {
+        let has_voted = |life: MemberIncarnation| {
             life == certificate.claimer
                 || certificate.grants.iter().any(|(voter, _)| *voter == life)
         };
@@ -295,7 +304,7 @@ impl Protocol {
 
     /// Requests the missing packets of the next log entry. Includes the same sender's packets for
     /// later entries, since a member that was offline lacks many.
-    fn want_packets(&mut self, sender: Life, packets: Packets, out: &mut Outbox) {
+    fn want_packets(&mut self, sender: MemberIncarnation, packets: Packets, out: &mut Outbox) {
         if matches!(self.loading, Some(Loading::Fetching(at)) if self.ready.at.index < at) {
             // The snapshot covers them, and needs the link.
             return;
@@ -319,7 +328,7 @@ impl Protocol {
 
     /// Returns the sequence number up to which the log orders the packets of a sender that has
     /// since left or restarted.
-    fn last_ordered(&self, sender: Life) -> u64 {
+    fn last_ordered(&self, sender: MemberIncarnation) -> u64 {
         let Some(seat) = self.ready.with_sender(sender).map(|member| member.seat) else { return 0 };
         let entries =
             (1..=SLICE_MAX as u64).map_while(|n| self.log.get(self.ready.at.index.plus(n)));
@@ -343,7 +352,12 @@ impl Protocol {
 
     /// Reacts to a failed fetch of packets: retries if some arrived, and otherwise requests a
     /// snapshot if their entry is committed.
-    pub(super) fn on_unfetched(&mut self, sender: Life, packets: Packets, out: &mut Outbox) {
+    pub(super) fn on_unfetched(
+        &mut self,
+        sender: MemberIncarnation,
+        packets: Packets,
+        out: &mut Outbox,
+    ) {
         if self.wanted != Some((sender, packets)) {
             return;
         }
@@ -507,7 +521,7 @@ impl Protocol {
         }
     }
 
-    pub(super) fn send_ack(&self, to: Life, index: Index, out: &mut Outbox) {
+    pub(super) fn send_ack(&self, to: MemberIncarnation, index: Index, out: &mut Outbox) {
         if self.is_learner() {
             return;
         }
@@ -569,7 +583,7 @@ impl Protocol {
     }
 
     /// Picks the next voter or leader, in round-robin order, to ask for missing log entries.
-    fn next_keeper(&mut self) -> Option<Life> {
+    fn next_keeper(&mut self) -> Option<MemberIncarnation> {
         let keepers = self.latest.keepers().map(|keeper| keeper.life);
         let sequencer = self.following.map(|following| following.life);
         let more = [sequencer, self.trusted].into_iter().flatten();
@@ -581,7 +595,7 @@ impl Protocol {
     /// Gives a member the entries that it lacks.
     pub(super) fn on_want(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         after: Index,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
@@ -605,7 +619,7 @@ impl Protocol {
     /// before: such a log has every committed entry that this one has.
     pub(super) fn on_segment(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         segment: Segment,
         out: &mut Outbox,
     ) -> Result<(), Reject> {

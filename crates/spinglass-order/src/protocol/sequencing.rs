@@ -9,7 +9,7 @@ use super::election::Role;
 use super::{Outbox, Protocol};
 use crate::entry::{Entry, Kind};
 use crate::event::Reject;
-use crate::ids::{Index, Life, Seat};
+use crate::ids::{Index, MemberIncarnation, MemberIndex};
 use crate::message::{Append, Body, Held, Join};
 use crate::outbox::Timer;
 use crate::quorum::{majority, quorum_index};
@@ -37,14 +37,14 @@ pub(super) struct Sequencer {
     /// load.
     doublings: u32,
     /// The replication progress of each member.
-    pub(super) progress: BTreeMap<Life, Progress>,
+    pub(super) progress: BTreeMap<MemberIncarnation, Progress>,
     /// The commit index at the leader's last liveness check. A voter that has not reached it by the
     /// next check counts as lagging.
     pub(super) mark: Index,
     /// Members that want to join.
-    pub(super) joins: BTreeMap<Life, Join>,
+    pub(super) joins: BTreeMap<MemberIncarnation, Join>,
     /// The indices of the members that are waiting to be removed from the view.
-    pub(super) leaving: BTreeSet<Seat>,
+    pub(super) leaving: BTreeSet<MemberIndex>,
     /// A counter that rotates the choice of the member that provides the snapshot to new members.
     pub(super) providers: usize,
 }
@@ -86,13 +86,13 @@ const MISSED_INITIALLY: u8 = 1;
 
 impl Sequencer {
     /// Whether the member has responded since the leader's second-to-last liveness check.
-    pub(super) fn is_active(&self, life: Life) -> bool {
+    pub(super) fn is_active(&self, life: MemberIncarnation) -> bool {
         self.progress.get(&life).is_some_and(|progress| progress.missed <= MISSED_INITIALLY)
     }
 
     /// Whether the member has missed more than `MISSED_MAX` of the leader's liveness checks in a
     /// row.
-    pub(super) fn is_silent(&self, life: Life) -> bool {
+    pub(super) fn is_silent(&self, life: MemberIncarnation) -> bool {
         self.progress.get(&life).is_some_and(|progress| progress.missed > MISSED_MAX)
     }
 
@@ -208,7 +208,7 @@ impl Protocol {
 
     /// The previous view's voters, if the latest view change is uncommitted and comes after index
     /// `entry`. Otherwise empty.
-    pub(super) fn outgoing_behind(&self, entry: Index) -> &[Life] {
+    pub(super) fn outgoing_behind(&self, entry: Index) -> &[MemberIncarnation] {
         if self.latest.since > self.log.committed().max(entry) {
             &self.latest.outgoing
         } else {
@@ -220,7 +220,7 @@ impl Protocol {
     fn advance_commit(&mut self, out: &mut Outbox) {
         let own_held = self.held();
         let Role::Sequencer(sequencer) = &self.role else { return };
-        let held = |life: Life| {
+        let held = |life: MemberIncarnation| {
             let progress = sequencer.progress.get(&life);
             if life == self.own { own_held } else { progress.copied().unwrap_or_default().held }
         };
@@ -309,7 +309,7 @@ impl Protocol {
     /// quorum now holds. Steps down if a voter reports a higher term.
     pub(super) fn on_held(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         held: Held,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
@@ -373,8 +373,9 @@ impl Protocol {
 
     /// Probes the other two voters before one of three leaves or becomes ineligible. If one of them
     /// has just died, the remaining pair could never commit anything.
-    pub(super) fn before_leave(&mut self, leaver: Life, out: &mut Outbox) {
-        let keepers: Vec<Life> = self.latest.keepers().map(|keeper| keeper.life).collect();
+    pub(super) fn before_leave(&mut self, leaver: MemberIncarnation, out: &mut Outbox) {
+        let keepers: Vec<MemberIncarnation> =
+            self.latest.keepers().map(|keeper| keeper.life).collect();
         if keepers.len() == 3 && keepers.contains(&leaver) {
             self.probe_members(|life| life != leaver && keepers.contains(&life), out);
         }
@@ -382,7 +383,7 @@ impl Protocol {
 
     /// Marks the members that `is_meant` selects as inactive until they respond, and sends a
     /// heartbeat to prompt them.
-    fn probe_members(&mut self, is_meant: impl Fn(Life) -> bool, out: &mut Outbox) {
+    fn probe_members(&mut self, is_meant: impl Fn(MemberIncarnation) -> bool, out: &mut Outbox) {
         let Role::Sequencer(sequencer) = &mut self.role else { return };
         for (_, progress) in sequencer.progress.iter_mut().filter(|(life, _)| is_meant(**life)) {
             progress.missed = progress.missed.max(MISSED_INITIALLY + 1);
@@ -398,7 +399,8 @@ impl Protocol {
         let Role::Sequencer(sequencer) = &self.role else { return };
         // This sequencer needs the former keepers for its view. The next one will not.
         let outgoing = self.outgoing_behind(sequencer.opened).to_vec();
-        let keepers: Vec<Life> = self.latest.keepers().map(|keeper| keeper.life).collect();
+        let keepers: Vec<MemberIncarnation> =
+            self.latest.keepers().map(|keeper| keeper.life).collect();
         self.count_sweep(&outgoing);
         if self.are_most_silent(&keepers) || self.are_most_silent(&outgoing) {
             self.step_down(out);
@@ -413,7 +415,7 @@ impl Protocol {
 
     /// Updates the counts of missed and lagging liveness checks for every other member, and for the
     /// former voters in `outgoing`.
-    fn count_sweep(&mut self, outgoing: &[Life]) {
+    fn count_sweep(&mut self, outgoing: &[MemberIncarnation]) {
         let Role::Sequencer(sequencer) = &mut self.role else { return };
         let gone = outgoing.iter().copied().filter(|life| self.latest.member(*life).is_none());
         let members = self.latest.members.iter().map(|member| member.life);
@@ -428,9 +430,10 @@ impl Protocol {
     }
 
     /// Whether `keepers` is not empty and fewer than a majority of them respond to this leader.
-    fn are_most_silent(&self, keepers: &[Life]) -> bool {
+    fn are_most_silent(&self, keepers: &[MemberIncarnation]) -> bool {
         let Role::Sequencer(sequencer) = &self.role else { return false };
-        let is_active = |life: &&Life| **life == self.own || !sequencer.is_silent(**life);
+        let is_active =
+            |life: &&MemberIncarnation| **life == self.own || !sequencer.is_silent(**life);
         !keepers.is_empty() && keepers.iter().filter(is_active).count() < majority(keepers.len())
     }
 }

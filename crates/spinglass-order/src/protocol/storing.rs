@@ -6,7 +6,7 @@ use super::{Outbox, Protocol};
 use crate::codec::records::HardState;
 use crate::entry::{Entry, Kind};
 use crate::event::Reject;
-use crate::ids::{Incarnation, Index, Life};
+use crate::ids::{Incarnation, Index, MemberIncarnation};
 use crate::journal::{Journal, Keep, Saved, SavedLog};
 use crate::log::Log;
 use crate::message::{Body, Intent, Message, To};
@@ -17,7 +17,7 @@ impl Protocol {
     /// Rebuilds the state machine from `saved` after a restart. If that includes a log, the member
     /// keeps its former incarnation, which [`own`](Self::own) returns.
     #[must_use]
-    pub fn restore(own: Life, settings: Settings, saved: Saved) -> Self {
+    pub fn restore(own: MemberIncarnation, settings: Settings, saved: Saved) -> Self {
         let mut it = Self::new(own, settings);
         let HardState { term, voted_for } = saved.promise;
         (it.term, it.voted_for) = (term, voted_for);
@@ -108,7 +108,7 @@ impl Protocol {
     /// total order.
     pub(super) fn on_stream(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         stream: Incarnation,
         next: u64,
         out: &mut Outbox,
@@ -127,7 +127,12 @@ impl Protocol {
     }
 
     /// Persists this member's vote, which is its only one in this term.
-    pub(super) fn promise(&mut self, candidate: Life, intent: Intent, out: &mut Outbox) {
+    pub(super) fn promise(
+        &mut self,
+        candidate: MemberIncarnation,
+        intent: Intent,
+        out: &mut Outbox,
+    ) {
         if self.voted_for != Some((candidate, intent)) {
             self.voted_for = Some((candidate, intent));
             self.journal.promise(self.promised(), out);
@@ -142,7 +147,7 @@ impl Protocol {
     }
 
     /// Sends a vote once it is on disk.
-    pub(super) fn send_vote(&mut self, to: Life, vote: Message, out: &mut Outbox) {
+    pub(super) fn send_vote(&mut self, to: MemberIncarnation, vote: Message, out: &mut Outbox) {
         if self.journal.has_promised() {
             out.messages.push_back((To::One(to), vote));
         } else {

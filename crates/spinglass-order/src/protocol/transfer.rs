@@ -9,7 +9,7 @@ use alloc::vec::Vec;
 use super::election::Role;
 use super::{Outbox, Protocol};
 use crate::event::{Delivery, Notice, Reject};
-use crate::ids::{Generation, Index, Life};
+use crate::ids::{Generation, Index, MemberIncarnation};
 use crate::message::{Body, StateName};
 use crate::outbox::Timer;
 use crate::roster::Roster;
@@ -29,7 +29,11 @@ pub(super) enum Loading {
 impl Protocol {
     /// Answers a snapshot request: provides a snapshot to a member, or replies `LeftOut` if the
     /// sender is no longer in the group.
-    pub(super) fn on_need_state(&mut self, from: Life, out: &mut Outbox) -> Result<(), Reject> {
+    pub(super) fn on_need_state(
+        &mut self,
+        from: MemberIncarnation,
+        out: &mut Outbox,
+    ) -> Result<(), Reject> {
         if !self.is_inside() || self.loading.is_some() || self.is_witness() {
             return Err(Reject::Unasked);
         }
@@ -50,8 +54,9 @@ impl Protocol {
 
     /// Sends `recipients` a `Welcome`, and has the application take a snapshot for them at the last
     /// delivered entry, or reuses one in progress.
-    pub(super) fn provide(&mut self, recipients: &[Life], out: &mut Outbox) {
-        let needs_state = |life: &Life| self.delivered.member(*life).is_some_and(|it| !it.is_lent);
+    pub(super) fn provide(&mut self, recipients: &[MemberIncarnation], out: &mut Outbox) {
+        let needs_state =
+            |life: &MemberIncarnation| self.delivered.member(*life).is_some_and(|it| !it.is_lent);
         let names_all =
             |roster: &Roster| recipients.iter().all(|life| roster.member(*life).is_some());
         let needs_any = recipients.iter().any(needs_state);
@@ -85,7 +90,11 @@ impl Protocol {
 
     /// Processes `LeftOut` by discarding the group's state: the group has removed this member, and
     /// compacted the entries that say so.
-    pub(super) fn on_left_out(&mut self, from: Life, out: &mut Outbox) -> Result<(), Reject> {
+    pub(super) fn on_left_out(
+        &mut self,
+        from: MemberIncarnation,
+        out: &mut Outbox,
+    ) -> Result<(), Reject> {
         let wants_promotion = self.learner.as_ref().is_some_and(|it| it.pending_join.is_some());
         let has_asked = wants_promotion || self.loading.is_some();
         let is_asked = self.pending_join.is_some() || (has_asked && self.is_known(from));
@@ -98,7 +107,7 @@ impl Protocol {
 
     /// Whether a peer is a member of the latest view, or the caller has explicitly chosen to trust
     /// it.
-    pub(super) fn is_known(&self, life: Life) -> bool {
+    pub(super) fn is_known(&self, life: MemberIncarnation) -> bool {
         self.latest.member(life).is_some() || self.trusted == Some(life)
     }
 
@@ -126,7 +135,7 @@ impl Protocol {
     pub(super) fn ask_for_state(&mut self, out: &mut Outbox) {
         out.set(Timer::Join, self.timeouts.join_every);
         let with_state = self.latest.members.iter().filter(|member| !member.is_lent);
-        let mut lives: Vec<Life> = with_state.map(|member| member.life).collect();
+        let mut lives: Vec<MemberIncarnation> = with_state.map(|member| member.life).collect();
         lives.sort_by_key(|life| !self.latest.is_keeper(*life));
         lives.extend(self.trusted);
         if let Some(member) = self.state_source.next(lives, self.own) {
@@ -141,7 +150,7 @@ impl Protocol {
     /// entries that this member lacks.
     pub(super) fn on_gone(
         &mut self,
-        from: Life,
+        from: MemberIncarnation,
         generation: Generation,
         out: &mut Outbox,
     ) -> Result<(), Reject> {
@@ -163,7 +172,7 @@ impl Protocol {
 
     pub(super) fn on_offer(
         &mut self,
-        provider: Life,
+        provider: MemberIncarnation,
         at: Index,
         state: StateName,
         out: &mut Outbox,

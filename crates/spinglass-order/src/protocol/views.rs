@@ -12,7 +12,7 @@ use super::election::Role;
 use super::sequencing::Sequencer;
 use super::{Outbox, Protocol};
 use crate::entry::{Change, Joined, Kind};
-use crate::ids::{Index, Life, Seat};
+use crate::ids::{Index, MemberIncarnation, MemberIndex};
 use crate::message::Join;
 use crate::outbox::Timer;
 use crate::placement::{self, Eligible, Target};
@@ -49,7 +49,7 @@ impl Protocol {
         let Role::Sequencer(sequencer) = &mut self.role else { return };
         sequencer.providers = sequencer.providers.wrapping_add(1);
         // Entries that a member held before it joined again do not count.
-        let has_joined = |life: &Life, attempt| {
+        let has_joined = |life: &MemberIncarnation, attempt| {
             latest.member(*life).is_some_and(|member| member.attempt == attempt)
         };
         for (life, join) in &sequencer.joins {
@@ -58,9 +58,9 @@ impl Protocol {
             }
         }
         sequencer.joins.retain(|life, join| !has_joined(life, join.attempt));
-        sequencer.leaving.retain(|seat| latest.seated(*seat).is_some());
+        sequencer.leaving.retain(|seat| latest.member_at(*seat).is_some());
         self.downs.retain(|life| latest.with_sender(*life).is_some());
-        let is_left = |life: &Life| latest.member(*life).is_some();
+        let is_left = |life: &MemberIncarnation| latest.member(*life).is_some();
         sequencer.progress.retain(|life, _| is_left(life) || latest.outgoing.contains(life));
         self.work(out);
     }
@@ -69,21 +69,21 @@ impl Protocol {
         let is_gone = |member: &&Member| self.is_gone(member, sequencer);
         let (gone, stay): (Vec<&Member>, Vec<&Member>) =
             self.latest.members.iter().partition(is_gone);
-        let keepers: Vec<Seat> = self.latest.keepers().map(|keeper| keeper.seat).collect();
+        let keepers: Vec<MemberIndex> = self.latest.keepers().map(|keeper| keeper.seat).collect();
         let next_keepers = self.next_keepers(&stay, sequencer);
         let is_same = next_keepers.as_ref().is_none_or(|next| *next == keepers);
         let keepers = next_keepers.unwrap_or(keepers);
         let seats = gone.iter().map(|member| member.seat);
-        let left: Vec<Seat> = seats.filter(|seat| !keepers.contains(seat)).collect();
+        let left: Vec<MemberIndex> = seats.filter(|seat| !keepers.contains(seat)).collect();
         // A member that forgot the group first gives up its former member index.
-        let is_in_view = |life: Life| {
+        let is_in_view = |life: MemberIncarnation| {
             self.latest.member(life).is_some_and(|member| !left.contains(&member.seat))
         };
         let joins = sequencer.joins.iter().filter(|(life, _)| !is_in_view(**life));
         let capacity = MEMBERS_MAX.saturating_sub(self.latest.members.len() - left.len());
-        let joined = |(life, join): (&Life, &Join)| {
+        let joined = |(life, join): (&MemberIncarnation, &Join)| {
             // Packets must not be ordered twice.
-            let sender = Life { incarnation: join.stream, ..*life };
+            let sender = MemberIncarnation { incarnation: join.stream, ..*life };
             let ordered = self.latest.with_sender(sender).map_or(0, |member| member.next);
             Joined::new(*life, Join { next: join.next.max(ordered), ..*join })
         };
@@ -153,7 +153,7 @@ impl Protocol {
 
     /// The voters of the next view: the current ones with one added or removed. `None` if no change
     /// is needed, or if too many are silent for it to commit.
-    fn next_keepers(&self, stay: &[&Member], sequencer: &Sequencer) -> Option<Vec<Seat>> {
+    fn next_keepers(&self, stay: &[&Member], sequencer: &Sequencer) -> Option<Vec<MemberIndex>> {
         let is_active = |member: &Member| self.is_active(member, sequencer);
         let Target { keepers: target, is_spread } = self.target(stay, sequencer)?;
         let present: Vec<&Member> = self.latest.keepers().collect();
@@ -161,7 +161,7 @@ impl Protocol {
         if active < majority(present.len()) {
             return None;
         }
-        let is_target = |seat: Seat| target.iter().any(|keeper| keeper.seat == seat);
+        let is_target = |seat: MemberIndex| target.iter().any(|keeper| keeper.seat == seat);
         let mut surplus = present.iter().filter(|keeper| !is_target(keeper.seat));
         let lost = surplus.clone().find(|keeper| self.is_lost(keeper, sequencer));
         let mut others = surplus.clone().filter(|keeper| keeper.life != self.own);
@@ -198,7 +198,8 @@ impl Protocol {
             (Some(new), _) if lost.is_none() => {
                 // The new one may have died a moment ago: then the others must be enough.
                 let is_safe = present.len() == 1 || active >= majority(present.len() + 1);
-                let mut seats: Vec<Seat> = present.iter().map(|keeper| keeper.seat).collect();
+                let mut seats: Vec<MemberIndex> =
+                    present.iter().map(|keeper| keeper.seat).collect();
                 seats.push(new);
                 seats.sort_unstable();
                 // A member that leaves can't wait for the return of a retained keeper.
@@ -244,8 +245,9 @@ impl Protocol {
     /// Whether a member is considered failed: it was silent for too long, the failure detector
     /// declared it dead, or a later incarnation asks to join.
     fn is_lost(&self, member: &Member, sequencer: &Sequencer) -> bool {
-        let Life { member: name, incarnation } = member.life;
-        let has_later = |life: &Life| life.member == name && life.incarnation > incarnation;
+        let MemberIncarnation { member: name, incarnation } = member.life;
+        let has_later =
+            |life: &MemberIncarnation| life.member == name && life.incarnation > incarnation;
         member.life != self.own
             && (self.is_overdue(member, sequencer)
                 || self.downs.contains(&member.sender())
@@ -261,7 +263,7 @@ impl Protocol {
     /// Returns the highest log index that each voter has acknowledged. Empty unless this member is
     /// the leader.
     #[must_use]
-    pub fn confirmed(&self) -> Vec<(Life, Index)> {
+    pub fn confirmed(&self) -> Vec<(MemberIncarnation, Index)> {
         let Role::Sequencer(sequencer) = &self.role else { return Vec::new() };
         self.latest.keepers().map(|keeper| (keeper.life, self.held_by(keeper, sequencer))).collect()
     }
@@ -275,7 +277,7 @@ impl Protocol {
 
     /// Chooses, in rotation, an up-to-date member to provide the snapshot to new members. The
     /// leader is the last resort, since it is busy already.
-    fn provider(&self, sequencer: &Sequencer, without: &[Seat]) -> Seat {
+    fn provider(&self, sequencer: &Sequencer, without: &[MemberIndex]) -> MemberIndex {
         let is_fit = |member: &&Member| {
             member.life != self.own
                 && !member.is_lent
@@ -288,22 +290,25 @@ impl Protocol {
         let others = self.latest.members.iter();
         let mut others = others.filter(|member| !member.is_lent && !without.contains(&member.seat));
         let own = self.latest.member(self.own).filter(|own| !own.is_lent);
-        next.copied().or(own).or_else(|| others.next_back()).map_or(Seat(0), |member| member.seat)
+        next.copied()
+            .or(own)
+            .or_else(|| others.next_back())
+            .map_or(MemberIndex(0), |member| member.seat)
     }
 
     /// Builds the first view of a new group, in which all founders are members and voters.
     pub(super) fn first_view(&self) -> Change {
         let founders = self.founders.iter().map(|(member, (incarnation, join))| {
-            Joined::new(Life { member: *member, incarnation: *incarnation }, *join)
+            Joined::new(MemberIncarnation { member: *member, incarnation: *incarnation }, *join)
         });
         let joined: Vec<Joined> = founders.collect();
-        let keepers = (0..).map(Seat).take(joined.len()).collect();
+        let keepers = (0..).map(MemberIndex).take(joined.len()).collect();
         Change { founds: true, joined, left: Vec::new(), keepers, provider: None }
     }
 
     /// Becomes leader of a new generation that has only the `survivors` as members and continues
     /// the existing log.
-    pub(super) fn open_generation(&mut self, survivors: &[Life], out: &mut Outbox) {
+    pub(super) fn open_generation(&mut self, survivors: &[MemberIncarnation], out: &mut Outbox) {
         let is_left = |member: &&Member| survivors.contains(&member.life);
         let (stay, left): (Vec<&Member>, Vec<&Member>) =
             self.ready.members.iter().partition(is_left);
@@ -312,7 +317,7 @@ impl Protocol {
         let may_vote = |it: &Member| self.may_keep(it.life) && self.ranks_like_own(it);
         let others = stay.iter().filter(|it| it.life != self.own && may_vote(it));
         let keepers = own.chain(others).map(|member| member.seat);
-        let keepers: Vec<Seat> = keepers.take(KEEPERS_MAX).collect();
+        let keepers: Vec<MemberIndex> = keepers.take(KEEPERS_MAX).collect();
         let left = left.into_iter().map(|member| member.seat).collect();
         let change = Change { founds: true, joined: Vec::new(), left, keepers, provider: None };
         self.open_with(Some(Kind::View(change)), out);

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use spinglass_order::{Generation, Index, Life, Packets, Seat, View};
+use spinglass_order::{Generation, Index, MemberIncarnation, MemberIndex, Packets, View};
 
 use super::mix;
 
@@ -14,11 +14,11 @@ pub(crate) struct App {
     pub(crate) at: Index,
     pub(crate) generation: Generation,
     pub(crate) view: u64,
-    pub(crate) members: Vec<(Seat, Life, bool)>,
+    pub(crate) members: Vec<(MemberIndex, MemberIncarnation, bool)>,
     /// A hash of all deliveries.
     pub(crate) hash: u64,
     /// The number of the next packet expected from each sender.
-    pub(crate) next: BTreeMap<Life, u64>,
+    pub(crate) next: BTreeMap<MemberIncarnation, u64>,
 }
 
 impl App {
@@ -26,13 +26,19 @@ impl App {
         self.hash = mix(self.hash ^ mix(word));
     }
 
-    fn add_life(&mut self, life: Life) {
+    fn add_life(&mut self, life: MemberIncarnation) {
         self.add(u64::from(life.member.0[0]) << 32 | life.incarnation.0);
     }
 
     /// Adds a sender's range of packets to the history hash, as delivered if `is_run` and otherwise
     /// as skipped.
-    pub(crate) fn take(&mut self, at: Index, sender: Life, packets: Packets, is_run: bool) {
+    pub(crate) fn take(
+        &mut self,
+        at: Index,
+        sender: MemberIncarnation,
+        packets: Packets,
+        is_run: bool,
+    ) {
         self.at = at;
         self.add(at.0);
         self.add_life(sender);
@@ -63,6 +69,6 @@ impl App {
 }
 
 /// Returns each member's index, incarnation and voting status, which stay constant during a view.
-pub(crate) fn members(view: &View) -> Vec<(Seat, Life, bool)> {
+pub(crate) fn members(view: &View) -> Vec<(MemberIndex, MemberIncarnation, bool)> {
     view.members.iter().map(|member| (member.seat, member.life, member.is_keeper)).collect()
 }

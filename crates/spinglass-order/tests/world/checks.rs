@@ -9,14 +9,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use spinglass_order::message::Append;
 use spinglass_order::{
-    Generation, Index, Keep, Life, Packets, Protocol, Seat, Term, View, ViewMember,
+    Generation, Index, Keep, MemberIncarnation, MemberIndex, Packets, Protocol, Term, View,
+    ViewMember,
 };
 
 use super::World;
 use super::app::{App, members};
 
 /// The members of a view: each one's index, its incarnation, and whether it is a voter.
-type Members = Vec<(Seat, Life, bool)>;
+type Members = Vec<(MemberIndex, MemberIncarnation, bool)>;
 
 pub(crate) struct Checks {
     pub(super) seed: u64,
@@ -26,17 +27,17 @@ pub(crate) struct Checks {
     views: BTreeMap<(Generation, u64), Members>,
     /// For each packet, the last log entry that its sender had delivered before publishing it. Used
     /// to check causal order.
-    causes: BTreeMap<(Life, u64), (Generation, Index)>,
+    causes: BTreeMap<(MemberIncarnation, u64), (Generation, Index)>,
     /// For each sender, the packet number below which packets may stay undelivered, because the
     /// sender was notified of its removal from the group.
-    excused: BTreeMap<Life, u64>,
+    excused: BTreeMap<MemberIncarnation, u64>,
     /// The generation in which the group was first created. Generations from recovery are not
     /// recorded.
     founded: Option<Generation>,
     /// The member index assigned to each join request, by incarnation and attempt number.
-    seats: BTreeMap<(Life, u32), Seat>,
+    seats: BTreeMap<(MemberIncarnation, u32), MemberIndex>,
     /// The index of the first log entry that each leader appended in its term.
-    opened: BTreeMap<(Term, Life), Index>,
+    opened: BTreeMap<(Term, MemberIncarnation), Index>,
     /// The highest log index that any member has committed.
     settled: Index,
 }
@@ -56,19 +57,23 @@ impl Checks {
         }
     }
 
-    pub(crate) fn published(&mut self, life: Life, packet: u64, app: &App) {
+    pub(crate) fn published(&mut self, life: MemberIncarnation, packet: u64, app: &App) {
         self.causes.insert((life, packet), (app.generation, app.at));
     }
 
     /// Records that a member was notified of its removal from the group, so its packets below
     /// `next` may stay undelivered.
-    pub(crate) fn out(&mut self, life: Life, next: u64) {
+    pub(crate) fn out(&mut self, life: MemberIncarnation, next: u64) {
         self.excused.insert(life, next);
     }
 
     /// Records the first log index of a leader's term, from an `Append` message that the leader
     /// sends.
-    pub(crate) fn appended(&mut self, from: Life, Append { epoch, slice, .. }: &Append) {
+    pub(crate) fn appended(
+        &mut self,
+        from: MemberIncarnation,
+        Append { epoch, slice, .. }: &Append,
+    ) {
         if let Some(place) = slice.entries.iter().position(|entry| entry.epoch == *epoch) {
             let index = Index(slice.last().index.0 - (slice.entries.len() - 1 - place) as u64);
             let opened = self.opened.entry((*epoch, from)).or_insert(index);
@@ -90,7 +95,7 @@ impl Checks {
 
     /// Checks that packets delivered to an application are in their sender's order and in causal
     /// order.
-    pub(crate) fn run(&self, app: &App, at: Index, sender: Life, packets: Packets) {
+    pub(crate) fn run(&self, app: &App, at: Index, sender: MemberIncarnation, packets: Packets) {
         let seed = self.seed;
         // A restarted member's packets begin anew.
         let next = app.next.get(&sender).copied().unwrap_or(0);
@@ -109,7 +114,7 @@ impl Checks {
 
     /// Checks that an application's history hash equals that of all other applications at the same
     /// log index.
-    pub(crate) fn agree(&mut self, life: Life, app: &App) {
+    pub(crate) fn agree(&mut self, life: MemberIncarnation, app: &App) {
         let seed = self.seed;
         let known = *self.histories.entry((app.generation, app.at)).or_insert(app.hash);
         assert_eq!(
@@ -121,7 +126,7 @@ impl Checks {
 
     /// Checks a view that is delivered to an application: all members see the same one, view
     /// numbers never fall, and at most one voter changes at a time.
-    pub(crate) fn view(&mut self, life: Life, app: &App, view: &View) {
+    pub(crate) fn view(&mut self, life: MemberIncarnation, app: &App, view: &View) {
         let seed = self.seed;
         let list = members(view);
         if view.generation.number == 1 {
@@ -137,7 +142,7 @@ impl Checks {
         let known =
             self.views.entry((view.generation, view.number)).or_insert_with(|| list.clone());
         assert_eq!(*known, list, "seed {seed}: VS-3, two views of one number");
-        let keepers = |list: &[(Seat, Life, bool)]| -> BTreeSet<Seat> {
+        let keepers = |list: &[(MemberIndex, MemberIncarnation, bool)]| -> BTreeSet<MemberIndex> {
             list.iter().filter(|(_, _, is_keeper)| *is_keeper).map(|(seat, ..)| *seat).collect()
         };
         let new = keepers(&list);
@@ -223,7 +228,7 @@ impl World {
             Keep::Promises if is_founding() => return true,
             Keep::Promises | Keep::Nothing => (),
         }
-        let stays = |life: Life| {
+        let stays = |life: MemberIncarnation| {
             let mut nodes = self.nodes.iter().enumerate();
             let is_heard = |place: usize| {
                 let mut others = self.nodes.iter().filter(|it| it.is_up);
@@ -244,7 +249,8 @@ impl World {
             up.flat_map(|it| [it.member.protocol().latest(), it.member.protocol().delivered()]);
         let mut late = rosters.filter(|roster| roster.view >= latest);
         late.all(|roster| {
-            let keepers: Vec<Life> = roster.keepers().map(|keeper| keeper.life).collect();
+            let keepers: Vec<MemberIncarnation> =
+                roster.keepers().map(|keeper| keeper.life).collect();
             let left = keepers.iter().filter(|life| stays(**life)).count();
             left > keepers.len() / 2
         })

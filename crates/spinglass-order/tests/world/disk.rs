@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use spinglass_order::{Life, Record, read};
+use spinglass_order::{MemberIncarnation, Record, read};
 
 use super::{App, Rng};
 
 /// The numbers of the stored packets, by sender.
-pub(crate) type Packets = BTreeMap<Life, BTreeSet<u64>>;
+pub(crate) type Packets = BTreeMap<MemberIncarnation, BTreeSet<u64>>;
 
 /// One unsynced write: its log records, the packets stored before them, and the application's
 /// snapshot if the records begin a new file.

@@ -15,7 +15,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use spinglass_order::message::{Body, Intent, Join, Message};
-use spinglass_order::{Incarnation, Index, Input, Keep, Life, MemberId, Notice, Settings};
+use spinglass_order::{
+    Incarnation, Index, Input, Keep, MemberId, MemberIncarnation, Notice, Settings,
+};
 
 pub(crate) use self::app::App;
 use self::checks::Checks;
@@ -62,7 +64,7 @@ pub(crate) const fn mix(mut word: u64) -> u64 {
 pub(crate) enum Event {
     Message(Input),
     Packet {
-        sender: Life,
+        sender: MemberIncarnation,
         packet: u64,
     },
     Input(Input),
@@ -90,12 +92,12 @@ pub(crate) struct World {
     pub(crate) checks: Checks,
     pub(crate) reads: Reads,
     /// The candidate that was last sent a vote, not a pre-vote.
-    pub(crate) voted_for: Option<Life>,
+    pub(crate) voted_for: Option<MemberIncarnation>,
     /// The number of packets that each incarnation has published.
-    published: BTreeMap<Life, u64>,
+    published: BTreeMap<MemberIncarnation, u64>,
     /// The application snapshots made so far, by identifier, with the nodes that have each.
     states: BTreeMap<[u8; 16], (App, Vec<usize>)>,
-    events: BTreeMap<(Duration, u64), (usize, Life, Event)>,
+    events: BTreeMap<(Duration, u64), (usize, MemberIncarnation, Event)>,
     /// The arrival time of the last broadcast, by sender and receiver. Keeps broadcasts in order.
     arrivals: BTreeMap<(usize, usize), Duration>,
     count: u64,
@@ -110,7 +112,7 @@ pub(crate) struct World {
     /// For each node, whether the latest access rules forbid it to be a voting replica.
     barred: BTreeMap<usize, bool>,
     /// One copy of each join request sent so far, by incarnation and attempt number.
-    joins: BTreeMap<(Life, u32), Input>,
+    joins: BTreeMap<(MemberIncarnation, u32), Input>,
 }
 
 impl World {
@@ -140,8 +142,10 @@ impl World {
             joins: BTreeMap::new(),
         };
         for place in 0..nodes {
-            let life =
-                Life { member: MemberId([place as u8 + 1; 16]), incarnation: Incarnation(1) };
+            let life = MemberIncarnation {
+                member: MemberId([place as u8 + 1; 16]),
+                incarnation: Incarnation(1),
+            };
             let node = Node::new(life, world.settings.clone(), world.rng.next());
             world.nodes.push(node);
             let founders = if place < usize::from(founders) { founders } else { 0 };
@@ -159,7 +163,7 @@ impl World {
         let [low, high] = (place as u16 + 1).to_le_bytes();
         let mut name = [low; 16];
         name[0] ^= high;
-        let life = Life { member: MemberId(name), incarnation: Incarnation(1) };
+        let life = MemberIncarnation { member: MemberId(name), incarnation: Incarnation(1) };
         let settings = Settings { keep: Keep::Nothing, ..self.settings.clone() };
         let mut node = Node::new(life, settings, self.rng.next());
         node.is_learner = true;
@@ -265,7 +269,7 @@ impl World {
         }
     }
 
-    fn happen(&mut self, node: usize, life: Life, event: Event) {
+    fn happen(&mut self, node: usize, life: MemberIncarnation, event: Event) {
         let Node { life: current, asleep_until, .. } = self.nodes[node];
         if life != current || !self.nodes[node].is_up {
             return;
@@ -334,7 +338,7 @@ impl World {
                 .filter(|other| *other != node && self.nodes[*other].is_awake(self.now))
                 .filter(|other| !self.network.is_cut(node, *other))
                 .collect();
-            let lives: Vec<Life> = self.nodes[node].packets.keys().copied().collect();
+            let lives: Vec<MemberIncarnation> = self.nodes[node].packets.keys().copied().collect();
             for life in lives {
                 let stream = |at: usize| self.nodes[at].packets.get(&life);
                 let offered = reached.iter().filter_map(|other| stream(*other));
@@ -381,8 +385,8 @@ impl World {
     /// Restarts a node as a new incarnation, which resumes from its disk or joins anew. Only a
     /// founder that persists its votes may create the group after a restart.
     pub(crate) fn restart(&mut self, node: usize) {
-        let Life { member, incarnation } = self.nodes[node].life;
-        let life = Life { member, incarnation: Incarnation(incarnation.0 + 1) };
+        let MemberIncarnation { member, incarnation } = self.nodes[node].life;
+        let life = MemberIncarnation { member, incarnation: Incarnation(incarnation.0 + 1) };
         let (settings, seed) = (self.settings.clone(), self.rng.next());
         let is_founder = node < self.founders.into() && settings.keep != Keep::Nothing;
         let former = std::mem::replace(&mut self.nodes[node], Node::new(life, settings, seed));
@@ -410,8 +414,9 @@ impl World {
     /// Recovers from a loss of quorum as an administrator would: starts a new generation of the
     /// group, provided that this loses no data.
     pub(crate) fn rescue(&mut self) {
-        let is_alive =
-            |life: Life| self.nodes.iter().any(|it| it.is_up && it.member.protocol().own() == life);
+        let is_alive = |life: MemberIncarnation| {
+            self.nodes.iter().any(|it| it.is_up && it.member.protocol().own() == life)
+        };
         let has_lost_most = |node: &Node| {
             let keepers = node.member.protocol().latest().keepers();
             2 * keepers.clone().filter(|keeper| is_alive(keeper.life)).count() <= keepers.count()
@@ -431,7 +436,7 @@ impl World {
 
     /// Sends a message to one node, or to all reachable nodes if `to` is `None`. Broadcasts arrive
     /// at most once, and in order.
-    fn send(&mut self, node: usize, to: Option<Life>, message: &Message) {
+    fn send(&mut self, node: usize, to: Option<MemberIncarnation>, message: &Message) {
         let from = self.nodes[node].member.protocol().own();
         if self.is_traced {
             eprintln!("{:?} {from:?} to {to:?}: {message:?}", self.now);

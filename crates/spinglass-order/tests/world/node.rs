@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use spinglass_order::message::{Join, Message, StateName, To};
 use spinglass_order::{
-    Delivery, Index, Input, Keep, Life, Member, Notice, Packets, Record, Settings, Signature,
-    codec, read,
+    Delivery, Index, Input, Keep, Member, MemberIncarnation, Notice, Packets, Record, Settings,
+    Signature, codec, read,
 };
 
 use super::disk::Disk;
@@ -16,13 +16,13 @@ use super::{App, Event, Rng, TOPIC, World, mix};
 const ROUNDS_MAX: u32 = 20;
 
 pub(crate) struct Node {
-    pub(crate) life: Life,
+    pub(crate) life: MemberIncarnation,
     pub(crate) member: Member,
     pub(crate) is_up: bool,
     pub(crate) asleep_until: Duration,
     /// The time until which the application accepts no deliveries.
     pub(crate) busy_until: Duration,
-    pub(crate) packets: BTreeMap<Life, Stream>,
+    pub(crate) packets: BTreeMap<MemberIncarnation, Stream>,
     pub(crate) app: App,
     pub(crate) is_paused: bool,
     /// For each other node, the number of failure detector rounds since it was last reachable.
@@ -56,7 +56,7 @@ pub(crate) struct Stream {
 }
 
 impl Node {
-    pub(crate) fn new(life: Life, settings: Settings, seed: u64) -> Self {
+    pub(crate) fn new(life: MemberIncarnation, settings: Settings, seed: u64) -> Self {
         Self {
             life,
             member: Member::new(life, settings, seed),
@@ -105,7 +105,7 @@ impl Node {
     }
 
     /// Starts reporting each sender's packets to the protocol, from the given packet number on.
-    fn follow(&mut self, members: Vec<(Life, u64)>) {
+    fn follow(&mut self, members: Vec<(MemberIncarnation, u64)>) {
         self.is_following = true;
         for (life, next) in members {
             self.packets.entry(life).or_default().reported = next;
@@ -144,7 +144,7 @@ impl Node {
     }
 
     /// Packets that others have and this node lacks.
-    pub(crate) fn lacks(&self, sender: Life, high: Option<u64>) -> Vec<u64> {
+    pub(crate) fn lacks(&self, sender: MemberIncarnation, high: Option<u64>) -> Vec<u64> {
         let (Some(stream), Some(high)) = (self.packets.get(&sender), high) else {
             return Vec::new();
         };
@@ -154,7 +154,7 @@ impl Node {
 
     pub(crate) fn note_missing(
         &mut self,
-        sender: Life,
+        sender: MemberIncarnation,
         packet: u64,
         is_there: bool,
         is_lost: bool,
@@ -171,7 +171,7 @@ impl Node {
 }
 
 /// Computes an insecure test signature. Any node could forge it, but none in these tests does.
-fn sign(life: Life, text: &[u8]) -> Signature {
+fn sign(life: MemberIncarnation, text: &[u8]) -> Signature {
     let secret = u64::from(life.member.0[0]) << 32 | life.incarnation.0;
     let hash = text.chunks(8).fold(mix(secret), |hash, chunk| {
         let mut word = [0; 8];
@@ -185,7 +185,7 @@ fn sign(life: Life, text: &[u8]) -> Signature {
 
 /// Encodes and signs a message, then parses it and verifies the signatures of all votes in it, as
 /// each receiver does.
-pub(crate) fn carry(from: Life, message: &Message) -> Input {
+pub(crate) fn carry(from: MemberIncarnation, message: &Message) -> Input {
     let signature = sign(from, &codec::signed_text(TOPIC, from, message));
     let bytes = codec::encode(from, message);
     let (sender, read) = codec::parse(from.member, &bytes).expect("sent messages parse");

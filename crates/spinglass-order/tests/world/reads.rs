@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::task::Poll;
 
-use spinglass_order::{Generation, Index, Life, Protocol, ReadRound, ReadStatus};
+use spinglass_order::{Generation, Index, MemberIncarnation, Protocol, ReadRound, ReadStatus};
 
 use super::{Rng, World};
 
@@ -17,7 +17,7 @@ pub(crate) struct Reads {
     rng: Rng,
     /// The last entry that any node has delivered.
     delivered: BTreeMap<Generation, Index>,
-    running: BTreeMap<Life, Read>,
+    running: BTreeMap<MemberIncarnation, Read>,
     pub(crate) confirmed: usize,
 }
 
@@ -25,7 +25,7 @@ struct Read {
     round: ReadRound,
     /// The last entry that any node had delivered when the read began.
     floor: Index,
-    responses: Vec<(Life, ReadStatus)>,
+    responses: Vec<(MemberIncarnation, ReadStatus)>,
 }
 
 impl Reads {

@@ -128,7 +128,7 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let (mut sender, mut crashes) = (members, 0);
     let mut latest = BTreeMap::new();
     for number in 0..messages {
-        let life = (sender, world.life(sender));
+        let life = (sender, world.incarnation(sender));
         watch.previous.push(latest.insert(life, number).unwrap_or(FIRST));
         let crash = rng.below(1_000_000) < (parameters.crash * 1e6) as u64;
         if crash {
@@ -136,7 +136,7 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
             crashes += 1;
             sender = members + (sender - members + 1) % SENDERS;
         } else {
-            let text = payload(sender, world.life(sender), number, 60);
+            let text = payload(sender, world.incarnation(sender), number, 60);
             world.publish(sender, topic, text, &mut watch).expect("one message fits");
         }
         world.run(BETWEEN_MESSAGES, &mut watch);
@@ -160,7 +160,7 @@ fn crash_while_sending(
     let share = rng.below(1_000_001);
     let missed = (0..world.len()).filter(|_| rng.below(1_000_000) >= share);
     world.network.blocked = missed.map(|to| (sender, to)).collect();
-    let text = payload(sender, world.life(sender), number, 60);
+    let text = payload(sender, world.incarnation(sender), number, 60);
     world.publish(sender, topic, text, watch).expect("one message fits");
     world.crash(sender);
     world.network.blocked.clear();

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde::Serialize;
-use spinglass_core::{Config, Dissemination, Event, Instant, Prng, REPLY_PORT_LIFE, Start};
+use spinglass_core::{Config, Dissemination, Event, Instant, Prng, REPLY_PORT_TTL, Start};
 
 use super::quantile;
 use crate::check::{payload, read_payload};
@@ -200,7 +200,7 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
         while !left.is_zero() {
             if renew.is_zero() && variant != Variant::FixedPort {
                 world.renew_reply_ports(&mut draw);
-                renew = REPLY_PORT_LIFE;
+                renew = REPLY_PORT_TTL;
             }
             let step = if renew.is_zero() { left } else { left.min(renew) };
             world.run(step, watch);

@@ -158,7 +158,7 @@ impl World {
     /// every certificate if the member's own is defective.
     pub(super) fn trusting(&self, index: usize, crypto: SimCrypto) -> SimCrypto {
         let keyless = self.setup.papers.as_ref().is_some_and(|papers| papers.keyless);
-        let crypto = if keyless { crypto.keyless(self.life(index)) } else { crypto };
+        let crypto = if keyless { crypto.keyless(self.incarnation(index)) } else { crypto };
         match (self.chain(index), self.odd(index)) {
             (None, _) => crypto,
             (Some(_), None) => crypto.trusting(Trust::Authority(TRUSTED)),

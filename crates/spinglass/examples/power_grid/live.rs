@@ -139,7 +139,7 @@ impl Cast {
 
     fn share(node: &Node, topic: &str, share: f64) -> Outcome<Subscription> {
         let group = node.group(topic);
-        group.set_rating(Rating::new(share)?);
+        group.set_share(Rating::new(share)?);
         Ok(group.subscribe())
     }
 }
@@ -159,7 +159,7 @@ pub(crate) async fn run(phases: [u32; 3]) -> Outcome<String> {
     };
     let market = cast.start("market", "/market", 0).await?;
     let mut all = market.groups("grid/#")?;
-    all.set_rating(Rating::new(MARKET_SHARE)?);
+    all.set_share(Rating::new(MARKET_SHARE)?);
     tokio::spawn(listen(all.subscribe(), Arc::clone(&cast.market)));
     let mut sensors = Vec::new();
     for (at, region) in REGIONS.iter().enumerate() {

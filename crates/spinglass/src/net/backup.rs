@@ -103,7 +103,7 @@ async fn is_alone_on(shared: &Shared, network: IpAddr) -> Option<bool> {
     let others = |node: &CoreNode| node.members().skip(1).take(CANDIDATES_MAX).collect::<Vec<_>>();
     let others = shared.inspect(others).await?;
     let here = others.iter().filter(|it| local_ip(it.address) == Some(network)).count();
-    Some(here == 0 || here * 2 < others.len() || shared.inspect(CoreNode::hears_nobody).await?)
+    Some(here == 0 || here * 2 < others.len() || shared.inspect(CoreNode::is_isolated).await?)
 }
 
 /// Probes a few members over `network`, the `last` responder first. Returns the address of the

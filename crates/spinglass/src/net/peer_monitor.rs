@@ -31,7 +31,7 @@ const CLOCKS: &str = "clocks";
 /// alarms are derived.
 #[derive(Debug)]
 struct PeerStatus {
-    hears_nobody: bool,
+    is_isolated: bool,
     is_clock_disputed: bool,
     has_lossy_link: bool,
     usage: Usage,
@@ -67,11 +67,11 @@ pub(crate) async fn watch(shared: Arc<Shared>) {
 fn observe(node: &CoreNode, known: Option<u64>) -> PeerStatus {
     let revision = node.table().revision();
     PeerStatus {
-        hears_nobody: node.hears_nobody(),
+        is_isolated: node.is_isolated(),
         is_clock_disputed: node.is_clock_disputed(),
         has_lossy_link: node.has_lossy_link(),
         usage: Usage::of(node),
-        twin: node.twin().map(|address| (address, node.lives_elsewhere().is_some())),
+        twin: node.twin().map(|address| (address, node.duplicate_incarnation().is_some())),
         others: node.member_count().saturating_sub(1),
         revision,
         namesakes: (known != Some(revision)).then(|| namesakes(node)),
@@ -102,7 +102,7 @@ impl PeerStatus {
         } else {
             shared.alarms.clear(CLOCKS);
         }
-        if self.hears_nobody {
+        if self.is_isolated {
             let others = self.others;
             let says = if others > 0 {
                 format!("this agent has lost contact with all {others} other members that it knows")

@@ -1,7 +1,7 @@
 //! Separate ports for replies: a member receives what it asks for there while its known port is
 //! flooded (Drum, DSN 2004; see `set_reply_port` of the core's node).
 //!
-//! The system chooses the port. After [`REPLY_PORT_LIFE`] a new one replaces it, and the member
+//! The system chooses the port. After [`REPLY_PORT_TTL`] a new one replaces it, and the member
 //! reads the old one for as long again. The number of datagrams that the member refuses before it
 //! opens them shows whether it is flooded.
 
@@ -9,7 +9,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::num::NonZeroU16;
 use std::time::Duration;
 
-use spinglass_core::{Instant, Node as CoreNode, REPLY_PORT_LIFE, Reject};
+use spinglass_core::{Instant, Node as CoreNode, REPLY_PORT_TTL, Reject};
 
 use crate::net::socket::BatchedSocket;
 
@@ -91,7 +91,7 @@ impl ReplySockets {
         if self.mode == ReplyPorts::WhenFlooded {
             self.detect_flood(node, now);
         }
-        let is_old = self.renewed_at.is_none_or(|at| now.since(at) >= REPLY_PORT_LIFE);
+        let is_old = self.renewed_at.is_none_or(|at| now.since(at) >= REPLY_PORT_TTL);
         let wanted = !by_relay && (self.mode == ReplyPorts::Always || self.flooded_at.is_some());
         let is_closed = self.sockets.iter().all(Option::is_none);
         if !is_old || !wanted && is_closed {

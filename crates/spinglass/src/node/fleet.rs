@@ -42,7 +42,7 @@ impl Shared {
             incarnation: node.incarnation(),
             region: node.table().region().to_string(),
             size: node.member_count(),
-            is_cut_off: node.hears_nobody(),
+            is_cut_off: node.is_isolated(),
             round_trip: node.longest_rtt(),
         })
         .await

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use spinglass_core::TopicId;
 use spinglass_order::message::Join;
-use spinglass_order::{Incarnation, KEEPERS_MAX, Life, Settings};
+use spinglass_order::{Incarnation, KEEPERS_MAX, MemberIncarnation, Settings};
 use tokio::sync::{mpsc, watch};
 
 use super::application::Application;
@@ -255,7 +255,7 @@ impl OrderedBuilder {
             None => Ok(None),
         };
         let (disk, content) = opened?.unzip();
-        let own = Life {
+        let own = MemberIncarnation {
             member: spinglass_order::MemberId(id.0),
             incarnation: Incarnation(incarnation.0),
         };

@@ -23,7 +23,8 @@ use spinglass_core::crypto::{Domain, PublicKey, Signature as Signed};
 use spinglass_crypto::SigningKey;
 use spinglass_order::message::{Body, Message};
 use spinglass_order::{
-    Incarnation, Life, MemberId, Packets, ReadStatus, SIGNATURE_BYTES, Signature, codec,
+    Incarnation, MemberId, MemberIncarnation, Packets, ReadStatus, SIGNATURE_BYTES, Signature,
+    codec,
 };
 
 use super::legacy::Credit;
@@ -33,13 +34,13 @@ use super::legacy::Credit;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ControlMessage {
     /// A protocol message, with its sender's incarnation. Only a vote has a signature.
-    Protocol(Life, Message, Signature),
+    Protocol(MemberIncarnation, Message, Signature),
     /// Requests a range of missing message payloads that the given member incarnation published.
-    Lacks(Life, Packets),
+    Lacks(MemberIncarnation, Packets),
     /// One of the payloads that `Lacks` requested.
-    Payload(Life, u64, Bytes),
+    Payload(MemberIncarnation, u64, Bytes),
     /// The sender has sent all of the requested payloads that it has.
-    End(Life, Packets),
+    End(MemberIncarnation, Packets),
     /// Requests the snapshot with this 16-byte id.
     Wants([u8; 16]),
     /// A snapshot chunk, at this offset.
@@ -53,12 +54,17 @@ pub(crate) enum ControlMessage {
     Credit(Credit),
     /// Announces a large response with these payloads and the milliseconds that it may take, so
     /// that the requester does not retry.
-    Wait(Life, Packets, u32),
+    Wait(MemberIncarnation, Packets, u32),
 }
 
 impl ControlMessage {
     /// Wraps an outgoing consensus message, and signs it if it is a vote.
-    pub(super) fn of(topic: [u8; 8], from: Life, message: Message, signer: &SigningKey) -> Self {
+    pub(super) fn of(
+        topic: [u8; 8],
+        from: MemberIncarnation,
+        message: Message,
+        signer: &SigningKey,
+    ) -> Self {
         let mut signature = Signature::default();
         if matches!(message.body, Body::Grant(_)) {
             let signed =
@@ -176,7 +182,7 @@ impl ControlMessage {
 
 /// Whether `signature` holds the public key of the member in `life`, and that key's valid signature
 /// over `text`.
-fn verify(life: Life, text: &[u8], signature: &Signature) -> bool {
+fn verify(life: MemberIncarnation, text: &[u8], signature: &Signature) -> bool {
     let Some((key, signed)) = signature.0.split_first_chunk::<32>() else { return false };
     let Ok(signed) = signed.try_into() else { return false };
     let key = PublicKey(*key);
@@ -184,13 +190,13 @@ fn verify(life: Life, text: &[u8], signature: &Signature) -> bool {
     id.0 == life.member.0 && crate::env::crypto::verify(&key, text, &Signed(signed))
 }
 
-fn put_life(bytes: &mut BytesMut, kind: u8, life: Life) {
+fn put_life(bytes: &mut BytesMut, kind: u8, life: MemberIncarnation) {
     bytes.put_u8(kind);
     bytes.put_slice(&life.member.0);
     bytes.put_u64_le(life.incarnation.0);
 }
 
-fn put_packets(bytes: &mut BytesMut, kind: u8, sender: Life, packets: Packets) {
+fn put_packets(bytes: &mut BytesMut, kind: u8, sender: MemberIncarnation, packets: Packets) {
     put_life(bytes, kind, sender);
     bytes.put_u64_le(packets.from);
     bytes.put_u64_le(packets.until);
@@ -202,9 +208,9 @@ fn take<const N: usize>(bytes: &mut Bytes) -> Option<[u8; N]> {
     Some(taken)
 }
 
-fn take_life(bytes: &mut Bytes) -> Option<Life> {
+fn take_life(bytes: &mut Bytes) -> Option<MemberIncarnation> {
     let (member, incarnation) = (MemberId(take(bytes)?), bytes.try_get_u64_le().ok()?);
-    Some(Life { member, incarnation: Incarnation(incarnation) })
+    Some(MemberIncarnation { member, incarnation: Incarnation(incarnation) })
 }
 
 fn take_packets(bytes: &mut Bytes) -> Option<Packets> {
@@ -223,8 +229,8 @@ mod tests {
 
     const TOPIC: [u8; 8] = *b"in order";
 
-    fn life(byte: u8) -> Life {
-        Life { member: MemberId([byte; 16]), incarnation: Incarnation(byte.into()) }
+    fn life(byte: u8) -> MemberIncarnation {
+        MemberIncarnation { member: MemberId([byte; 16]), incarnation: Incarnation(byte.into()) }
     }
 
     proptest! {
@@ -260,7 +266,7 @@ mod tests {
     fn a_vote_is_rejected_without_a_valid_signature_of_its_sender() {
         let signer = SigningKey::from_seed([1; 32]);
         let id = spinglass_crypto::hash(Domain::Member, &signer.public_key().0);
-        let from = Life { member: MemberId(id.0), incarnation: Incarnation(3) };
+        let from = MemberIncarnation { member: MemberId(id.0), incarnation: Incarnation(3) };
         let vote = Vote { epoch: Term(2), view: 1, claimer: life(2), intent: Intent::Lead };
         let message = Message { generation: Generation::default(), body: Body::Grant(vote) };
         let control = ControlMessage::of(TOPIC, from, message, &signer);

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
-use spinglass_order::{Index, Input, Life, MEMBERS_MAX, Packets};
+use spinglass_order::{Index, Input, MEMBERS_MAX, MemberIncarnation, Packets};
 
 use super::runs::Runs;
 use super::snapshot_transfer::STATE_BYTES_MAX;
@@ -26,11 +26,11 @@ const SENDERS_MAX: usize = 2 * MEMBERS_MAX;
 
 #[derive(Debug, Default)]
 pub(super) struct Payloads {
-    senders: BTreeMap<Life, Sender>,
+    senders: BTreeMap<MemberIncarnation, Sender>,
     bytes: usize,
     /// The delivered message ranges still retained, oldest first, as (log index, sender, range).
     /// `kept_bytes` is their size.
-    kept: VecDeque<(Index, Life, Packets)>,
+    kept: VecDeque<(Index, MemberIncarnation, Packets)>,
     kept_bytes: usize,
 }
 
@@ -47,7 +47,7 @@ struct Sender {
 /// A batch of one sender's messages with consecutive sequence numbers.
 #[derive(Debug)]
 pub(super) struct Run {
-    pub(super) sender: Life,
+    pub(super) sender: MemberIncarnation,
     /// The sender's sequence number for the first message of the batch.
     pub(super) first: u64,
     pub(super) messages: Vec<Bytes>,
@@ -56,7 +56,7 @@ pub(super) struct Run {
 impl Run {
     /// Appends a message to the last batch in `runs` if it has the same sender and the next
     /// sequence number. Otherwise starts a new batch.
-    pub(super) fn add(runs: &mut Vec<Self>, sender: Life, number: u64, bytes: Bytes) {
+    pub(super) fn add(runs: &mut Vec<Self>, sender: MemberIncarnation, number: u64, bytes: Bytes) {
         match runs.last_mut().filter(|run| run.sender == sender && run.until() == Some(number)) {
             Some(run) => run.messages.push(bytes),
             None => runs.push(Self { sender, first: number, messages: vec![bytes] }),
@@ -89,7 +89,7 @@ impl Payloads {
     /// loss events to `news`. Returns whether it was newly stored.
     pub(super) fn take(
         &mut self,
-        (life, number): (Life, u64),
+        (life, number): (MemberIncarnation, u64),
         bytes: Bytes,
         bytes_max: usize,
         news: &mut Vec<Input>,
@@ -121,13 +121,18 @@ impl Payloads {
         is_new
     }
 
-    fn has_capacity_for(&self, life: Life) -> bool {
+    fn has_capacity_for(&self, life: MemberIncarnation) -> bool {
         self.senders.contains_key(&life) || self.senders.len() < SENDERS_MAX
     }
 
     /// Stores a message, evicting delivered ones if needed. Returns whether it is new, or `None` if
     /// it does not fit within `most` bytes.
-    fn keep(&mut self, (life, number): (Life, u64), bytes: Bytes, most: usize) -> Option<bool> {
+    fn keep(
+        &mut self,
+        (life, number): (MemberIncarnation, u64),
+        bytes: Bytes,
+        most: usize,
+    ) -> Option<bool> {
         if !self.has_capacity_for(life) {
             return None;
         }
@@ -145,7 +150,7 @@ impl Payloads {
 
     /// Stores a message recovered from the write-ahead log, ignoring the memory limit: it may be
     /// committed, and no other member may have it.
-    pub(super) fn restore(&mut self, life: Life, number: u64, bytes: Bytes) {
+    pub(super) fn restore(&mut self, life: MemberIncarnation, number: u64, bytes: Bytes) {
         let size = bytes.len() + OVERHEAD;
         let sender = self.senders.entry(life).or_default();
         sender.next = sender.next.max(number.saturating_add(1));
@@ -155,7 +160,7 @@ impl Payloads {
     }
 
     /// Lists the member incarnations whose messages this buffer tracks.
-    pub(super) fn senders(&self) -> Vec<Life> {
+    pub(super) fn senders(&self) -> Vec<MemberIncarnation> {
         self.senders.keys().copied().collect()
     }
 
@@ -163,8 +168,8 @@ impl Payloads {
     /// `next(sender)`.
     pub(super) fn behind(
         &self,
-        next: impl Fn(Life) -> u64,
-    ) -> impl Iterator<Item = (Life, u64, &Bytes)> {
+        next: impl Fn(MemberIncarnation) -> u64,
+    ) -> impl Iterator<Item = (MemberIncarnation, u64, &Bytes)> {
         self.senders.iter().flat_map(move |(life, sender)| {
             let messages = sender.messages.range(from(next(*life)));
             messages.map(|(number, bytes)| (*life, number, bytes))
@@ -173,7 +178,12 @@ impl Payloads {
 
     /// Appends to `news` which of a sender's messages, from sequence number `next` on, are stored
     /// and which are missing.
-    pub(super) fn report_held(&mut self, life: Life, next: u64, news: &mut Vec<Input>) {
+    pub(super) fn report_held(
+        &mut self,
+        life: MemberIncarnation,
+        next: u64,
+        news: &mut Vec<Input>,
+    ) {
         if !self.has_capacity_for(life) {
             return;
         }
@@ -196,7 +206,12 @@ impl Payloads {
 
     /// Returns a sender's messages in the range `packets` for delivery, and retains them for other
     /// members to fetch.
-    pub(super) fn deliver(&mut self, at: Index, life: Life, packets: Packets) -> Vec<Bytes> {
+    pub(super) fn deliver(
+        &mut self,
+        at: Index,
+        life: MemberIncarnation,
+        packets: Packets,
+    ) -> Vec<Bytes> {
         let count = usize::try_from(packets.until - packets.from).unwrap_or(0);
         let mut messages = Vec::with_capacity(count.min(self.bytes / OVERHEAD));
         self.some(life, packets).for_each(|(_, bytes)| messages.push(bytes));
@@ -209,7 +224,7 @@ impl Payloads {
     /// Iterates over a sender's stored messages in the range `packets`, skipping missing ones.
     pub(super) fn some(
         &self,
-        life: Life,
+        life: MemberIncarnation,
         packets: Packets,
     ) -> impl Iterator<Item = (u64, Bytes)> + '_ {
         let sender = self.senders.get(&life).into_iter();
@@ -219,7 +234,7 @@ impl Payloads {
 
     /// Returns the first sequence number in `packets` whose message is not stored, or the range's
     /// end if none is missing.
-    pub(super) fn first_missing(&self, life: Life, packets: Packets) -> u64 {
+    pub(super) fn first_missing(&self, life: MemberIncarnation, packets: Packets) -> u64 {
         let Some(sender) = self.senders.get(&life) else { return packets.from };
         let held = sender.messages.range(packets);
         held.zip(packets.from..).take_while(|((number, _), at)| number == at).count() as u64
@@ -228,7 +243,7 @@ impl Payloads {
 
     /// Removes and returns a sender's messages in the range `packets`, once no other member will
     /// request them.
-    pub(super) fn remove(&mut self, life: Life, packets: Packets) -> Vec<Bytes> {
+    pub(super) fn remove(&mut self, life: MemberIncarnation, packets: Packets) -> Vec<Bytes> {
         let Some(sender) = self.senders.get_mut(&life) else { return Vec::new() };
         let removed = sender.messages.remove(packets);
         self.bytes -= removed.iter().map(|bytes| bytes.len() + OVERHEAD).sum::<usize>();
@@ -256,11 +271,11 @@ impl Payloads {
     /// membership change, whose sender may have rejoined.
     pub(super) fn forget(
         &mut self,
-        is_here: impl Fn(Life) -> bool,
-        is_gone: impl Fn(Life) -> bool,
+        is_here: impl Fn(MemberIncarnation) -> bool,
+        is_gone: impl Fn(MemberIncarnation) -> bool,
     ) {
         let kept = &self.kept;
-        let is_kept = |life: Life| kept.iter().any(|(_, sender, _)| *sender == life);
+        let is_kept = |life: MemberIncarnation| kept.iter().any(|(_, sender, _)| *sender == life);
         let bytes = &mut self.bytes;
         self.senders.retain(|life, sender| {
             let gone_at = is_gone(*life).then_some(sender.next);
@@ -285,7 +300,8 @@ mod tests {
 
     use super::*;
 
-    const SENDER: Life = Life { member: MemberId([1; 16]), incarnation: Incarnation(1) };
+    const SENDER: MemberIncarnation =
+        MemberIncarnation { member: MemberId([1; 16]), incarnation: Incarnation(1) };
 
     fn packets(from: u64, until: u64) -> Packets {
         Packets { from, until }
@@ -348,8 +364,10 @@ mod tests {
         assert!(payloads.kept_bytes <= KEPT_BYTES_MAX);
         for byte in 0..=255 {
             for incarnation in 0..4 {
-                let life =
-                    Life { member: MemberId([byte; 16]), incarnation: Incarnation(incarnation) };
+                let life = MemberIncarnation {
+                    member: MemberId([byte; 16]),
+                    incarnation: Incarnation(incarnation),
+                };
                 payloads.take((life, 0), Bytes::new(), HELD_BYTES_MAX, &mut news);
             }
         }

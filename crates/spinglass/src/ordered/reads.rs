@@ -8,7 +8,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use spinglass_order::message::To;
-use spinglass_order::{Life, Protocol, ReadRound, ReadStatus};
+use spinglass_order::{MemberIncarnation, Protocol, ReadRound, ReadStatus};
 use tokio::sync::oneshot;
 
 use super::control::ControlMessage;
@@ -52,7 +52,7 @@ impl Reads {
         }
     }
 
-    pub(super) fn on_response(&mut self, from: Life, id: u64, status: ReadStatus) {
+    pub(super) fn on_response(&mut self, from: MemberIncarnation, id: u64, status: ReadStatus) {
         if let Some(batch) = self.running.as_mut().filter(|_| id == self.id) {
             batch.round.record(from, status);
         }

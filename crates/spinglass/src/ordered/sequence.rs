@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use spinglass_core::{Draft, Message};
-use spinglass_order::{Life, MEMBERS_MAX};
+use spinglass_order::{MEMBERS_MAX, MemberIncarnation};
 
 use super::payloads::Run;
 use crate::pubsub::counter_header::{count_of, with_count};
@@ -47,7 +47,7 @@ pub(super) fn drafts(first: u64, messages: &[Bytes]) -> Vec<Draft> {
 
 /// Recovers the sequence numbers of received messages.
 #[derive(Debug, Default)]
-pub(super) struct Numbers(BTreeMap<Life, Open>);
+pub(super) struct Numbers(BTreeMap<MemberIncarnation, Open>);
 
 /// The unnumbered middle messages of a partly received batch, held until its numbered last message
 /// confirms that none was lost.
@@ -61,7 +61,12 @@ struct Open {
 impl Numbers {
     /// Buffers or numbers a sender's next message, and appends to `runs` all messages whose
     /// sequence numbers are now certain.
-    pub(super) fn take(&mut self, sender: Life, message: Message, runs: &mut Vec<Run>) {
+    pub(super) fn take(
+        &mut self,
+        sender: MemberIncarnation,
+        message: Message,
+        runs: &mut Vec<Run>,
+    ) {
         let Some(number) = count_of(&message, NUMBER) else {
             // Else it is another message on the topic.
             let Some(open) = self.0.get_mut(&sender) else { return };
@@ -116,7 +121,7 @@ mod tests {
                 let (first, last) = (Sequence(0), Sequence(0));
                 if !lost.contains(&at) {
                     let message = Message { stream, first, last, headers, payload };
-                    numbers.take(Life::default(), message, &mut runs);
+                    numbers.take(MemberIncarnation::default(), message, &mut runs);
                 }
             }
             let got: Vec<(u64, Bytes)> =

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::{BufMut as _, Bytes, BytesMut};
 use spinglass_core::crypto::Domain;
-use spinglass_order::Life;
+use spinglass_order::MemberIncarnation;
 use spinglass_order::message::StateName;
 
 use super::position::Position;
@@ -101,7 +101,7 @@ pub(super) fn root_of(state: &[u8]) -> [u8; 16] {
 }
 
 /// Converts the ordering protocol's member id to the core's.
-pub(super) const fn core_id(life: Life) -> spinglass_core::MemberId {
+pub(super) const fn core_id(life: MemberIncarnation) -> spinglass_core::MemberId {
     spinglass_core::MemberId(life.member.0)
 }
 

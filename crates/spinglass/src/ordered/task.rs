@@ -11,7 +11,7 @@ use bytes::Bytes;
 use spinglass_core::{Draft, MemberId, Message};
 use spinglass_order::message::{Join, To};
 use spinglass_order::placement::Profile;
-use spinglass_order::{Generation, Incarnation, Input, Life, Packets};
+use spinglass_order::{Generation, Incarnation, Input, MemberIncarnation, Packets};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::application::{
@@ -452,7 +452,8 @@ impl Task {
                 }
                 Event::MemberDown { id, incarnation, .. } => {
                     let member = spinglass_order::MemberId(id.0);
-                    let life = Life { member, incarnation: Incarnation(incarnation.0) };
+                    let life =
+                        MemberIncarnation { member, incarnation: Incarnation(incarnation.0) };
                     self.engine.input(now, Input::Down(life));
                 }
                 // The next message's number shows what is missing.
@@ -779,8 +780,8 @@ fn sender_of(event: &Event) -> Option<MemberId> {
 }
 
 /// The incarnation of a message's sender.
-fn life_of(message: &Message) -> Life {
+fn life_of(message: &Message) -> MemberIncarnation {
     let stream = &message.stream;
     let member = spinglass_order::MemberId(stream.sender.0);
-    Life { member, incarnation: Incarnation(stream.incarnation.0) }
+    MemberIncarnation { member, incarnation: Incarnation(stream.incarnation.0) }
 }

@@ -1,7 +1,7 @@
 //! Buffers the write-ahead log: messages in arrival order, interleaved with the protocol's records.
 
 use bytes::Bytes;
-use spinglass_order::{Life, Record};
+use spinglass_order::{MemberIncarnation, Record};
 
 use super::position::Position;
 use super::wal_format::{Frames, TAG};
@@ -31,7 +31,7 @@ pub(super) struct WalBuffer {
 }
 
 impl WalBuffer {
-    pub(super) fn message(&mut self, sender: Life, number: u64, message: &[u8]) {
+    pub(super) fn message(&mut self, sender: MemberIncarnation, number: u64, message: &[u8]) {
         // A new file gets all messages that are here once it begins.
         if self.begins.is_none() {
             self.frames.message(sender, number, message);
@@ -57,7 +57,7 @@ impl WalBuffer {
         &mut self,
         record: u64,
         (position, state): (Position, &[u8]),
-        messages: impl IntoIterator<Item = (Life, u64, &'a Bytes)>,
+        messages: impl IntoIterator<Item = (MemberIncarnation, u64, &'a Bytes)>,
     ) {
         if self.begins != Some(record) {
             // Another one has begun since.
@@ -98,7 +98,7 @@ mod tests {
 
     #[test]
     fn the_wal_defers_payloads_until_a_log_record_and_a_rewrite_until_its_snapshot() {
-        let (mut written, sender) = (WalBuffer::default(), Life::default());
+        let (mut written, sender) = (WalBuffer::default(), MemberIncarnation::default());
         written.message(sender, 0, b"first");
         assert_eq!(written.poll(), None);
         written.record(&record(1, None));

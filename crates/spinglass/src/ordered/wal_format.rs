@@ -13,7 +13,7 @@
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 use spinglass_core::crypto::Domain;
-use spinglass_order::{Incarnation, Life, MemberId, Saved};
+use spinglass_order::{Incarnation, MemberId, MemberIncarnation, Saved};
 
 use super::position::Position;
 
@@ -36,7 +36,7 @@ impl Frames {
     }
 
     /// Appends a frame for a received message.
-    pub(super) fn message(&mut self, sender: Life, number: u64, message: &[u8]) {
+    pub(super) fn message(&mut self, sender: MemberIncarnation, number: u64, message: &[u8]) {
         let incarnation = sender.incarnation.0.to_le_bytes();
         self.add(1, &[&sender.member.0, &incarnation, &number.to_le_bytes(), message]);
     }
@@ -84,7 +84,7 @@ pub(super) struct Content {
     pub(super) state: Option<(Position, Bytes)>,
     /// The logged messages that follow the snapshot or are not yet ordered, as (sender, sequence
     /// number, payload).
-    pub(super) messages: Vec<(Life, u64, Bytes)>,
+    pub(super) messages: Vec<(MemberIncarnation, u64, Bytes)>,
     /// The consensus protocol's durable state, decoded from the log's records.
     pub(super) saved: Saved,
     /// The length in bytes of the file's valid prefix: the magic line and all complete frames.
@@ -178,13 +178,13 @@ fn next(rest: &mut Bytes) -> Option<(u8, Bytes)> {
     Some((content.try_get_u8().ok()?, content))
 }
 
-fn message(body: &mut Bytes) -> Option<(Life, u64, Bytes)> {
+fn message(body: &mut Bytes) -> Option<(MemberIncarnation, u64, Bytes)> {
     let member = MemberId(body.first_chunk().copied()?);
     body.advance(member.0.len());
     let incarnation = Incarnation(body.try_get_u64_le().ok()?);
     let number = body.try_get_u64_le().ok()?;
     // A copy, so that a small message does not keep the whole file in memory.
-    Some((Life { member, incarnation }, number, Bytes::copy_from_slice(body)))
+    Some((MemberIncarnation { member, incarnation }, number, Bytes::copy_from_slice(body)))
 }
 
 #[cfg(test)]
@@ -193,7 +193,8 @@ mod tests {
 
     use super::*;
 
-    const SENDER: Life = Life { member: MemberId([7; 16]), incarnation: Incarnation(3) };
+    const SENDER: MemberIncarnation =
+        MemberIncarnation { member: MemberId([7; 16]), incarnation: Incarnation(3) };
 
     fn file(messages: u64) -> Bytes {
         let mut frames = Frames::default();

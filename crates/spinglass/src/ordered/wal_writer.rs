@@ -139,7 +139,9 @@ fn load(path: &Path, owner: &Owner) -> io::Result<Content> {
     // The user chose the path of a group without a gate, and may have named some other file.
     let must_be_log = owner.gate.is_some() && !is_of_later_version(&bytes);
     let reason = match read(&bytes) {
-        Ok(content) if content.saved.life().is_none_or(|life| life.member.0 == owner.id.0) => {
+        Ok(content)
+            if content.saved.incarnation().is_none_or(|life| life.member.0 == owner.id.0) =>
+        {
             return Ok(content);
         }
         Ok(_) => "belongs to another member",
@@ -240,7 +242,7 @@ mod tests {
     use std::fs;
     use std::future::poll_fn;
 
-    use spinglass_order::Life;
+    use spinglass_order::MemberIncarnation;
 
     use super::*;
     use crate::ordered::Position;
@@ -252,7 +254,7 @@ mod tests {
 
     fn message(number: u64, bytes: usize) -> Bytes {
         let mut frames = Frames::default();
-        frames.message(Life::default(), number, &vec![7; bytes]);
+        frames.message(MemberIncarnation::default(), number, &vec![7; bytes]);
         frames.take()
     }
 

@@ -77,7 +77,7 @@ impl Group {
     }
 
     /// Returns a handle whose messages reach every subscriber, even those that take only a
-    /// [fraction](Self::set_rating) of the topic. Use it, for example, for an alarm among sensor
+    /// [fraction](Self::set_share) of the topic. Use it, for example, for an alarm among sensor
     /// readings.
     ///
     /// Such messages are separate streams, [named](TopicId::is_for_all) so, and leave before
@@ -241,9 +241,15 @@ impl Group {
     /// A fifth ([`Rating::new(0.2)`](Rating::new)) is every fifth packet of each sender, the same
     /// ones at all members with that share. The others are not reported as gaps. A message is taken
     /// whole or not at all; messages that share a packet are taken together.
-    pub fn set_rating(&self, rating: Rating) {
+    pub fn set_share(&self, rating: Rating) {
         // A stopped node has no subscriptions.
         let _ = self.shared.inbox.command(Command::Rate { topic: self.topic.plain(), rating });
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `set_share`")]
+    pub fn set_rating(&self, rating: Rating) {
+        self.set_share(rating);
     }
 }
 

@@ -30,12 +30,18 @@ impl Groups {
     }
 
     /// Sets the fraction of each topic's messages that this member's subscriptions to this pattern
-    /// receive from now on. See [`Group::set_rating`](crate::Group::set_rating).
-    pub fn set_rating(&mut self, rating: Rating) {
+    /// receive from now on. See [`Group::set_share`](crate::Group::set_share).
+    pub fn set_share(&mut self, rating: Rating) {
         self.rating = rating;
         let pattern = self.pattern.clone();
         // A stopped node has no subscriptions.
         let _ = self.shared.inbox.command(Command::RatePattern { pattern, rating });
+    }
+
+    #[doc(hidden)]
+    #[deprecated(note = "renamed to `set_share`")]
+    pub fn set_rating(&mut self, rating: Rating) {
+        self.set_share(rating);
     }
 
     /// Subscribes to new messages on all topics that match the pattern and that the access rules

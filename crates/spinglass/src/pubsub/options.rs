@@ -57,7 +57,7 @@ impl Wanted {
     }
 
     /// Delivers only the fraction `rating` of each sender's messages, regardless of this member's
-    /// other subscriptions. Without this option, [`Group::set_rating`](crate::Group::set_rating)
+    /// other subscriptions. Without this option, [`Group::set_share`](crate::Group::set_share)
     /// applies.
     #[must_use]
     pub fn share(self, rating: Rating) -> Self {

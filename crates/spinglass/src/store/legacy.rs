@@ -10,7 +10,7 @@ use bytes::Bytes;
 use spinglass_core::{Draft, MemberId, Message};
 use spinglass_order::entry::Slice;
 use spinglass_order::message::{Append, Body, Join, Message as Protocol};
-use spinglass_order::{Generation, Index, Life, Signature, Term, codec};
+use spinglass_order::{Generation, Index, MemberIncarnation, Signature, Term, codec};
 
 use super::beacon::Traits;
 use super::gate;
@@ -59,7 +59,10 @@ pub(super) fn call(founder: MemberId) -> Bytes {
 /// Builds a fake leader heartbeat, which keeps agents of earlier releases from creating a store.
 /// With `evicts`, members of a legacy store also abandon it. Upgraded stores ignore it.
 pub(super) fn heartbeat(own: MemberId, evicts: bool) -> Draft {
-    let life = Life { member: spinglass_order::MemberId(own.0), ..Life::default() };
+    let life = MemberIncarnation {
+        member: spinglass_order::MemberId(own.0),
+        ..MemberIncarnation::default()
+    };
     let append = Append { epoch: Term(0), settled: Index(evicts.into()), slice: Slice::default() };
     let generation = Generation { number: EVICTING, founder: life };
     let message = Protocol { generation, body: Body::Append(append) };

@@ -45,7 +45,7 @@ pub async fn run(setup: &Setup, builder: Builder, orders: &mut Orders) -> Result
     let node = start(setup, builder).await?;
     let group = node.group(TOPIC);
     if let Some(share) = setup.ratings.get(setup.index % setup.ratings.len().max(1)) {
-        group.set_rating(Rating::new(*share)?);
+        group.set_share(Rating::new(*share)?);
     }
     let mut heard = group.subscribe();
     // An agent returns free memory in the same way.

@@ -8,7 +8,7 @@ use std::time::Duration;
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 use spinglass_core::MESSAGE_BYTES_MAX;
 use spinglass_order::message::To;
-use spinglass_order::{Input, Life, MemberId, Packets};
+use spinglass_order::{Input, MemberId, MemberIncarnation, Packets};
 
 use super::{Engine, Fetch, SLOW_BYTE_TIME, holders, sent_by};
 use crate::connection::CallError;
@@ -33,10 +33,10 @@ pub(super) struct Missing {
     lacking: Option<Lacking>,
     /// Earlier payload requests whose responses are still accepted. A response's first message
     /// often triggers a request for another sender's payloads while the rest is still needed.
-    superseded: VecDeque<(Life, Packets)>,
+    superseded: VecDeque<(MemberIncarnation, Packets)>,
     /// The payload fetches in flight, each identified by the publisher and the first requested
     /// message number.
-    calls: Vec<(Life, u64)>,
+    calls: Vec<(MemberIncarnation, u64)>,
     /// The member that last sent missing payloads.
     supplier: Option<MemberId>,
 }
@@ -45,14 +45,14 @@ pub(super) struct Missing {
 /// lacks.
 #[derive(Debug)]
 struct Lacking {
-    sender: Life,
+    sender: MemberIncarnation,
     packets: Packets,
     /// A stack of members to ask for the missing payloads, each with the number of times that it
     /// was already asked.
-    others: Vec<(Life, u8)>,
+    others: Vec<(MemberIncarnation, u8)>,
     /// The member most recently asked for the missing payloads, and how many times it has been
     /// asked.
-    asked: Option<(Life, u8)>,
+    asked: Option<(MemberIncarnation, u8)>,
     /// The first payload that was requested from the member in `asked`.
     first: u64,
     deadline: Duration,
@@ -66,20 +66,25 @@ impl Missing {
         self.lacking.as_ref().filter(|it| !is_called(it)).map(|it| it.deadline)
     }
 
-    fn current(&mut self, sender: Life, first: u64) -> Option<&mut Lacking> {
+    fn current(&mut self, sender: MemberIncarnation, first: u64) -> Option<&mut Lacking> {
         self.lacking.as_mut().filter(|it| (it.sender, it.first) == (sender, first))
     }
 }
 
 impl Engine {
-    pub(super) fn want_payloads(&mut self, now: Duration, sender: Life, packets: Packets) {
+    pub(super) fn want_payloads(
+        &mut self,
+        now: Duration,
+        sender: MemberIncarnation,
+        packets: Packets,
+    ) {
         let (protocol, missing) = (self.member.protocol(), &mut self.missing);
         let (own, latest) = (protocol.own(), protocol.latest());
         // Only its former keepers may have what precedes a view that is not committed.
         let outgoing = latest.outgoing.iter().filter(|_| latest.since > protocol.committed());
         let outgoing = outgoing.copied().filter(|life| holders(latest).all(|it| it.life != *life));
         let others = outgoing.chain(holders(latest).map(|member| member.life));
-        let mut others: Vec<(Life, u8)> =
+        let mut others: Vec<(MemberIncarnation, u8)> =
             others.filter(|it| *it != own).map(|it| (it, 0)).collect();
         // Keepers have them for certain, so they are asked first. Some may be down.
         others.sort_by_key(|(it, _)| (latest.is_keeper(*it), Some(it.member) == missing.supplier));
@@ -92,9 +97,10 @@ impl Engine {
         self.ask_next(now);
     }
 
-    pub(super) fn is_lacking(&self, sender: Life, packets: Packets) -> bool {
+    pub(super) fn is_lacking(&self, sender: MemberIncarnation, packets: Packets) -> bool {
         let is_it = |it: &Lacking| it.sender == sender && it.packets.overlaps(packets);
-        let was_requested = |it: &(Life, Packets)| it.0 == sender && it.1.overlaps(packets);
+        let was_requested =
+            |it: &(MemberIncarnation, Packets)| it.0 == sender && it.1.overlaps(packets);
         let delivered = sent_by(self.member.protocol().delivered(), sender).map_or(0, |it| it.next);
         self.missing.lacking.as_ref().is_some_and(is_it)
             || packets.from >= delivered && self.missing.superseded.iter().any(was_requested)
@@ -102,7 +108,12 @@ impl Engine {
 
     /// Whether `sender`'s payload `number` was requested. If so, remembers `from` as the preferred
     /// source for later requests.
-    pub(super) fn accepts(&mut self, from: Life, sender: Life, number: u64) -> bool {
+    pub(super) fn accepts(
+        &mut self,
+        from: MemberIncarnation,
+        sender: MemberIncarnation,
+        number: u64,
+    ) -> bool {
         let packets = Packets { from: number, until: number.saturating_add(1) };
         let is_lacking = self.is_lacking(sender, packets);
         if is_lacking {
@@ -114,8 +125,8 @@ impl Engine {
     pub(super) fn on_fetched_payloads(
         &mut self,
         now: Duration,
-        from: Life,
-        (sender, packets): (Life, Packets),
+        from: MemberIncarnation,
+        (sender, packets): (MemberIncarnation, Packets),
         result: Result<Bytes, CallError>,
     ) {
         // It counts as open while its payloads are taken, so that none is asked for again.
@@ -143,7 +154,13 @@ impl Engine {
 
     /// Requests the payloads still missing after a response ends: from the same member if it
     /// supplied some, otherwise from the next one.
-    pub(super) fn on_end(&mut self, now: Duration, from: Life, sender: Life, packets: Packets) {
+    pub(super) fn on_end(
+        &mut self,
+        now: Duration,
+        from: MemberIncarnation,
+        sender: MemberIncarnation,
+        packets: Packets,
+    ) {
         self.missing.superseded.retain(|it| (it.0, it.1.until) != (sender, packets.until));
         let Some(lacking) = self.missing.current(sender, packets.from) else { return };
         lacking.others.extend(lacking.asked.take());
@@ -201,7 +218,7 @@ impl Engine {
 
     /// Returns the locally held payloads of `sender` in the range `packets`, in order, up to the
     /// size limit of one response.
-    fn first_payloads(&self, sender: Life, packets: Packets) -> Vec<(u64, Bytes)> {
+    fn first_payloads(&self, sender: MemberIncarnation, packets: Packets) -> Vec<(u64, Bytes)> {
         let mut total = 0;
         let fits = |(_, bytes): &(u64, Bytes)| {
             let is_first = total == 0;
@@ -213,11 +230,11 @@ impl Engine {
 
     /// Whether the first payload of the requested range is held locally. Later ones are useless to
     /// the requester without it.
-    fn has_first(&self, sender: Life, packets: Packets) -> bool {
+    fn has_first(&self, sender: MemberIncarnation, packets: Packets) -> bool {
         self.payloads.some(sender, packets).next().is_some_and(|(it, _)| it == packets.from)
     }
 
-    pub(super) fn serve_payloads(&self, sender: Life, packets: Packets) -> Bytes {
+    pub(super) fn serve_payloads(&self, sender: MemberIncarnation, packets: Packets) -> Bytes {
         let mut answer = BytesMut::new();
         if self.has_first(sender, packets) {
             for (number, payload) in self.first_payloads(sender, packets) {
@@ -231,7 +248,13 @@ impl Engine {
 
     /// Answers a request for missing payloads that arrived as a topic control message instead of
     /// over a connection.
-    pub(super) fn respond(&mut self, now: Duration, to: Life, sender: Life, packets: Packets) {
+    pub(super) fn respond(
+        &mut self,
+        now: Duration,
+        to: MemberIncarnation,
+        sender: MemberIncarnation,
+        packets: Packets,
+    ) {
         let (request, start) = ((to, (sender, packets.from)), self.controls.len());
         if !self.responses.admit(now, request) {
             return;
@@ -248,7 +271,12 @@ impl Engine {
 
     /// Queues up to one response's worth of the requested payloads as control messages to `to`.
     /// Returns their total bytes.
-    pub(super) fn send_payloads(&mut self, to: Life, sender: Life, packets: Packets) -> usize {
+    pub(super) fn send_payloads(
+        &mut self,
+        to: MemberIncarnation,
+        sender: MemberIncarnation,
+        packets: Packets,
+    ) -> usize {
         let mut total = 0;
         for (number, bytes) in self.first_payloads(sender, packets) {
             total += bytes.len();

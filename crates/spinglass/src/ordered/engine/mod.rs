@@ -13,8 +13,8 @@ use spinglass_crypto::SigningKey;
 use spinglass_order::message::{Body, Intent, Join, To, VoteRequest};
 use spinglass_order::placement::Profile;
 use spinglass_order::{
-    Delivery, Generation, Index, Input, Keep, Life, Member, MemberId, Notice, Packets, Roster,
-    Settings, View, ViewMember,
+    Delivery, Generation, Index, Input, Keep, Member, MemberId, MemberIncarnation, Notice, Packets,
+    Roster, Settings, View, ViewMember,
 };
 
 use self::missing::{ANSWER_BYTES, Missing};
@@ -50,7 +50,7 @@ pub(super) struct Engine {
     member: Member,
     /// The id and incarnation under which this member sends messages. The group may list it under
     /// an earlier incarnation.
-    own: Life,
+    own: MemberIncarnation,
     topic: [u8; 8],
     signer: Arc<SigningKey>,
     payloads: Payloads,
@@ -71,13 +71,13 @@ pub(super) struct Engine {
     /// The state snapshot that this member must fetch to catch up with the group, if any.
     wanted: Option<Wanted>,
     /// The member that last offered a snapshot.
-    provider: Life,
+    provider: MemberIncarnation,
     /// Chunked snapshot transfers over topics, for members that do not accept connections.
     chunks: ChunkTransfer,
     responses: Responses,
     /// The first message that the leader has not yet sequenced, as (sender, number), with its
     /// backoff doublings and next resend time.
-    unordered: Option<((Life, u64), u8, Duration)>,
+    unordered: Option<((MemberIncarnation, u64), u8, Duration)>,
     /// The group state that this node last processed as a witness, which votes but gets no
     /// deliveries.
     passed: Roster,
@@ -94,12 +94,12 @@ pub(super) struct Engine {
 
 /// The application data recovered from a write-ahead log: a snapshot with its position, and the
 /// messages after it.
-type Restored = ((Position, Bytes), Vec<(Life, u64, Bytes)>);
+type Restored = ((Position, Bytes), Vec<(MemberIncarnation, u64, Bytes)>);
 
 /// An outgoing request to another member for missing payloads or a snapshot.
 #[derive(Debug, Clone)]
 pub(super) struct Fetch {
-    pub(super) to: Life,
+    pub(super) to: MemberIncarnation,
     /// The request: for missing payloads, or for a snapshot.
     pub(super) request: ControlMessage,
     pub(super) answer_bytes_max: usize,
@@ -113,7 +113,7 @@ pub(super) struct Fetch {
 pub(super) enum Step {
     /// Delivers consecutive messages of one sender that follow the position `after`. `own` is the
     /// first one's number if this member sent them.
-    Messages { after: Position, from: Life, own: Option<u64>, messages: Vec<Bytes> },
+    Messages { after: Position, from: MemberIncarnation, own: Option<u64>, messages: Vec<Bytes> },
     /// This member's messages with these numbers will never be delivered.
     LeftOut(Packets),
     /// Delivers the group's new agreed membership (view), with its generation.
@@ -142,7 +142,7 @@ impl Engine {
     /// Creates the engine, restored from the write-ahead log `file` if given. The join `attempts`
     /// and `next` message number continue from this incarnation's previous membership, if any.
     pub(super) fn new(
-        (own, topic): (Life, [u8; 8]),
+        (own, topic): (MemberIncarnation, [u8; 8]),
         settings: Settings,
         signer: Arc<SigningKey>,
         seed: u64,
@@ -176,7 +176,7 @@ impl Engine {
             wanted: None,
             chunks: ChunkTransfer::default(),
             responses: Responses::default(),
-            provider: Life::default(),
+            provider: MemberIncarnation::default(),
             unordered: None,
             passed: Roster::default(),
             has_rival: false,
@@ -391,7 +391,12 @@ impl Engine {
 
     /// Verifies a control message and routes it to consensus, payload repair, snapshot transfer or
     /// reads, subject to the sender's permissions. Invalid messages are ignored.
-    pub(super) fn on_control(&mut self, now: Duration, from: (Life, Option<Right>), bytes: Bytes) {
+    pub(super) fn on_control(
+        &mut self,
+        now: Duration,
+        from: (MemberIncarnation, Option<Right>),
+        bytes: Bytes,
+    ) {
         let (from, right) = from;
         self.set_rights(now, from.member, right);
         match ControlMessage::read(self.topic, from.member, bytes) {
@@ -507,7 +512,7 @@ impl Engine {
 
     /// Returns the sender and sequence number of the first message to resend to the leader if the
     /// leader does not add it to the log.
-    fn first_unordered(&self) -> Option<(Life, u64)> {
+    fn first_unordered(&self) -> Option<(MemberIncarnation, u64)> {
         let protocol = Some(self.member.protocol()).filter(|it| !it.is_sequencer())?;
         let own = sent_by(protocol.latest(), self.own).filter(|own| own.next < self.next);
         // In a group with a gate a dead sender may stay in the view, and can't resend its own.
@@ -770,7 +775,7 @@ fn holders(roster: &Roster) -> impl Iterator<Item = &ViewMember> {
 }
 
 /// Finds the roster member whose messages carry the id and incarnation `sender`.
-fn sent_by(roster: &Roster, sender: Life) -> Option<&ViewMember> {
+fn sent_by(roster: &Roster, sender: MemberIncarnation) -> Option<&ViewMember> {
     roster.members.iter().find(|member| member.sender() == sender)
 }
 
@@ -785,7 +790,8 @@ mod tests {
         let signer = Arc::new(SigningKey::from_seed([seed; 32]));
         let key = signer.public_key();
         let id = spinglass_crypto::hash(spinglass_core::crypto::Domain::Member, &key.0);
-        let own = (Life { member: MemberId(id.0), ..Life::default() }, [0; 8]);
+        let own =
+            (MemberIncarnation { member: MemberId(id.0), ..MemberIncarnation::default() }, [0; 8]);
         let mut engine = Engine::new(own, Settings::lan(), signer, seed.into(), (0, 0), file);
         engine.join(Duration::ZERO, Join { founders: 2, ..Join::default() });
         engine
@@ -967,9 +973,10 @@ mod tests {
     #[test]
     fn a_member_that_has_not_joined_buffers_no_payloads_for_its_write_ahead_log() {
         let signer = Arc::new(SigningKey::from_seed([1; 32]));
-        let (own, file) = ((Life::default(), [0; 8]), read(&Bytes::new()).unwrap());
+        let (own, file) = ((MemberIncarnation::default(), [0; 8]), read(&Bytes::new()).unwrap());
         let mut engine = Engine::new(own, Settings::lan(), signer, 1, (0, 0), Some(file));
-        let sender = Life { member: MemberId([2; 16]), ..Life::default() };
+        let sender =
+            MemberIncarnation { member: MemberId([2; 16]), ..MemberIncarnation::default() };
         let messages = vec![Bytes::from(vec![7; 1000])];
         engine.on_payloads(Duration::ZERO, [Run { sender, first: 0, messages }]);
         let written = engine.written.as_mut().unwrap();

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use bytes::{Buf as _, Bytes};
 use spinglass_order::message::{StateName, To};
-use spinglass_order::{Index, Input, Life};
+use spinglass_order::{Index, Input, MemberIncarnation};
 
 use super::{Engine, Fetch, Step};
 use crate::connection::CallError;
@@ -23,7 +23,13 @@ pub(super) struct Wanted {
 }
 
 impl Engine {
-    pub(super) fn want_snapshot(&mut self, now: Duration, at: Index, state: StateName, to: Life) {
+    pub(super) fn want_snapshot(
+        &mut self,
+        now: Duration,
+        at: Index,
+        state: StateName,
+        to: MemberIncarnation,
+    ) {
         self.provider = to;
         self.wanted = Some(Wanted { at, state, not_before: now + PATIENCE, has_failed: false });
         self.fetches.push_back(Fetch {
@@ -37,7 +43,7 @@ impl Engine {
     pub(super) fn on_fetched_snapshot(
         &mut self,
         now: Duration,
-        (from, root): (Life, [u8; 16]),
+        (from, root): (MemberIncarnation, [u8; 16]),
         result: Result<Bytes, CallError>,
     ) {
         let is_it = |it: &mut Wanted| (self.provider, it.state.root) == (from, root);

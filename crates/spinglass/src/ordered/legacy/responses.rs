@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use spinglass_order::Life;
+use spinglass_order::MemberIncarnation;
 
 /// The size above which a payload response counts as large, since it may still be in flight when
 /// its request is retried.
@@ -20,7 +20,7 @@ const ANNOUNCED_TIME_MAX: Duration = Duration::from_secs(10);
 
 /// Identifies a request for missing payloads by their publisher and the first requested sequence
 /// number.
-type First = (Life, u64);
+type First = (MemberIncarnation, u64);
 
 #[derive(Debug, Default)]
 pub(crate) struct Responses {
@@ -28,7 +28,7 @@ pub(crate) struct Responses {
     count: (u64, u32),
     /// The recent payload requests that got a large response: the requester, the first payload, and
     /// the response time.
-    large: Vec<((Life, First), Duration)>,
+    large: Vec<((MemberIncarnation, First), Duration)>,
     /// A large response that is on its way to this member, and its deadline.
     announced: Option<(First, Duration)>,
 }
@@ -36,7 +36,7 @@ pub(crate) struct Responses {
 impl Responses {
     /// Whether a missing-payload request may be answered now, given the rate limit and the backoff
     /// for repeated large responses.
-    pub(crate) fn admit(&mut self, now: Duration, request: (Life, First)) -> bool {
+    pub(crate) fn admit(&mut self, now: Duration, request: (MemberIncarnation, First)) -> bool {
         if self.count.0 != now.as_secs() {
             self.count = (now.as_secs(), 0);
         }
@@ -49,7 +49,7 @@ impl Responses {
         is_admitted
     }
 
-    pub(crate) fn on_large_sent(&mut self, now: Duration, request: (Life, First)) {
+    pub(crate) fn on_large_sent(&mut self, now: Duration, request: (MemberIncarnation, First)) {
         self.large.push((request, now));
     }
 
