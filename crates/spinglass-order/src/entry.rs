@@ -106,9 +106,9 @@ pub struct Joined {
 impl Joined {
     /// Builds the record of a new member from its identity and its join request.
     #[must_use]
-    pub const fn new(life: MemberIncarnation, join: Join) -> Self {
+    pub const fn new(member: MemberIncarnation, join: Join) -> Self {
         let Join { place, next, is_lent, attempt, stream, .. } = join;
-        Self { life, place, next, is_lent, attempt, stream }
+        Self { life: member, place, next, is_lent, attempt, stream }
     }
 }
 

@@ -87,7 +87,7 @@ pub struct Saved {
 /// at the log's start.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct SavedLog {
-    pub(crate) life: MemberIncarnation,
+    pub(crate) member: MemberIncarnation,
     pub(crate) attempt: u32,
     pub(crate) start: Roster,
     pub(crate) entries: Vec<Entry>,
@@ -104,7 +104,7 @@ impl Saved {
     /// The id and incarnation under which the member resumes, or `None` if no log was saved.
     #[must_use]
     pub fn incarnation(&self) -> Option<MemberIncarnation> {
-        self.log.as_ref().map(|log| log.life)
+        self.log.as_ref().map(|log| log.member)
     }
 
     #[doc(hidden)]
@@ -115,10 +115,10 @@ impl Saved {
 
     fn take(&mut self, note: Note) -> Result<(), Damaged> {
         match note {
-            Note::Start { life, attempt, promise, roster: start } => {
+            Note::Start { member, attempt, promise, roster: start } => {
                 self.promise = promise;
                 let (start, entries) = (*start, Vec::new());
-                self.log = Some(SavedLog { life, attempt, start, entries });
+                self.log = Some(SavedLog { member, attempt, start, entries });
             }
             Note::HardState(promise) => self.promise = promise,
             Note::Entries(Slice { before, entries }) => {
@@ -254,7 +254,7 @@ impl Journal {
     /// membership.
     pub(crate) fn start(
         &mut self,
-        (life, attempt): (MemberIncarnation, u32),
+        (member, attempt): (MemberIncarnation, u32),
         promise: HardState,
         roster: Roster,
         out: &mut Outbox,
@@ -262,7 +262,7 @@ impl Journal {
         let at = roster.at.index;
         self.is_started = true;
         let roster = Box::new(roster);
-        self.write(&Note::Start { life, attempt, promise, roster }, Some(at), out);
+        self.write(&Note::Start { member, attempt, promise, roster }, Some(at), out);
         self.promised = self.given;
         self.held = Index(0);
         self.pending.clear();
@@ -348,8 +348,8 @@ mod tests {
     /// A journal with a start and some entries, and the bytes of its records.
     fn written() -> (Journal, Vec<Vec<u8>>) {
         let (mut journal, mut out) = (Journal::new(Keep::Log), Outbox::default());
-        let life = (MemberIncarnation::default(), 0);
-        journal.start(life, HardState::default(), Roster::default(), &mut out);
+        let identity = (MemberIncarnation::default(), 0);
+        journal.start(identity, HardState::default(), Roster::default(), &mut out);
         journal.entries(slice(0, 5), &mut out);
         journal.ready(Index(5), &mut out);
         journal.on_stored(2);

@@ -72,7 +72,7 @@ pub fn tolerated_failures(keepers: impl Iterator<Item = (u64, bool)>) -> usize {
 /// ranked.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Eligible {
-    pub(crate) seat: MemberIndex,
+    pub(crate) index: MemberIndex,
     pub(crate) place: u32,
     pub(crate) is_keeper: bool,
     pub(crate) is_own: bool,
@@ -102,7 +102,7 @@ impl Eligible {
     }
 
     pub(crate) fn machine(&self) -> u64 {
-        self.profile.map_or_else(|| self.seat.0.into(), |profile| profile.machine)
+        self.profile.map_or_else(|| self.index.0.into(), |profile| profile.machine)
     }
 }
 
@@ -192,7 +192,7 @@ pub(crate) fn choose(mut eligible: Vec<Eligible>, wanted: usize) -> Vec<Eligible
             let near = if it.is_keeper && !it.is_movable { 0 } else { near };
             let fitness =
                 (!it.is_preferred(), it.is_volatile, !it.is_own, it.is_lent, beside, near);
-            Some((order, fitness, !it.is_keeper, !it.is_active, it.seat))
+            Some((order, fitness, !it.is_keeper, !it.is_active, it.index))
         };
         let ranked = eligible.iter().enumerate();
         let ranked = ranked.filter_map(|(index, it)| Some((rank(it)?, index)));
@@ -210,7 +210,7 @@ mod tests {
     use super::*;
 
     const ABLE: Eligible = Eligible {
-        seat: MemberIndex(0),
+        index: MemberIndex(0),
         place: 0,
         is_keeper: true,
         is_own: false,
@@ -228,9 +228,11 @@ mod tests {
 
     /// Returns the indices of the voting replicas chosen among `members`.
     fn chosen(members: &[Eligible], wanted: usize) -> Vec<u32> {
-        let seated =
-            members.iter().zip(0..).map(|(it, seat)| Eligible { seat: MemberIndex(seat), ..*it });
-        choose(seated.collect(), wanted).iter().map(|keeper| keeper.seat.0).collect()
+        let indexed = members
+            .iter()
+            .zip(0..)
+            .map(|(it, index)| Eligible { index: MemberIndex(index), ..*it });
+        choose(indexed.collect(), wanted).iter().map(|keeper| keeper.index.0).collect()
     }
 
     #[test]
@@ -293,13 +295,15 @@ mod tests {
     /// Returns the sorted indices of the `members` that the placement rules want as voting
     /// replicas.
     fn placed(members: &[Eligible]) -> Vec<u32> {
-        let seated =
-            members.iter().zip(0..).map(|(it, seat)| Eligible { seat: MemberIndex(seat), ..*it });
+        let indexed = members
+            .iter()
+            .zip(0..)
+            .map(|(it, index)| Eligible { index: MemberIndex(index), ..*it });
         let size = members.iter().filter(|it| it.is_keeper).count();
-        let target = target(&seated.collect::<Vec<_>>(), size, &Settings::lan());
-        let mut seats: Vec<u32> = target.keepers.iter().map(|keeper| keeper.seat.0).collect();
-        seats.sort_unstable();
-        seats
+        let target = target(&indexed.collect::<Vec<_>>(), size, &Settings::lan());
+        let mut indexes: Vec<u32> = target.keepers.iter().map(|keeper| keeper.index.0).collect();
+        indexes.sort_unstable();
+        indexes
     }
 
     #[test]

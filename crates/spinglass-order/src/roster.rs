@@ -85,14 +85,16 @@ impl Roster {
         self.at = Reach { epoch: entry.epoch, index: self.at.index.next() };
         match &entry.kind {
             Kind::Opened(certificate) => self.opened = (entry.epoch, certificate.claimer),
-            Kind::Run { seat, until } | Kind::Skip { seat, until } => {
-                let member = self.position_of(*seat).and_then(|at| self.members.get_mut(at));
+            Kind::Run { seat: member_index, until } | Kind::Skip { seat: member_index, until } => {
+                let member =
+                    self.position_of(*member_index).and_then(|at| self.members.get_mut(at));
                 if let Some(member) = member {
                     member.next = member.next.max(*until);
                 }
             }
-            Kind::Resumed { seat, stream, next } => {
-                let member = self.position_of(*seat).and_then(|at| self.members.get_mut(at));
+            Kind::Resumed { seat: member_index, stream, next } => {
+                let member =
+                    self.position_of(*member_index).and_then(|at| self.members.get_mut(at));
                 if let Some(member) = member.filter(|member| member.stream < *stream) {
                     (member.stream, member.next) = (*stream, *next);
                 }
@@ -119,10 +121,18 @@ impl Roster {
         self.former.drain(..surplus);
         for joined in &change.joined {
             if self.members.len() < MEMBERS_MAX && self.member(joined.life).is_none() {
-                let (seat, is_keeper) = (self.next_seat, false);
-                let Joined { life, place, next, is_lent, attempt, stream } = *joined;
-                let member =
-                    Member { seat, life, place, is_keeper, next, is_lent, attempt, stream };
+                let (index, is_keeper) = (self.next_seat, false);
+                let Joined { life: incarnation, place, next, is_lent, attempt, stream } = *joined;
+                let member = Member {
+                    seat: index,
+                    life: incarnation,
+                    place,
+                    is_keeper,
+                    next,
+                    is_lent,
+                    attempt,
+                    stream,
+                };
                 self.members.push(member);
             }
             self.next_seat = MemberIndex(self.next_seat.0.saturating_add(1));
@@ -134,8 +144,8 @@ impl Roster {
 
     /// Looks up the member with this id and incarnation.
     #[must_use]
-    pub fn member(&self, life: MemberIncarnation) -> Option<&Member> {
-        self.members.iter().find(|member| member.life == life)
+    pub fn member(&self, incarnation: MemberIncarnation) -> Option<&Member> {
+        self.members.iter().find(|member| member.life == incarnation)
     }
 
     /// Looks up the member whose current packet stream has the id and incarnation of `sender`.
@@ -144,26 +154,26 @@ impl Roster {
     }
 
     /// Whether the member has left the group after joining with this attempt number or a later one.
-    pub(crate) fn is_former(&self, life: MemberIncarnation, attempt: u32) -> bool {
-        self.former.iter().any(|(left, by)| *left == life && *by >= attempt)
+    pub(crate) fn is_former(&self, member: MemberIncarnation, attempt: u32) -> bool {
+        self.former.iter().any(|(left, by)| *left == member && *by >= attempt)
     }
 
     /// The member with the given member index.
     #[must_use]
-    pub fn member_at(&self, seat: MemberIndex) -> Option<&Member> {
-        self.members.get(self.position_of(seat)?)
+    pub fn member_at(&self, index: MemberIndex) -> Option<&Member> {
+        self.members.get(self.position_of(index)?)
     }
 
     #[doc(hidden)]
     #[deprecated(note = "renamed to `member_at`")]
-    pub fn seated(&self, seat: MemberIndex) -> Option<&Member> {
-        self.member_at(seat)
+    pub fn seated(&self, index: MemberIndex) -> Option<&Member> {
+        self.member_at(index)
     }
 
-    /// The position in `members` of the member with index `seat`. Binary search works because each
+    /// The position in `members` of the member with this index. Binary search works because each
     /// new member gets a higher index.
-    fn position_of(&self, seat: MemberIndex) -> Option<usize> {
-        self.members.binary_search_by_key(&seat, |member| member.seat).ok()
+    fn position_of(&self, index: MemberIndex) -> Option<usize> {
+        self.members.binary_search_by_key(&index, |member| member.seat).ok()
     }
 
     /// The voting replicas (keepers), sorted by member index.
@@ -171,19 +181,20 @@ impl Roster {
         self.members.iter().filter(|member| member.is_keeper)
     }
 
-    /// Whether `life` is a voting replica (keeper) in this view.
+    /// Whether `incarnation` is a voting replica (keeper) in this view.
     #[must_use]
-    pub fn is_keeper(&self, life: MemberIncarnation) -> bool {
-        self.member(life).is_some_and(|member| member.is_keeper)
+    pub fn is_keeper(&self, incarnation: MemberIncarnation) -> bool {
+        self.member(incarnation).is_some_and(|member| member.is_keeper)
     }
 
     /// The sender and the range of packets that `entry` orders or skips, assuming that it is the
     /// next entry to be applied.
     pub(crate) fn packets(&self, entry: &Entry) -> Option<(MemberIncarnation, Packets)> {
-        let (Kind::Run { seat, until } | Kind::Skip { seat, until }) = &entry.kind else {
+        let (Kind::Run { seat: index, until } | Kind::Skip { seat: index, until }) = &entry.kind
+        else {
             return None;
         };
-        let member = self.member_at(*seat)?;
+        let member = self.member_at(*index)?;
         let packets = Packets { from: member.next, until: *until };
         (!packets.is_empty()).then_some((member.sender(), packets))
     }

@@ -162,7 +162,7 @@ impl Streams {
 
     /// Stops tracking the streams of the senders for which `is_gone` returns true.
     pub(crate) fn forget(&mut self, is_gone: impl Fn(MemberIncarnation) -> bool) {
-        self.streams.retain(|life, _| !is_gone(*life));
+        self.streams.retain(|sender, _| !is_gone(*sender));
     }
 }
 
@@ -239,7 +239,7 @@ mod tests {
         assert_eq!(streams.next(SENDER, 30), Some(Next::Skip(99)));
         streams.release(SENDER, 99);
         assert!(has(&streams, 91));
-        streams.forget(|life| life == SENDER);
+        streams.forget(|sender| sender == SENDER);
         assert!(!has(&streams, 0));
     }
 }

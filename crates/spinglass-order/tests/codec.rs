@@ -12,7 +12,7 @@ use spinglass_order::{
     Signature, Term, ViewMember,
 };
 
-fn life() -> impl Strategy<Value = MemberIncarnation> {
+fn incarnation() -> impl Strategy<Value = MemberIncarnation> {
     (any::<[u8; 16]>(), any::<u64>()).prop_map(|(member, incarnation)| MemberIncarnation {
         member: MemberId(member),
         incarnation: Incarnation(incarnation),
@@ -20,7 +20,8 @@ fn life() -> impl Strategy<Value = MemberIncarnation> {
 }
 
 fn generation() -> impl Strategy<Value = Generation> {
-    let known = (1_u16.., life()).prop_map(|(number, founder)| Generation { number, founder });
+    let known =
+        (1_u16.., incarnation()).prop_map(|(number, founder)| Generation { number, founder });
     prop_oneof![Just(Generation::default()), known]
 }
 
@@ -32,7 +33,7 @@ fn reach() -> impl Strategy<Value = Reach> {
     (0..NUMBER_MAX / 2, index()).prop_map(|(epoch, index)| Reach { epoch: Term(epoch), index })
 }
 
-fn seat() -> impl Strategy<Value = MemberIndex> {
+fn member_index() -> impl Strategy<Value = MemberIndex> {
     any::<u32>().prop_map(MemberIndex)
 }
 
@@ -55,17 +56,22 @@ fn join() -> impl Strategy<Value = Join> {
 }
 
 fn kind() -> impl Strategy<Value = Kind> {
-    let certificate =
-        (generation(), 0..NUMBER_MAX, intent(), life(), vec((life(), signature()), 0..7));
-    let joined = (life(), join()).prop_map(|(life, join)| Joined::new(life, join));
-    let seats = || vec(seat(), 0..7);
-    let provider = proptest::option::of(seat());
-    let change = (any::<bool>(), vec(joined, 0..5), seats(), seats(), provider);
+    let certificate = (
+        generation(),
+        0..NUMBER_MAX,
+        intent(),
+        incarnation(),
+        vec((incarnation(), signature()), 0..7),
+    );
+    let joined = (incarnation(), join()).prop_map(|(id, join)| Joined::new(id, join));
+    let member_indexes = || vec(member_index(), 0..7);
+    let provider = proptest::option::of(member_index());
+    let change = (any::<bool>(), vec(joined, 0..5), member_indexes(), member_indexes(), provider);
     prop_oneof![
-        (seat(), any::<u64>()).prop_map(|(seat, until)| Kind::Run { seat, until }),
-        (seat(), any::<u64>()).prop_map(|(seat, until)| Kind::Skip { seat, until }),
-        (seat(), any::<[u64; 2]>()).prop_map(|(seat, [stream, next])| {
-            Kind::Resumed { seat, stream: Incarnation(stream), next }
+        (member_index(), any::<u64>()).prop_map(|(index, until)| Kind::Run { seat: index, until }),
+        (member_index(), any::<u64>()).prop_map(|(index, until)| Kind::Skip { seat: index, until }),
+        (member_index(), any::<[u64; 2]>()).prop_map(|(index, [stream, next])| {
+            Kind::Resumed { seat: index, stream: Incarnation(stream), next }
         }),
         certificate.prop_map(|(generation, view, intent, claimer, grants)| {
             Kind::Opened(ElectionCertificate { generation, view, intent, claimer, grants })
@@ -88,17 +94,26 @@ fn slice() -> impl Strategy<Value = Slice> {
 }
 
 fn roster() -> impl Strategy<Value = Roster> {
-    let members = vec((life(), join(), any::<bool>()), 0..9);
-    let former = (vec((life(), any::<u32>()), 0..9), vec(life(), 0..7));
-    (reach(), generation(), 0..NUMBER_MAX, index(), life(), members, former).prop_map(
+    let members = vec((incarnation(), join(), any::<bool>()), 0..9);
+    let former = (vec((incarnation(), any::<u32>()), 0..9), vec(incarnation(), 0..7));
+    (reach(), generation(), 0..NUMBER_MAX, index(), incarnation(), members, former).prop_map(
         |(at, generation, view, since, sequencer, members, (former, outgoing))| {
             let member =
-                |(seat, (life, join, is_keeper)): (u32, (MemberIncarnation, Join, bool))| {
+                |(member_index, (id, join, is_keeper)): (u32, (MemberIncarnation, Join, bool))| {
                     let Join { place, next, is_lent, attempt, stream, .. } = join;
-                    let seat = MemberIndex(seat);
-                    ViewMember { seat, life, place, is_keeper, next, is_lent, attempt, stream }
+                    let member_index = MemberIndex(member_index);
+                    ViewMember {
+                        seat: member_index,
+                        life: id,
+                        place,
+                        is_keeper,
+                        next,
+                        is_lent,
+                        attempt,
+                        stream,
+                    }
                 };
-            let next_seat = MemberIndex(members.len() as u32 + 3);
+            let next_index = MemberIndex(members.len() as u32 + 3);
             let members = (2..).zip(members).map(member).collect();
             Roster {
                 at,
@@ -106,7 +121,7 @@ fn roster() -> impl Strategy<Value = Roster> {
                 view,
                 since,
                 opened: (at.epoch, sequencer),
-                next_seat,
+                next_seat: next_index,
                 members,
                 former,
                 outgoing,
@@ -129,7 +144,7 @@ fn body() -> impl Strategy<Value = Body> {
         last,
         intent,
     });
-    let grant = (reach(), 0..NUMBER_MAX, life(), intent())
+    let grant = (reach(), 0..NUMBER_MAX, incarnation(), intent())
         .prop_map(|(at, view, claimer, intent)| Vote { epoch: at.epoch, view, claimer, intent });
     prop_oneof![
         join().prop_map(Body::Join),
@@ -160,7 +175,9 @@ fn message() -> impl Strategy<Value = Message> {
 
 proptest! {
     #[test]
-    fn messages_round_trip_and_truncated_ones_are_rejected(from in life(), message in message()) {
+    fn messages_round_trip_and_truncated_ones_are_rejected(
+        from in incarnation(), message in message(),
+    ) {
         let bytes = encode(from, &message);
         prop_assert!(parse(from.member, &bytes[..bytes.len() - 1]).is_err());
         prop_assert_eq!(parse(from.member, &bytes), Ok((from, message)));
@@ -168,7 +185,7 @@ proptest! {
 
     #[test]
     fn a_mutated_message_that_parses_encodes_to_the_same_bytes(
-        from in life(), message in message(), place: prop::sample::Index, byte: u8,
+        from in incarnation(), message in message(), place: prop::sample::Index, byte: u8,
     ) {
         let mut bytes = encode(from, &message);
         let place = place.index(bytes.len());
@@ -187,7 +204,7 @@ proptest! {
 
     #[test]
     fn the_bytes_to_sign_differ_if_the_message_or_sender_or_topic_differs(
-        one in message(), other in message(), from in life(), by in life(),
+        one in message(), other in message(), from in incarnation(), by in incarnation(),
     ) {
         let text = signed_text([1; 8], from, &one);
         prop_assert_eq!(one == other, text == signed_text([1; 8], from, &other));
@@ -200,13 +217,13 @@ proptest! {
 /// vote message.
 #[test]
 fn an_election_certificate_yields_the_signed_bytes_and_signature_of_each_vote() {
-    let life =
+    let member =
         |number| MemberIncarnation { member: MemberId([number; 16]), incarnation: Incarnation(1) };
-    let generation = Generation { number: 1, founder: life(1) };
-    let (epoch, view, claimer, intent) = (Term(7), 3, life(1), Intent::Lead);
+    let generation = Generation { number: 1, founder: member(1) };
+    let (epoch, view, claimer, intent) = (Term(7), 3, member(1), Intent::Lead);
     let body = Body::Grant(Vote { epoch, view, claimer, intent });
-    let signed = signed_text([9; 8], life(2), &Message { generation, body });
-    let grants_made = vec![(life(2), Signature([5; 96]))];
+    let signed = signed_text([9; 8], member(2), &Message { generation, body });
+    let grants_made = vec![(member(2), Signature([5; 96]))];
     let certificate =
         ElectionCertificate { generation, view, intent, claimer, grants: grants_made };
     let entries = vec![Entry { epoch, kind: Kind::Opened(certificate) }];
@@ -214,6 +231,6 @@ fn an_election_certificate_yields_the_signed_bytes_and_signature_of_each_vote() 
     let body = Body::Append(Append { epoch, settled: Index(0), slice });
     let found = votes([9; 8], &Message { generation, body });
     assert_eq!(found.len(), 1);
-    assert_eq!((found[0].by, &found[0].text), (life(2), &signed));
+    assert_eq!((found[0].by, &found[0].text), (member(2), &signed));
     assert_eq!(found[0].signature, Signature([5; 96]));
 }

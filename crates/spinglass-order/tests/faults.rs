@@ -58,7 +58,8 @@ fn run(seed: u64) {
     world.is_traced = trace > 1;
     world.network.loss = seed % 20;
     // A third of the groups has two learners, of which one becomes a member.
-    let seats = seed.is_multiple_of(3).then(|| [world.add_follower(), world.add_follower()][0]);
+    let to_promote =
+        seed.is_multiple_of(3).then(|| [world.add_follower(), world.add_follower()][0]);
     if keep == Keep::Nothing {
         world.run(3_000 * MS);
     }
@@ -67,8 +68,8 @@ fn run(seed: u64) {
     world.run(calm * MS);
     for turn in 0..25 {
         let is_up = |node: &usize| world.nodes[*node].is_awake(world.now) && turn >= seed % 25;
-        if let Some(node) = seats.filter(is_up).filter(|node| world.nodes[*node].is_learner) {
-            world.seat(node);
+        if let Some(node) = to_promote.filter(is_up).filter(|node| world.nodes[*node].is_learner) {
+            world.promote(node);
         }
         // In a fifth of the groups the rules change, which restarted nodes do not even learn.
         if seed % 5 == 4 && turn % 3 == 0 {

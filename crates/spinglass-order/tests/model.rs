@@ -63,7 +63,7 @@ struct Start {
     timers: u8,
 }
 
-fn life(place: usize) -> MemberIncarnation {
+fn incarnation(place: usize) -> MemberIncarnation {
     MemberIncarnation { member: MemberId([place as u8 + 1; 16]), incarnation: Incarnation(1) }
 }
 
@@ -84,14 +84,14 @@ impl State {
         self.protocol.check_invariants();
         out.messages.into_iter().for_each(|(to, message)| wants(Want::Send(to, message)));
         out.timers.into_iter().for_each(|(timer, set)| wants(Want::Set(timer, set)));
-        out.notices.into_iter().for_each(|notice| wants(Want::Tell(notice)));
+        out.notices.into_iter().for_each(|notice| wants(Want::Notify(notice)));
     }
 }
 
 enum Want {
     Send(To, Message),
     Set(Timer, Set),
-    Tell(Notice),
+    Notify(Notice),
 }
 
 impl Start {
@@ -99,8 +99,8 @@ impl Start {
         let from = self.protocol.own();
         state.handle(input, |want| match want {
             Want::Send(to, message) => {
-                for place in (0..4).filter(|place| life(*place) != from) {
-                    if to == To::All || to == To::One(life(place)) {
+                for place in (0..4).filter(|place| incarnation(*place) != from) {
+                    if to == To::All || to == To::One(incarnation(place)) {
                         out.send(Id::from(place), Letter { from, to, message: message.clone() });
                     }
                 }
@@ -109,7 +109,7 @@ impl Start {
                 Set::Never => out.cancel_timer(Happening::Timer(timer)),
                 _ => out.set_timer(Happening::Timer(timer), model_timeout()),
             },
-            Want::Set(..) | Want::Tell(_) => (),
+            Want::Set(..) | Want::Notify(_) => (),
         });
     }
 }
@@ -158,9 +158,9 @@ impl Actor for Start {
                 Input::Timer(*timer)
             }
             Happening::Packets(sender, until) => {
-                Input::Arrived { sender: life((*sender).into()), until: *until }
+                Input::Arrived { sender: incarnation((*sender).into()), until: *until }
             }
-            Happening::Down(place) => Input::Down(life((*place).into())),
+            Happening::Down(place) => Input::Down(incarnation((*place).into())),
         };
         self.give(&mut next, input, out);
         *state = Cow::Owned(next);
@@ -177,7 +177,7 @@ struct Founding {
 impl Founding {
     fn new(members: usize, founders: usize) -> Self {
         let state = |place| State {
-            protocol: Protocol::new(life(place), settings()),
+            protocol: Protocol::new(incarnation(place), settings()),
             timers_left: 0,
             history: Vec::new(),
         };
@@ -204,22 +204,22 @@ impl Founding {
         self.mail.push_back((place, input));
         while let Some((place, input)) = self.mail.pop_front() {
             let (members, mail) = (self.states.len(), &mut self.mail);
-            let from = life(place);
+            let from = incarnation(place);
             self.states[place].handle(input, |want| match want {
                 Want::Send(to, message) => {
                     let is_meant = |other: &usize| match to {
                         To::All => *other != place,
-                        To::One(member) => life(*other) == member,
+                        To::One(member) => incarnation(*other) == member,
                     };
                     for other in (0..members).filter(is_meant) {
                         let (message, signature) = (message.clone(), Signature::default());
                         mail.push_back((other, Input::Message { from, message, signature }));
                     }
                 }
-                Want::Tell(Notice::StateOffered { at, .. }) => {
+                Want::Notify(Notice::StateOffered { at, .. }) => {
                     mail.push_back((place, Input::StateLoaded { at }));
                 }
-                Want::Set(..) | Want::Tell(_) => (),
+                Want::Set(..) | Want::Notify(_) => (),
             });
             let wanted =
                 self.states[place].history.drain(..).filter_map(|delivery| match delivery {
@@ -238,10 +238,10 @@ impl Founding {
     fn model(self, timers: u8, happenings: &[(usize, Happening)]) -> Group {
         let actors = self.states.into_iter().enumerate().map(|(place, state)| {
             let own = happenings.iter().filter(|(at, _)| *at == place);
-            let (protocol, own_life) = (&state.protocol, state.protocol.own());
+            let (protocol, own_id) = (&state.protocol, state.protocol.own());
             let trust = (!protocol.is_sequencer()).then_some(Happening::Timer(Timer::Trust));
             // Keepers answer each log message; others speak by themselves.
-            let is_keeper = protocol.latest().is_keeper(own_life);
+            let is_keeper = protocol.latest().is_keeper(own_id);
             let word = (!is_keeper).then_some(Happening::Timer(Timer::Word));
             let own = own.map(|(_, happening)| happening.clone());
             let happenings = own.chain(trust).chain(word).collect();
@@ -367,7 +367,7 @@ fn removing_a_voter_during_elections_keeps_one_order_and_one_leader_per_term() {
 #[test]
 fn adding_a_voter_during_elections_keeps_one_order_and_one_leader_per_term() {
     let mut group = Founding::new(4, 3);
-    group.give(0, Input::Down(life(2)));
+    group.give(0, Input::Down(incarnation(2)));
     group.give(0, Input::Timer(Timer::View));
     group.give(0, Input::Timer(Timer::Beat));
     assert_eq!(group.states[0].protocol.delivered().keepers().count(), 2);

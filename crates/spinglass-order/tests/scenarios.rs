@@ -26,8 +26,8 @@ fn group(nodes: usize, founders: u8) -> World {
 fn sequencer(world: &World) -> usize {
     let is_one = |node: &&crate::world::Node| node.is_up && node.member.protocol().is_sequencer();
     let epoch = |node: &&crate::world::Node| node.member.protocol().latest().opened.0;
-    let found = world.nodes.iter().filter(is_one).max_by_key(epoch).expect("a leader exists").life;
-    world.nodes.iter().position(|node| node.life == found).expect("the leader is a node")
+    let found = world.nodes.iter().filter(is_one).max_by_key(epoch).expect("a leader exists").id;
+    world.nodes.iter().position(|node| node.id == found).expect("the leader is a node")
 }
 
 fn settle(world: &mut World) {
@@ -41,12 +41,12 @@ fn settle(world: &mut World) {
 fn time_to_order(world: &mut World, sender: usize) -> Duration {
     world.chatter = 0;
     let start = world.now;
-    let life = world.nodes[sender].life;
-    let next = world.nodes[sender].app.next.get(&life).copied().unwrap_or(0);
+    let id = world.nodes[sender].id;
+    let next = world.nodes[sender].app.next.get(&id).copied().unwrap_or(0);
     world.publish(sender);
     let has_it = |world: &World| {
         let mut live = world.nodes.iter().filter(|node| node.is_awake(world.now) && !node.is_lent);
-        live.all(|node| node.app.next.get(&life).is_some_and(|it| *it > next))
+        live.all(|node| node.app.next.get(&id).is_some_and(|it| *it > next))
     };
     while !has_it(world) {
         world.run(MS);
@@ -139,13 +139,13 @@ fn an_entry_of_an_earlier_term_commits_only_with_one_of_the_current_term() {
     world.network.parts[first] = 1;
     world.publish(first);
     world.run(20 * MS);
-    let (now, keeper) = (world.now, world.nodes[(first + 1) % 3].life);
+    let (now, keeper) = (world.now, world.nodes[(first + 1) % 3].id);
     let attempt = world.nodes[first].member.protocol().latest().member(keeper).unwrap().attempt;
     let member = &mut world.nodes[first].member;
     let (roster, settled) = (member.protocol().latest().clone(), member.protocol().committed());
     let (old, claimer) = (roster.at.index, member.protocol().own());
     assert!(old > settled);
-    let mut hear = |body: Body| {
+    let mut receive = |body: Body| {
         let message = Message { generation: roster.generation, body };
         let input = Input::Message { from: keeper, message, signature: Signature::default() };
         member.handle(now, input).unwrap();
@@ -153,12 +153,12 @@ fn an_entry_of_an_earlier_term_commits_only_with_one_of_the_current_term() {
     };
     let held = |epoch, index| Body::Held(Held { epoch, attempt, index, settled });
     let (between, epoch) = (Term(roster.opened.0.0 + 1), Term(roster.opened.0.0 + 2));
-    hear(held(between, Index(0)));
+    receive(held(between, Index(0)));
     for intent in [Intent::Ask, Intent::Lead] {
-        hear(Body::Grant(Vote { epoch, view: roster.view, claimer, intent }));
+        receive(Body::Grant(Vote { epoch, view: roster.view, claimer, intent }));
     }
-    assert_eq!(hear(held(epoch, old)), settled);
-    assert_eq!(hear(held(epoch, Index(old.0 + 1))), Index(old.0 + 1));
+    assert_eq!(receive(held(epoch, old)), settled);
+    assert_eq!(receive(held(epoch, Index(old.0 + 1))), Index(old.0 + 1));
 }
 
 #[test]
@@ -265,9 +265,9 @@ fn survivors_of_a_lost_quorum_recover_the_group_in_a_new_generation() {
     let before = world.nodes[2].app.clone();
     world.input(2, Input::Recall);
     world.run(1_000 * MS);
-    let own = world.nodes[2].life;
-    let told = Notice::Survivors { lives: vec![own], members: 3, is_complete: false };
-    assert_eq!(world.nodes[2].notices.last(), Some(&told));
+    let own = world.nodes[2].id;
+    let expected = Notice::Survivors { lives: vec![own], members: 3, is_complete: false };
+    assert_eq!(world.nodes[2].notices.last(), Some(&expected));
     world.input(2, Input::Recover);
     let time = time_to_order(&mut world, 2);
     assert!(time < 100 * MS, "{time:?}");
@@ -291,9 +291,9 @@ fn the_survivor_of_a_pair_recovers_the_group_without_loss() {
     assert!(world.nodes[1].is_paused);
     world.input(1, Input::Recall);
     world.run(1_000 * MS);
-    let own = world.nodes[1].life;
-    let told = Notice::Survivors { lives: vec![own], members: 2, is_complete: true };
-    assert_eq!(world.nodes[1].notices.last(), Some(&told));
+    let own = world.nodes[1].id;
+    let expected = Notice::Survivors { lives: vec![own], members: 2, is_complete: true };
+    assert_eq!(world.nodes[1].notices.last(), Some(&expected));
     let before = world.nodes[1].app.at;
     world.input(1, Input::Recover);
     assert!(time_to_order(&mut world, 1) < 100 * MS);
@@ -343,7 +343,7 @@ fn a_pair_with_a_witness_survives_the_loss_of_one_member() {
 /// The indices of the nodes that are voting replicas (keepers) in the leader's latest view.
 fn keepers(world: &World) -> Vec<usize> {
     let roster = world.nodes[sequencer(world)].member.protocol().latest();
-    (0..world.nodes.len()).filter(|node| roster.is_keeper(world.nodes[*node].life)).collect()
+    (0..world.nodes.len()).filter(|node| roster.is_keeper(world.nodes[*node].id)).collect()
 }
 
 #[test]
@@ -355,7 +355,7 @@ fn voters_that_become_ineligible_are_replaced_without_expelling_any_member() {
         assert_eq!(keepers(&world), allowed.collect::<Vec<_>>());
     }
     for (at, node) in (0..8).flat_map(|at| (0..8).map(move |node| (at, node))) {
-        world.input(at, Input::Barred(world.nodes[node].life.member, true));
+        world.input(at, Input::Barred(world.nodes[node].id.member, true));
     }
     world.run(5_000 * MS);
     assert_eq!(keepers(&world), [2, 3, 4, 5, 6], "nobody may take their places");
@@ -370,13 +370,13 @@ fn a_voter_removed_by_an_uncommitted_view_can_still_be_a_candidate() {
     let [dies, dropped] = [(old + 1) % 3, (old + 2) % 3];
     // Cut off after its roll call, the sequencer writes a view without one keeper. The others go
     // on without it.
-    world.input(old, Input::Barred(world.nodes[dropped].life.member, true));
+    world.input(old, Input::Barred(world.nodes[dropped].id.member, true));
     world.run(20 * MS);
     world.network.parts[old] = 1;
     world.run(1_500 * MS);
-    assert!(!world.nodes[old].member.protocol().latest().is_keeper(world.nodes[dropped].life));
+    assert!(!world.nodes[old].member.protocol().latest().is_keeper(world.nodes[dropped].id));
     world.crash(dies);
-    world.input(old, Input::Barred(world.nodes[dropped].life.member, false));
+    world.input(old, Input::Barred(world.nodes[dropped].id.member, false));
     world.run(5_000 * MS);
     world.network.heal();
     assert!(time_to_order(&mut world, dropped) < 5_000 * MS);
@@ -385,7 +385,7 @@ fn a_voter_removed_by_an_uncommitted_view_can_still_be_a_candidate() {
 #[test]
 fn a_member_barred_from_voting_cannot_bootstrap_a_group_with_others() {
     let mut world = World::new(1, 2, 0, Settings::lan());
-    let (first, now) = (world.nodes[0].life, world.now);
+    let (first, now) = (world.nodes[0].id, world.now);
     // Only the second one heeds the rules.
     world.nodes[1].member.handle(now, Input::Barred(first.member, true)).unwrap();
     (0..2).for_each(|node| world.input(node, Input::Join(Join { founders: 2, ..Join::default() })));
@@ -450,7 +450,7 @@ fn a_delayed_join_request_does_not_readmit_a_former_member() {
     let mut world = group(4, 3);
     settle(&mut world);
     let leaver = (0..4).rfind(|node| *node != sequencer(&world)).unwrap();
-    let life = world.nodes[leaver].life;
+    let id = world.nodes[leaver].id;
     world.input(leaver, Input::Leave);
     while world.nodes[leaver].outs == 0 {
         world.run(MS);
@@ -460,10 +460,10 @@ fn a_delayed_join_request_does_not_readmit_a_former_member() {
     let first = sequencer(&world);
     let generation = world.nodes[first].member.protocol().latest().generation;
     let message = Message { generation, body: Body::Join(Join::default()) };
-    let input = Input::Message { from: life, message, signature: Signature::default() };
+    let input = Input::Message { from: id, message, signature: Signature::default() };
     world.input(first, input);
     world.run(500 * MS);
-    assert!(world.nodes[first].member.protocol().latest().member(life).is_none());
+    assert!(world.nodes[first].member.protocol().latest().member(id).is_none());
 }
 
 #[test]
@@ -484,7 +484,7 @@ fn appends_vote_requests_and_votes_from_a_malicious_non_voter_are_rejected() {
     let mut world = group(4, 3);
     settle(&mut world);
     let keeper = (sequencer(&world) + 1) % 3;
-    let insider = world.nodes[3].life;
+    let insider = world.nodes[3].id;
     let roster = world.nodes[keeper].member.protocol().latest().clone();
     assert!(!roster.is_keeper(insider));
     let epoch = Term(roster.opened.0.0 + 1_000);
@@ -521,12 +521,12 @@ fn a_member_rejects_a_message_from_itself() {
 
 #[test]
 fn many_waiting_members_slow_down_their_join_requests() {
-    let life = |it: usize| MemberIncarnation {
+    let id = |it: usize| MemberIncarnation {
         member: MemberId([it as u8; 16]),
         incarnation: Incarnation(1),
     };
     let mut all: Vec<_> =
-        (0..100).map(|it| Member::new(life(it), Settings::lan(), it as u64)).collect();
+        (0..100).map(|it| Member::new(id(it), Settings::lan(), it as u64)).collect();
     all.iter_mut().for_each(|it| it.handle(Duration::ZERO, Input::Join(Join::default())).unwrap());
     let mut asked = [0; 100];
     for (now, at) in (0..1000).flat_map(|step| (0..100).map(move |at| (step * 10 * MS, at))) {
@@ -535,7 +535,7 @@ fn many_waiting_members_slow_down_their_join_requests() {
             asked[at] += 1;
             for other in &mut all {
                 let (message, signature) = (message.clone(), Signature::default());
-                let _ = other.handle(now, Input::Message { from: life(at), message, signature });
+                let _ = other.handle(now, Input::Message { from: id(at), message, signature });
             }
         }
     }
@@ -564,7 +564,7 @@ fn a_learner_becomes_a_member_without_another_state_transfer() {
     let mut world = group(3, 3);
     let follower = world.add_follower();
     settle(&mut world);
-    world.seat(follower);
+    world.promote(follower);
     assert!(time_to_order(&mut world, follower) < 500 * MS);
     settle(&mut world);
     assert_eq!((world.nodes[follower].outs, world.nodes[0].app.members.len()), (0, 4));
@@ -605,7 +605,7 @@ fn a_member_unaware_of_its_promotion_to_voter_still_honours_the_vote_it_cast() {
     world.voted_for = None;
     let term = protocol(world, old).latest().opened.0;
     assert!(run_until(world, |it| it.voted_for.is_some()));
-    let new = world.nodes.iter().position(|node| Some(node.life) == world.voted_for).unwrap();
+    let new = world.nodes.iter().position(|node| Some(node.id) == world.voted_for).unwrap();
     isolate(world, new);
     assert!(run_until(world, |it| protocol(it, new).is_sequencer()));
 

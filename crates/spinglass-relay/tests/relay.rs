@@ -398,9 +398,10 @@ async fn a_member_connects_through_an_http_proxy_and_reports_its_refusals() {
     let proxy = format!("http://Aladdin:open%20sesame@{proxy}");
     way.proxy = Some(proxy.parse().expect("proxy URL should parse"));
     patiently("to connect", connect(&way, 0)).await.expect("proxy should open a tunnel");
-    let error = patiently("to hear", connect(&way, 0)).await.expect_err("it forbids it");
+    let error = patiently("to be refused", connect(&way, 0)).await.expect_err("it forbids it");
     assert!(error.to_string().contains("403"), "{error}");
-    let error = patiently("to hear", connect(&way, 0)).await.expect_err("it wants another one");
+    let error =
+        patiently("to be refused", connect(&way, 0)).await.expect_err("it wants another one");
     let error = error.to_string();
     assert!(error.contains("USER:PASSWORD") && !error.contains("sesame"), "{error}");
     assert!("https://proxy/path".parse::<spinglass_relay::Proxy>().is_err());

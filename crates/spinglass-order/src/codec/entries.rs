@@ -177,7 +177,7 @@ impl Wire for Change {
         put_list(bytes, &self.joined);
         put_list(bytes, &self.left);
         put_list(bytes, &self.keepers);
-        put_varint(bytes, self.provider.map_or(0, |seat| u64::from(seat.0) + 1));
+        put_varint(bytes, self.provider.map_or(0, |index| u64::from(index.0) + 1));
     }
 
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
@@ -185,8 +185,8 @@ impl Wire for Change {
         let (joined, left) = (reader.list(MEMBERS_MAX)?, reader.list(MEMBERS_MAX)?);
         let keepers = reader.list(KEEPERS_MAX + 1)?;
         let provider = reader.varint(u64::from(u32::MAX) + 1)?.checked_sub(1);
-        let seat = |number: u64| u32::try_from(number).map(MemberIndex).map_err(|_| Malformed);
-        let provider = provider.map(seat).transpose()?;
+        let to_index = |number: u64| u32::try_from(number).map(MemberIndex).map_err(|_| Malformed);
+        let provider = provider.map(to_index).transpose()?;
         Ok(Self { founds, joined, left, keepers, provider })
     }
 }
@@ -205,13 +205,13 @@ impl Kind {
     fn put(&self, bytes: &mut Vec<u8>) {
         match self {
             Self::Opened(certificate) => certificate.put(bytes),
-            Self::Run { seat, until } | Self::Skip { seat, until } => {
-                seat.put(bytes);
+            Self::Run { seat: index, until } | Self::Skip { seat: index, until } => {
+                index.put(bytes);
                 put_varint(bytes, *until);
             }
             Self::View(change) => change.put(bytes),
-            Self::Resumed { seat, stream, next } => {
-                seat.put(bytes);
+            Self::Resumed { seat: index, stream, next } => {
+                index.put(bytes);
                 put_varint(bytes, stream.0);
                 put_varint(bytes, *next);
             }
@@ -323,8 +323,8 @@ impl Wire for Roster {
             former: reader.list(FORMER_MAX)?,
             outgoing: reader.list(KEEPERS_MAX + 1)?,
         };
-        let seats = roster.members.iter().map(|member| member.seat);
-        let does_rise = seats.chain([roster.next_seat]).is_sorted_by(|one, next| one < next);
+        let indexes = roster.members.iter().map(|member| member.seat);
+        let does_rise = indexes.chain([roster.next_seat]).is_sorted_by(|one, next| one < next);
         does_rise.then_some(roster).ok_or(Malformed)
     }
 }

@@ -6,7 +6,7 @@
 //! ```text
 //! message     the sender's incarnation varint, kind u8, generation, body
 //! generation  number varint, founder if the number is not 0
-//! life        member 16, incarnation varint
+//! member      id 16, incarnation varint
 //! reach       term varint, index varint
 //!
 //!  0 join     founders u8, place varint, next packet varint, witness u8, attempt varint,
@@ -21,7 +21,7 @@
 //!  8 segment  committed varint, slice
 //!  9 gone
 //! 10 welcome  reach, generation, view varint, its index varint, term varint, its sequencer,
-//!             next seat varint, members, count varint, (former member, attempt varint) …,
+//!             next member index varint, members, count varint, (former member, attempt varint) …,
 //!             count varint, outgoing keeper …
 //! 11 need state
 //! 12 left out
@@ -34,15 +34,15 @@
 //!             difference varint follows; body
 //!  0 opened   generation, view varint, intent u8, candidate, count varint,
 //!             (voter, key and signature 96) …
-//!  1 run      seat varint, packet varint
-//!  2 skip     seat varint, packet varint
-//!  3 view     founds u8, joined, left, keepers, provider varint (0: none; else its seat plus 1)
-//!  4 resumed  seat varint, incarnation varint, next packet varint
-//! joined      count varint, (life, place varint, next packet varint, witness u8, attempt varint,
+//!  1 run      member index varint, packet varint
+//!  2 skip     member index varint, packet varint
+//!  3 view     founds u8, joined, left, keepers, provider varint (0: none; else its index plus 1)
+//!  4 resumed  member index varint, incarnation varint, next packet varint
+//! joined      count varint, (member, place varint, next packet varint, witness u8, attempt varint,
 //!             incarnation varint) …
-//! seats       count varint, seat varint …
-//! members     count varint, by rising seat: (seat varint, life, place varint, keeper u8,
-//!             next packet varint, witness u8, attempt varint, incarnation varint) …
+//! indexes     count varint, member index varint …
+//! members     count varint, by rising member index: (member index varint, member, place varint,
+//!             keeper u8, next packet varint, witness u8, attempt varint, incarnation varint) …
 //! ```
 //!
 //! All messages travel in the multicast's packets, which are signed. Votes are shown to others

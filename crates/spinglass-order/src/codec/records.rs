@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! record    a5, length u32, checksum u32, number varint, stored varint, note
-//!  0 start    life, attempt varint, promise, roster
+//!  0 start    member, attempt varint, promise, roster
 //!  1 promise  term varint, u8 (1: candidate, intent u8)
 //!  2 entries  slice
 //!  3 out
@@ -37,7 +37,7 @@ pub(crate) struct HardState {
 pub(crate) enum Note {
     /// The member's identity, term, vote and group membership at the start of the log, which begins
     /// after the entry `roster.at`.
-    Start { life: MemberIncarnation, attempt: u32, promise: HardState, roster: Box<Roster> },
+    Start { member: MemberIncarnation, attempt: u32, promise: HardState, roster: Box<Roster> },
     /// Records the member's term and vote. It will not vote for another candidate in this or an
     /// earlier term.
     HardState(HardState),
@@ -123,9 +123,9 @@ impl Wire for HardState {
 impl Wire for Note {
     fn put(&self, bytes: &mut Vec<u8>) {
         match self {
-            Self::Start { life, attempt, promise, roster } => {
+            Self::Start { member, attempt, promise, roster } => {
                 bytes.push(0);
-                life.put(bytes);
+                member.put(bytes);
                 put_varint(bytes, (*attempt).into());
                 promise.put(bytes);
                 roster.put(bytes);
@@ -147,7 +147,7 @@ impl Wire for Note {
     fn take(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         Ok(match reader.u8()? {
             0 => Self::Start {
-                life: MemberIncarnation::take(reader)?,
+                member: MemberIncarnation::take(reader)?,
                 attempt: reader.u32()?,
                 promise: HardState::take(reader)?,
                 roster: Box::new(Roster::take(reader)?),

@@ -86,13 +86,13 @@ impl Protocol {
         }
         let (latest, delivered) = (&self.latest, &self.delivered);
         let is_member =
-            |life| latest.with_sender(life).is_some() || delivered.with_sender(life).is_some();
-        self.streams.forget(|life| !is_member(life));
+            |peer| latest.with_sender(peer).is_some() || delivered.with_sender(peer).is_some();
+        self.streams.forget(|peer| !is_member(peer));
     }
 
     /// Drops the failure detector's verdicts on members that are no longer in the latest view.
     fn forget_absent(&mut self) {
         let latest = &self.latest;
-        self.downs.retain(|life| latest.with_sender(*life).is_some());
+        self.downs.retain(|sender| latest.with_sender(*sender).is_some());
     }
 }

@@ -123,8 +123,8 @@ impl Protocol {
             Intent::Ask | Intent::Lead => self.electorate(),
             Intent::Recover => self.latest.members.iter().map(|member| member.life).collect(),
         };
-        for life in asked.into_iter().filter(|life| *life != self.own) {
-            out.send(life, self.ready.generation, Body::Claim(request));
+        for peer in asked.into_iter().filter(|peer| *peer != self.own) {
+            out.send(peer, self.ready.generation, Body::Claim(request));
         }
         let wait = if intent == Intent::Lead { self.vote_wait() } else { self.timeouts.claim_wait };
         // The random part grows with the wait, or candidates that have split a vote stay in step.
@@ -236,8 +236,9 @@ impl Protocol {
     pub(super) fn count_votes(&mut self, out: &mut Outbox) {
         let electorate = self.electorate();
         let Role::Candidate(candidate) = &self.role else { return };
-        let has_voted =
-            |life: &&MemberIncarnation| **life == self.own || candidate.votes.contains_key(*life);
+        let has_voted = |voter: &&MemberIncarnation| {
+            **voter == self.own || candidate.votes.contains_key(*voter)
+        };
         let is_promised = candidate.intent == Intent::Ask || self.journal.has_promised();
         let votes = electorate.iter().filter(has_voted).count();
         if !is_promised || votes < majority(electorate.len()) {
@@ -286,11 +287,11 @@ impl Protocol {
         surveyed.insert(self.own);
         let (view, last) = (self.ready.view, self.ready.at);
         let request = VoteRequest { epoch: Term(0), view, last, intent: Intent::Recover };
-        let lives = self.latest.members.iter().map(|member| member.life);
+        let members = self.latest.members.iter().map(|member| member.life);
         let (answered, silent): (Vec<MemberIncarnation>, _) =
-            lives.partition(|life| surveyed.contains(life));
-        for life in silent {
-            out.send(life, self.ready.generation, Body::Claim(request));
+            members.partition(|member| surveyed.contains(member));
+        for member in silent {
+            out.send(member, self.ready.generation, Body::Claim(request));
         }
         self.report_survivors(answered, out);
         self.surveyed = Some(surveyed);
@@ -310,21 +311,23 @@ impl Protocol {
     /// The members that have agreed to this member's forced recovery, including itself.
     fn survivors(&self) -> Vec<MemberIncarnation> {
         let Role::Candidate(candidate) = &self.role else { return Vec::new() };
-        let lives = self.latest.members.iter().map(|member| member.life);
-        lives.filter(|life| *life == self.own || candidate.votes.contains_key(life)).collect()
+        let members = self.latest.members.iter().map(|member| member.life);
+        members
+            .filter(|member| *member == self.own || candidate.votes.contains_key(member))
+            .collect()
     }
 
-    fn report_survivors(&self, lives: Vec<MemberIncarnation>, out: &mut Outbox) {
+    fn report_survivors(&self, survivors: Vec<MemberIncarnation>, out: &mut Outbox) {
         let members = self.delivered.members.len();
         // An entry that was delivered was held by most keepers. Are enough left to meet any
         // majority?
         let is_met = |roster: &Roster| {
-            let left = roster.keepers().filter(|keeper| lives.contains(&keeper.life)).count();
+            let left = roster.keepers().filter(|keeper| survivors.contains(&keeper.life)).count();
             let keepers = roster.keepers().count();
             left + majority(keepers) > keepers
         };
         let is_complete = is_met(&self.latest) && is_met(&self.delivered);
-        out.notify(Notice::Survivors { lives, members, is_complete });
+        out.notify(Notice::Survivors { lives: survivors, members, is_complete });
     }
 
     /// Completes a forced recovery by starting a new generation of the group with the surviving

@@ -42,8 +42,8 @@ impl Protocol {
         };
         if is_new {
             let keeper = self.latest.keepers().find(|keeper| keeper.life.member == member);
-            if let Some(life) = keeper.filter(|_| is_ineligible).map(|keeper| keeper.life) {
-                self.before_leave(life, out);
+            if let Some(leaver) = keeper.filter(|_| is_ineligible).map(|keeper| keeper.life) {
+                self.before_leave(leaver, out);
             }
             self.note_change(out);
         }
@@ -93,8 +93,8 @@ impl Protocol {
     }
 
     /// Whether the access rules allow a member to be a voting replica (keeper).
-    pub(super) fn may_keep(&self, life: MemberIncarnation) -> bool {
-        !self.ineligible.contains(&life.member)
+    pub(super) fn may_keep(&self, peer: MemberIncarnation) -> bool {
+        !self.ineligible.contains(&peer.member)
     }
 
     /// The desired number of voters for `members`, counting only those that the access rules allow

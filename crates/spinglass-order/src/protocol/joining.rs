@@ -147,11 +147,11 @@ impl Protocol {
         if wanted == 0 || self.founders.len() != wanted {
             return Vec::new();
         }
-        let lives = self.founders.iter();
-        let life = |(member, (incarnation, _)): (&MemberId, &(Incarnation, Join))| {
+        let founders = self.founders.iter();
+        let to_incarnation = |(member, (incarnation, _)): (&MemberId, &(Incarnation, Join))| {
             MemberIncarnation { member: *member, incarnation: *incarnation }
         };
-        lives.map(life).collect()
+        founders.map(to_incarnation).collect()
     }
 
     /// Processes a join request: the leader queues the sender for the next view, and a member that

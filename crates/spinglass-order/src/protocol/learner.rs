@@ -2,7 +2,7 @@
 //! know them, so there may be thousands.
 //!
 //! ```text
-//!  learner   ──follow──▶ the sequencer, once it is heard
+//!  learner   ──follow──▶ the sequencer, once a message from it has arrived
 //!  sequencer ──welcome: the members──▶ learner
 //!  learner   ──follow, with a state──▶ P, one of them
 //!  P         ──welcome: the group as of entry 41; its state is there──▶ learner

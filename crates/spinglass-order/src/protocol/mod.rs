@@ -269,7 +269,7 @@ impl Protocol {
             }
             Input::Unfetched { sender, packets } => self.on_unfetched(sender, packets, out),
             Input::Overrun => self.need_state(out),
-            Input::Down(life) => self.on_down(life, out),
+            Input::Down(peer) => self.on_down(peer, out),
             Input::Barred(member, is_ineligible) => self.on_eligibility(member, is_ineligible, out),
             Input::Healthy(is_healthy) => self.is_healthy = is_healthy,
             Input::Join(join) => return self.join(join, out),
@@ -395,9 +395,9 @@ impl Protocol {
         }
     }
 
-    fn on_down(&mut self, life: MemberIncarnation, out: &mut Outbox) {
-        if self.downs.len() < MEMBERS_MAX && self.latest.with_sender(life).is_some() {
-            self.downs.insert(life);
+    fn on_down(&mut self, peer: MemberIncarnation, out: &mut Outbox) {
+        if self.downs.len() < MEMBERS_MAX && self.latest.with_sender(peer).is_some() {
+            self.downs.insert(peer);
         }
         self.note_change(out);
     }

@@ -25,7 +25,7 @@ const UNANSWERED_MAX: u8 = 30;
 /// A follower's record of its current leader, and of how far it has replicated that leader's log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) struct Following {
-    life: MemberIncarnation,
+    leader: MemberIncarnation,
     /// The local log matches the leader's up to this entry.
     matched: Index,
     /// The highest log index that this member has acknowledged to the leader.
@@ -40,13 +40,13 @@ impl Rotation {
     /// Picks the next of the given members in round-robin order, skipping the local member `own`.
     pub(super) fn next(
         &mut self,
-        mut lives: Vec<MemberIncarnation>,
+        mut members: Vec<MemberIncarnation>,
         own: MemberIncarnation,
     ) -> Option<MemberIncarnation> {
-        lives.retain(|life| *life != own);
-        let next = self.0.checked_rem(lives.len())?;
+        members.retain(|member| *member != own);
+        let next = self.0.checked_rem(members.len())?;
         self.0 = next.wrapping_add(1);
-        lives.get(next).copied()
+        members.get(next).copied()
     }
 }
 
@@ -70,7 +70,7 @@ impl Protocol {
             }
             return Err(Reject::Stale);
         }
-        let follows = self.following.is_some_and(|following| following.life == from);
+        let follows = self.following.is_some_and(|following| following.leader == from);
         if !(follows && append.epoch == self.term) {
             self.follow(from, &append, out)?;
         }
@@ -139,7 +139,8 @@ impl Protocol {
         self.is_stuck = false;
         self.trusted = None;
         self.role = Role::Follower;
-        self.following = Some(Following { life: from, matched: Index(0), acknowledged: Index(0) });
+        self.following =
+            Some(Following { leader: from, matched: Index(0), acknowledged: Index(0) });
         Ok(())
     }
 
@@ -202,9 +203,9 @@ impl Protocol {
         if !self.is_inside() && roster.member(self.own).is_none() {
             return false;
         }
-        let has_voted = |life: MemberIncarnation| {
-            life == certificate.claimer
-                || certificate.grants.iter().any(|(voter, _)| *voter == life)
+        let has_voted = |member: MemberIncarnation| {
+            member == certificate.claimer
+                || certificate.grants.iter().any(|(voter, _)| *voter == member)
         };
         let votes = roster.keepers().filter(|keeper| has_voted(keeper.life)).count();
         votes >= majority(roster.keepers().count())
@@ -329,14 +330,16 @@ impl Protocol {
     /// Returns the sequence number up to which the log orders the packets of a sender that has
     /// since left or restarted.
     fn last_ordered(&self, sender: MemberIncarnation) -> u64 {
-        let Some(seat) = self.ready.with_sender(sender).map(|member| member.seat) else { return 0 };
+        let Some(index) = self.ready.with_sender(sender).map(|member| member.seat) else {
+            return 0;
+        };
         let entries =
             (1..=SLICE_MAX as u64).map_while(|n| self.log.get(self.ready.at.index.plus(n)));
         let own = entries.map(|entry| &entry.kind);
-        let own =
-            own.take_while(|it| !matches!(it, Kind::Resumed { seat: other, .. } if *other == seat));
+        let own = own
+            .take_while(|it| !matches!(it, Kind::Resumed { seat: other, .. } if *other == index));
         own.fold(0, |last, kind| match kind {
-            Kind::Run { seat: other, until } if *other == seat => *until,
+            Kind::Run { seat: other, until } if *other == index => *until,
             _ => last,
         })
     }
@@ -516,8 +519,8 @@ impl Protocol {
         let held = held.min(following.matched);
         if is_keeper && (must || held > following.acknowledged) {
             following.acknowledged = held;
-            let life = following.life;
-            self.send_ack(life, held, out);
+            let leader = following.leader;
+            self.send_ack(leader, held, out);
         }
     }
 
@@ -525,7 +528,7 @@ impl Protocol {
         if self.is_learner() {
             return;
         }
-        let following = self.following.filter(|following| following.life == to);
+        let following = self.following.filter(|following| following.leader == to);
         let matched = following.map_or(Index(0), |following| following.matched);
         let committed = self.log.committed().min(matched);
         let mut held = Held { epoch: self.term, attempt: self.attempt, index, settled: committed };
@@ -544,7 +547,7 @@ impl Protocol {
         }
         out.set(Timer::Word, self.settings.idle_beat);
         if let Some(following) = self.following {
-            self.send_ack(following.life, self.held().min(following.matched), out);
+            self.send_ack(following.leader, self.held().min(following.matched), out);
         }
     }
 
@@ -585,11 +588,11 @@ impl Protocol {
     /// Picks the next voter or leader, in round-robin order, to ask for missing log entries.
     fn next_keeper(&mut self) -> Option<MemberIncarnation> {
         let keepers = self.latest.keepers().map(|keeper| keeper.life);
-        let sequencer = self.following.map(|following| following.life);
+        let sequencer = self.following.map(|following| following.leader);
         let more = [sequencer, self.trusted].into_iter().flatten();
-        let more = more.filter(|life| !self.latest.is_keeper(*life));
-        let lives = keepers.chain(more).collect();
-        self.entry_source.next(lives, self.own)
+        let more = more.filter(|peer| !self.latest.is_keeper(*peer));
+        let sources = keepers.chain(more).collect();
+        self.entry_source.next(sources, self.own)
     }
 
     /// Gives a member the entries that it lacks.
@@ -625,7 +628,7 @@ impl Protocol {
     ) -> Result<(), Reject> {
         let was_recalling = self.is_recalling();
         let is_authorized = self.latest.is_keeper(from)
-            || self.following.is_some_and(|following| following.life == from)
+            || self.following.is_some_and(|following| following.leader == from)
             || self.trusted == Some(from)
             || (was_recalling && self.latest.member(from).is_some());
         if !is_authorized || self.is_sequencer() {

@@ -86,14 +86,14 @@ const MISSED_INITIALLY: u8 = 1;
 
 impl Sequencer {
     /// Whether the member has responded since the leader's second-to-last liveness check.
-    pub(super) fn is_active(&self, life: MemberIncarnation) -> bool {
-        self.progress.get(&life).is_some_and(|progress| progress.missed <= MISSED_INITIALLY)
+    pub(super) fn is_active(&self, member: MemberIncarnation) -> bool {
+        self.progress.get(&member).is_some_and(|progress| progress.missed <= MISSED_INITIALLY)
     }
 
     /// Whether the member has missed more than `MISSED_MAX` of the leader's liveness checks in a
     /// row.
-    pub(super) fn is_silent(&self, life: MemberIncarnation) -> bool {
-        self.progress.get(&life).is_some_and(|progress| progress.missed > MISSED_MAX)
+    pub(super) fn is_silent(&self, member: MemberIncarnation) -> bool {
+        self.progress.get(&member).is_some_and(|progress| progress.missed > MISSED_MAX)
     }
 
     /// The pacing interval between `Append` messages, which grows with the group's size and with
@@ -191,12 +191,12 @@ impl Protocol {
                 && let Some(next) = self.streams.next(member.sender(), member.next)
                 && self.log.uncommitted() < UNCOMMITTED_MAX
             {
-                let seat = member.seat;
+                let index = member.seat;
                 let (Next::Run(until) | Next::Skip(until)) = next;
                 let packets = until - member.next;
                 let kind = match next {
-                    Next::Run(until) => Kind::Run { seat, until },
-                    Next::Skip(until) => Kind::Skip { seat, until },
+                    Next::Run(until) => Kind::Run { seat: index, until },
+                    Next::Skip(until) => Kind::Skip { seat: index, until },
                 };
                 if let Role::Sequencer(sequencer) = &mut self.role {
                     sequencer.ordered += packets;
@@ -220,9 +220,9 @@ impl Protocol {
     fn advance_commit(&mut self, out: &mut Outbox) {
         let own_held = self.held();
         let Role::Sequencer(sequencer) = &self.role else { return };
-        let held = |life: MemberIncarnation| {
-            let progress = sequencer.progress.get(&life);
-            if life == self.own { own_held } else { progress.copied().unwrap_or_default().held }
+        let held = |member: MemberIncarnation| {
+            let progress = sequencer.progress.get(&member);
+            if member == self.own { own_held } else { progress.copied().unwrap_or_default().held }
         };
         let mut committed = quorum_index(self.latest.keepers().map(|keeper| held(keeper.life)));
         // Most of the former keepers must know of a new one, to vote for it.
@@ -377,7 +377,7 @@ impl Protocol {
         let keepers: Vec<MemberIncarnation> =
             self.latest.keepers().map(|keeper| keeper.life).collect();
         if keepers.len() == 3 && keepers.contains(&leaver) {
-            self.probe_members(|life| life != leaver && keepers.contains(&life), out);
+            self.probe_members(|member| member != leaver && keepers.contains(&member), out);
         }
     }
 
@@ -385,7 +385,8 @@ impl Protocol {
     /// heartbeat to prompt them.
     fn probe_members(&mut self, is_meant: impl Fn(MemberIncarnation) -> bool, out: &mut Outbox) {
         let Role::Sequencer(sequencer) = &mut self.role else { return };
-        for (_, progress) in sequencer.progress.iter_mut().filter(|(life, _)| is_meant(**life)) {
+        for (_, progress) in sequencer.progress.iter_mut().filter(|(member, _)| is_meant(**member))
+        {
             progress.missed = progress.missed.max(MISSED_INITIALLY + 1);
         }
         out.set(Timer::Sweep, self.timeouts.sweep);
@@ -417,11 +418,11 @@ impl Protocol {
     /// former voters in `outgoing`.
     fn count_sweep(&mut self, outgoing: &[MemberIncarnation]) {
         let Role::Sequencer(sequencer) = &mut self.role else { return };
-        let gone = outgoing.iter().copied().filter(|life| self.latest.member(*life).is_none());
+        let gone = outgoing.iter().copied().filter(|peer| self.latest.member(*peer).is_none());
         let members = self.latest.members.iter().map(|member| member.life);
-        for life in members.chain(gone).filter(|life| *life != self.own) {
+        for peer in members.chain(gone).filter(|peer| *peer != self.own) {
             let initial = Progress { missed: MISSED_INITIALLY, ..Progress::default() };
-            let progress = sequencer.progress.entry(life).or_insert(initial);
+            let progress = sequencer.progress.entry(peer).or_insert(initial);
             progress.missed = progress.missed.saturating_add(1);
             let lags = progress.missed > MISSED_INITIALLY || progress.held < sequencer.mark;
             let lagged = if lags { progress.lagged.saturating_add(1) } else { 0 };
@@ -433,7 +434,7 @@ impl Protocol {
     fn are_most_silent(&self, keepers: &[MemberIncarnation]) -> bool {
         let Role::Sequencer(sequencer) = &self.role else { return false };
         let is_active =
-            |life: &&MemberIncarnation| **life == self.own || !sequencer.is_silent(**life);
+            |keeper: &&MemberIncarnation| **keeper == self.own || !sequencer.is_silent(**keeper);
         !keepers.is_empty() && keepers.iter().filter(is_active).count() < majority(keepers.len())
     }
 }

@@ -22,8 +22,8 @@ impl Protocol {
         let HardState { term, voted_for } = saved.promise;
         (it.term, it.voted_for) = (term, voted_for);
         it.journal = Journal::restored(it.settings.keep, &saved);
-        let Some(SavedLog { life, attempt, start, entries }) = saved.log else { return it };
-        (it.own, it.attempt) = (life, attempt);
+        let Some(SavedLog { member, attempt, start, entries }) = saved.log else { return it };
+        (it.own, it.attempt) = (member, attempt);
         it.log = Log::starting(start.at);
         (it.latest, it.ready, it.delivered) = (start.clone(), start.clone(), start);
         entries.into_iter().for_each(|entry: Entry| it.push(entry));
@@ -120,8 +120,8 @@ impl Protocol {
         if member.stream >= stream {
             return Err(Reject::Stale);
         }
-        let seat = member.seat;
-        self.write(Kind::Resumed { seat, stream, next }, out);
+        let index = member.seat;
+        self.write(Kind::Resumed { seat: index, stream, next }, out);
         self.work(out);
         Ok(())
     }

@@ -55,18 +55,19 @@ impl Protocol {
     /// Sends `recipients` a `Welcome`, and has the application take a snapshot for them at the last
     /// delivered entry, or reuses one in progress.
     pub(super) fn provide(&mut self, recipients: &[MemberIncarnation], out: &mut Outbox) {
-        let needs_state =
-            |life: &MemberIncarnation| self.delivered.member(*life).is_some_and(|it| !it.is_lent);
+        let needs_state = |member: &MemberIncarnation| {
+            self.delivered.member(*member).is_some_and(|it| !it.is_lent)
+        };
         let names_all =
-            |roster: &Roster| recipients.iter().all(|life| roster.member(*life).is_some());
+            |roster: &Roster| recipients.iter().all(|member| roster.member(*member).is_some());
         let needs_any = recipients.iter().any(needs_state);
         let made = self.making.take();
         let roster = match &made {
             Some(roster) if needs_any && names_all(roster) => roster.clone(),
             _ => self.delivered.clone(),
         };
-        for life in recipients.iter().filter(|life| **life != self.own) {
-            out.send(*life, roster.generation, Body::Welcome(Box::new(roster.clone())));
+        for member in recipients.iter().filter(|member| **member != self.own) {
+            out.send(*member, roster.generation, Body::Welcome(Box::new(roster.clone())));
         }
         if !needs_any {
             self.making = made;
@@ -107,8 +108,8 @@ impl Protocol {
 
     /// Whether a peer is a member of the latest view, or the caller has explicitly chosen to trust
     /// it.
-    pub(super) fn is_known(&self, life: MemberIncarnation) -> bool {
-        self.latest.member(life).is_some() || self.trusted == Some(life)
+    pub(super) fn is_known(&self, peer: MemberIncarnation) -> bool {
+        self.latest.member(peer).is_some() || self.trusted == Some(peer)
     }
 
     /// Suspends deliveries and requests a snapshot, without which the application cannot continue.
@@ -135,10 +136,10 @@ impl Protocol {
     pub(super) fn ask_for_state(&mut self, out: &mut Outbox) {
         out.set(Timer::Join, self.timeouts.join_every);
         let with_state = self.latest.members.iter().filter(|member| !member.is_lent);
-        let mut lives: Vec<MemberIncarnation> = with_state.map(|member| member.life).collect();
-        lives.sort_by_key(|life| !self.latest.is_keeper(*life));
-        lives.extend(self.trusted);
-        if let Some(member) = self.state_source.next(lives, self.own) {
+        let mut sources: Vec<MemberIncarnation> = with_state.map(|member| member.life).collect();
+        sources.sort_by_key(|peer| !self.latest.is_keeper(*peer));
+        sources.extend(self.trusted);
+        if let Some(member) = self.state_source.next(sources, self.own) {
             let state_from = Some(self.delivered.at.index.max(self.given));
             let body =
                 if self.is_learner() { Body::Follow { state_from } } else { Body::NeedState };

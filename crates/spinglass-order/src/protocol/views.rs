@@ -49,19 +49,19 @@ impl Protocol {
         let Role::Sequencer(sequencer) = &mut self.role else { return };
         sequencer.providers = sequencer.providers.wrapping_add(1);
         // Entries that a member held before it joined again do not count.
-        let has_joined = |life: &MemberIncarnation, attempt| {
-            latest.member(*life).is_some_and(|member| member.attempt == attempt)
+        let has_joined = |joiner: &MemberIncarnation, attempt| {
+            latest.member(*joiner).is_some_and(|member| member.attempt == attempt)
         };
-        for (life, join) in &sequencer.joins {
-            if has_joined(life, join.attempt) {
-                sequencer.progress.remove(life);
+        for (joiner, join) in &sequencer.joins {
+            if has_joined(joiner, join.attempt) {
+                sequencer.progress.remove(joiner);
             }
         }
-        sequencer.joins.retain(|life, join| !has_joined(life, join.attempt));
-        sequencer.leaving.retain(|seat| latest.member_at(*seat).is_some());
-        self.downs.retain(|life| latest.with_sender(*life).is_some());
-        let is_left = |life: &MemberIncarnation| latest.member(*life).is_some();
-        sequencer.progress.retain(|life, _| is_left(life) || latest.outgoing.contains(life));
+        sequencer.joins.retain(|joiner, join| !has_joined(joiner, join.attempt));
+        sequencer.leaving.retain(|index| latest.member_at(*index).is_some());
+        self.downs.retain(|sender| latest.with_sender(*sender).is_some());
+        let is_left = |peer: &MemberIncarnation| latest.member(*peer).is_some();
+        sequencer.progress.retain(|peer, _| is_left(peer) || latest.outgoing.contains(peer));
         self.work(out);
     }
 
@@ -73,19 +73,19 @@ impl Protocol {
         let next_keepers = self.next_keepers(&stay, sequencer);
         let is_same = next_keepers.as_ref().is_none_or(|next| *next == keepers);
         let keepers = next_keepers.unwrap_or(keepers);
-        let seats = gone.iter().map(|member| member.seat);
-        let left: Vec<MemberIndex> = seats.filter(|seat| !keepers.contains(seat)).collect();
+        let indexes = gone.iter().map(|member| member.seat);
+        let left: Vec<MemberIndex> = indexes.filter(|index| !keepers.contains(index)).collect();
         // A member that forgot the group first gives up its former member index.
-        let is_in_view = |life: MemberIncarnation| {
-            self.latest.member(life).is_some_and(|member| !left.contains(&member.seat))
+        let is_in_view = |joiner: MemberIncarnation| {
+            self.latest.member(joiner).is_some_and(|member| !left.contains(&member.seat))
         };
-        let joins = sequencer.joins.iter().filter(|(life, _)| !is_in_view(**life));
+        let joins = sequencer.joins.iter().filter(|(joiner, _)| !is_in_view(**joiner));
         let capacity = MEMBERS_MAX.saturating_sub(self.latest.members.len() - left.len());
-        let joined = |(life, join): (&MemberIncarnation, &Join)| {
+        let joined = |(joiner, join): (&MemberIncarnation, &Join)| {
             // Packets must not be ordered twice.
-            let sender = MemberIncarnation { incarnation: join.stream, ..*life };
+            let sender = MemberIncarnation { incarnation: join.stream, ..*joiner };
             let ordered = self.latest.with_sender(sender).map_or(0, |member| member.next);
-            Joined::new(*life, Join { next: join.next.max(ordered), ..*join })
+            Joined::new(*joiner, Join { next: join.next.max(ordered), ..*join })
         };
         let joined: Vec<Joined> = joins.take(capacity).map(joined).collect();
         if joined.is_empty() && left.is_empty() && is_same {
@@ -136,7 +136,7 @@ impl Protocol {
         let is_excused = member.is_keeper && (is_expected || is_in_time);
         let is_listed = self.volatile.as_ref().is_some_and(|it| it.contains(&member.life.member));
         Some(Eligible {
-            seat: member.seat,
+            index: member.seat,
             place: member.place,
             is_keeper: member.is_keeper,
             is_own: member.life == self.own,
@@ -161,7 +161,7 @@ impl Protocol {
         if active < majority(present.len()) {
             return None;
         }
-        let is_target = |seat: MemberIndex| target.iter().any(|keeper| keeper.seat == seat);
+        let is_target = |index: MemberIndex| target.iter().any(|keeper| keeper.index == index);
         let mut surplus = present.iter().filter(|keeper| !is_target(keeper.seat));
         let lost = surplus.clone().find(|keeper| self.is_lost(keeper, sequencer));
         let mut others = surplus.clone().filter(|keeper| keeper.life != self.own);
@@ -178,7 +178,7 @@ impl Protocol {
             present.iter().filter_map(|it| self.profile(it)).any(|it| it.machine == machine)
         };
         let must_wait = |it: &Eligible| is_spread && present.len() >= 3 && has_vote(it.machine());
-        let new = target.iter().find(|it| !it.is_keeper && !must_wait(it)).map(|it| it.seat);
+        let new = target.iter().find(|it| !it.is_keeper && !must_wait(it)).map(|it| it.index);
         let without = |gone: &Member| {
             let rest = present.iter().filter(|keeper| keeper.seat != gone.seat);
             let active = rest.clone().filter(|keeper| is_active(keeper)).count();
@@ -188,9 +188,9 @@ impl Protocol {
         if present.len() > 2
             && present.len().is_multiple_of(2)
             && present.len() > target.len()
-            && let Some(seats) = leaver.and_then(without)
+            && let Some(indexes) = leaver.and_then(without)
         {
-            return Some(seats);
+            return Some(indexes);
         }
         // A lost keeper goes first. Before one that leaves or lags goes, another one comes: the
         // group can lose as many as ever meanwhile.
@@ -198,13 +198,17 @@ impl Protocol {
             (Some(new), _) if lost.is_none() => {
                 // The new one may have died a moment ago: then the others must be enough.
                 let is_safe = present.len() == 1 || active >= majority(present.len() + 1);
-                let mut seats: Vec<MemberIndex> =
+                let mut indexes: Vec<MemberIndex> =
                     present.iter().map(|keeper| keeper.seat).collect();
-                seats.push(new);
-                seats.sort_unstable();
+                indexes.push(new);
+                indexes.sort_unstable();
                 // A member that leaves can't wait for the return of a retained keeper.
                 let retained = present.iter().find(|it| self.is_lost(it, sequencer));
-                if is_safe { Some(seats) } else { without(retained.filter(|_| leaving.is_some())?) }
+                if is_safe {
+                    Some(indexes)
+                } else {
+                    without(retained.filter(|_| leaving.is_some())?)
+                }
             }
             (_, Some(leaver)) => {
                 // A member that leaves can't wait until a silent keeper counts as lost.
@@ -228,7 +232,7 @@ impl Protocol {
     fn may_return(&self, keeper: &Member, sequencer: &Sequencer) -> bool {
         self.may_keep(keeper.life)
             && !sequencer.leaving.contains(&keeper.seat)
-            && sequencer.joins.keys().all(|life| life.member != keeper.life.member)
+            && sequencer.joins.keys().all(|joiner| joiner.member != keeper.life.member)
             && self.latest.members.iter().filter(|it| it.life.member == keeper.life.member).count()
                 == 1
     }
@@ -247,7 +251,7 @@ impl Protocol {
     fn is_lost(&self, member: &Member, sequencer: &Sequencer) -> bool {
         let MemberIncarnation { member: name, incarnation } = member.life;
         let has_later =
-            |life: &MemberIncarnation| life.member == name && life.incarnation > incarnation;
+            |other: &MemberIncarnation| other.member == name && other.incarnation > incarnation;
         member.life != self.own
             && (self.is_overdue(member, sequencer)
                 || self.downs.contains(&member.sender())

@@ -26,8 +26,8 @@ impl App {
         self.hash = mix(self.hash ^ mix(word));
     }
 
-    fn add_life(&mut self, life: MemberIncarnation) {
-        self.add(u64::from(life.member.0[0]) << 32 | life.incarnation.0);
+    fn add_incarnation(&mut self, id: MemberIncarnation) {
+        self.add(u64::from(id.member.0[0]) << 32 | id.incarnation.0);
     }
 
     /// Adds a sender's range of packets to the history hash, as delivered if `is_run` and otherwise
@@ -41,7 +41,7 @@ impl App {
     ) {
         self.at = at;
         self.add(at.0);
-        self.add_life(sender);
+        self.add_incarnation(sender);
         self.add(packets.from);
         self.add(packets.until);
         self.add(is_run.into());
@@ -51,7 +51,7 @@ impl App {
     /// Installs a new membership view and adds it to the history hash.
     pub(crate) fn install(&mut self, view: &View) {
         for member in &view.members {
-            if !self.members.iter().any(|(seat, ..)| *seat == member.seat) {
+            if !self.members.iter().any(|(index, ..)| *index == member.seat) {
                 self.next.insert(member.sender(), member.next);
             }
         }
@@ -61,9 +61,9 @@ impl App {
         self.members = members(view);
         self.add(view.at.0);
         self.add(view.number);
-        for (seat, life, is_keeper) in self.members.clone() {
-            self.add(u64::from(seat.0) << 1 | u64::from(is_keeper));
-            self.add_life(life);
+        for (index, id, is_keeper) in self.members.clone() {
+            self.add(u64::from(index.0) << 1 | u64::from(is_keeper));
+            self.add_incarnation(id);
         }
     }
 }

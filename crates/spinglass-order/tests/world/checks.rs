@@ -35,7 +35,7 @@ pub(crate) struct Checks {
     /// recorded.
     founded: Option<Generation>,
     /// The member index assigned to each join request, by incarnation and attempt number.
-    seats: BTreeMap<(MemberIncarnation, u32), MemberIndex>,
+    member_indexes: BTreeMap<(MemberIncarnation, u32), MemberIndex>,
     /// The index of the first log entry that each leader appended in its term.
     opened: BTreeMap<(Term, MemberIncarnation), Index>,
     /// The highest log index that any member has committed.
@@ -51,20 +51,20 @@ impl Checks {
             causes: BTreeMap::new(),
             excused: BTreeMap::new(),
             founded: None,
-            seats: BTreeMap::new(),
+            member_indexes: BTreeMap::new(),
             opened: BTreeMap::new(),
             settled: Index(0),
         }
     }
 
-    pub(crate) fn published(&mut self, life: MemberIncarnation, packet: u64, app: &App) {
-        self.causes.insert((life, packet), (app.generation, app.at));
+    pub(crate) fn published(&mut self, sender: MemberIncarnation, packet: u64, app: &App) {
+        self.causes.insert((sender, packet), (app.generation, app.at));
     }
 
     /// Records that a member was notified of its removal from the group, so its packets below
     /// `next` may stay undelivered.
-    pub(crate) fn out(&mut self, life: MemberIncarnation, next: u64) {
-        self.excused.insert(life, next);
+    pub(crate) fn out(&mut self, member: MemberIncarnation, next: u64) {
+        self.excused.insert(member, next);
     }
 
     /// Records the first log index of a leader's term, from an `Append` message that the leader
@@ -114,45 +114,45 @@ impl Checks {
 
     /// Checks that an application's history hash equals that of all other applications at the same
     /// log index.
-    pub(crate) fn agree(&mut self, life: MemberIncarnation, app: &App) {
+    pub(crate) fn agree(&mut self, member: MemberIncarnation, app: &App) {
         let seed = self.seed;
         let known = *self.histories.entry((app.generation, app.at)).or_insert(app.hash);
         assert_eq!(
             known, app.hash,
-            "seed {seed}: VS-10, {life:?} has another history at {:?}",
+            "seed {seed}: VS-10, {member:?} has another history at {:?}",
             app.at
         );
     }
 
     /// Checks a view that is delivered to an application: all members see the same one, view
     /// numbers never fall, and at most one voter changes at a time.
-    pub(crate) fn view(&mut self, life: MemberIncarnation, app: &App, view: &View) {
+    pub(crate) fn view(&mut self, member: MemberIncarnation, app: &App, view: &View) {
         let seed = self.seed;
         let list = members(view);
         if view.generation.number == 1 {
             let founded = *self.founded.get_or_insert(view.generation);
             assert_eq!(founded, view.generation, "seed {seed}: two groups were founded");
         }
-        for ViewMember { life, attempt, seat, .. } in &view.members {
-            let first = *self.seats.entry((*life, *attempt)).or_insert(*seat);
-            assert_eq!(first, *seat, "seed {seed}: one request of {life:?} got two seats");
+        for ViewMember { life: member, attempt, seat: index, .. } in &view.members {
+            let first = *self.member_indexes.entry((*member, *attempt)).or_insert(*index);
+            assert_eq!(first, *index, "seed {seed}: one request of {member:?} got two indexes");
         }
         let is_same = view.generation == app.generation;
-        assert!(!is_same || view.number >= app.view, "seed {seed}: VS-2, views fall at {life:?}");
+        assert!(!is_same || view.number >= app.view, "seed {seed}: VS-2, views fall at {member:?}");
         let known =
             self.views.entry((view.generation, view.number)).or_insert_with(|| list.clone());
         assert_eq!(*known, list, "seed {seed}: VS-3, two views of one number");
         let keepers = |list: &[(MemberIndex, MemberIncarnation, bool)]| -> BTreeSet<MemberIndex> {
-            list.iter().filter(|(_, _, is_keeper)| *is_keeper).map(|(seat, ..)| *seat).collect()
+            list.iter().filter(|(_, _, is_keeper)| *is_keeper).map(|(index, ..)| *index).collect()
         };
         let new = keepers(&list);
         if let Some(former) = self.views.get(&(view.generation, view.number.wrapping_sub(1))) {
             let shared = keepers(former).intersection(&new).count();
-            let (seats, former) = (&new, keepers(former));
+            let (current, former) = (&new, keepers(former));
             let is_chain = 2 * shared >= former.len().min(new.len());
-            assert!(is_chain, "seed {seed}: VS-7, {former:?} are followed by {seats:?}");
+            assert!(is_chain, "seed {seed}: VS-7, {former:?} are followed by {current:?}");
             // Majorities before and after overlap only if one keeper comes or goes at a time.
-            let changed = seats.symmetric_difference(&former).count();
+            let changed = current.symmetric_difference(&former).count();
             assert!(changed <= 1, "seed {seed}: VS-7, {changed} keepers change at once");
         }
         assert!(!new.is_empty(), "seed {seed}: a view without keepers");
@@ -167,14 +167,14 @@ impl World {
             let protocol = node.member.protocol();
             let roster = protocol.latest();
             let member = |it: &ViewMember| {
-                let (name, life) = (it.life.member.0[0], it.life.incarnation.0);
-                format!("{}:{name}@{life}{}", it.seat.0, if it.is_keeper { "*" } else { "" })
+                let (name, incarnation) = (it.life.member.0[0], it.life.incarnation.0);
+                format!("{}:{name}@{incarnation}{}", it.seat.0, if it.is_keeper { "*" } else { "" })
             };
             let members: Vec<String> = roster.members.iter().map(member).collect();
             eprintln!(
                 "  {}@{}{}{}{}{}{} view {} [{}] epoch {} last {}/{} settled {} delivered {} app {}",
-                node.life.member.0[0],
-                node.life.incarnation.0,
+                node.id.member.0[0],
+                node.id.incarnation.0,
                 if node.is_up { "" } else { " dead" },
                 if node.is_awake(self.now) { "" } else { " asleep" },
                 if node.is_paused { " paused" } else { "" },
@@ -199,18 +199,18 @@ impl World {
         let live: Vec<_> = self.nodes.iter().filter(|node| node.is_up && !node.is_lent).collect();
         let first = &live[0].app;
         for node in &live {
-            let (life, app) = (node.life, &node.app);
-            assert!(!node.is_paused, "seed {seed}: VS-11, {life:?} is still paused");
-            assert!(app.view > 0, "seed {seed}: VS-11, {life:?} is still outside");
+            let (id, app) = (node.id, &node.app);
+            assert!(!node.is_paused, "seed {seed}: VS-11, {id:?} is still paused");
+            assert!(app.view > 0, "seed {seed}: VS-11, {id:?} is still outside");
             let own = node.member.protocol().own();
             let is_member = app.members.iter().any(|(_, member, _)| *member == own);
-            assert_ne!(is_member, node.is_learner, "seed {seed}: VS-1, {life:?} and its view");
+            assert_ne!(is_member, node.is_learner, "seed {seed}: VS-1, {id:?} and its view");
             let (theirs, ours) = ((app.at, app.hash), (first.at, first.hash));
-            assert_eq!(theirs, ours, "seed {seed}: VS-11, {life:?} is behind");
-            let published = self.published.get(&life).copied().unwrap_or(0);
-            let excused = self.checks.excused.get(&life).copied().unwrap_or(0);
-            let delivered = app.next.get(&life).copied().unwrap_or(0).max(excused);
-            assert_eq!(delivered, published, "seed {seed}: VS-9, packets of {life:?} are missing");
+            assert_eq!(theirs, ours, "seed {seed}: VS-11, {id:?} is behind");
+            let published = self.published.get(&id).copied().unwrap_or(0);
+            let excused = self.checks.excused.get(&id).copied().unwrap_or(0);
+            let delivered = app.next.get(&id).copied().unwrap_or(0).max(excused);
+            assert_eq!(delivered, published, "seed {seed}: VS-9, packets of {id:?} are missing");
         }
         let furthest = self.checks.histories.keys().map(|(_, at)| *at).max();
         assert_eq!(furthest, Some(first.at), "seed {seed}: VS-8, a delivery of the dead is lost");
@@ -228,15 +228,15 @@ impl World {
             Keep::Promises if is_founding() => return true,
             Keep::Promises | Keep::Nothing => (),
         }
-        let stays = |life: MemberIncarnation| {
+        let stays = |id: MemberIncarnation| {
             let mut nodes = self.nodes.iter().enumerate();
-            let is_heard = |place: usize| {
+            let is_reachable = |place: usize| {
                 let mut others = self.nodes.iter().filter(|it| it.is_up);
                 others.all(|other| other.silent[place] < 40)
             };
             let found = nodes.find(|(place, it)| {
-                let is_it = it.member.protocol().own() == life;
-                *place != node && it.is_up && is_it && is_heard(*place)
+                let is_it = it.member.protocol().own() == id;
+                *place != node && it.is_up && is_it && is_reachable(*place)
             });
             found.is_some_and(|(_, it)| it.app.view > 0 && !it.member.protocol().needs_state())
         };
@@ -251,7 +251,7 @@ impl World {
         late.all(|roster| {
             let keepers: Vec<MemberIncarnation> =
                 roster.keepers().map(|keeper| keeper.life).collect();
-            let left = keepers.iter().filter(|life| stays(**life)).count();
+            let left = keepers.iter().filter(|id| stays(**id)).count();
             left > keepers.len() / 2
         })
     }

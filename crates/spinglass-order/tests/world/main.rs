@@ -142,11 +142,11 @@ impl World {
             joins: BTreeMap::new(),
         };
         for place in 0..nodes {
-            let life = MemberIncarnation {
+            let id = MemberIncarnation {
                 member: MemberId([place as u8 + 1; 16]),
                 incarnation: Incarnation(1),
             };
-            let node = Node::new(life, world.settings.clone(), world.rng.next());
+            let node = Node::new(id, world.settings.clone(), world.rng.next());
             world.nodes.push(node);
             let founders = if place < usize::from(founders) { founders } else { 0 };
             world.input(
@@ -163,9 +163,9 @@ impl World {
         let [low, high] = (place as u16 + 1).to_le_bytes();
         let mut name = [low; 16];
         name[0] ^= high;
-        let life = MemberIncarnation { member: MemberId(name), incarnation: Incarnation(1) };
+        let id = MemberIncarnation { member: MemberId(name), incarnation: Incarnation(1) };
         let settings = Settings { keep: Keep::Nothing, ..self.settings.clone() };
-        let mut node = Node::new(life, settings, self.rng.next());
+        let mut node = Node::new(id, settings, self.rng.next());
         node.is_learner = true;
         self.nodes.push(node);
         self.network.parts.push(0);
@@ -194,7 +194,7 @@ impl World {
     }
 
     /// Makes a learner request full membership of the group.
-    pub(crate) fn seat(&mut self, node: usize) {
+    pub(crate) fn promote(&mut self, node: usize) {
         self.nodes[node].is_learner = false;
         self.input(node, Input::Join(Join { place: node as u32, ..Join::default() }));
     }
@@ -206,15 +206,15 @@ impl World {
 
     pub(crate) fn later(&mut self, delay: Duration, node: usize, event: Event) {
         self.count += 1;
-        let life = self.nodes[node].life;
-        self.events.insert((self.now + delay, self.count), (node, life, event));
+        let id = self.nodes[node].id;
+        self.events.insert((self.now + delay, self.count), (node, id, event));
     }
 
     /// Passes an input to a node's protocol state machine, and carries out the resulting outputs.
     pub(crate) fn input(&mut self, node: usize, input: Input) {
         let now = self.now;
         if self.is_traced && !matches!(input, Input::Message { .. }) {
-            eprintln!("{now:?} {:?} is told {input:?}", self.nodes[node].life);
+            eprintln!("{now:?} {:?} receives {input:?}", self.nodes[node].id);
         }
         // Refusals are part of the protocol.
         let _ = self.nodes[node].member.handle(now, input);
@@ -254,8 +254,8 @@ impl World {
             }
         }
         let due = self.events.first_entry().filter(|event| event.key().0 <= self.now);
-        if let Some((node, life, event)) = due.map(|event| event.remove()) {
-            self.happen(node, life, event);
+        if let Some((node, id, event)) = due.map(|event| event.remove()) {
+            self.happen(node, id, event);
             return;
         }
         let now = self.now;
@@ -269,9 +269,9 @@ impl World {
         }
     }
 
-    fn happen(&mut self, node: usize, life: MemberIncarnation, event: Event) {
-        let Node { life: current, asleep_until, .. } = self.nodes[node];
-        if life != current || !self.nodes[node].is_up {
+    fn happen(&mut self, node: usize, id: MemberIncarnation, event: Event) {
+        let Node { id: current, asleep_until, .. } = self.nodes[node];
+        if id != current || !self.nodes[node].is_up {
             return;
         }
         if asleep_until > self.now {
@@ -290,7 +290,7 @@ impl World {
             Event::Input(input) => self.input(node, input),
             // Rules have versions: a late message never brings older ones back.
             Event::Rules(of) => {
-                self.input(node, Input::Barred(self.nodes[of].life.member, self.barred[&of]));
+                self.input(node, Input::Barred(self.nodes[of].id.member, self.barred[&of]));
             }
             Event::Report => self.report_packets(node),
             Event::Synced(number) => {
@@ -303,17 +303,17 @@ impl World {
 
     /// Publishes a packet from `node`, and multicasts it over the simulated network.
     pub(crate) fn publish(&mut self, node: usize) {
-        let life = self.nodes[node].life;
-        let packet = self.published.entry(life).or_default();
+        let id = self.nodes[node].id;
+        let packet = self.published.entry(id).or_default();
         let number = *packet;
         *packet += 1;
-        self.checks.published(life, number, &self.nodes[node].app);
-        self.nodes[node].packets.entry(life).or_default().have.insert(number);
+        self.checks.published(id, number, &self.nodes[node].app);
+        self.nodes[node].packets.entry(id).or_default().have.insert(number);
         for other in 0..self.nodes.len() {
             let is_lost = self.network.is_lost(node, other, &mut self.rng);
             if other != node && self.nodes[other].is_up && !is_lost {
                 let delay = self.network.delay(&mut self.rng) + self.nodes[other].packet_delay;
-                self.later(delay, other, Event::Packet { sender: life, packet: number });
+                self.later(delay, other, Event::Packet { sender: id, packet: number });
             }
         }
         self.report_packets(node);
@@ -338,21 +338,22 @@ impl World {
                 .filter(|other| *other != node && self.nodes[*other].is_awake(self.now))
                 .filter(|other| !self.network.is_cut(node, *other))
                 .collect();
-            let lives: Vec<MemberIncarnation> = self.nodes[node].packets.keys().copied().collect();
-            for life in lives {
-                let stream = |at: usize| self.nodes[at].packets.get(&life);
+            let senders: Vec<MemberIncarnation> =
+                self.nodes[node].packets.keys().copied().collect();
+            for sender in senders {
+                let stream = |at: usize| self.nodes[at].packets.get(&sender);
                 let offered = reached.iter().filter_map(|other| stream(*other));
                 let high = offered.filter_map(|stream| stream.have.last().copied()).max();
-                for packet in self.nodes[node].lacks(life, high) {
+                for packet in self.nodes[node].lacks(sender, high) {
                     let has = |at: &usize| {
                         self.nodes[*at]
                             .packets
-                            .get(&life)
+                            .get(&sender)
                             .is_some_and(|it| it.have.contains(&packet))
                     };
                     let is_there = reached.iter().any(has) && self.rng.percent(70);
                     let is_lost = self.rng.percent(self.network.gaps);
-                    self.nodes[node].note_missing(life, packet, is_there, is_lost);
+                    self.nodes[node].note_missing(sender, packet, is_there, is_lost);
                 }
             }
             self.report_packets(node);
@@ -364,14 +365,14 @@ impl World {
     fn detect(&mut self) {
         for node in self.awake() {
             for other in (0..self.nodes.len()).filter(|other| *other != node) {
-                let is_heard =
+                let is_reachable =
                     self.nodes[other].is_awake(self.now) && !self.network.is_cut(node, other);
                 let limit = if self.nodes[other].is_up { 80 } else { 15 };
                 let silent = &mut self.nodes[node].silent[other];
-                *silent = if is_heard { 0 } else { *silent + 1 };
+                *silent = if is_reachable { 0 } else { *silent + 1 };
                 if *silent == limit {
-                    let life = self.nodes[other].life;
-                    self.input(node, Input::Down(life));
+                    let id = self.nodes[other].id;
+                    self.input(node, Input::Down(id));
                 }
             }
         }
@@ -385,11 +386,11 @@ impl World {
     /// Restarts a node as a new incarnation, which resumes from its disk or joins anew. Only a
     /// founder that persists its votes may create the group after a restart.
     pub(crate) fn restart(&mut self, node: usize) {
-        let MemberIncarnation { member, incarnation } = self.nodes[node].life;
-        let life = MemberIncarnation { member, incarnation: Incarnation(incarnation.0 + 1) };
+        let MemberIncarnation { member, incarnation } = self.nodes[node].id;
+        let id = MemberIncarnation { member, incarnation: Incarnation(incarnation.0 + 1) };
         let (settings, seed) = (self.settings.clone(), self.rng.next());
         let is_founder = node < self.founders.into() && settings.keep != Keep::Nothing;
-        let former = std::mem::replace(&mut self.nodes[node], Node::new(life, settings, seed));
+        let former = std::mem::replace(&mut self.nodes[node], Node::new(id, settings, seed));
         self.nodes[node].is_lent = former.is_lent;
         if former.is_learner {
             self.nodes[node].is_learner = true;
@@ -414,8 +415,8 @@ impl World {
     /// Recovers from a loss of quorum as an administrator would: starts a new generation of the
     /// group, provided that this loses no data.
     pub(crate) fn rescue(&mut self) {
-        let is_alive = |life: MemberIncarnation| {
-            self.nodes.iter().any(|it| it.is_up && it.member.protocol().own() == life)
+        let is_alive = |id: MemberIncarnation| {
+            self.nodes.iter().any(|it| it.is_up && it.member.protocol().own() == id)
         };
         let has_lost_most = |node: &Node| {
             let keepers = node.member.protocol().latest().keepers();
@@ -451,7 +452,7 @@ impl World {
             _ => (),
         }
         for other in 0..self.nodes.len() {
-            let is_meant = to.is_none_or(|life| self.nodes[other].member.protocol().own() == life);
+            let is_meant = to.is_none_or(|id| self.nodes[other].member.protocol().own() == id);
             if other == node || !is_meant || !self.nodes[other].is_up {
                 continue;
             }

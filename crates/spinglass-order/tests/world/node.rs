@@ -16,7 +16,7 @@ use super::{App, Event, Rng, TOPIC, World, mix};
 const ROUNDS_MAX: u32 = 20;
 
 pub(crate) struct Node {
-    pub(crate) life: MemberIncarnation,
+    pub(crate) id: MemberIncarnation,
     pub(crate) member: Member,
     pub(crate) is_up: bool,
     pub(crate) asleep_until: Duration,
@@ -56,10 +56,10 @@ pub(crate) struct Stream {
 }
 
 impl Node {
-    pub(crate) fn new(life: MemberIncarnation, settings: Settings, seed: u64) -> Self {
+    pub(crate) fn new(id: MemberIncarnation, settings: Settings, seed: u64) -> Self {
         Self {
-            life,
-            member: Member::new(life, settings, seed),
+            id,
+            member: Member::new(id, settings, seed),
             is_up: true,
             asleep_until: Duration::ZERO,
             busy_until: Duration::ZERO,
@@ -87,18 +87,18 @@ impl Node {
         self.disk = former.disk.torn(rng);
         let saved = read(&self.disk.file).expect("a crash leaves a file that can be read");
         self.disk.file.truncate(saved.intact);
-        self.member = Member::restore(self.life, settings, rng.next(), saved);
+        self.member = Member::restore(self.id, settings, rng.next(), saved);
         if !self.member.protocol().is_inside() {
             return false;
         }
         self.app = self.disk.state.clone();
         let members = &self.member.protocol().delivered().members;
-        for (life, have) in self.disk.packets.clone() {
-            let start = members.iter().find(|it| it.sender() == life).map_or(0, |it| it.next);
+        for (sender, have) in self.disk.packets.clone() {
+            let start = members.iter().find(|it| it.sender() == sender).map_or(0, |it| it.next);
             let last = have.last().copied().unwrap_or(0);
             let lost = (start..last).filter(|packet| !have.contains(packet)).collect();
             let stream = Stream { have, reported: start, lost, ..Stream::default() };
-            self.packets.insert(life, stream);
+            self.packets.insert(sender, stream);
         }
         self.is_following = true;
         true
@@ -107,8 +107,8 @@ impl Node {
     /// Starts reporting each sender's packets to the protocol, from the given packet number on.
     fn follow(&mut self, members: Vec<(MemberIncarnation, u64)>) {
         self.is_following = true;
-        for (life, next) in members {
-            self.packets.entry(life).or_default().reported = next;
+        for (sender, next) in members {
+            self.packets.entry(sender).or_default().reported = next;
         }
     }
 
@@ -171,8 +171,8 @@ impl Node {
 }
 
 /// Computes an insecure test signature. Any node could forge it, but none in these tests does.
-fn sign(life: MemberIncarnation, text: &[u8]) -> Signature {
-    let secret = u64::from(life.member.0[0]) << 32 | life.incarnation.0;
+fn sign(signer: MemberIncarnation, text: &[u8]) -> Signature {
+    let secret = u64::from(signer.member.0[0]) << 32 | signer.incarnation.0;
     let hash = text.chunks(8).fold(mix(secret), |hash, chunk| {
         let mut word = [0; 8];
         word[..chunk.len()].copy_from_slice(chunk);
@@ -209,7 +209,7 @@ impl World {
             it.member.protocol().check_invariants();
             let records: Vec<Record> = std::iter::from_fn(|| it.member.poll_record()).collect();
             let streams = it.packets.iter();
-            let packets = || streams.map(|(life, it)| (*life, it.have.clone())).collect();
+            let packets = || streams.map(|(sender, it)| (*sender, it.have.clone())).collect();
             if let Some(number) = it.disk.write(&records, packets, &it.app) {
                 // Some disks are slow at times, so that a crash finds much that is not synced.
                 let most = if self.rng.percent(10) { 500_000 } else { 10_000 };
@@ -224,7 +224,7 @@ impl World {
             if let Some((to, message)) = message {
                 let to = match to {
                     To::All => None,
-                    To::One(life) => Some(life),
+                    To::One(peer) => Some(peer),
                 };
                 self.send(node, to, &message);
             }
@@ -270,9 +270,9 @@ impl World {
                 self.later(delay, node, Event::Fetched { at, root: state.root });
             }
             Notice::Out => {
-                let next = self.published.get(&self.nodes[node].life).copied().unwrap_or(0);
+                let next = self.published.get(&self.nodes[node].id).copied().unwrap_or(0);
                 let it = &mut self.nodes[node];
-                self.checks.out(it.life, next);
+                self.checks.out(it.id, next);
                 it.outs += 1;
                 it.app = App::default();
                 it.is_paused = false;
@@ -297,7 +297,7 @@ impl World {
 
     fn deliver(&mut self, node: usize, delivery: Delivery) {
         if self.is_traced {
-            eprintln!("{:?} {:?} delivers {delivery:?}", self.now, self.nodes[node].life);
+            eprintln!("{:?} {:?} delivers {delivery:?}", self.now, self.nodes[node].id);
         }
         if self.settings.keep == Keep::Log && self.rng.percent(2) {
             self.later(Duration::ZERO, node, Event::Input(Input::Checkpoint));
@@ -310,18 +310,18 @@ impl World {
                 self.checks.run(&it.app, at, sender, packets);
                 assert!((packets.from..packets.until).all(has), "delivered without its packets");
                 it.app.take(at, sender, packets, true);
-                self.checks.agree(it.life, &it.app);
+                self.checks.agree(it.id, &it.app);
             }
             Delivery::Skip { at, sender, packets } => {
                 it.app.take(at, sender, packets, false);
-                self.checks.agree(it.life, &it.app);
+                self.checks.agree(it.id, &it.app);
             }
             Delivery::View(view) => {
                 let is_loaded = view.number == it.app.view;
-                self.checks.view(it.life, &it.app, &view);
+                self.checks.view(it.id, &it.app, &view);
                 if !is_loaded {
                     it.app.install(&view);
-                    self.checks.agree(it.life, &it.app);
+                    self.checks.agree(it.id, &it.app);
                 }
             }
             Delivery::StateWanted { at } => {
@@ -349,8 +349,8 @@ impl World {
             return;
         };
         if self.nodes[node].member.handle(now, Input::StateLoaded { at }).is_ok() {
-            let (life, known) = (self.nodes[node].life, self.nodes[node].app.at);
-            assert!(app.at >= known, "{life:?} has {known:?}, and gets the state at {:?}", app.at);
+            let (id, known) = (self.nodes[node].id, self.nodes[node].app.at);
+            assert!(app.at >= known, "{id:?} has {known:?}, and gets the state at {:?}", app.at);
             self.nodes[node].app = app;
         }
         self.carry_out(node);

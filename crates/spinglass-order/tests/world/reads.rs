@@ -44,20 +44,20 @@ impl World {
     pub(super) fn advance_read(&mut self) {
         let Reads { rng, delivered, running, confirmed } = &mut self.reads;
         let [at, asked] = [(); 2].map(|()| rng.below(self.nodes.len() as u64) as usize);
-        let (life, reader) = (self.nodes[at].life, self.nodes[at].member.protocol());
+        let (id, reader) = (self.nodes[at].id, self.nodes[at].member.protocol());
         if !self.nodes[at].is_up {
             return;
         }
-        let Some(read) = running.get_mut(&life) else {
+        let Some(read) = running.get_mut(&id) else {
             let floor = delivered.get(&reader.latest().generation).copied().unwrap_or_default();
-            let begin = |(round, _)| (life, Read { round, floor, responses: Vec::new() });
+            let begin = |(round, _)| (id, Read { round, floor, responses: Vec::new() });
             return running.extend(reader.begin_read().map(begin));
         };
         // Partitions do not apply, so a deposed leader also gets responses from a later term.
         let asked = &self.nodes[asked];
         if let Some(status) = asked.member.protocol().read_status().filter(|_| asked.is_up) {
             assert_eq!(ReadStatus::parse(&status.encode()), Ok(status));
-            read.responses.push((asked.life, status));
+            read.responses.push((asked.id, status));
         }
         for (sender, status) in read.responses.iter().filter(|_| rng.percent(50)) {
             read.round.record(*sender, *status);
@@ -65,12 +65,12 @@ impl World {
         let outcome = read.round.poll(reader);
         if outcome == Poll::Ready(true) {
             let (seed, seen, floor) = (self.checks.seed, reader.delivered().at.index, read.floor);
-            assert!(seen >= floor, "seed {seed}: {life:?} reads at {seen:?}, before {floor:?}");
-            assert!(!reader.needs_state(), "seed {seed}: {life:?} reads without a state");
+            assert!(seen >= floor, "seed {seed}: {id:?} reads at {seen:?}, before {floor:?}");
+            assert!(!reader.needs_state(), "seed {seed}: {id:?} reads without a state");
             *confirmed += 1;
         }
         if outcome.is_ready() || read.responses.len() >= RESPONSES_MAX {
-            running.remove(&life);
+            running.remove(&id);
         }
     }
 }
