@@ -100,8 +100,8 @@ fn npm_faults(locked: &Value) -> Vec<String> {
 
 /// The default target of this toolchain.
 pub(crate) fn host() -> Result<String> {
-    let told = run_quietly(Command::new("rustc").arg("-vV"))?;
-    let host = told.stdout.iter().find_map(|line| line.strip_prefix("host: "));
+    let output = run_quietly(Command::new("rustc").arg("-vV"))?;
+    let host = output.stdout.iter().find_map(|line| line.strip_prefix("host: "));
     host.map(str::to_owned).context("rustc does not tell its host")
 }
 

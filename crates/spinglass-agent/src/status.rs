@@ -75,7 +75,7 @@ pub async fn members(node: &Node) -> Vec<MemberInfo> {
             region: member.region,
             sent_bytes: traffic.map_or(0, |it| it.sent_bytes),
             received_bytes: traffic.map_or(0, |it| it.received_bytes),
-            heard: traffic.and_then(|it| it.heard).map(|heard| heard.as_secs_f64()),
+            heard: traffic.and_then(|it| it.heard).map(|age| age.as_secs_f64()),
         }
     };
     let mut members: Vec<_> = node.members().await.into_iter().map(describe).collect();

@@ -135,7 +135,7 @@ fn clients_of_one_agent_receive_each_others_messages() {
     let (_psql, mut statements, notices) = psql(sql);
     writeln!(statements, "LISTEN news;\nSELECT 'listens';").expect("psql reads its input");
     notices.next_of(&["listens"]);
-    let (_recv, heard, _) = recv(&socket, &["news"]);
+    let (_recv, received, _) = recv(&socket, &["news"]);
 
     // Each message ends with a newline, so that a WebSocket frame ends its line, too.
     send(&socket, 3, &["--whole", "news"], b"by-send\n");
@@ -146,17 +146,17 @@ fn clients_of_one_agent_receive_each_others_messages() {
     frame.extend(b"by-websocket\n");
     web_socket.write_all(&frame).expect("the request is sent");
     let all = ["by-send", "by-post", "by-websocket", "by-notify"];
-    heard.next_of(&all[2..3]);
+    received.next_of(&all[2..3]);
     writeln!(statements, "NOTIFY news, 'by-notify\n';").expect("psql reads its input");
     events.next_of(&all[3..]);
     writeln!(statements, "SELECT 1;").expect("psql reads its input");
     drop(statements);
 
     frames.next_of(&all[3..]);
-    let told: Vec<_> = std::iter::from_fn(|| notices.0.recv_timeout(PATIENCE).ok()).collect();
-    let told = told.join("\n");
+    let output: Vec<_> = std::iter::from_fn(|| notices.0.recv_timeout(PATIENCE).ok()).collect();
+    let output = output.join("\n");
     for word in all {
-        assert_eq!(told.matches(word).count(), 1, "LISTEN hears {word} once: {told}");
+        assert_eq!(output.matches(word).count(), 1, "LISTEN receives {word} once: {output}");
     }
     // A duplicate would come before the last message, and take its place.
     let (_recv, again, _) = recv(&socket, &["--buffered", "--count", "4", "news"]);
@@ -187,9 +187,9 @@ fn payloads_and_headers_pass_through_an_agent_unchanged() {
         reader.join().expect("the thread does not panic").expect("the output is read") == message
     );
     let line = lines.next_of(&["11.5"]);
-    let told: Value = serde_json::from_str(&line).expect("valid JSON");
-    assert_eq!(told["bytes"], message.len());
-    let hex = told["hex"].as_str().expect("`hex` is a string");
+    let event: Value = serde_json::from_str(&line).expect("valid JSON");
+    assert_eq!(event["bytes"], message.len());
+    let hex = event["hex"].as_str().expect("`hex` is a string");
     assert!(hex.starts_with("000000") && hex.len() == 2 * message.len());
 }
 
@@ -295,8 +295,8 @@ fn in_a_network_of_its_own(name: &str, script: &str) {
     command.args(["-r", "-n", "bash", "-c"]).arg(script).env_remove("SPINGLASS_SOCKET");
     command.env("PATH", format!("{}:{path}", program.display())).env("FOLDER", &folder);
     let said = command.stdin(Stdio::null()).output().expect("spinglass runs");
-    let told = String::from_utf8_lossy(&said.stdout);
-    assert!(said.status.success(), "{told}{}", String::from_utf8_lossy(&said.stderr));
+    let stdout = String::from_utf8_lossy(&said.stdout);
+    assert!(said.status.success(), "{stdout}{}", String::from_utf8_lossy(&said.stderr));
     // A folder that can't be removed does no harm.
     let _ = std::fs::remove_dir_all(folder);
 }

@@ -110,10 +110,10 @@ fn a_corrupt_peers_file_is_reported() {
         .spawn()
         .unwrap();
     let mut lines = BufReader::new(agent.stderr.take().unwrap()).lines();
-    let told = lines.find_map(|line| line.ok().filter(|line| line.contains("known members")));
+    let warning = lines.find_map(|line| line.ok().filter(|line| line.contains("known members")));
     agent.kill().unwrap();
     agent.wait().unwrap();
-    assert!(told.is_some_and(|told| told.contains("damaged.peers")));
+    assert!(warning.is_some_and(|warning| warning.contains("damaged.peers")));
     for file in [state, socket, peers] {
         std::fs::remove_file(file).unwrap();
     }
@@ -212,9 +212,9 @@ fn the_recv_command_prints_sent_lines_and_its_recording_replays_them() {
         .unwrap();
     sender.stdin.take().unwrap().write_all(b"one\n\nthree").unwrap();
     assert!(sender.wait().unwrap().success());
-    let mut heard = String::new();
-    receiver.stdout.take().unwrap().read_to_string(&mut heard).unwrap();
-    assert_eq!(heard, "one\n\nthree\n");
+    let mut printed = String::new();
+    receiver.stdout.take().unwrap().read_to_string(&mut printed).unwrap();
+    assert_eq!(printed, "one\n\nthree\n");
     assert!(receiver.wait().unwrap().success());
     let replayed = spinglass(&["replay", "--json"]).arg(&recording).output().unwrap();
     let report: Value = serde_json::from_slice(&replayed.stdout).unwrap();
@@ -232,13 +232,13 @@ fn two_members_both_report_an_error_if_one_region_is_nested_inside_the_other() {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    let mut told = BufReader::new(receiver.stderr.take().unwrap());
-    told.read_line(&mut String::new()).unwrap();
+    let mut stderr = BufReader::new(receiver.stderr.take().unwrap());
+    stderr.read_line(&mut String::new()).unwrap();
     let wrong = run(&["send", "--seeds", &port, "--bind", "127.0.0.1:0", "trades"]);
     let said = String::from_utf8(wrong.stderr).unwrap();
     assert!(!wrong.status.success() && said.contains("give --region /usa"), "{said}");
     let mut said = String::new();
-    told.read_to_string(&mut said).unwrap();
+    stderr.read_to_string(&mut said).unwrap();
     assert!(said.contains("another member is in the region /,"), "{said}");
     assert!(!receiver.wait().unwrap().success());
 }
@@ -260,9 +260,9 @@ fn the_recv_command_filters_by_header_and_gets_urgent_messages_despite_sampling(
         sender.stdin.take().unwrap().write_all(text.as_bytes()).unwrap();
         assert!(sender.wait().unwrap().success());
     }
-    let heard = BufReader::new(receiver.stdout.take().unwrap()).lines();
-    let heard = heard.map(|line| serde_json::from_str::<Value>(&line.unwrap()).unwrap());
-    let message = heard.filter(|event| event["event"] == "message").last().unwrap();
+    let events = BufReader::new(receiver.stdout.take().unwrap()).lines();
+    let events = events.map(|line| serde_json::from_str::<Value>(&line.unwrap()).unwrap());
+    let message = events.filter(|event| event["event"] == "message").last().unwrap();
     assert_eq!((&message["text"], &message["for_all"]), (&"dear".into(), &true.into()));
     assert_eq!(message["headers"], serde_json::json!({"price": 12.5, "symbol": "IBM"}));
     assert!(receiver.wait().unwrap().success());
@@ -292,9 +292,9 @@ fn the_recv_command_names_each_messages_topic_when_given_several_topics() {
         sender.stdin.take().unwrap().write_all(text.as_bytes()).unwrap();
         assert!(sender.wait().unwrap().success());
     }
-    let heard = BufReader::new(receiver.stdout.take().unwrap()).lines();
-    let heard = heard.map(|line| serde_json::from_str::<Value>(&line.unwrap()).unwrap());
-    let mut messages = heard.filter(|event| event["event"] == "message");
+    let events = BufReader::new(receiver.stdout.take().unwrap()).lines();
+    let events = events.map(|line| serde_json::from_str::<Value>(&line.unwrap()).unwrap());
+    let mut messages = events.filter(|event| event["event"] == "message");
     for (topic, text) in [("market", "42"), ("grid", "50.01")] {
         let message = messages.next().unwrap();
         assert_eq!((&message["topic"], &message["text"]), (&topic.into(), &text.into()));

@@ -182,12 +182,12 @@ fn late_pattern_subscribers_get_retained_messages_over_http() {
     let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
     stream.write_all(request.as_bytes()).expect("the request is sent");
     let lines = BufReader::new(stream).lines().map(|line| line.expect("a line is read"));
-    let mut told: Vec<String> = lines
+    let mut fields: Vec<String> = lines
         .filter(|line| line.starts_with("id: ") || line.starts_with("data: "))
         .take(4)
         .collect();
-    told.sort();
-    assert_eq!(told, ["data: 49.9", "data: 50.0", "id: grid/nj", "id: grid/ny"]);
+    fields.sort();
+    assert_eq!(fields, ["data: 49.9", "data: 50.0", "id: grid/nj", "id: grid/ny"]);
     // A second client gets the same messages; as JSON with the details of each.
     let mut stream = TcpStream::connect(door).expect("connect succeeds");
     stream.set_read_timeout(Some(Duration::from_secs(30))).expect("the timeout is set");
@@ -196,9 +196,9 @@ fn late_pattern_subscribers_get_retained_messages_over_http() {
     stream.write_all(request.as_bytes()).expect("the request is sent");
     let mut lines = BufReader::new(stream).lines().map(|line| line.expect("a line is read"));
     let line = lines.find(|line| line.starts_with("data: ")).expect("an event arrives");
-    let told: Value = serde_json::from_str(&line["data: ".len()..]).expect("valid JSON");
-    assert_eq!((&told["topic"], &told["text"]), (&"grid/ny".into(), &"50.0".into()));
-    assert_eq!(told["headers"], serde_json::json!({"hz": 50.0}));
+    let event: Value = serde_json::from_str(&line["data: ".len()..]).expect("valid JSON");
+    assert_eq!((&event["topic"], &event["text"]), (&"grid/ny".into(), &"50.0".into()));
+    assert_eq!(event["headers"], serde_json::json!({"hz": 50.0}));
 }
 
 #[test]
@@ -357,7 +357,7 @@ fn sighup_reloads_the_settings() {
             }
             sleep(Duration::from_millis(50));
         }
-        panic!("it never says that it was told to");
+        panic!("the agent never logs the reload");
     };
     let change = |secret: &str| {
         let headers = format!(

@@ -30,7 +30,7 @@ fn ask(agent: &Agent, sql: &str) -> (TcpStream, String) {
     client.write_all(LOGIN).expect("the request is sent");
     say(&mut client, sql);
     // One `ReadyForQuery` is for the login, one for the statement.
-    let (mut heard, mut ready) = (Vec::new(), 0);
+    let (mut received, mut ready) = (Vec::new(), 0);
     while ready < 2 {
         let mut head = [0; 5];
         client.read_exact(&mut head).expect("the agent responds");
@@ -38,9 +38,9 @@ fn ask(agent: &Agent, sql: &str) -> (TcpStream, String) {
         let mut body = vec![0; length as usize - 4];
         client.read_exact(&mut body).expect("the agent responds");
         ready += usize::from(head[0] == b'Z');
-        heard.extend(body);
+        received.extend(body);
     }
-    (client, String::from_utf8_lossy(&heard).into_owned())
+    (client, String::from_utf8_lossy(&received).into_owned())
 }
 
 /// Sends `sql` as a PostgreSQL simple query message, without reading the response.

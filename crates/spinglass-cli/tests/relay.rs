@@ -71,12 +71,12 @@ fn a_relay_forwards_a_members_messages_and_reports_its_counters() {
     let listening = line(&mut relay);
     let url = format!("wss://{}", listening["listening"].as_str().expect("a JSON string"));
     let topic = "recv --group-key group.key --count 1 --json logs --bind";
-    let heard = UdpPort::free();
-    let mut receiver = folder.start(&format!("{topic} 127.0.0.1:{}", heard.0));
+    let receiver_port = UdpPort::free();
+    let mut receiver = folder.start(&format!("{topic} 127.0.0.1:{}", receiver_port.0));
     let mut send = folder.command(&format!(
         "send --group-key group.key --relay {url} --relay-trust tls.crt --patience 20 --seeds \
          127.0.0.1:{} --bind 127.0.0.1:0 logs",
-        heard.0
+        receiver_port.0
     ));
     fs::write(folder.0.join("line"), "hello\n").expect("the file is written");
     let input = fs::File::open(folder.0.join("line")).expect("the input file opens");

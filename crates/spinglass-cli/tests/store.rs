@@ -121,7 +121,7 @@ fn an_ordered_group_of_two_gets_a_witness_agent_and_survives_losing_a_member() {
         command.args(["recv", "--ordered", "--count", "1", "pair"]).stdout(Stdio::piped());
         command.env("SPINGLASS_SOCKET", &agent.socket).spawn().expect("spinglass runs")
     };
-    let [mut dies, lives] = [read(&agents[0]), read(&agents[1])];
+    let [mut dies, survives] = [read(&agents[0]), read(&agents[1])];
     let shown = |agent: &Agent| {
         let groups: Value = serde_json::from_str(&agent.text(&["ordered", "--json"])).unwrap();
         groups.as_array().unwrap().iter().find(|it| it["topic"] == "pair").cloned()
@@ -139,7 +139,7 @@ fn an_ordered_group_of_two_gets_a_witness_agent_and_survives_losing_a_member() {
     let sent = shell.args(["-c", &script]).env("SPINGLASS_SOCKET", &agents[1].socket).output();
     let sent = sent.expect("send runs");
     assert!(sent.status.success(), "{}", error(&sent));
-    assert_eq!(lives.wait_with_output().expect("the process exits").stdout, b"1\thello\n");
+    assert_eq!(survives.wait_with_output().expect("the process exits").stdout, b"1\thello\n");
 }
 
 #[test]

@@ -102,16 +102,16 @@ async fn sse_delivers_empty_multiline_and_binary_messages() {
         doors.publisher.group("news").publish(message.to_vec()).await.unwrap();
     }
     // Skips the lengths of the answer's chunks.
-    let mut told = Vec::new();
-    while told.last().is_none_or(|line| line != "data: end") {
+    let mut received = Vec::new();
+    while received.last().is_none_or(|line| line != "data: end") {
         let line = events.next_line().await.unwrap().unwrap();
         if line.contains(": ") {
-            told.push(line);
+            received.push(line);
         }
     }
     let expected =
         ["data: ", "data: two", "data: lines", "event: bytes", "data: ff00", "data: end"];
-    assert_eq!(told, expected);
+    assert_eq!(received, expected);
     let mut payloads = Vec::new();
     while payloads.len() < 4 {
         let line = objects.next_line().await.unwrap().unwrap();
@@ -155,35 +155,35 @@ async fn a_slow_web_socket_client_is_notified_of_missed_messages() {
     }
     let number = |text: &str| text.trim().parse::<u32>().unwrap();
     let missed = |text: &str| number(text.strip_suffix(" messages").unwrap_or("0"));
-    let (mut next, mut told) = (0, 0);
+    let (mut next, mut reported) = (0, 0);
     while next < MESSAGES {
         match plain.next().await.unwrap().unwrap() {
             Message::Text(text) => {
-                assert_eq!(number(&text), next, "what is missing was told in its place");
+                assert_eq!(number(&text), next, "each gap is reported where it occurs");
                 next += 1;
             }
             Message::Ping(said) if !said.is_empty() => {
                 let said = String::from_utf8(said.to_vec()).unwrap();
                 let count = missed(said.strip_prefix("missed ").unwrap());
-                (next, told) = (next + count, told + count);
+                (next, reported) = (next + count, reported + count);
             }
             _ => (),
         }
     }
-    assert!(told > 0, "it was too slow");
-    let (mut next, mut told) = (0, 0);
+    assert!(reported > 0, "it was too slow");
+    let (mut next, mut reported) = (0, 0);
     while next < MESSAGES {
         let Message::Text(text) = objects.next().await.unwrap().unwrap() else { continue };
         let object: Value = serde_json::from_str(&text).unwrap();
         assert_eq!(object["topic"], "news");
         if let Some(said) = object["missed"].as_str() {
-            (next, told) = (next + missed(said), told + missed(said));
+            (next, reported) = (next + missed(said), reported + missed(said));
         } else {
             assert_eq!(number(object["text"].as_str().unwrap()), next);
             next += 1;
         }
     }
-    assert!(told > 0, "it was too slow");
+    assert!(reported > 0, "it was too slow");
 }
 
 #[tokio::test]
@@ -200,11 +200,11 @@ async fn the_server_closes_a_web_socket_with_a_code_and_a_reason() {
     assert!(frame.code == CloseCode::Policy && frame.reason.contains("token"), "{frame}");
 
     let mut trusted = doors.web_socket("/v1/topics/news/ws", TOKEN).await;
-    let mut heard = doors.publisher.group("news").subscribe();
+    let mut subscription = doors.publisher.group("news").subscribe();
     doors.publisher.stats().await;
     trusted.send(Message::text("hello")).await.unwrap();
     let is_hello = |event| matches!(event, Some(Event::Message(it)) if it.payload == "hello");
-    while !is_hello(heard.next().await) {}
+    while !is_hello(subscription.next().await) {}
     trusted.send(Message::Binary(Bytes::from(vec![0; 2 << 20]))).await.unwrap();
     let frame = closed(trusted).await;
     assert!(frame.code == CloseCode::Size && frame.reason.contains("1048576"), "{frame}");

@@ -99,7 +99,7 @@ async fn a_trace_collector_receives_the_delivery_path_of_each_message() {
         let roots: Vec<_> = spans.iter().filter(|(_, it)| it.parent_span_id.is_empty()).collect();
         assert!(roots.len() == 1 && roots[0].1.name == "send news", "{roots:?}");
         for (_, span) in spans.iter().filter(|(_, it)| !it.parent_span_id.is_empty()) {
-            assert!(ids.contains(&span.parent_span_id), "whoever it came from has told, too");
+            assert!(ids.contains(&span.parent_span_id), "the parent span is exported too");
             assert_eq!(span.name, "receive news");
         }
     }

@@ -81,8 +81,8 @@ fn report(bar: &str, ran: &Finished, figures: &[Most]) -> bool {
     }
     for (name, most) in figures {
         let mark = format!("MEASURED {name} ");
-        let told = ran.stdout.iter().filter_map(|line| line.split_once(&mark));
-        let found = told.filter_map(|(_, value)| value.trim().parse::<f64>().ok());
+        let reported = ran.stdout.iter().filter_map(|line| line.split_once(&mark));
+        let found = reported.filter_map(|(_, value)| value.trim().parse::<f64>().ok());
         let name = format!("{bar}.{name}");
         let line = match found.reduce(f64::max) {
             Some(found) => Line::at_most(name, found, *most, String::new()),

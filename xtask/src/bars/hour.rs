@@ -85,8 +85,8 @@ pub(super) fn run_stranger(bar: &str) -> Result<bool> {
     let most = [("one", ONE_MACHINE_SECONDS_MAX), ("two", TWO_MACHINES_SECONDS_MAX)];
     for (name, most) in most {
         let mark = format!("MEASURED {name} ");
-        let told = ran.stdout.iter().find_map(|line| line.split_once(&mark));
-        let found = told.and_then(|(_, value)| value.trim().parse::<f64>().ok());
+        let reported = ran.stdout.iter().find_map(|line| line.split_once(&mark));
+        let found = reported.and_then(|(_, value)| value.trim().parse::<f64>().ok());
         let name = format!("{bar}.{name}_seconds");
         let line = match found {
             Some(found) => Line::at_most(name, found, most, String::new()),

@@ -77,21 +77,21 @@ pub(super) const BARS: &[Bar] = &[
                 label: "",
                 full: Spinglass("lab pace --offers 0,2,10"),
                 quick: None,
-                figures: &[at_least("share", SHARE, 0.9), GAPS, UNTOLD],
+                figures: &[at_least("share", SHARE, 0.9), GAPS, UNREPORTED],
                 context: CONTEXT,
             },
             Run {
                 label: "crowded",
                 full: crowded!("--offers 0,2,10"),
                 quick: None,
-                figures: &[at_least("share", SHARE, 0.9), GAPS, UNTOLD],
+                figures: &[at_least("share", SHARE, 0.9), GAPS, UNREPORTED],
                 context: CONTEXT,
             },
             Run {
                 label: "wide",
                 full: Spinglass("lab pace --trip 100 --offers 0,2,10"),
                 quick: None,
-                figures: &[at_least("share", SHARE, 0.85), GAPS, UNTOLD],
+                figures: &[at_least("share", SHARE, 0.85), GAPS, UNREPORTED],
                 context: CONTEXT,
             },
         ],
@@ -118,7 +118,7 @@ pub(super) const BARS: &[Bar] = &[
             label: "",
             full: Spinglass("lab pace --senders 8 --beside nothing --seconds 30"),
             quick: None,
-            figures: &[at_least("jain", "/runs/*/fairness", 0.95), GAPS, UNTOLD],
+            figures: &[at_least("jain", "/runs/*/fairness", 0.95), GAPS, UNREPORTED],
             context: CONTEXT,
         }],
     },
@@ -148,8 +148,8 @@ pub(super) const BARS: &[Bar] = &[
 const FOUND: &str = "/runs/*/find_seconds";
 const SHARE: &str = "/runs/*/share";
 const GAPS: Figure = at_most("gaps", "/runs/*/gaps", 0.0);
-const UNTOLD: Figure = at_most("untold", "/runs/*/untold", 0.0);
-const PROBE: &[Figure] = &[at_most("early_loss", "/runs/*/early_loss", 0.03), GAPS, UNTOLD];
+const UNREPORTED: Figure = at_most("untold", "/runs/*/untold", 0.0);
+const PROBE: &[Figure] = &[at_most("early_loss", "/runs/*/early_loss", 0.03), GAPS, UNREPORTED];
 const UNSLOWED: &[Figure] = &[at_least("share", SHARE, 0.97), GAPS];
 const UNHARMED: &[Figure] = &[at_least("share", SHARE, 0.95), GAPS];
 const CONTEXT: &[&str] = &["/parameters/members", "/parameters/seed"];

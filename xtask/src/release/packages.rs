@@ -25,8 +25,8 @@ const OTHER_VERSION: &str = "blake3 = \"=1.5.5\"";
 
 /// The workspace's packages that are published.
 fn published() -> Result<Vec<Value>> {
-    let told = done(&mut cargo(&["metadata", "--format-version", "1", "--no-deps", "--locked"]))?;
-    let metadata: Value = serde_json::from_str(&told.concat())?;
+    let output = done(&mut cargo(&["metadata", "--format-version", "1", "--no-deps", "--locked"]))?;
+    let metadata: Value = serde_json::from_str(&output.concat())?;
     let packages = metadata["packages"].as_array().cloned().unwrap_or_default();
     // cargo turns `publish = false` into an empty list of registries.
     let is_public = |package: &Value| package["publish"].as_array().is_none_or(|to| !to.is_empty());

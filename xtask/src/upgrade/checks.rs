@@ -37,7 +37,7 @@ pub(super) fn all(fleet: &mut Fleet<'_>, report: &mut Report) {
     report.check("queries", || both(|from| queries(fleet, from)));
     report.check("topics", || both(|from| topics(fleet, from, false)));
     report.check("patterns", || both(|from| topics(fleet, from, true)));
-    report.check("ratings", || both(|from| ratings(fleet, from)));
+    report.check("ratings", || both(|from| shares(fleet, from)));
     report.check("kept_messages", || both(|from| kept(fleet, from)));
     report.check("objects", || both(|from| objects(fleet, from)));
     report.check("items", || items(fleet));
@@ -159,7 +159,7 @@ fn requests(fleet: &Fleet<'_>) -> Result<()> {
     until("a queue group and a released subscriber get a message", SPREAD, || {
         sender.door.publish("orders", "", "order")?;
         ensure!(billing.next(REPEAT, |event| event["text"] == "order")?, "the group has none");
-        ensure!(subscription.hears("order", REPEAT)?, "the subscriber has none");
+        ensure!(subscription.receives("order", REPEAT)?, "the subscriber has none");
         Ok(())
     })?;
     if fleet.programs.release.scenarios.contains(&Scenario::Messaging) {
@@ -211,7 +211,7 @@ fn topics(fleet: &Fleet<'_>, from: Version, by_pattern: bool) -> Result<()> {
         let message = format!("{from} to {to}");
         until(&format!("{to} hears {from}"), SPREAD, || {
             sender.door.publish_with(&topic, r#"{"urgent": true, "hz": 50.5}"#, &message)?;
-            ensure!(subscription.hears(&message, REPEAT)?, "silence");
+            ensure!(subscription.receives(&message, REPEAT)?, "silence");
             Ok(())
         })?;
     }
@@ -220,7 +220,7 @@ fn topics(fleet: &Fleet<'_>, from: Version, by_pattern: bool) -> Result<()> {
 
 /// Checks that a subscriber of the other version that asks for a quarter of a topic gets about
 /// that, without gaps, plus all `for_all` messages.
-fn ratings(fleet: &Fleet<'_>, from: Version) -> Result<()> {
+fn shares(fleet: &Fleet<'_>, from: Version) -> Result<()> {
     const MESSAGES: usize = 400;
     let sender = fleet.agent(from, "/usa")?;
     let topic = format!("readings_{from:?}").to_lowercase();
@@ -242,16 +242,16 @@ fn ratings(fleet: &Fleet<'_>, from: Version) -> Result<()> {
         thread::sleep(Duration::from_millis(5));
     }
     sender.door.publish(&topic, "?for_all=true", "end")?;
-    let (mut heard, mut gaps) = (0, 0);
+    let (mut received, mut gaps) = (0, 0);
     let is_whole = taker.next(SPREAD, |event| {
         gaps += usize::from(event["event"] == "gap" || event["event"] == "lagged");
-        heard += usize::from(event["text"].as_str().is_some_and(|it| it.parse::<u64>().is_ok()));
+        received += usize::from(event["text"].as_str().is_some_and(|it| it.parse::<u64>().is_ok()));
         event["text"] == "end"
     })?;
     ensure!(is_whole, "the last message for all does not come");
     ensure!(gaps == 0, "{gaps} gaps");
     let share = MESSAGES / 8..=MESSAGES / 2;
-    ensure!(share.contains(&heard), "{heard} of {MESSAGES} messages came, not a quarter");
+    ensure!(share.contains(&received), "{received} of {MESSAGES} messages came, not a quarter");
     Ok(())
 }
 
@@ -273,7 +273,7 @@ fn kept(fleet: &Fleet<'_>, from: Version) -> Result<()> {
         }
         let mut subscription = receiver.door.subscribe(&format!("{topic}?buffered=true"))?;
         for message in ["two", "three"] {
-            let comes = subscription.hears(message, SPREAD)?;
+            let comes = subscription.receives(message, SPREAD)?;
             ensure!(comes, "{to} does not hear {message:?}, which {from} keeps");
         }
     }
@@ -337,7 +337,7 @@ fn relay(fleet: &Fleet<'_>, from: Version) -> Result<()> {
         let message = &sender.settings.name;
         until(&format!("{} hears {message}", receiver.settings.name), SPREAD, || {
             sender.door.publish("relayed", "", message)?;
-            ensure!(subscription.hears(message, REPEAT)?, "silence");
+            ensure!(subscription.receives(message, REPEAT)?, "silence");
             Ok(())
         })?;
     }

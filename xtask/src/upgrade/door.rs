@@ -139,7 +139,7 @@ impl HeldLock {
 
 /// An event of a topic's stream.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) enum Heard {
+pub(super) enum Event {
     /// The text of a message received on the topic.
     Message(String),
     /// A gap: the agent reports lost or unread messages, and how many.
@@ -178,27 +178,27 @@ impl Subscription {
     }
 
     /// Waits for the next event. Returns `None` after `limit`.
-    pub(super) fn next(&mut self, limit: Duration) -> Result<Option<Heard>> {
+    pub(super) fn next(&mut self, limit: Duration) -> Result<Option<Event>> {
         let end = Instant::now() + limit;
         while let Some(line) = self.line_before(end)? {
             if let Some(message) = line.strip_prefix("data:") {
-                return Ok(Some(Heard::Message(message.trim_start().to_owned())));
+                return Ok(Some(Event::Message(message.trim_start().to_owned())));
             }
             if line.strip_prefix("event:").is_some_and(|kind| kind.trim() == "missed") {
                 // The rest of an event must not be taken for the next one.
                 let rest = self.line_before(Instant::now() + PATIENCE)?;
                 let count = rest.context("an event is cut short")?;
-                return Ok(Some(Heard::Missed(count)));
+                return Ok(Some(Event::Missed(count)));
             }
         }
         Ok(None)
     }
 
     /// Waits for a message that begins with `start`, and passes over others.
-    pub(super) fn hears(&mut self, start: &str, limit: Duration) -> Result<bool> {
+    pub(super) fn receives(&mut self, start: &str, limit: Duration) -> Result<bool> {
         let end = Instant::now() + limit;
-        while let Some(heard) = self.next(end.saturating_duration_since(Instant::now()))? {
-            if matches!(heard, Heard::Message(message) if message.starts_with(start)) {
+        while let Some(event) = self.next(end.saturating_duration_since(Instant::now()))? {
+            if matches!(event, Event::Message(message) if message.starts_with(start)) {
                 return Ok(true);
             }
         }

@@ -20,7 +20,7 @@ use super::fleet::{Fleet, free_address};
 use super::messaging_traffic::{Clients, ECHO, History, ITEMS, Recorder, Target};
 use super::mqtt::{self, Subscriber};
 use super::programs::Version;
-use super::{FIRST, REST, Report, told, until};
+use super::{FIRST, REST, Report, until, with_faults};
 
 /// The timeout for an agent to become ready, and for an acknowledged operation to reach the other
 /// agents.
@@ -62,7 +62,7 @@ pub(super) fn run(fleet: &mut Fleet<'_>, report: &mut Report) -> Result<()> {
     let History { items, replies, live, retained, failures } = it.recorder.history();
     let (items, replies, messages) = (items.len(), replies.len(), live.len() + retained.len());
     let done = format!("{items} items, {replies} replies, {messages} MQTT messages");
-    report.count("failures", failures.len(), told(done, &failures));
+    report.count("failures", failures.len(), with_faults(done, &failures));
     Ok(())
 }
 

@@ -126,11 +126,11 @@ fn run(programs: &Programs, scenario: Scenario, report: &mut Report) -> Result<(
         0 => String::new(),
         early => format!("; {early} reported by released agents that had just started"),
     };
-    let heard = format!("{} messages heard{early}", tally.heard);
-    report.count("gaps", tally.gaps.len(), told(heard, &tally.gaps));
+    let received = format!("{} messages heard{early}", tally.received);
+    report.count("gaps", tally.gaps.len(), with_faults(received, &tally.gaps));
     let missing = fleet.missing();
     let longest = format!("longest {:.1}s more than the restart", missing.longest.as_secs_f64());
-    report.count("missing", missing.late.len(), told(longest, &missing.late));
+    report.count("missing", missing.late.len(), with_faults(longest, &missing.late));
     if !report.is_good {
         fleet.keep_files();
     }
@@ -167,7 +167,7 @@ fn move_to(
 }
 
 /// Appends the first three fault descriptions to a summary line.
-fn told(summary: String, faults: &[String]) -> String {
+fn with_faults(summary: String, faults: &[String]) -> String {
     const SHOWN: usize = 3;
     faults.iter().take(SHOWN).fold(summary, |text, fault| text + "; " + fault)
 }

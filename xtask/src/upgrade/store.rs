@@ -20,7 +20,7 @@ use super::checks::guest;
 use super::fleet::{Fleet, free_address};
 use super::programs::Version;
 use super::store_traffic::{History, SERVICE, StoreTraffic, usable_instances};
-use super::{FIRST, REST, Report, told, until};
+use super::{FIRST, REST, Report, until, with_faults};
 
 /// The time limit for the store to serve requests again after an agent starts or restarts.
 const RECOVERY: Duration = Duration::from_secs(60);
@@ -57,7 +57,7 @@ pub(super) fn run(fleet: &mut Fleet<'_>, report: &mut Report) {
         ("two_holders", &history.lock_violations, format!("{} grants", history.grants)),
         ("no_instance", &history.empty_lookups, format!("{} lookups", history.lookups)),
     ] {
-        report.count(name, violations.len(), told(count, violations));
+        report.count(name, violations.len(), with_faults(count, violations));
     }
     let mut after = Listing::new();
     if !report.check("replicas_agree", || agreed_listing(fleet).map(|agreed| after = agreed)) {
@@ -67,7 +67,7 @@ pub(super) fn run(fleet: &mut Fleet<'_>, report: &mut Report) {
     report.count(
         "lost_writes",
         lost.len(),
-        told(format!("{} writes", history.writes.len()), &lost),
+        with_faults(format!("{} writes", history.writes.len()), &lost),
     );
     report.check("once", || fleet.agents().try_for_each(|agent| work_is_done(fleet, agent, true)));
     if is_upgraded {

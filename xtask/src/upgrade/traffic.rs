@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow};
 
-use super::door::{Door, Heard, Subscription};
+use super::door::{Door, Event, Subscription};
 use super::programs::Version;
 
 /// The URL-encoded topic on which every agent publishes numbered test messages.
@@ -48,7 +48,7 @@ struct Sent {
 struct Stream {
     first: u64,
     next: u64,
-    heard: u64,
+    received: u64,
     /// The number of times that a message arrived out of sequence, after a skipped or repeated
     /// number.
     faults: u64,
@@ -101,7 +101,7 @@ pub(super) struct Traffic {
 #[derive(Debug)]
 pub(super) struct Tally {
     /// The total number of test messages received by all subscribers.
-    pub(super) heard: u64,
+    pub(super) received: u64,
     /// A description of each delivery gap and each refused publish.
     pub(super) gaps: Vec<String>,
     /// The number of gaps that agents of the earlier release reported soon after their start, which
@@ -166,8 +166,8 @@ impl Traffic {
         let tally = {
             let ledger = lock(&self.ledger);
             let streams = ledger.sessions.iter().flat_map(|session| session.streams.values());
-            let heard = streams.map(|it| it.heard).sum();
-            Tally { heard, gaps: ledger.gaps(), early: ledger.early }
+            let received = streams.map(|it| it.received).sum();
+            Tally { received, gaps: ledger.gaps(), early: ledger.early }
         };
         for (receiver, is_over) in receivers {
             is_over.store(true, Ordering::Relaxed);
@@ -184,9 +184,9 @@ impl Ledger {
         let mut gaps = self.faults.clone();
         for session in &self.sessions {
             gaps.extend(session.reported.iter().cloned());
-            for (life, sent) in &self.sent {
-                if life.0 != session.place {
-                    gaps.extend(session.gap(*life, sent));
+            for (sender, sent) in &self.sent {
+                if sender.0 != session.place {
+                    gaps.extend(session.gap(*sender, sent));
                 }
             }
         }
@@ -197,11 +197,11 @@ impl Ledger {
 impl Session {
     /// Compares the messages that a subscriber received from one incarnation of an agent with those
     /// that the agent sent.
-    fn gap(&self, life: MemberIncarnation, sent: &Sent) -> Option<String> {
-        let stream = self.streams.get(&life);
+    fn gap(&self, sender: MemberIncarnation, sent: &Sent) -> Option<String> {
+        let stream = self.streams.get(&sender);
         let is_known = |at: Instant| self.begun + KNOWN < at;
         // A receiver that ends soon after a message need not have received it.
-        let hears_end = match (self.ended, sent.ended) {
+        let must_receive_end = match (self.ended, sent.ended) {
             (None, Some(end)) => is_known(end),
             (Some(ended), Some(end)) => is_known(end) && end + ARRIVAL < ended,
             (_, None) => false,
@@ -209,11 +209,11 @@ impl Session {
         let first = if is_known(sent.begun) { 0 } else { stream.map_or(0, |it| it.first) };
         let (from, to) = stream.map_or((0, 0), |it| (it.first, it.next));
         let faults = stream.map_or(0, |it| it.faults);
-        let is_late = hears_end && (to < sent.messages || (to > 0 && from > first));
+        let is_late = must_receive_end && (to < sent.messages || (to > 0 && from > first));
         (faults > 0 || is_late).then(|| {
             let (place, messages) = (self.place, sent.messages);
             format!(
-                "{place} heard {from}..{to} of {messages} messages of life {life:?}, {faults} \
+                "{place} heard {from}..{to} of {messages} messages of life {sender:?}, {faults} \
                  out of turn"
             )
         })
@@ -223,27 +223,27 @@ impl Session {
 /// Publishes numbered messages at one agent, recording them in the ledger, until `is_silent` is
 /// set.
 fn publish(place: usize, door: &Door, ledger: &Mutex<Ledger>, is_silent: &AtomicBool) {
-    let life = {
+    let sender = {
         let mut ledger = lock(ledger);
-        let life = (place, ledger.sent.keys().filter(|life| life.0 == place).count());
+        let sender = (place, ledger.sent.keys().filter(|sender| sender.0 == place).count());
         let sent = Sent { begun: Instant::now(), ended: None, messages: 0 };
-        ledger.sent.insert(life, sent);
-        life
+        ledger.sent.insert(sender, sent);
+        sender
     };
     let mut number = 0;
     while !is_silent.load(Ordering::Relaxed) {
-        let message = format!("{} {} {number}", life.0, life.1);
+        let message = format!("{} {} {number}", sender.0, sender.1);
         if let Err(error) = door.publish(TOPIC, "", &message) {
             lock(ledger).faults.push(format!("{place} refuses a message: {error:#}"));
             break;
         }
         number += 1;
-        if let Some(sent) = lock(ledger).sent.get_mut(&life) {
+        if let Some(sent) = lock(ledger).sent.get_mut(&sender) {
             sent.messages = number;
         }
         thread::sleep(INTERVAL);
     }
-    if let Some(sent) = lock(ledger).sent.get_mut(&life) {
+    if let Some(sent) = lock(ledger).sent.get_mut(&sender) {
         sent.ended = Some(Instant::now());
     }
 }
@@ -265,12 +265,12 @@ fn receive(
         ledger.sessions.push(session);
         ledger.sessions.len() - 1
     };
-    let heard = subscription.and_then(|stream| read(stream, ledger, at, is_over));
+    let result = subscription.and_then(|stream| read(stream, ledger, at, is_over));
     let mut ledger = lock(ledger);
     if let Some(session) = ledger.sessions.get_mut(at) {
         session.ended = Some(Instant::now());
     }
-    if let (Err(error), false) = (heard, is_over.load(Ordering::Relaxed)) {
+    if let (Err(error), false) = (result, is_over.load(Ordering::Relaxed)) {
         ledger.faults.push(format!("{place} ends a subscription: {error:#}"));
     }
 }
@@ -282,40 +282,40 @@ fn read(
     is_over: &AtomicBool,
 ) -> Result<()> {
     while !is_over.load(Ordering::Relaxed) {
-        let Some(heard) = stream.next(INTERVAL)? else { continue };
+        let Some(event) = stream.next(INTERVAL)? else { continue };
         let mut ledger = lock(ledger);
         let Ledger { sessions, early, .. } = &mut *ledger;
         let Some(session) = sessions.get_mut(at) else { continue };
         let is_early = session.version == Version::Released && session.begun.elapsed() < KNOWN;
-        match heard {
-            Heard::Missed(_) if is_early => *early += 1,
-            Heard::Missed(count) => {
+        match event {
+            Event::Missed(_) if is_early => *early += 1,
+            Event::Missed(count) => {
                 let (place, after) = (session.place, session.begun.elapsed().as_secs_f64());
-                let lives: Vec<&MemberIncarnation> = session.streams.keys().collect();
+                let senders: Vec<&MemberIncarnation> = session.streams.keys().collect();
                 let gap =
-                    format!("{place} reports {count} after {after:.1}s, having heard {lives:?}");
+                    format!("{place} reports {count} after {after:.1}s, having heard {senders:?}");
                 session.reported.push(gap);
             }
-            Heard::Message(message) => session.hear(&message),
+            Event::Message(message) => session.record(&message),
         }
     }
     Ok(())
 }
 
 impl Session {
-    fn hear(&mut self, message: &str) {
+    fn record(&mut self, message: &str) {
         let mut numbers = message.split(' ').map_while(|number| number.parse::<u64>().ok());
-        let (Some(place), Some(life), Some(number)) =
+        let (Some(place), Some(incarnation), Some(number)) =
             (numbers.next(), numbers.next(), numbers.next())
         else {
             self.reported.push(format!("{} hears {message:?}", self.place));
             return;
         };
-        let life = (place as usize, life as usize);
-        let new = Stream { first: number, next: number, heard: 0, faults: 0 };
-        let stream = self.streams.entry(life).or_insert(new);
+        let sender = (place as usize, incarnation as usize);
+        let new = Stream { first: number, next: number, received: 0, faults: 0 };
+        let stream = self.streams.entry(sender).or_insert(new);
         stream.faults += u64::from(stream.next != number);
         stream.next = number + 1;
-        stream.heard += 1;
+        stream.received += 1;
     }
 }

@@ -124,7 +124,7 @@ fn look(state: &Mutex<State>, agents: usize) {
         let mut state = lock(state);
         let State { observers, absences, .. } = &mut *state;
         let Some(observer) = observers.get_mut(place) else { continue };
-        // The agent was told to end meanwhile.
+        // The agent was asked to stop meanwhile.
         let is_current = observer.door.as_ref().is_some_and(|it| it.address == door.address);
         let Some(listed) = answer.ok().filter(|_| is_current) else { continue };
         let now = Instant::now();

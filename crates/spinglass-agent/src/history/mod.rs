@@ -39,7 +39,7 @@ const WITNESSES: usize = 2;
 /// The name of the table attribute that holds an agent's number of active alarms.
 const ALARMS: &str = "alarms";
 /// The attribute with the names of agents that an agent cannot reach.
-const UNHEARD: &str = "unheard";
+const SILENT_PEERS: &str = "unheard";
 
 /// An agent's in-memory history of fleet events, failed machines and chart data. Clones share it.
 #[derive(Debug, Clone)]
@@ -376,7 +376,7 @@ fn alarms(row: &Arc<TableRow>) -> i64 {
 fn doubted(rows: &BTreeMap<MemberId, Arc<TableRow>>) -> BTreeMap<&str, Vec<&str>> {
     let mut doubted = BTreeMap::<&str, Vec<&str>>::new();
     for row in rows.values() {
-        let names = row.attributes().get(UNHEARD).and_then(Value::as_list).unwrap_or(&[]);
+        let names = row.attributes().get(SILENT_PEERS).and_then(Value::as_list).unwrap_or(&[]);
         for name in names.iter().filter_map(Value::as_text) {
             doubted.entry(name).or_default().push(row.name());
         }

@@ -68,7 +68,7 @@ impl EntryInfo {
     /// Converts a store entry and its key to their JSON form.
     #[must_use]
     pub fn new(key: String, entry: &Entry) -> Self {
-        let (revision, ttl) = (entry.revision.0, entry.lasts.map(|lasts| lasts.as_secs()));
+        let (revision, ttl) = (entry.revision.0, entry.lasts.map(|ttl| ttl.as_secs()));
         Self { key, revision, ttl, value: ValueInfo::new(&entry.value) }
     }
 }

@@ -19,7 +19,7 @@ use spinglass_agent::types::{AlarmInfo, PathInfo, ZoneInfo};
 use spinglass_crypto::certificates::load_chain;
 use spinglass_crypto::{GroupKeys, SigningKey};
 
-use crate::daemon::reachability::UNHEARD;
+use crate::daemon::reachability::SILENT_PEERS;
 use crate::error::NoAnswer;
 use crate::output::{Format, Verdict, padded, width};
 use crate::ports;
@@ -526,12 +526,12 @@ fn reachability(zone: &ZoneInfo) -> Finding {
         .rows
         .iter()
         .map(|row| {
-            let names = row.attributes.get(UNHEARD).and_then(Json::as_array);
+            let names = row.attributes.get(SILENT_PEERS).and_then(Json::as_array);
             let names = names.into_iter().flatten().filter_map(Json::as_str).collect();
             (row.name.as_str(), names)
         })
         .collect();
-    let blocked = paths.iter().map(|(_, unheard)| unheard.len()).sum::<usize>();
+    let blocked = paths.iter().map(|(_, silent)| silent.len()).sum::<usize>();
     if blocked == 0 {
         return Finding::good("reach", format!("all agents in {} hear each other", zone.path));
     }
@@ -543,23 +543,23 @@ fn reachability(zone: &ZoneInfo) -> Finding {
 /// Formats a reachability matrix, in which `x` marks that the row's agent receives nothing from the
 /// column's. For a large region it shows only the affected agents.
 fn matrix(paths: &[(&str, Vec<&str>)]) -> Vec<String> {
-    let is_concerned = |name: &str, unheard: &[&str]| {
-        !unheard.is_empty() || paths.iter().any(|(_, others)| others.contains(&name))
+    let is_concerned = |name: &str, silent: &[&str]| {
+        !silent.is_empty() || paths.iter().any(|(_, others)| others.contains(&name))
     };
     let concerned: Vec<&(&str, Vec<&str>)> = paths
         .iter()
-        .filter(|(name, unheard)| paths.len() <= MATRIX_MAX || is_concerned(name, unheard))
+        .filter(|(name, silent)| paths.len() <= MATRIX_MAX || is_concerned(name, silent))
         .take(MATRIX_MAX)
         .collect();
     let widest = concerned.iter().map(|(name, _)| width(&plain(name))).max().unwrap_or(0);
     let head: String = (1..=concerned.len()).map(|number| format!("{number:>3}")).collect();
     let head = format!("{:widest$}     {head}  (a row hears what a column sends)", "");
-    let line = |(number, (name, unheard)): (usize, &&(&str, Vec<&str>))| {
+    let line = |(number, (name, silent)): (usize, &&(&str, Vec<&str>))| {
         let cells: String = concerned
             .iter()
             .map(|(other, _)| match *other {
                 other if other == *name => "  -",
-                other if unheard.contains(&other) => "  x",
+                other if silent.contains(&other) => "  x",
                 _ => "  .",
             })
             .collect();

@@ -123,10 +123,15 @@ pub(crate) async fn respond(command: &RespondCommand, format: Format) -> Result<
             let list = load_revocations(list)?;
             issue(client, DirectiveRequest::Revoke(Hex::of(list.der())), format).await
         }
-        RespondCommand::Quarantine { who, lasts, client } => {
+        RespondCommand::Quarantine { who, lasts: ttl, client } => {
             pattern(who)?;
-            let lasts_ms = lasts.map(|lasts| u64::try_from(lasts.as_millis()).unwrap_or(u64::MAX));
-            issue(client, DirectiveRequest::Quarantine { who: who.clone(), lasts_ms }, format).await
+            let ttl_ms = ttl.map(|ttl| u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX));
+            issue(
+                client,
+                DirectiveRequest::Quarantine { who: who.clone(), lasts_ms: ttl_ms },
+                format,
+            )
+            .await
         }
         RespondCommand::Release { who, client } => {
             pattern(who)?;

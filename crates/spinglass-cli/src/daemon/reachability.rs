@@ -15,7 +15,7 @@ use tokio::time::{MissedTickBehavior, interval};
 use super::facts::publish_fact;
 
 /// The name of the attribute that lists live agents from which this agent receives no packets.
-pub(crate) const UNHEARD: &str = "unheard";
+pub(crate) const SILENT_PEERS: &str = "unheard";
 /// The maximum number of unreachable agents listed in the `unheard` attribute.
 const NAMES_MAX: usize = 8;
 /// The interval between checks for agents from which no packets arrive.
@@ -37,22 +37,23 @@ pub(crate) async fn run(agent: Agent) {
     loop {
         ticks.tick().await;
         let Ok(node) = agent.node() else { return };
-        let Ok(now) = unheard(&node).await else { return };
+        let Ok(now) = silent_peers(&node).await else { return };
         if now != published {
-            publish_fact(&agent, UNHEARD, now.clone()).await;
+            publish_fact(&agent, SILENT_PEERS, now.clone()).await;
             published = now;
         }
     }
 }
 
-async fn unheard(node: &Node) -> Result<Value, TableError> {
+async fn silent_peers(node: &Node) -> Result<Value, TableError> {
     let table = node.table();
     let zone = table.zone(&table.region().await?).await?;
     let agents = zone.rows.iter().map(|row| &row.row).filter(|row| row.kind() == RowKind::Agent);
     let agents = agents.filter_map(|row| Some((row.name(), *row.contacts().first()?)));
     let agents: Vec<(&str, SocketAddr)> = agents.collect();
     let traffic = node.traffic().await.into_iter();
-    let paths = traffic.map(|it| (it.address, Path { sent: it.since, heard: it.heard })).collect();
+    let paths =
+        traffic.map(|it| (it.address, Path { sent: it.since, received: it.heard })).collect();
     let names = silent(&agents, &paths).into_iter().map(Value::text);
     let names: Vec<Value> = names.collect();
     Ok(if names.is_empty() { Value::Null } else { Value::list(names) })
@@ -63,7 +64,7 @@ async fn unheard(node: &Node) -> Result<Value, TableError> {
 #[derive(Debug)]
 struct Path {
     sent: Duration,
-    heard: Option<Duration>,
+    received: Option<Duration>,
 }
 
 /// Returns the names of agents to which packets are sent, but from which none has arrived for
@@ -74,7 +75,7 @@ fn silent<'a>(
 ) -> Vec<&'a str> {
     let silence = silence(agents.len());
     let is_silent =
-        |path: &Path| path.sent >= silence && path.heard.is_none_or(|heard| heard >= silence);
+        |path: &Path| path.sent >= silence && path.received.is_none_or(|age| age >= silence);
     // An agent sends nothing to itself, so it never lists itself.
     let silent = agents.iter().filter(|(_, at)| paths.get(at).is_some_and(is_silent));
     silent.map(|(name, _)| *name).take(NAMES_MAX).collect()
@@ -108,7 +109,7 @@ mod tests {
         ];
         let seconds = Duration::from_secs;
         let long = silence(agents.len());
-        let path = |sent, heard| Path { sent, heard };
+        let path = |sent, received| Path { sent, received };
         let paths = BTreeMap::from([
             (at(2), path(long * 2, Some(seconds(1)))),
             (at(3), path(long, None)),

@@ -17,7 +17,7 @@ use super::words::Failed;
 /// a single peer may be at fault itself. In a region of two machines, one is enough.
 const WITNESSES: usize = 2;
 /// The attribute that lists the peers from which a machine receives nothing.
-const UNHEARD: &str = "unheard";
+const SILENT_PEERS: &str = "unheard";
 
 /// The health of a machine, or the worst health of any machine in a zone. Variants are ordered from
 /// most to least severe.
@@ -94,7 +94,7 @@ pub(super) enum Kind {
         /// When the machine went down.
         since: Option<DateTime<Local>>,
         /// Names of the machines that receive nothing from this one.
-        unheard_by: Vec<String>,
+        suspected_by: Vec<String>,
     },
     Zone(Counts),
 }
@@ -109,7 +109,7 @@ impl Entry {
             is_own: false,
             age: None,
             health: if has_alarm { Health::Alarm } else { Health::Up },
-            kind: Kind::Machine { since: None, unheard_by: Vec::new() },
+            kind: Kind::Machine { since: None, suspected_by: Vec::new() },
             attributes: attributes.clone(),
         }
     }
@@ -124,7 +124,7 @@ impl Entry {
         Self {
             member: Some(lost.member.clone()),
             health: Health::Down,
-            kind: Kind::Machine { since: time(&lost.since), unheard_by: Vec::new() },
+            kind: Kind::Machine { since: time(&lost.since), suspected_by: Vec::new() },
             ..Self::machine(&lost.zone, &lost.name, &lost.attributes)
         }
     }
@@ -218,8 +218,8 @@ impl Doubts {
 fn doubted<'a>(rows: &[Named<'a>], needed: usize) -> BTreeMap<&'a str, Vec<&'a str>> {
     let mut doubted: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for &(name, attributes) in rows {
-        let unheard = attributes.get(UNHEARD).and_then(Json::as_array);
-        for other in unheard.into_iter().flatten().filter_map(Json::as_str) {
+        let silent = attributes.get(SILENT_PEERS).and_then(Json::as_array);
+        for other in silent.into_iter().flatten().filter_map(Json::as_str) {
             doubted.entry(other).or_default().push(name);
         }
     }
@@ -361,8 +361,8 @@ impl Fleet {
             let rows = running.iter().map(|row| {
                 let machine = Entry::of_row(&zone.path, row);
                 let Some(by) = doubted.get(row.name.as_str()) else { return machine };
-                let unheard_by = by.iter().map(|name| plain(name).into_owned()).collect();
-                let kind = Kind::Machine { since: None, unheard_by };
+                let suspected_by = by.iter().map(|name| plain(name).into_owned()).collect();
+                let kind = Kind::Machine { since: None, suspected_by };
                 Entry { health: Health::Doubtful, kind, ..machine }
             });
             let lost = self.lost().iter().filter(|lost| lost.zone == zone.path);
@@ -457,8 +457,8 @@ mod tests {
 
     #[test]
     fn a_machine_is_shown_as_suspect_when_two_peers_report_it_silent() {
-        let deaf = |id: &str, zone: &str, unheard: &[&str]| -> serde_json::Value {
-            json!({"id": id, "zone": zone, "unheard": unheard})
+        let deaf = |id: &str, zone: &str, silent: &[&str]| -> serde_json::Value {
+            json!({"id": id, "zone": zone, "unheard": silent})
         };
         let doubts = Doubts::of(&hosts(&[
             deaf("a", "/eu/paris", &["c", "d"]),

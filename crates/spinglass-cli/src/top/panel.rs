@@ -58,11 +58,11 @@ fn condition(entry: &Entry, now: DateTime<Local>) -> String {
                 since.unwrap_or_default()
             )
         }
-        (Kind::Machine { unheard_by, .. }, Health::Doubtful) => {
-            let does = if unheard_by.len() == 1 { "does" } else { "do" };
+        (Kind::Machine { suspected_by, .. }, Health::Doubtful) => {
+            let does = if suspected_by.len() == 1 { "does" } else { "do" };
             format!(
                 "Doubtful. {} {does} not hear it. Does {passes} get through between them?",
-                list(unheard_by)
+                list(suspected_by)
             )
         }
         (_, Health::Alarm) => sentence("it has an alarm: `spinglass doctor` there shows the cause"),

@@ -43,7 +43,7 @@ pub(super) enum Column {
     Down,
     Load,
     Memory,
-    Heard,
+    LastSeen,
     Attribute(String),
 }
 
@@ -108,7 +108,7 @@ impl Table {
             Content::Zones => {
                 &[Column::Name, Column::Machines, Column::Down, Column::Load, Column::Memory]
             }
-            Content::Machines => &[Column::Name, Column::Load, Column::Memory, Column::Heard],
+            Content::Machines => &[Column::Name, Column::Load, Column::Memory, Column::LastSeen],
             Content::Found => &[Column::Name, Column::Zone, Column::Load, Column::Memory],
         };
         let names: BTreeSet<&String> =
@@ -281,18 +281,18 @@ impl Column {
             Self::Down => "Down",
             Self::Load => "Load",
             Self::Memory => "Memory in use",
-            Self::Heard => "Heard",
+            Self::LastSeen => "Heard",
             Self::Attribute(name) => name,
         }
     }
 
     /// Whether this is the load, memory or last-seen column.
     const fn is_usage(&self) -> bool {
-        matches!(self, Self::Load | Self::Memory | Self::Heard)
+        matches!(self, Self::Load | Self::Memory | Self::LastSeen)
     }
 
     const fn is_right(&self) -> bool {
-        matches!(self, Self::Machines | Self::Down | Self::Heard)
+        matches!(self, Self::Machines | Self::Down | Self::LastSeen)
     }
 
     fn width(&self, entries: &[Entry], now: DateTime<Local>) -> usize {
@@ -306,7 +306,7 @@ impl Column {
             Self::Machines | Self::Down => 0,
             Self::Load => BAR + 1 + PERCENT,
             Self::Memory => BAR + 1 + MEMORY,
-            Self::Heard => "12 min ago".len(),
+            Self::LastSeen => "12 min ago".len(),
             Self::Attribute(name) => widest(&|entry| says(name, entry.attributes.get(name), now)),
         }
     }
@@ -324,7 +324,7 @@ impl Column {
             Self::Down => counts.map(|counts| counts.down as f64),
             Self::Load => entry.usage().load_share().or_else(|| entry.usage().load),
             Self::Memory => entry.usage().memory_used,
-            Self::Heard => entry.age,
+            Self::LastSeen => entry.age,
             Self::Attribute(name) => {
                 let value = entry.attributes.get(name).filter(|value| !value.is_null())?;
                 let number = value.as_f64().map(Key::Number);
@@ -359,7 +359,7 @@ impl Column {
                 (Some(share), _) => return with_bar(share, &percent(share), room, theme),
                 _ => "–".into(),
             },
-            Self::Heard => entry.age.map_or_else(|| "–".into(), ago),
+            Self::LastSeen => entry.age.map_or_else(|| "–".into(), ago),
             Self::Zone => entry.zone.clone(),
             Self::Machines | Self::Down => match &entry.kind {
                 Kind::Zone(counts) if *self == Self::Machines => count(counts.total()),

@@ -153,15 +153,15 @@ async fn a_long_message_is_delivered_over_a_lossy_modem_with_200_byte_frames() {
                 .for_each(|to| drop(modem.send_to(&frame[..length], to)));
         }
     });
-    let (mut heard, text) = (second.subscribe("t").unwrap(), "0123456789".repeat(400));
+    let (mut subscription, text) = (second.subscribe("t").unwrap(), "0123456789".repeat(400));
     first.publish("t", &text).await.unwrap();
     first.flush().await;
-    let event = tokio::time::timeout(Duration::from_secs(60), heard.next()).await.unwrap();
+    let event = tokio::time::timeout(Duration::from_secs(60), subscription.next()).await.unwrap();
     let Some(Event::Message(message)) = event else { panic!("{event:?}") };
     assert_eq!((message.source.origin, message.payload), (first.id(), text.into()));
     assert!(second.stats().packets_repaired > 0);
     drop(second);
-    assert_eq!(heard.next().await, None);
+    assert_eq!(subscription.next().await, None);
 }
 
 #[test]

@@ -119,7 +119,7 @@ fn psql_can_query_update_and_describe_the_fleet_tables() {
     assert_eq!(answer(first, install), "installed");
     wait_for(second, "SELECT most FROM \"/usa\" WHERE name = 'ithaca'", "3");
     assert_eq!(answer(first, "SELECT summary_remove('/usa', 'most')"), "removed");
-    for (sql, told) in [
+    for (sql, expected) in [
         ("\\dt", "public|hosts|table"),
         ("\\dt+", "|0 bytes|"),
         ("\\dv", "public|/usa/ithaca|view"),
@@ -142,7 +142,7 @@ fn psql_can_query_update_and_describe_the_fleet_tables() {
         ("SELECT * FROM pragma_database_list", "not authorized"),
     ] {
         let said = answer(first, sql);
-        assert!(said.contains(told), "{sql}\n{said}");
+        assert!(said.contains(expected), "{sql}\n{said}");
     }
     let bomb = "SET statement_timeout = '100ms'; WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT \
                 n + 1 FROM r) SELECT count(*) FROM r";

@@ -42,13 +42,13 @@ fn sql_timestamp_comparisons_work_with_every_literal_format() {
         ("Asia/Kolkata", "YYYY-MM-DD HH24:MI:SS.US+05:30"),
         ("UTC", "Mon DD, YYYY HH24:MI \"UTC\""),
     ] {
-        let told = |hours: &str| {
+        let formatted = |hours: &str| {
             let sql = format!(
                 "SELECT to_char((now() + '{hours} hours') AT TIME ZONE '{zone}', '{form}')"
             );
             answer(first, &sql)
         };
-        let (before, after) = (told("-1"), told("1"));
+        let (before, after) = (formatted("-1"), formatted("1"));
         for (condition, finds) in [
             (format!("at > '{before}'"), true),
             (format!("at BETWEEN '{before}' AND '{after}'"), true),
@@ -330,8 +330,9 @@ fn the_examples_in_the_sql_clients_guide_run_without_errors() {
         for statement in block.lines().filter(|line| !line.trim().is_empty()) {
             statements += 1;
             let said = answer(&agent, statement);
-            let is_told = !said.is_empty() && !said.contains("ERROR") && !said.contains("NOTICE");
-            assert!(is_told, "{statement}\n{said}");
+            let is_answered =
+                !said.is_empty() && !said.contains("ERROR") && !said.contains("NOTICE");
+            assert!(is_answered, "{statement}\n{said}");
         }
     }
     assert!(statements >= 8, "{statements}");

@@ -47,8 +47,8 @@ fn ask(fleet: &Fleet, machine: usize, path: &str) -> Value {
 }
 
 fn is_firing(fleet: &Fleet, machine: usize, alert: &str) -> bool {
-    let told = ask(fleet, machine, "alerts");
-    let alerts = told["data"]["alerts"].as_array().cloned().unwrap_or_default();
+    let response = ask(fleet, machine, "alerts");
+    let alerts = response["data"]["alerts"].as_array().cloned().unwrap_or_default();
     alerts.iter().any(|it| it["labels"]["alertname"] == alert && it["state"] == "firing")
 }
 

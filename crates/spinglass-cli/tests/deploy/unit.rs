@@ -88,9 +88,9 @@ impl<'a> Root<'a> {
             assert!(agent.is_running(), "it ended: {}", self.fleet.log(1));
             answers()
         });
-        let (_, told) = self.fleet.http(1, "/v1/agent");
-        let told: serde_json::Value = serde_json::from_str(&told).expect("valid JSON");
-        told["id"].as_str().expect("`id` is a string").to_owned()
+        let (_, info) = self.fleet.http(1, "/v1/agent");
+        let info: serde_json::Value = serde_json::from_str(&info).expect("valid JSON");
+        info["id"].as_str().expect("`id` is a string").to_owned()
     }
 }
 

@@ -34,7 +34,7 @@ fn an_ip_change_is_followed_with_a_wildcard_bind_but_fails_readiness_with_a_fixe
     }
 
     interface(&fleet, 2, &format!("addr del {bound}/24 dev eth0"));
-    wait_for("n2 tells that its address is gone", 40, || {
+    wait_for("n2 reports that its address is gone", 40, || {
         let (code, says) = fleet.http(2, "/readyz");
         code == 503 && says.contains(&bound)
     });

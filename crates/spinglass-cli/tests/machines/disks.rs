@@ -49,7 +49,7 @@ impl Drop for Disk {
     }
 }
 
-fn life(path: &Path) -> Option<u64> {
+fn incarnation(path: &Path) -> Option<u64> {
     let text = fs::read_to_string(path).ok()?;
     text.trim_end().strip_prefix("spinglass-state v1 incarnation=")?.parse().ok()
 }
@@ -70,7 +70,7 @@ fn an_agent_starts_on_a_full_disk_and_reports_it_until_space_is_freed() {
     let disk = Disk::new(&fleet, "disk");
     let state = disk.0.join("state");
     start(&fleet).terminate();
-    let first = life(&state).unwrap();
+    let first = incarnation(&state).unwrap();
     disk.fill();
     for torn in [None, Some(""), Some("\0\0\0\0"), Some("spinglass-state v1 inc")] {
         if let Some(torn) = torn {
@@ -88,7 +88,7 @@ fn an_agent_starts_on_a_full_disk_and_reports_it_until_space_is_freed() {
     assert!(doctor.contains("disk/state") && doctor.contains("free space"), "{doctor}");
     disk.make_room();
     wait_for("the alarm ends", 40, || !has_alarm(&fleet, 1));
-    assert!(life(&state).unwrap() > first);
+    assert!(incarnation(&state).unwrap() > first);
     wait_for("it remembers whom it knows", 40, || disk.0.join("state.peers").exists());
     agent.terminate();
     assert!(!disk.0.join("state.new").exists());

@@ -84,8 +84,8 @@ fn rotating_the_group_key_by_rolling_restarts_loses_no_messages() {
         assert_eq!(fleet.says(machine, "keys show"), "epoch 1\n");
         fleet.wait_for_members(machine, 5);
     }
-    let heard = fleet.log(5).lines().count();
-    wait_for("messages still flow", 30, || fleet.log(5).lines().count() > heard + 10);
+    let received = fleet.log(5).lines().count();
+    wait_for("messages still flow", 30, || fleet.log(5).lines().count() > received + 10);
     drop(sender);
     lines.join().expect("the thread does not panic");
     let log = fleet.log(5);
@@ -100,8 +100,8 @@ fn rotating_the_group_key_by_rolling_restarts_loses_no_messages() {
     wait_for("it is let in", 40, || fleet.members(3).len() >= 3);
     late.terminate();
     let _latest = agent(&fleet, 3, "old");
-    let told = "the older key of epoch 0, which is not held here, is in use at 10.88.0.3:7710";
-    wait_for("the others tell of it", 40, || fleet.says(1, "doctor").contains(told));
+    let warning = "the older key of epoch 0, which is not held here, is in use at 10.88.0.3:7710";
+    wait_for("the others report it", 40, || fleet.says(1, "doctor").contains(warning));
 }
 
 /// Performs a rolling restart of the agents with another key file, waiting for each to rejoin

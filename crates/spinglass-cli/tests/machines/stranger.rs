@@ -54,7 +54,7 @@ fn the_readme_quick_start_works_on_one_machine_and_then_on_two() {
         }
     }
     let [send, row] = asked.as_slice() else { panic!("a message and a row: {asked:?}") };
-    wait_for("the message is heard", 60, || {
+    wait_for("the message is received", 60, || {
         says(1, send);
         fleet.log(1).lines().any(|line| line == "hello")
     });
@@ -82,10 +82,10 @@ fn the_readme_quick_start_works_on_one_machine_and_then_on_two() {
     println!("MEASURED two {:.1}", begun.elapsed().as_secs_f64());
     assert_eq!(running.len(), 2);
     // Messages from one machine reach the other.
-    let mut heard = terminal(&fleet, 2, "exec spinglass recv logs --count 1");
-    let mut heard = Process::spawn(heard.stdout(Stdio::piped()));
-    wait_for("the other machine hears", 60, || {
+    let mut receiver = terminal(&fleet, 2, "exec spinglass recv logs --count 1");
+    let mut receiver = Process::spawn(receiver.stdout(Stdio::piped()));
+    wait_for("the other machine receives the message", 60, || {
         says(1, send);
-        !heard.is_running()
+        !receiver.is_running()
     });
 }

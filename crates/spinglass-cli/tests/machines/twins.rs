@@ -10,7 +10,7 @@ fn duplicate_names_raise_an_alarm_and_commands_ask_for_an_id() {
     let _first = fleet.agent(1, "--set role=web");
     let second = fleet.agent(2, "--name n1 --set role=db");
     for (machine, other) in [(1, "10.88.0.2:7710"), (2, "10.88.0.1:7710")] {
-        wait_for("each is told of the other", 60, || {
+        wait_for("each reports the other", 60, || {
             let says = fleet.says(machine, "doctor");
             says.contains("same name") && says.contains(other)
         });
@@ -48,7 +48,7 @@ fn two_agents_with_a_cloned_identity_both_raise_an_alarm() {
     }
     let _copy = fleet.agent(3, "--identity 3/identity --state 3/state");
     for (machine, other) in [(2, "10.88.0.3"), (3, "10.88.0.2")] {
-        wait_for(&format!("n{machine} is told of {other}"), 90, || {
+        wait_for(&format!("n{machine} reports {other}"), 90, || {
             let alarms = fleet.http(machine, "/v1/alarms").1;
             alarms.contains("\"identity\"") && alarms.contains(other)
         });

@@ -70,7 +70,7 @@ fn certificates_and_cas_created_by_an_earlier_release_remain_usable() {
 fn an_agent_restarts_from_the_identity_and_state_files_of_an_earlier_release() {
     let folder = folder("agent");
     let path = |name: &str| folder.0.join(name).display().to_string();
-    let life = || -> u64 {
+    let incarnation = || -> u64 {
         let text = fs::read_to_string(folder.0.join("state")).expect("the file is read");
         text.trim_end()
             .rsplit('=')
@@ -78,7 +78,7 @@ fn an_agent_restarts_from_the_identity_and_state_files_of_an_earlier_release() {
             .and_then(|it| it.parse().ok())
             .expect("a numeric incarnation")
     };
-    let before = life();
+    let before = incarnation();
     let files = [
         ("--identity", "n2.key"),
         ("--group-key", "group.key"),
@@ -96,7 +96,7 @@ fn an_agent_restarts_from_the_identity_and_state_files_of_an_earlier_release() {
     options.extend(["--region", "/usa", "--seeds", "127.0.0.1:9"]);
     let agent = HttpAgent::start(&folder, "n2", &options);
     assert_eq!(agent.started["id"], super::read("stored/n2.id").trim_end());
-    assert!(life() > before, "{} is no new life after {before}", life());
+    assert!(incarnation() > before, "{} is not a new incarnation after {before}", incarnation());
     wait_for("the row has the certificate's region", || {
         agent.json("/v1/agent")["region"] == "/usa"
     });

@@ -86,7 +86,7 @@ fn files_declare_services_and_invalid_edits_change_nothing() {
     assert!(refusal(&agent, &["service", "remove", "web"]).contains("web.toml declares it"));
     fs::write(&web, "[service.web]\nport = 81\nprot = 81\n").expect("the file is written");
     let alarm = r#"web.toml: line 3: there is no setting "prot"; do you mean "port"?"#;
-    wait_for("the mistake is told", 10, || agent.text(&["doctor"]).contains(alarm));
+    wait_for("the mistake is reported", 10, || agent.text(&["doctor"]).contains(alarm));
     assert!(states().contains("passing"), "{}", states());
     let mut check = Command::new(env!("CARGO_BIN_EXE_spinglass"));
     let checked = check.args(["service", "check", &web]).output().expect("spinglass runs");
@@ -95,7 +95,7 @@ fn files_declare_services_and_invalid_edits_change_nothing() {
     fs::write(&web, "[service.web]\nport = 81\ncheck = \"ttl:1s\"\n").expect("the file is written");
     wait_for("the file is read again", 10, || states().contains("no report yet"));
     assert!(agent.ask(&["service", "report", "web", "warn", "low disk"]).status.success());
-    wait_for("the report is told", 10, || states().contains("low disk"));
+    wait_for("the report is shown", 10, || states().contains("low disk"));
     wait_for("the report is too old", 10, || states().contains("no report for 1s"));
     fs::remove_file(&web).expect("the file is removed");
     wait_for("the service is gone", 10, || !states().contains("web"));

@@ -54,7 +54,7 @@ fn settle(fleet: &Fleet) {
     });
 }
 
-fn all_doors_tell(fleet: &Fleet, owners: &[String]) {
+fn assert_all_apis_agree(fleet: &Fleet, owners: &[String]) {
     let route: Value = serde_json::from_str(&fleet.http(1, "/v1/services/orders/route?key=ada").1)
         .expect("valid JSON");
     let partition = route["partition"].as_u64().expect("a JSON integer");
@@ -101,13 +101,13 @@ fn partition_data_follows_ownership_as_servers_join_drain_and_fail() {
     }
     declare(&fleet, 1, PARTITIONS);
     declare(&fleet, 2, 16);
-    wait_for("the mistake is told", 20, || {
+    wait_for("the mistake is reported", 20, || {
         fleet.http(2, "/v1/alarms").1.contains("12 partitions, not 16")
     });
     declare(&fleet, 2, PARTITIONS);
     have_all(&[1, 2, 3]);
     settle(&fleet);
-    all_doors_tell(&fleet, &owners(&fleet, &[1, 2, 3]));
+    assert_all_apis_agree(&fleet, &owners(&fleet, &[1, 2, 3]));
     assert!(fleet.says(1, "service partitions orders --forget /n2:9000").contains("not a failed"));
 
     assert!(fleet.says(2, "service drain orders").contains("drained"));

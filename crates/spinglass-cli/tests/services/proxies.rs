@@ -151,8 +151,8 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
         shown.as_array().map_or(0, |all| all.iter().filter(|it| it["used"] == true).count())
     };
     wait_for("the server is back", 20, || used() == count);
-    let (rounds, lasts) = if is_full { (3, 100) } else { (1, 11) };
-    let restarts = under_load(&fleet, rate, lasts, || {
+    let (rounds, duration) = if is_full { (3, 100) } else { (1, 11) };
+    let restarts = under_load(&fleet, rate, duration, || {
         for machine in (0..rounds).flat_map(|_| 2..=count + 1) {
             assert!(fleet.says(machine, "service drain web").contains("drained"));
             let old = &mut servers[machine - 2];

@@ -149,8 +149,8 @@ pub(super) async fn put(
     value: Result<Bytes, BytesRejection>,
 ) -> Result<Response, Problem> {
     let (Path(key), PutOptions { ttl }, value) = (key?, write_parameters(options)?, Some(value?));
-    let lasts = ttl.map(|seconds| Duration::from_secs(seconds.into()));
-    let change = KeyChange { key: key.clone(), expected: expected(&headers)?, value, lasts };
+    let ttl = ttl.map(|seconds| Duration::from_secs(seconds.into()));
+    let change = KeyChange { key: key.clone(), expected: expected(&headers)?, value, lasts: ttl };
     let revision = api.agent.change_keys(&caller, vec![change]).await.map_err(write_problem)?;
     let body = Json(json!({ "key": key, "revision": revision.0 }));
     Ok(([(header::ETAG, tag(revision))], body).into_response())

@@ -43,7 +43,7 @@ pub(super) struct Connection {
     committed: usize,
     /// A SUBSCRIBE packet that ended the last batch of input, and awaits asynchronous handling.
     subscribe: Option<Subscribe>,
-    last_heard: Instant,
+    last_seen: Instant,
     /// How long the client may be silent before it is disconnected: 1.5 times its MQTT keep-alive,
     /// or `None` if that is disabled.
     silence_max: Option<Duration>,
@@ -65,7 +65,7 @@ impl Connection {
             handler,
             commit: None,
             subscribe: None,
-            last_heard: Instant::now(),
+            last_seen: Instant::now(),
             silence_max: (keep_alive > 0).then(|| Duration::from_secs(keep_alive.into()) * 3 / 2),
             _slot: slot,
         }
@@ -87,7 +87,7 @@ impl Connection {
                 subscribe = self.take_turns(timer.as_mut()) => {
                     Box::pin(self.handler.subscribe(subscribe?)).await?;
                     self.committed = self.handler.replies.len();
-                    self.last_heard = Instant::now();
+                    self.last_seen = Instant::now();
                 }
             }
         }
@@ -111,7 +111,7 @@ impl Connection {
         let now = Instant::now();
         // Time that the server makes the client wait is not the client's silence.
         if self.commit.is_some() || self.input.is_paused() {
-            self.last_heard = now;
+            self.last_seen = now;
         }
         let has_received = self.receive(cx, now)?;
         self.input.settle(cx, now)?;
@@ -133,7 +133,7 @@ impl Connection {
         }
         // A client cannot ping in the middle of a large packet.
         if self.input.is_large() {
-            self.last_heard = now;
+            self.last_seen = now;
         }
         let result = self.handle_batch(now);
         self.commit = self.handler.client.commit();
@@ -144,7 +144,7 @@ impl Connection {
         let deadline = now + TURN_TIME_MAX;
         for count in 1..=TURN_PACKETS_MAX {
             let Some(packet) = self.input.next_packet(self.handler.encoder.version)? else { break };
-            self.last_heard = now;
+            self.last_seen = now;
             self.subscribe = self.handler.handle(packet)?;
             // Reading the clock after every packet would be a noticeable part of its cost.
             let checks_clock = count.is_power_of_two() || count.is_multiple_of(16);
@@ -196,7 +196,7 @@ impl Connection {
     ) -> Result<(), End> {
         let Some(silence_max) = self.silence_max else { return Ok(()) };
         if timer.as_mut().poll(cx).is_ready() {
-            let deadline = self.last_heard + silence_max;
+            let deadline = self.last_seen + silence_max;
             if deadline <= now {
                 return Err(End::TimedOut);
             }
@@ -213,7 +213,7 @@ impl Connection {
         drop(self.input);
         let Handler { client, encoder, mut replies, .. } = self.handler;
         if end == End::TimedOut {
-            client.time_out(self.last_heard.elapsed());
+            client.time_out(self.last_seen.elapsed());
         } else {
             drop(client);
         }

@@ -26,9 +26,9 @@ pub(super) enum Change {
     Listen(String),
     /// Ends the session's subscription to one topic, or all of its subscriptions if `None`.
     Unlisten(Option<String>),
-    /// Installs a summary function, which aggregates a zone's rows with SQL. `lasts` is its time to
+    /// Installs a summary function, which aggregates a zone's rows with SQL. `ttl` is its time to
     /// live.
-    Install { zone: ZonePath, name: String, sql: String, lasts: Option<Duration> },
+    Install { zone: ZonePath, name: String, sql: String, ttl: Option<Duration> },
     /// Removes the summary (aggregation) function `name` from `zone`.
     Remove { zone: ZonePath, name: String },
     /// Changes keys of the fleet's store.

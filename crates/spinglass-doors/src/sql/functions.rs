@@ -294,10 +294,10 @@ fn of_the_session(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
             };
             let seconds = if arguments == 4 { context.get::<Option<i64>>(3)? } else { None };
             let seconds = seconds.map(|it| u64::try_from(it).unwrap_or(0));
-            let lasts = seconds.map(Duration::from_secs);
+            let ttl = seconds.map(Duration::from_secs);
             let zone = ZonePath::parse(&zone).map_err(user)?;
             Function::parse(&sql).map_err(user)?;
-            change(&desk, Change::Install { zone, name, sql, lasts })?;
+            change(&desk, Change::Install { zone, name, sql, ttl })?;
             Ok("installed")
         })?;
     }

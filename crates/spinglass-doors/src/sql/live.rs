@@ -466,9 +466,9 @@ impl Known {
 
 fn member_row(member: MemberInfo) -> Vec<Cell> {
     let bytes = [member.sent_bytes, member.received_bytes].map(count);
-    let heard = member.heard.map_or(Cell::Null, Cell::Real);
+    let last_seen = member.heard.map_or(Cell::Null, Cell::Real);
     let texts = [member.id, member.address, member.region].map(Cell::Text);
-    texts.into_iter().chain(bytes).chain([heard]).collect()
+    texts.into_iter().chain(bytes).chain([last_seen]).collect()
 }
 
 /// A counter of a topic: its name, and the function that reads it.
@@ -488,8 +488,8 @@ const TOPIC_COUNTS: [TopicCount; 8] = [
 
 fn topic_row(topic: TopicInfo) -> Vec<Cell> {
     let counts = TOPIC_COUNTS.map(|(_, of)| count(of(&topic)));
-    let rating = Cell::Real(topic.rating);
-    let fixed = [Cell::Text(topic.topic), Cell::Integer(topic.subscribed.into()), rating];
+    let share = Cell::Real(topic.rating);
+    let fixed = [Cell::Text(topic.topic), Cell::Integer(topic.subscribed.into()), share];
     fixed.into_iter().chain(counts).collect()
 }
 

@@ -28,7 +28,7 @@ const PEERS_MAX: usize = 16_384;
 #[derive(Debug, Default)]
 pub(super) struct Peer {
     met_tick: u64,
-    pub(super) heard_tick: u64,
+    pub(super) last_seen_tick: u64,
     /// The latest hybrid logical timestamp received from the peer broker, which shows when it was
     /// last alive.
     pub(super) last_alive: Stamp,
@@ -59,7 +59,9 @@ impl State {
     }
 
     pub(super) fn is_reachable(&self, run: Stamp, agent: AgentId) -> bool {
-        self.peers.get(&(run, agent)).is_some_and(|it| self.ticks < it.heard_tick + REACHABLE_TICKS)
+        self.peers
+            .get(&(run, agent))
+            .is_some_and(|it| self.ticks < it.last_seen_tick + REACHABLE_TICKS)
     }
 
     /// Returns the number of reachable agents that run a broker, including this one.
@@ -165,7 +167,7 @@ impl State {
             return;
         }
         let ticks = self.ticks;
-        let is_forgotten = |peer: &Peer| (ticks - peer.heard_tick) * TICK_MS >= PRESENCE_TTL_MS;
+        let is_forgotten = |peer: &Peer| (ticks - peer.last_seen_tick) * TICK_MS >= PRESENCE_TTL_MS;
         self.report_volatile_runs(|_, peer| is_forgotten(peer));
         self.peers.retain(|_, peer| !is_forgotten(peer));
         self.count_agents();
@@ -184,7 +186,7 @@ impl State {
     pub(crate) fn receive_heartbeat(&mut self, agent: AgentId, heartbeat: Heartbeat) {
         let Heartbeat { run, stamp, replicated, oldest_pending, status } = heartbeat;
         let (was_reachable, orphans) = (self.is_reachable(run, agent), self.orphans_digest());
-        self.hear(agent, run, stamp);
+        self.mark_alive(agent, run, stamp);
         if oldest_pending < self.run {
             self.awaited_until_tick = self.ticks + HEARTBEAT_TICKS + FAST_HEARTBEAT_TICKS;
         }
@@ -241,13 +243,13 @@ impl State {
         self.reachable().any(|id| self.peers[id].replicated > self.retained.count() as u64)
     }
 
-    pub(super) fn hear(&mut self, agent: AgentId, run: Stamp, stamp: Stamp) {
+    pub(super) fn mark_alive(&mut self, agent: AgentId, run: Stamp, stamp: Stamp) {
         self.clock.observe(stamp);
         if self.peers.len() < PEERS_MAX || self.peers.contains_key(&(run, agent)) {
             let was_reachable = self.is_reachable(run, agent);
             let new = Peer { met_tick: self.ticks, ..Peer::default() };
             let peer = self.peers.entry((run, agent)).or_insert(new);
-            (peer.heard_tick, peer.last_alive) = (self.ticks, peer.last_alive.max(stamp));
+            (peer.last_seen_tick, peer.last_alive) = (self.ticks, peer.last_alive.max(stamp));
             if !was_reachable {
                 let clients = self.remotes.iter().filter(|(id, _)| id.1 == agent);
                 let with_will = clients.filter(|(_, it)| it.presence.will.is_some());

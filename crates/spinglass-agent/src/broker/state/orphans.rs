@@ -106,7 +106,7 @@ impl State {
     fn is_delivered(&self, Version { client, connection, agent, .. }: Version) -> bool {
         self.orphans.delivered.get(&(client, connection)).is_some_and(|(tick, cause)| {
             let Cause::AgentLost(run) = *cause else { return true };
-            self.peers.get(&(run, agent)).is_none_or(|peer| peer.heard_tick < *tick)
+            self.peers.get(&(run, agent)).is_none_or(|peer| peer.last_seen_tick < *tick)
         })
     }
 
@@ -127,7 +127,7 @@ impl State {
             Cause::AgentLost(run) => {
                 let ticks = self.clock.age(origin.published_ms) / TICK_MS + REACHABLE_TICKS;
                 let peer = self.peers.get(&(run, version.agent));
-                let was_reachable = peer.is_some_and(|it| self.ticks - it.heard_tick < ticks);
+                let was_reachable = peer.is_some_and(|it| self.ticks - it.last_seen_tick < ticks);
                 let is_back = self.latest_connection(version.client) > version.connection;
                 (true, was_reachable || is_back || (run, version.agent) == (self.run, self.agent))
             }
@@ -157,7 +157,8 @@ impl State {
         let due = self.remotes.iter().filter_map(|((client, agent), remote)| {
             let (will, run) = (remote.presence.will.as_ref()?, remote.presence.run);
             let peer = self.peers.get(&(run, *agent));
-            let silent_ticks = self.ticks - peer.map_or(remote.seen_tick, |peer| peer.heard_tick);
+            let silent_ticks =
+                self.ticks - peer.map_or(remote.seen_tick, |peer| peer.last_seen_tick);
             let delay_ms = u64::from(remote.presence.will_delay) * 1000;
             (silent_ticks * TICK_MS >= delay_ms.clamp(LOST_MS, DELAY_MAX_MS) + turn_ms
                 && (peer.is_some()

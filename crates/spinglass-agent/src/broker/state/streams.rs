@@ -97,7 +97,7 @@ impl State {
         // A copy, so that the history does not hold on to the node's buffers.
         let pending = self.parse_batch(agent, Bytes::copy_from_slice(bytes), 0, may_publish)?;
         let Batch { run, first, end, .. } = pending.batch;
-        self.hear(agent, run.1, Header::parse(bytes).ok()?.0.stamp);
+        self.mark_alive(agent, run.1, Header::parse(bytes).ok()?.0.stamp);
         // After a restart, a fetch must show first where the earlier runs have ended.
         let is_first_run = self.streams.range((agent, 0)..run).next().is_none();
         let (ticks, has_room) = (self.ticks, self.pending_bytes.total() <= PENDING_BYTES_MAX);

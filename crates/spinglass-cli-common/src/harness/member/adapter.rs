@@ -67,9 +67,9 @@ pub async fn serve(
                 Some(order) => obey(&order, index, &publisher, &mut counting)?,
                 None => return Ok(()),
             },
-            heard = client.hear(|message| {
+            received = client.hear(|message| {
                 counting.on_message(message, *now_ns.get_or_insert_with(monotonic_ns));
-            }) => heard?,
+            }) => received?,
         }
     }
 }

@@ -47,7 +47,7 @@ pub async fn run(setup: &Setup, builder: Builder, orders: &mut Orders) -> Result
     if let Some(share) = setup.ratings.get(setup.index % setup.ratings.len().max(1)) {
         group.set_share(Rating::new(*share)?);
     }
-    let mut heard = group.subscribe();
+    let mut subscription = group.subscribe();
     // An agent returns free memory in the same way.
     let mut beside = JoinSet::new();
     beside.spawn(allocator::keep_giving_back());
@@ -71,7 +71,7 @@ pub async fn run(setup: &Setup, builder: Builder, orders: &mut Orders) -> Result
                     node.wait_for_members(members).await?;
                     part = Some(Part::join(&group, setup.index == setup.founder, members).await?);
                     // The messages come in order instead.
-                    heard = node.group("").subscribe();
+                    subscription = node.group("").subscribe();
                     send_report(&Report::Ready)?;
                 }
                 Some(Order::WatchRoot) => watches_root = true,
@@ -89,7 +89,7 @@ pub async fn run(setup: &Setup, builder: Builder, orders: &mut Orders) -> Result
                 },
                 None => break,
             },
-            count = heard.next_batch(&mut events) => {
+            count = subscription.next_batch(&mut events) => {
                 if count == 0 {
                     bail!("the node has stopped");
                 }

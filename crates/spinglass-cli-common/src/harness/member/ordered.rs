@@ -10,7 +10,7 @@ use crate::clock::monotonic_ns;
 /// A benchmark member's handle and subscription for a totally ordered group.
 pub(super) struct Part {
     pub(super) group: Ordered,
-    heard: OrderedEvents,
+    subscription: OrderedEvents,
     events: Vec<OrderedEvent>,
 }
 
@@ -20,18 +20,20 @@ impl Part {
     pub(super) async fn join(topic: &Group, founds: bool, members: usize) -> Result<Self> {
         let founders = if founds { Founders::of(1) } else { Founders::none() };
         let group = topic.ordered(founders).join().await?;
-        let mut heard = group.subscribe().await?;
+        let mut subscription = group.subscribe().await?;
         while group.status().view.members.len() < members {
-            heard.next().await;
+            subscription.next().await;
         }
-        Ok(Self { group, heard, events: Vec::new() })
+        Ok(Self { group, subscription, events: Vec::new() })
     }
 
     /// Waits for the ordered group's next batch of events and records it in `counting`. Never
     /// completes if `part` is `None`. Cancel-safe.
     pub(super) async fn count(part: Option<&mut Self>, counting: &mut Counting) {
-        let Some(Self { heard, events, .. }) = part else { return std::future::pending().await };
-        if heard.next_batch(events).await == 0 {
+        let Some(Self { subscription, events, .. }) = part else {
+            return std::future::pending().await;
+        };
+        if subscription.next_batch(events).await == 0 {
             return std::future::pending().await;
         }
         let now = monotonic_ns();

@@ -67,7 +67,7 @@ fn read(file: Option<&Path>) -> Result<Snapshot> {
     Ok(Snapshot::from_json(&json).map_err(|error| Code::Invalid.with(error.to_string()))?)
 }
 
-fn encode(KeyChange { key, value, lasts, .. }: KeyChange) -> KeyValue {
+fn encode(KeyChange { key, value, lasts: ttl, .. }: KeyChange) -> KeyValue {
     let value = Hex::of(&value.unwrap_or_default());
-    KeyValue { key, value, ttl: lasts.map(|ttl| ttl.as_secs()) }
+    KeyValue { key, value, ttl: ttl.map(|ttl| ttl.as_secs()) }
 }

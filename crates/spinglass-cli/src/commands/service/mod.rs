@@ -242,11 +242,11 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
             format.print(&Done { done: true }, |_| String::from("withdrawn\n"))?;
         }
         ServiceCommand::Drain { which: Which { name, client }, no_wait } => {
-            let lasts = drained(name, true, client).await?;
+            let delay = drained(name, true, client).await?;
             if !no_wait {
                 partitions::wait_until_handed_over(named(name)?, client, format).await?;
-                format.say(&format!("no new clients come; waiting {}", duration::shown(lasts)));
-                tokio::time::sleep(lasts).await;
+                format.say(&format!("no new clients come; waiting {}", duration::shown(delay)));
+                tokio::time::sleep(delay).await;
             }
             format.print(&Done { done: true }, |_| String::from("drained\n"))?;
         }

@@ -80,9 +80,9 @@ pub(super) async fn run(command: &PolicyCommand, format: Format) -> Result<Verdi
             PolicyRequest::Try { name: name.clone(), sql: sql.clone().unwrap_or_default() },
             client,
         ),
-        PolicyCommand::Set { name, sql, zone, lasts, client } => {
+        PolicyCommand::Set { name, sql, zone, lasts: ttl, client } => {
             let (name, sql, zone) = (name.clone(), sql.clone(), zone.clone());
-            (PolicyRequest::Set { name, sql, zone, lasts: *lasts }, client)
+            (PolicyRequest::Set { name, sql, zone, lasts: *ttl }, client)
         }
         PolicyCommand::List(client) => (PolicyRequest::List, client),
         PolicyCommand::Remove { name, client } => {

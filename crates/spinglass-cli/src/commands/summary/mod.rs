@@ -92,7 +92,7 @@ pub(crate) enum SummaryCommand {
 /// No agent runs, or it refuses.
 pub(crate) async fn summary(command: &SummaryCommand, format: Format) -> Result<Verdict> {
     match command {
-        SummaryCommand::Install { name, sql, zone, lasts, no_wait, client } => {
+        SummaryCommand::Install { name, sql, zone, lasts: ttl, no_wait, client } => {
             let sql = match sql.as_deref() {
                 Some(sql) => sql,
                 None if name == fleet::NAME => fleet::SQL,
@@ -102,8 +102,9 @@ pub(crate) async fn summary(command: &SummaryCommand, format: Format) -> Result<
                 ),
             };
             let (place, text) = (zone.clone(), sql.to_owned());
-            let lasts_ms = lasts.map(|lasts| u64::try_from(lasts.as_millis()).unwrap_or(u64::MAX));
-            let request = Request::Install { zone: place, name: name.clone(), sql: text, lasts_ms };
+            let ttl_ms = ttl.map(|ttl| u64::try_from(ttl.as_millis()).unwrap_or(u64::MAX));
+            let request =
+                Request::Install { zone: place, name: name.clone(), sql: text, lasts_ms: ttl_ms };
             let done = client.call(&request).await?;
             let late = if *no_wait { None } else { wait::wait(client, zone, sql).await? };
             format.print(&done, |_| match late {

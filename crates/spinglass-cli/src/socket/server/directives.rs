@@ -15,9 +15,9 @@ pub(super) async fn issue(node: &Node, given: DirectiveRequest) -> Result<()> {
     let directive = match given {
         DirectiveRequest::Rekey => NewDirective::Rotate,
         DirectiveRequest::Revoke(list) => NewDirective::Revoke(list.bytes()?.into()),
-        DirectiveRequest::Quarantine { who, lasts_ms } => NewDirective::Quarantine {
+        DirectiveRequest::Quarantine { who, lasts_ms: ttl_ms } => NewDirective::Quarantine {
             who: pattern(&who)?,
-            lasts: lasts_ms.map(Duration::from_millis),
+            lasts: ttl_ms.map(Duration::from_millis),
         },
         DirectiveRequest::Release(who) => NewDirective::Release(pattern(&who)?),
         DirectiveRequest::Trees(alone) => NewDirective::Trees(alone),

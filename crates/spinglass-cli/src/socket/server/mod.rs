@@ -308,8 +308,8 @@ async fn answer(
         Request::Directives => Answer::Directives(directives::list(node).await?),
         Request::Epoch => Answer::Epoch(node.directives().epoch().await?),
         Request::Summaries { zone } => Answer::Summaries(agent.summaries(zone.as_deref()).await?),
-        Request::Install { zone, name, sql, lasts_ms } => {
-            let function = NewFunction { sql: &sql, lasts: lasts_ms.map(Duration::from_millis) };
+        Request::Install { zone, name, sql, lasts_ms: ttl_ms } => {
+            let function = NewFunction { sql: &sql, lasts: ttl_ms.map(Duration::from_millis) };
             agent.install_summary(owner, &zone, &name, function).await?;
             Answer::Done
         }

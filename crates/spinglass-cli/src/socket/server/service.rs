@@ -65,8 +65,8 @@ async fn answer_policy(agent: &Agent, request: PolicyRequest) -> Result<Answer> 
             Answer::Trial(agent.try_weights(&name, &weights).await?)
         }
         PolicyRequest::Try { name, sql } => Answer::Trial(agent.try_policy(&name, &sql).await?),
-        PolicyRequest::Set { name, sql, zone, lasts } => {
-            Answer::Trial(agent.install_policy(owner, &name, &sql, &zone, lasts).await?)
+        PolicyRequest::Set { name, sql, zone, lasts: ttl } => {
+            Answer::Trial(agent.install_policy(owner, &name, &sql, &zone, ttl).await?)
         }
         PolicyRequest::List => Answer::Policies(agent.policies().await?),
         PolicyRequest::Remove { name } => {

@@ -78,8 +78,8 @@ pub(crate) async fn answer(agent: &Agent, request: StoreRequest) -> Result<Answe
 }
 
 fn change(KeyValue { key, value, ttl }: KeyValue, expected: Option<u64>) -> Result<KeyChange> {
-    let (value, lasts) = (Some(value.bytes()?.into()), ttl.map(Duration::from_secs));
-    Ok(KeyChange { key, expected: expected.map(Position), value, lasts })
+    let (value, ttl) = (Some(value.bytes()?.into()), ttl.map(Duration::from_secs));
+    Ok(KeyChange { key, expected: expected.map(Position), value, lasts: ttl })
 }
 
 /// A request that takes over its connection: a lock, a watch, a snapshot or an ordered topic.

@@ -162,8 +162,8 @@ fn change(change: &KeysChange, row: &[Cell], types: &[&Type]) -> Result<KeyChang
         let seconds = text.parse::<u32>().ok().filter(|seconds| *seconds > 0);
         seconds.ok_or_else(|| PgError::new("22003", "ttl is a number of seconds, at least 1"))
     });
-    let lasts = seconds.transpose()?.map(|seconds| Duration::from_secs(seconds.into()));
-    Ok(KeyChange { key, expected, value: Some(value), lasts })
+    let ttl = seconds.transpose()?.map(|seconds| Duration::from_secs(seconds.into()));
+    Ok(KeyChange { key, expected, value: Some(value), lasts: ttl })
 }
 
 fn missing(column: &str) -> PgError {

@@ -177,8 +177,8 @@ impl Session {
         for change in others {
             match change {
                 Change::Set(_) | Change::Keys(_) => {}
-                Change::Install { zone, name, sql, lasts } => {
-                    let function = NewFunction { sql: &sql, lasts };
+                Change::Install { zone, name, sql, ttl } => {
+                    let function = NewFunction { sql: &sql, lasts: ttl };
                     agent.install_summary(&self.caller, zone.as_str(), &name, function).await?;
                 }
                 Change::Remove { zone, name } => {
