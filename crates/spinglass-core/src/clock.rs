@@ -83,7 +83,7 @@ struct Other {
     source: Source,
     last_seen: Instant,
     /// When any timestamp last arrived from this neighbour, including ones too imprecise to use.
-    last_heard: Instant,
+    last_received: Instant,
 }
 
 /// Estimates the neighbours' clock offsets, and from them a correction for this host's wall clock.
@@ -187,8 +187,8 @@ impl Clock {
                 || is_old
                 || known.source != Source::Reported && (ahead_ms > known.ahead_ms || was_set)
         };
-        let (last_seen, last_heard) = (now.monotonic, now.monotonic);
-        let other = Other { member, ahead_ms, source, last_seen, last_heard };
+        let (last_seen, last_received) = (now.monotonic, now.monotonic);
+        let other = Other { member, ahead_ms, source, last_seen, last_received };
         match position {
             Ok(at) if self.others.get(at).is_some_and(is_better) => {
                 if let Some(known) = self.others.get_mut(at) {
@@ -204,7 +204,9 @@ impl Clock {
             {
                 self.others.insert(at, other);
             }
-            Ok(at) => self.others.get_mut(at).into_iter().for_each(|it| it.last_heard = last_heard),
+            Ok(at) => {
+                self.others.get_mut(at).into_iter().for_each(|it| it.last_received = last_received);
+            }
             Err(_) => (),
         }
     }
@@ -258,7 +260,7 @@ impl Clock {
     /// member that is alone keeps them, and so its correction.
     fn forget_departed(&mut self, neighbours: &[MemberId], now: Instant) {
         let is_here = |other: &Other| {
-            now.since(other.last_heard) <= ABSENT_COUNTS_FOR
+            now.since(other.last_received) <= ABSENT_COUNTS_FOR
                 || neighbours.binary_search(&other.member).is_ok()
         };
         if !neighbours.is_empty() || self.others.iter().any(is_here) {

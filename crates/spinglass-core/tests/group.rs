@@ -271,7 +271,7 @@ impl Group {
     }
 }
 
-fn everybody_hears(config: &Config, count: usize, loss_ppm: u32, sizes: &[usize]) {
+fn everybody_receives(config: &Config, count: usize, loss_ppm: u32, sizes: &[usize]) {
     let mut group = Group::new(count, config, loss_ppm);
     let topic = group.topic();
     // Some rounds of the table, since exchanges may be lost, too.
@@ -303,12 +303,12 @@ fn everybody_hears(config: &Config, count: usize, loss_ppm: u32, sizes: &[usize]
 
 #[test]
 fn a_lossless_group_receives_every_message() {
-    everybody_hears(&Config::lan(), 12, 0, &[0, 1, 100, 1000, 5000, 200_000, 3]);
+    everybody_receives(&Config::lan(), 12, 0, &[0, 1, 100, 1000, 5000, 200_000, 3]);
 }
 
 #[test]
 fn a_lossy_group_receives_every_message_over_multicast_trees() {
-    everybody_hears(&Config::lan(), 12, 200_000, &[100; 200]);
+    everybody_receives(&Config::lan(), 12, 200_000, &[100; 200]);
 }
 
 #[test]
@@ -316,7 +316,7 @@ fn a_lossy_group_receives_every_message_over_ip_multicast() {
     let mut config = Config::lan();
     config.multicast.dissemination = Dissemination::Multicast;
     config.link.datagram_bytes = 9000;
-    everybody_hears(&config, 12, 200_000, &[3000; 200]);
+    everybody_receives(&config, 12, 200_000, &[3000; 200]);
 }
 
 #[test]

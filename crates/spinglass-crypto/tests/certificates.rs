@@ -190,7 +190,7 @@ fn revocation_lists_accumulate_and_forged_ones_are_ignored() {
     let first_again = Revocations::parse(first.der().to_vec()).unwrap();
     let second = root.revoke(Some(&first), &[n2[0].serial(), n1[0].serial()], NOW).unwrap();
     assert_eq!(second.revoked().count(), 2);
-    assert!(second.this_update() > first.this_update(), "the newer one can be told");
+    assert!(second.this_update() > first.this_update(), "the newer list has a later date");
     let mut verifier = verifier(&[&root]);
     verifier.add_revocations(second).unwrap();
     verifier.add_revocations(first_again).unwrap();

@@ -172,21 +172,21 @@ fn table_frames() -> Vectors {
         ("frame-row-function", function),
         ("frame-probe", bytes(|buffer| frame::put_probe(NUMBER, buffer))),
         ("frame-answer", bytes(|buffer| frame::put_answer(NUMBER, buffer))),
-        ("frame-time", bytes(|buffer| Frame::Time(time_told()).encode(buffer))),
+        ("frame-time", bytes(|buffer| Frame::Time(time_report()).encode(buffer))),
         ("frame-doubt", bytes(|buffer| frame::put_doubt(subject, buffer))),
         ("frame-path-question", bytes(|buffer| frame::put_path_question(&question(), buffer))),
         ("frame-path-answer", bytes(|buffer| frame::put_path_answer(&answer(), buffer))),
         ("frame-accusations", bytes(|buffer| frame::put_accusations(&verdict(), buffer))),
         ("frame-pace-ask", bytes(|buffer| Frame::PaceAsk(PACE_ASK).encode(buffer))),
-        ("frame-pace-tell", bytes(|buffer| Frame::PaceTell(PACE_TELL).encode(buffer))),
+        ("frame-pace-tell", bytes(|buffer| Frame::PaceTell(PACE_REPORT).encode(buffer))),
     ])
 }
 
 const PACE_ASK: PaceAsk = PaceAsk { mark: NUMBER, rate: 20_000, wants_more: true };
-const PACE_TELL: PaceReport =
+const PACE_REPORT: PaceReport =
     PaceReport { mark: NUMBER, strains: 1, level: 12_000, lost: 13, behind: 2 };
 
-const fn time_told() -> TimeReport {
+const fn time_report() -> TimeReport {
     TimeReport { number: NUMBER, wall_ms: 1_700_000_000_000 }
 }
 
@@ -397,7 +397,7 @@ fn the_member_record_and_packets_in_the_wire_test_vectors_have_valid_signatures(
     assert_eq!(record.id(), MemberId(vector("member-a-name").try_into().unwrap()));
     let key = PublicKey(vector("member-a-public-key").try_into().unwrap());
     let mut assembler = Assembler::at_start();
-    let mut told = Vec::new();
+    let mut delivered = Vec::new();
     let mut content = Vec::new();
     for name in ["packet-0", "packet-1"] {
         let bytes = vector(name);
@@ -408,9 +408,9 @@ fn the_member_record_and_packets_in_the_wire_test_vectors_have_valid_signatures(
         let PacketHeader { sequence, first, .. } = packet.header;
         let part = Bytes::copy_from_slice(&packet.leaf[LEAF_HEADER_BYTES..]);
         content.put(&part);
-        assembler.push(sequence, first, &part, |whole| told.push(whole.draft)).unwrap();
+        assembler.push(sequence, first, &part, |whole| delivered.push(whole.draft)).unwrap();
     }
-    assert_eq!(told, messages());
+    assert_eq!(delivered, messages());
     assert_eq!(content, vector("messages"));
 }
 
@@ -522,7 +522,7 @@ fn the_wire_test_vectors_for_flow_control_frames_parse_to_the_expected_values() 
         assert!(matches!(frame, Frame::PaceAsk(ask) if ask == PACE_ASK));
     });
     the_frame("frame-pace-tell", |frame| {
-        assert!(matches!(frame, Frame::PaceTell(tell) if tell == PACE_TELL));
+        assert!(matches!(frame, Frame::PaceTell(report) if report == PACE_REPORT));
     });
 }
 
@@ -531,7 +531,7 @@ fn the_failure_detectors_wire_test_vectors_parse_and_their_failure_report_verifi
     the_frame("frame-probe", |frame| assert!(matches!(frame, Frame::Probe(NUMBER))));
     the_frame("frame-answer", |frame| assert!(matches!(frame, Frame::Answer(NUMBER))));
     the_frame("frame-time", |frame| {
-        assert!(matches!(frame, Frame::Time(told) if told == time_told()));
+        assert!(matches!(frame, Frame::Time(report) if report == time_report()));
     });
     let subject = verdict().subject;
     the_frame("frame-doubt", |frame| {
@@ -545,6 +545,6 @@ fn the_failure_detectors_wire_test_vectors_parse_and_their_failure_report_verifi
         let mut crypto = member(2);
         assert!(is_genuine(&read.accusations[0], accused, &key, &mut crypto));
         let other = (&read.zone, read.subject, Incarnation(5));
-        assert!(!is_genuine(&read.accusations[0], other, &key, &mut crypto), "another life");
+        assert!(!is_genuine(&read.accusations[0], other, &key, &mut crypto), "another incarnation");
     });
 }

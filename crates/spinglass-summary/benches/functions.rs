@@ -99,8 +99,8 @@ fn filled(rows: &[(String, Row)]) -> Connection {
 }
 
 fn ask(statement: &mut Statement<'_>) -> (f64, i64, String) {
-    let told = statement.query_row([], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)));
-    told.expect("the query returns a row")
+    let result = statement.query_row([], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)));
+    result.expect("the query returns a row")
 }
 
 /// Asserts that this crate and SQLite computed the same result, since their times are not

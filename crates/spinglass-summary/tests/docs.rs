@@ -125,10 +125,10 @@ fn check_query(sql: &str, zones: &BTreeMap<String, Vec<Row>>) {
         let selection = query.select(&hosts, u32::MAX);
         answers.extend(selection.found.into_iter().map(|(_, key, row)| (key, row)));
     }
-    let told = |(name, value): (&Name, &Value)| format!("{name} {value}");
+    let format_column = |(name, value): (&Name, &Value)| format!("{name} {value}");
     let rows = query.finish(answers).into_iter();
     let found: Vec<String> =
-        rows.map(|row| row.iter().map(told).collect::<Vec<_>>().join(", ")).collect();
+        rows.map(|row| row.iter().map(format_column).collect::<Vec<_>>().join(", ")).collect();
     assert_eq!(found, comments(sql, "-- finds: ").collect::<Vec<_>>(), "{sql}");
 }
 

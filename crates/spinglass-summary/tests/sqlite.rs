@@ -325,12 +325,12 @@ fn check_query(generator: &mut Generator, connection: &Connection, rows: &[Row])
     let Some(answer) = ask(connection, &sql) else { return false };
     let query = Query::parse(&sql).unwrap_or_else(|error| panic!("{sql}: {error}"));
     let matching = rows.iter().filter(|row| query.matches(row));
-    let mut told: Vec<Row> = matching.clone().map(|row| query.project(row)).collect();
+    let mut results: Vec<Row> = matching.clone().map(|row| query.project(row)).collect();
     if is_ordered {
-        told = query.finish(matching.map(|row| query.sort_key(row)).zip(told).collect());
+        results = query.finish(matching.map(|row| query.sort_key(row)).zip(results).collect());
     }
-    assert_eq!(told.len(), answer.len(), "{sql}\n{rows:?}");
-    for (ours, theirs) in told.iter().zip(&answer) {
+    assert_eq!(results.len(), answer.len(), "{sql}\n{rows:?}");
+    for (ours, theirs) in results.iter().zip(&answer) {
         for (name, theirs) in ["a", "b", "c"].iter().zip(theirs) {
             let own = ours.get(name).cloned().unwrap_or_default();
             let is_tie = is_ordered && are_equal_numbers(theirs, &own);

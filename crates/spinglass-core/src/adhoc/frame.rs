@@ -268,9 +268,9 @@ impl<'a> Frame<'a> {
                 packet.put(out);
                 1
             }
-            Self::Hello(distance, heard) => {
+            Self::Hello(distance, neighbours) => {
                 out.put_u8(*distance);
-                heard.iter().for_each(|tag| out.put_u32(*tag));
+                neighbours.iter().for_each(|tag| out.put_u32(*tag));
                 2
             }
             Self::Walk(walk) => {

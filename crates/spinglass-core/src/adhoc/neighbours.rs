@@ -14,7 +14,7 @@ const FAR: u8 = 15;
 pub(super) struct Neighbour {
     pub(super) last_seen: Instant,
     /// The nodes that this neighbour receives from, sorted.
-    pub(super) hears: Vec<Tag>,
+    pub(super) in_range: Vec<Tag>,
     /// Whether the link is assumed to be bidirectional: the neighbour's hello beacon lists this
     /// node, or has no space left to list it.
     is_mutual: bool,
@@ -37,20 +37,21 @@ impl Neighbours {
 
     /// Records that a datagram arrived from `from`. Returns whether the sender was added as a new
     /// neighbour.
-    pub(super) fn on_heard(&mut self, now: Instant, from: Tag) -> bool {
+    pub(super) fn on_received(&mut self, now: Instant, from: Tag) -> bool {
         if let Some(known) = self.all.get_mut(&from) {
             known.last_seen = now;
             return false;
         }
-        let new = Neighbour { last_seen: now, hears: Vec::new(), is_mutual: false, distance: FAR };
+        let new =
+            Neighbour { last_seen: now, in_range: Vec::new(), is_mutual: false, distance: FAR };
         self.all.len() < self.most && self.all.insert(from, new).is_none()
     }
 
-    pub(super) fn on_hello(&mut self, from: Tag, distance: u8, mut hears: Vec<Tag>) {
+    pub(super) fn on_hello(&mut self, from: Tag, distance: u8, mut in_range: Vec<Tag>) {
         let Some(known) = self.all.get_mut(&from) else { return };
-        hears.sort_unstable();
-        known.is_mutual = hears.contains(&self.own) || hears.len() >= self.most;
-        (known.hears, known.distance) = (hears, distance.min(FAR));
+        in_range.sort_unstable();
+        known.is_mutual = in_range.contains(&self.own) || in_range.len() >= self.most;
+        (known.in_range, known.distance) = (in_range, distance.min(FAR));
     }
 
     /// Removes the neighbours that have been silent for more than two hello intervals.

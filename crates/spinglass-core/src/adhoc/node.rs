@@ -250,7 +250,7 @@ impl Node {
         self.stats.datagrams_heard += 1;
         self.stats.oversized += u64::from(length > self.config.frame_bytes);
         self.received_bytes = self.received_bytes.saturating_add(length);
-        if self.neighbours.on_heard(now, from) {
+        if self.neighbours.on_received(now, from) {
             self.hello.has_met = true;
             self.hello_soon(now);
         }
@@ -273,7 +273,7 @@ impl Node {
                     self.on_answer(now, from, (id, to), &packet);
                 }
             }
-            Frame::Hello(distance, hears) => self.neighbours.on_hello(from, distance, hears),
+            Frame::Hello(distance, in_range) => self.neighbours.on_hello(from, distance, in_range),
             Frame::Walk(walk) => self.on_walk(now, from, walk),
             Frame::Have(stream, held) => self.on_have(now, from, stream, &held),
             // Only this node opens streams of its own incarnation, which are never forgotten.
@@ -364,8 +364,8 @@ impl Node {
             self.tree.repair(now, &self.neighbours, self.is_member());
         }
         if self.checks == 0 {
-            let heard = self.config.time_of(core::mem::take(&mut self.received_bytes));
-            self.outbox.is_crowded = heard > beat * CROWDED;
+            let airtime = self.config.time_of(core::mem::take(&mut self.received_bytes));
+            self.outbox.is_crowded = airtime > beat * CROWDED;
             self.tree.on_beat(now);
             self.begin_walk(now);
         }

@@ -20,7 +20,7 @@ const OF_ORIGIN_MAX: usize = 64;
 /// The rebroadcast threshold: a packet is relayed if the neighbours' need scores add up to this. A
 /// neighbour scores this much if it was out of range of every sender, and 1 if in range of just
 /// one, whose frame may be lost.
-const UNHEARD: u32 = 5;
+const FULL_NEED: u32 = 5;
 
 /// A received packet that is scheduled for rebroadcast.
 #[derive(Debug)]
@@ -31,7 +31,7 @@ pub(super) struct Repeat {
     pub(super) hops: u8,
     origin: MemberId,
     came: Instant,
-    /// A score per neighbour for how much it still needs the packet, from 0 to `UNHEARD`.
+    /// A score per neighbour for how much it still needs the packet, from 0 to `FULL_NEED`.
     needs: Vec<(Tag, u32)>,
 }
 
@@ -39,10 +39,11 @@ impl Repeat {
     /// Lowers the need scores of the neighbours in range of `sender`, which has broadcast the
     /// packet. Returns the sum of the remaining scores.
     fn on_sent_by(&mut self, sender: Tag, neighbours: &Neighbours) -> u32 {
-        let hears = neighbours.all.get(&sender).map(|it| it.hears.as_slice()).unwrap_or_default();
+        let in_range =
+            neighbours.all.get(&sender).map(|it| it.in_range.as_slice()).unwrap_or_default();
         for (tag, need) in &mut self.needs {
-            if *tag == sender || hears.binary_search(tag).is_ok() {
-                *need = u32::from(*need == UNHEARD && *tag != sender);
+            if *tag == sender || in_range.binary_search(tag).is_ok() {
+                *need = u32::from(*need == FULL_NEED && *tag != sender);
             }
         }
         self.needs.iter().map(|(_, need)| need).sum()
@@ -58,7 +59,7 @@ impl Node {
         let needs = match self.config.spread {
             Spread::Tree if !self.tree.leads_beyond(from) => return,
             Spread::Tree | Spread::Flood => Vec::new(),
-            Spread::Relays => self.neighbours.all.keys().map(|tag| (*tag, UNHEARD)).collect(),
+            Spread::Relays => self.neighbours.all.keys().map(|tag| (*tag, FULL_NEED)).collect(),
         };
         let of_origin = self.repeats.iter().filter(|it| it.origin == origin).count();
         if self.repeats.len() >= WAITING_MAX || of_origin >= OF_ORIGIN_MAX {
@@ -82,9 +83,9 @@ impl Node {
                 return true;
             }
             let need = repeat.on_sent_by(from, &self.neighbours);
-            let wait = tick * 16 * UNHEARD / need.max(UNHEARD);
+            let wait = tick * 16 * FULL_NEED / need.max(FULL_NEED);
             repeat.due = repeat.came + wait + jitter(&mut self.rng, tick + wait / 2);
-            need >= UNHEARD
+            need >= FULL_NEED
         });
     }
 }

@@ -79,7 +79,7 @@ impl Demand {
 }
 
 fn active(entries: impl IntoIterator<Item = (Tag, Rating)>) -> impl Iterator<Item = Tag> {
-    entries.into_iter().filter(|(_, rating)| *rating != Rating::PASSIVE).map(|(tag, _)| tag)
+    entries.into_iter().filter(|(_, fraction)| *fraction != Rating::PASSIVE).map(|(tag, _)| tag)
 }
 
 #[cfg(test)]
@@ -97,7 +97,7 @@ mod tests {
     #[test]
     fn passive_subscribers_receive_a_whole_topic_but_do_not_count_as_demand_for_it() {
         let (topic, pattern) = (TopicId([2; 8]).plain(), Pattern::new("a/#").unwrap());
-        let agent = |rating| row(Interest::of([].into_iter(), Load::ANY).and(&pattern, rating));
+        let agent = |fraction| row(Interest::of([].into_iter(), Load::ANY).and(&pattern, fraction));
         let fifth = Rating::new(0.2).unwrap();
         for (other, kind) in [(Rating::PASSIVE, None), (fifth, Some(DemandKind::Pattern))] {
             let zone = row(Interest::of_rows([agent(Rating::PASSIVE), agent(other)].iter()));

@@ -89,13 +89,13 @@ impl Interest {
     /// per-stream rate ceiling.
     pub(crate) fn of(topics: impl Iterator<Item = (TopicId, Rating)>, ceiling: Load) -> Self {
         let (mut taken, patterns) = (Topics::Some(BTreeMap::new()), BTreeMap::new());
-        topics.for_each(|(topic, rating)| taken.add(tag(topic), rating));
+        topics.for_each(|(topic, fraction)| taken.add(tag(topic), fraction));
         Self { topics: taken, patterns, ceiling }
     }
 
-    /// Adds a subscription to the fraction `rating` of every topic that `pattern` matches.
-    pub(crate) fn and(mut self, pattern: &Pattern, rating: Rating) -> Self {
-        add(&mut self.patterns, pattern.tag(), rating);
+    /// Adds a subscription to the given `fraction` of every topic that `pattern` matches.
+    pub(crate) fn and(mut self, pattern: &Pattern, fraction: Rating) -> Self {
+        add(&mut self.patterns, pattern.tag(), fraction);
         self
     }
 
@@ -110,9 +110,9 @@ impl Interest {
                     return Self { topics: Topics::All, ..Self::of([].into_iter(), Load::ANY) };
                 }
                 SaidTopics::Some(entries) => entries.for_each(|(tag, it)| topics.add(tag, it)),
-                SaidTopics::Many(filter, rating) => topics.unite(filter, rating),
+                SaidTopics::Many(filter, fraction) => topics.unite(filter, fraction),
             }
-            said.patterns.for_each(|(tag, rating)| add(&mut all.patterns, tag, rating));
+            said.patterns.for_each(|(tag, fraction)| add(&mut all.patterns, tag, fraction));
             all.ceiling = all.ceiling.max(said.ceiling);
         }
         all
@@ -138,35 +138,35 @@ impl Interest {
                 return Some(Value::bytes(&bytes));
             }
         }
-        let (filter, rating) = topics.into_filter()?;
+        let (filter, fraction) = topics.into_filter()?;
         if filter.iter().map(|byte| byte.count_ones()).sum::<u32>() > FILTER_FULL {
             return None;
         }
         let mut bytes = head(FILTER);
-        put_rating(rating, &mut bytes);
+        put_fraction(fraction, &mut bytes);
         bytes.put(&*filter);
         fits(&bytes).then(|| Value::bytes(&bytes))
     }
 }
 
 impl Topics {
-    fn add(&mut self, tag: Tag, rating: Rating) {
+    fn add(&mut self, tag: Tag, fraction: Rating) {
         match self {
-            _ if rating == Rating::NONE => (),
-            Self::Some(topics) => add(topics, tag, rating),
+            _ if fraction == Rating::NONE => (),
+            Self::Some(topics) => add(topics, tag, fraction),
             Self::Many(filter, most) => {
                 bits(tag).for_each(|(byte, bit)| set(filter, byte, bit));
-                *most = rating.max(*most);
+                *most = fraction.max(*most);
             }
             Self::All => (),
         }
     }
 
-    fn unite(&mut self, other: &Filter, rating: Rating) {
+    fn unite(&mut self, other: &Filter, fraction: Rating) {
         *self = match core::mem::replace(self, Self::All).into_filter() {
             Some((mut filter, most)) => {
                 filter.iter_mut().zip(other).for_each(|(own, other)| *own |= other);
-                Self::Many(filter, most.max(rating))
+                Self::Many(filter, most.max(fraction))
             }
             None => Self::All,
         };
@@ -177,26 +177,26 @@ impl Topics {
     fn into_filter(self) -> Option<(Box<Filter>, Rating)> {
         match self {
             Self::All => None,
-            Self::Many(filter, rating) => Some((filter, rating)),
+            Self::Many(filter, fraction) => Some((filter, fraction)),
             Self::Some(topics) => {
                 let mut many = Self::Many(Box::new([0; FILTER_BYTES]), Rating::NONE);
-                topics.into_iter().for_each(|(tag, rating)| many.add(tag, rating));
+                topics.into_iter().for_each(|(tag, fraction)| many.add(tag, fraction));
                 many.into_filter()
             }
         }
     }
 }
 
-fn add(ratings: &mut BTreeMap<Tag, Rating>, tag: Tag, rating: Rating) {
-    if rating > Rating::NONE {
-        let known = ratings.entry(tag).or_insert(rating);
-        *known = rating.union(*known);
+fn add(fractions: &mut BTreeMap<Tag, Rating>, tag: Tag, fraction: Rating) {
+    if fraction > Rating::NONE {
+        let known = fractions.entry(tag).or_insert(fraction);
+        *known = fraction.union(*known);
     }
 }
 
-fn put_entry((tag, rating): (&Tag, &Rating), buffer: &mut Vec<u8>) {
+fn put_entry((tag, fraction): (&Tag, &Rating), buffer: &mut Vec<u8>) {
     buffer.put(tag);
-    put_rating(*rating, buffer);
+    put_fraction(*fraction, buffer);
 }
 
 /// Adds the feature flags byte to encoded subscriptions, if the result fits in `capacity` bytes. It
@@ -254,19 +254,20 @@ pub(crate) fn has_patterns(said: Option<&[u8]>) -> bool {
 pub(crate) fn share_in(said: Option<&[u8]>, topic: TopicId, matching: &Matching) -> Share {
     let wanted = tag(topic);
     let Said { topics, patterns, ceiling, .. } = Said::read(said);
-    let matched = patterns.filter(|(tag, _)| matching.has(*tag)).map(|(_, rating)| rating).max();
-    let rating = match topics {
+    let matched =
+        patterns.filter(|(tag, _)| matching.has(*tag)).map(|(_, fraction)| fraction).max();
+    let fraction = match topics {
         SaidTopics::All => Rating::ALL,
         SaidTopics::Some(mut entries) => {
-            entries.find(|(tag, _)| *tag == wanted).map_or(Rating::NONE, |(_, rating)| rating)
+            entries.find(|(tag, _)| *tag == wanted).map_or(Rating::NONE, |(_, fraction)| fraction)
         }
-        SaidTopics::Many(filter, rating) => {
+        SaidTopics::Many(filter, fraction) => {
             let is_set = |(byte, bit): (usize, u8)| filter.get(byte).is_some_and(|it| it & bit > 0);
-            if bits(wanted).all(is_set) { rating } else { Rating::NONE }
+            if bits(wanted).all(is_set) { fraction } else { Rating::NONE }
         }
     };
-    let rating = matched.map_or(rating, |matched| rating.max(matched));
-    Share { rating: rating.of_topic(topic), ceiling }
+    let fraction = matched.map_or(fraction, |matched| fraction.max(matched));
+    Share { rating: fraction.of_topic(topic), ceiling }
 }
 
 /// A parsed view of the subscriptions that a table row advertises.
@@ -292,7 +293,7 @@ impl Iterator for Entries<'_> {
     type Item = (Tag, Rating);
 
     fn next(&mut self) -> Option<Self::Item> {
-        Some((self.0.array().ok()?, rating(&mut self.0)?))
+        Some((self.0.array().ok()?, read_fraction(&mut self.0)?))
     }
 }
 
@@ -311,11 +312,11 @@ impl<'a> Said<'a> {
         let patterns = Entries(Reader::new(reader.rest())).take(count);
         for _ in 0..count {
             reader.array::<4>().ok()?;
-            rating(&mut reader)?;
+            read_fraction(&mut reader)?;
         }
         let topics = match kind {
             LIST => SaidTopics::Some(Entries(reader)),
-            FILTER => SaidTopics::Many(bytes.last_chunk()?, rating(&mut reader)?),
+            FILTER => SaidTopics::Many(bytes.last_chunk()?, read_fraction(&mut reader)?),
             _ => return None,
         };
         let bits = if kind == FILTER { FILTER_BYTES } else { 0 };
@@ -341,11 +342,11 @@ fn set(filter: &mut Filter, byte: usize, bit: u8) {
 
 /// Encodes a sampling fraction as its complement in millionths, so that a subscription to all
 /// messages takes one byte.
-fn put_rating(rating: Rating, buffer: &mut Vec<u8>) {
-    buffer.put_varint((Rating::ALL.millionths() - rating.millionths()).into());
+fn put_fraction(fraction: Rating, buffer: &mut Vec<u8>) {
+    buffer.put_varint((Rating::ALL.millionths() - fraction.millionths()).into());
 }
 
-fn rating(reader: &mut Reader<'_>) -> Option<Rating> {
+fn read_fraction(reader: &mut Reader<'_>) -> Option<Rating> {
     let passed_over = u32::try_from(reader.varint().ok()?).ok()?;
     let millionths = Rating::ALL.millionths().checked_sub(passed_over)?;
     Rating::from_millionths(millionths).ok()

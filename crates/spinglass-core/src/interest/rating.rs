@@ -197,8 +197,8 @@ impl Sieve {
         self.is_within(sequence, self.share.under(load))
     }
 
-    fn is_within(&self, sequence: u64, rating: Rating) -> bool {
-        rating == Rating::ALL || rank(self.offset.wrapping_add(sequence)) < rating.0
+    fn is_within(&self, sequence: u64, fraction: Rating) -> bool {
+        fraction == Rating::ALL || rank(self.offset.wrapping_add(sequence)) < fraction.0
     }
 }
 
@@ -246,8 +246,8 @@ mod tests {
     use super::*;
 
     fn sieve(share: f64) -> Sieve {
-        let rating = Rating::new(share).unwrap();
-        Sieve::new(Share { rating, ceiling: Load::ANY }, &StreamId::default())
+        let fraction = Rating::new(share).unwrap();
+        Sieve::new(Share { rating: fraction, ceiling: Load::ANY }, &StreamId::default())
     }
 
     /// Returns the spacing between consecutive sequence numbers below `numbers` that are selected

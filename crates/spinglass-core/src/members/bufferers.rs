@@ -56,7 +56,7 @@ impl Members {
         let takes = |position: &usize| subscribers.at(*position) > Rating::NONE;
         let sender = self.find(packet.stream.sender).map(|sender| sender.address);
         let is_special = !subscribers.are_all() && sender == self.view.address();
-        if !subscribers.have_one_rating() || !takes(&own) || is_special {
+        if !subscribers.have_one_fraction() || !takes(&own) || is_special {
             return None;
         }
         let before = (own + 1..agents.len()).chain(0..own).rev().filter(takes);

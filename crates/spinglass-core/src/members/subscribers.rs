@@ -41,7 +41,7 @@ pub(super) struct Subscribers {
     far: Option<Vec<Vec<Rating>>>,
     /// The distinct sampling fractions in use, ascending, each with the number of the region's
     /// agents that receive at least that much.
-    ratings: Vec<(Rating, usize)>,
+    fractions: Vec<(Rating, usize)>,
     /// The fraction of the topic that this agent must relay for the zones that it represents.
     carried: Share,
     /// The stream data rate for which the sampling fractions were computed.
@@ -90,13 +90,13 @@ impl Subscribers {
                 said.map(|said| left(interest::share_in(said, topic, matching))).collect()
             })
             .collect();
-        let mut ratings: Vec<_> = near.iter().chain(far.iter().flatten()).copied().collect();
-        ratings.sort_unstable();
-        ratings.dedup();
-        ratings.retain(|rating| *rating > Rating::NONE);
-        let is_all = |rating: &Rating| *rating == Rating::ALL;
+        let mut fractions: Vec<_> = near.iter().chain(far.iter().flatten()).copied().collect();
+        fractions.sort_unstable();
+        fractions.dedup();
+        fractions.retain(|fraction| *fraction > Rating::NONE);
+        let is_all = |fraction: &Rating| *fraction == Rating::ALL;
         let subscribers =
-            (0..).zip(near.iter().copied()).filter(|(_, rating)| *rating > Rating::NONE);
+            (0..).zip(near.iter().copied()).filter(|(_, fraction)| *fraction > Rating::NONE);
         Self {
             carried: view.address().map_or(Share::NONE, speaks),
             load,
@@ -104,9 +104,9 @@ impl Subscribers {
             has_long_turns: view.has_long_turns(),
             near: (!near.iter().all(is_all)).then(|| subscribers.collect()),
             far: (!far.iter().flatten().all(is_all)).then_some(far),
-            ratings: ratings
+            fractions: fractions
                 .into_iter()
-                .map(|rating| (rating, near.iter().filter(|own| **own >= rating).count()))
+                .map(|fraction| (fraction, near.iter().filter(|own| **own >= fraction).count()))
                 .collect(),
         }
     }
@@ -116,9 +116,9 @@ impl Subscribers {
     #[cfg(test)]
     pub(super) fn some(near: impl Iterator<Item = (u32, Rating)>) -> Self {
         let near: Vec<_> = near.collect();
-        let ratings = alloc::vec![(Rating::ALL, near.len())];
+        let fractions = alloc::vec![(Rating::ALL, near.len())];
         let (load, borne, carried) = (Load::NONE, Load::ANY, Share::NONE);
-        Self { near: Some(near), far: None, ratings, carried, load, borne, has_long_turns: false }
+        Self { near: Some(near), far: None, fractions, carried, load, borne, has_long_turns: false }
     }
 
     /// Whether every member subscribes to everything.
@@ -127,14 +127,14 @@ impl Subscribers {
     }
 
     /// Whether every subscriber receives all of the topic's messages, rather than a sample.
-    pub(super) fn have_one_rating(&self) -> bool {
+    pub(super) fn have_one_fraction(&self) -> bool {
         self.least() == Some(Rating::ALL)
     }
 
     /// The smallest nonzero sampling fraction of any subscriber; `None` if the topic has no
     /// subscribers.
     pub(super) fn least(&self) -> Option<Rating> {
-        self.ratings.first().map(|(rating, _)| *rating)
+        self.fractions.first().map(|(fraction, _)| *fraction)
     }
 
     pub(super) const fn carried(&self) -> Share {
@@ -177,8 +177,8 @@ impl Subscribers {
     /// The index of the smallest sampling fraction above the threshold `rank`, and how many agents
     /// of the region receive at least that fraction.
     fn class(&self, rank: Rating) -> (usize, usize) {
-        let class = self.ratings.partition_point(|(rating, _)| *rating <= rank);
-        (class, self.ratings.get(class).map_or(0, |(_, count)| *count))
+        let class = self.fractions.partition_point(|(fraction, _)| *fraction <= rank);
+        (class, self.fractions.get(class).map_or(0, |(_, count)| *count))
     }
 
     /// The number of the region's agents whose sampling fraction exceeds the threshold `rank`.
@@ -189,7 +189,7 @@ impl Subscribers {
     /// The smallest sampling fraction that selects packets of the routing class `cut`; `None` if no
     /// subscriber's does.
     pub(super) fn floor(&self, cut: &Cut) -> Option<Rating> {
-        self.ratings.get(cut.class).map(|(rating, _)| *rating)
+        self.fractions.get(cut.class).map(|(fraction, _)| *fraction)
     }
 
     /// The ascending positions of the region's agents with a sampling fraction of at least `floor`.
@@ -202,7 +202,7 @@ impl Subscribers {
         let all = if self.near.is_none() && floor.is_some() { 0..count } else { 0..0 };
         let subscribers = self.near.iter().flatten();
         let taking =
-            subscribers.filter(move |(_, rating)| floor.is_some_and(|floor| *rating >= floor));
+            subscribers.filter(move |(_, fraction)| floor.is_some_and(|floor| *fraction >= floor));
         all.chain(taking.map(|(position, _)| *position as usize))
     }
 
@@ -211,14 +211,14 @@ impl Subscribers {
         let Some(near) = &self.near else { return Rating::ALL };
         let found = near.binary_search_by_key(&position, |(position, _)| *position as usize);
         let subscriber = found.ok().and_then(|at| near.get(at));
-        subscriber.map_or(Rating::NONE, |(_, rating)| *rating)
+        subscriber.map_or(Rating::NONE, |(_, fraction)| *fraction)
     }
 
     /// The fraction of the topic's messages that the zone `child` of the table at `depth` receives.
     pub(super) fn of_zone(&self, depth: usize, child: usize) -> Rating {
         let Some(far) = &self.far else { return Rating::ALL };
-        let rating = far.get(depth).and_then(|table| table.get(child));
-        rating.copied().unwrap_or(Rating::ALL)
+        let fraction = far.get(depth).and_then(|table| table.get(child));
+        fraction.copied().unwrap_or(Rating::ALL)
     }
 }
 

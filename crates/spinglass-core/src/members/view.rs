@@ -184,11 +184,11 @@ impl View {
     /// fraction that it receives.
     pub(super) fn carriers(&self, topic: TopicId, matching: &Matching) -> Vec<(&TableRow, Share)> {
         let own = self.zones.iter().filter_map(|table| table.children.get(table.own?));
-        let rated = own.map(|row| {
+        let with_shares = own.map(|row| {
             let said = interest::said(row.attributes()).map(AsRef::as_ref);
             (row.as_ref(), interest::share_in(said, topic, matching))
         });
-        rated.filter(|(_, share)| share.rating > Rating::NONE).collect()
+        with_shares.filter(|(_, share)| share.rating > Rating::NONE).collect()
     }
 
     pub(super) fn position(&self, key: RowKey) -> Option<usize> {
@@ -344,8 +344,8 @@ impl Members {
             let at_least = |floor: Option<Rating>| -> Vec<usize> {
                 subscribers.near(floor, agents).filter(|position| *position != own).collect()
             };
-            let wanted = topic.map(|(_, rating)| rating).filter(|it| *it > Rating::NONE);
-            let as_much = wanted.map_or_else(Vec::new, |rating| at_least(Some(rating)));
+            let wanted = topic.map(|(_, fraction)| fraction).filter(|it| *it > Rating::NONE);
+            let as_much = wanted.map_or_else(Vec::new, |fraction| at_least(Some(fraction)));
             if as_much.is_empty() { at_least(subscribers.least()) } else { as_much }
         });
         let all = self.view.agents.len().saturating_sub(1);
@@ -532,7 +532,7 @@ impl Members {
         let turn = subscribers.turn_packets(first.load);
         let is_same_turn = |packet: &PacketKey| !packet.sequence.is_multiple_of(turn);
         let differs = |packet: &PacketKey| match packet.load == first.load {
-            true if subscribers.have_one_rating() && is_same_turn(packet) => false,
+            true if subscribers.have_one_fraction() && is_same_turn(packet) => false,
             true => subscribers.cut(packet, arity) != cut,
             false => self.subscribers_of(packet).cut(packet, arity) != cut,
         };
@@ -541,8 +541,8 @@ impl Members {
 
     /// Whether each member receives either all or none of a topic's packets at the data rate
     /// `load`.
-    pub(crate) fn have_one_rating(&mut self, topic: TopicId, load: Load) -> bool {
-        self.subscribers(topic, load).have_one_rating()
+    pub(crate) fn have_one_fraction(&mut self, topic: TopicId, load: Load) -> bool {
+        self.subscribers(topic, load).have_one_fraction()
     }
 
     /// The fraction of `topic` that this member must relay for the zones that it represents.
@@ -567,8 +567,8 @@ impl Members {
             let rows = rows.map(TableRow::key).enumerate();
             rows.map(move |(child, key)| (key, subscribers.of_zone(depth, child)))
         });
-        let taking = near.chain(far).filter(|(_, rating)| *rating > Rating::NONE);
-        let prints = taking.map(|(key, rating)| mix(key.0.into(), rating.millionths().into()));
+        let taking = near.chain(far).filter(|(_, fraction)| *fraction > Rating::NONE);
+        let prints = taking.map(|(key, fraction)| mix(key.0.into(), fraction.millionths().into()));
         prints.fold(0, u64::wrapping_add)
     }
 
@@ -606,17 +606,17 @@ impl Members {
     /// membership table.
     pub(crate) fn may_take(&mut self, address: SocketAddr, topic: TopicId) -> bool {
         let subscribers = self.subscribers(topic, Load::NONE);
-        self.rating_at(address, &subscribers) > Rating::NONE
+        self.fraction_at(address, &subscribers) > Rating::NONE
     }
 
     /// Whether the subscription of the member at this address includes a packet, according to the
     /// membership table.
     pub(crate) fn may_take_packet(&mut self, address: SocketAddr, packet: &PacketKey) -> bool {
         let subscribers = self.subscribers_of(packet);
-        self.rating_at(address, &subscribers) > too_small(packet)
+        self.fraction_at(address, &subscribers) > too_small(packet)
     }
 
-    fn rating_at(&self, address: SocketAddr, subscribers: &Subscribers) -> Rating {
+    fn fraction_at(&self, address: SocketAddr, subscribers: &Subscribers) -> Rating {
         if subscribers.are_all() {
             return Rating::ALL;
         }
@@ -626,7 +626,7 @@ impl Members {
         let tables = self.view.zones.iter().enumerate();
         let spoken_for =
             tables.filter_map(|(depth, table)| Some((depth, table.child_of(address)?)));
-        let ratings = spoken_for.map(|(depth, child)| subscribers.of_zone(depth, child));
-        ratings.max().unwrap_or(Rating::ALL)
+        let fractions = spoken_for.map(|(depth, child)| subscribers.of_zone(depth, child));
+        fractions.max().unwrap_or(Rating::ALL)
     }
 }

@@ -253,8 +253,9 @@ impl Multicast {
         let below = self.count_below(&stream.key(stream.high().saturating_sub(1)), cx);
         // A pattern counts while the topic's text is on its way. Else nothing would hold the
         // publisher back for that round trip.
-        let own =
-            u32::from(self.rating(id.topic) > Rating::NONE || self.perhaps(id.topic, cx).is_some());
+        let own = u32::from(
+            self.fraction(id.topic) > Rating::NONE || self.perhaps(id.topic, cx).is_some(),
+        );
         Subtree {
             subscribers: below.subscribers.saturating_add(own),
             blocked: below.blocked.saturating_add(own * u32::from(self.do_repairs_lag(stream, cx))),

@@ -161,8 +161,8 @@ impl Entry {
         let sample = print.map(|print| Sample { sequence, print });
         let passed_over = u32::try_from(reader.varint()?).map_err(|_| Malformed)?;
         let millionths = Rating::ALL.millionths().checked_sub(passed_over).ok_or(Malformed)?;
-        let rating = Rating::from_millionths(millionths).map_err(|_| Malformed)?;
-        let share = Share { rating, ceiling: Load(reader.u8()?) };
+        let fraction = Rating::from_millionths(millionths).map_err(|_| Malformed)?;
+        let share = Share { rating: fraction, ceiling: Load(reader.u8()?) };
         let quiet = reader.u8()?;
         Ok(Self { stream, high, low, missing, sample, share, quiet })
     }
@@ -263,8 +263,8 @@ mod tests {
             let sample = Some(Sample { sequence: kept, print: round.to_le_bytes() });
             let (share, quiet) = (Share::ALL, kept as u8);
             let bare = Entry { stream, high, low, missing, sample: None, share, quiet };
-            let rating = Rating::from_millionths(round % 1_000_000).unwrap();
-            let share = Share { rating, ceiling: Load(kept as u8) };
+            let fraction = Rating::from_millionths(round % 1_000_000).unwrap();
+            let share = Share { rating: fraction, ceiling: Load(kept as u8) };
             let entry = Entry { sample, share, ..bare.clone() };
             let wanted = entry.missing.clone();
             let digest = Digest { round, entries: alloc::vec![bare, entry] };

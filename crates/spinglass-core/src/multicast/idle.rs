@@ -204,8 +204,11 @@ impl Multicast {
         self.flush_stream(id, cx);
         let (is_unresolved, consumer) = (self.is_unresolved(id.topic), self.consumer(id.topic));
         let Some(stream) = self.remove_stream(&id, cx.members) else { return };
-        let mut position =
-            Position { next: stream.high(), round: self.round, rating: stream.delivered_rating() };
+        let mut position = Position {
+            next: stream.high(),
+            round: self.round,
+            fraction: stream.delivered_fraction(),
+        };
         if id.sender == self.own {
             if id.incarnation != self.incarnation || !self.retire_sender(id.topic) {
                 return;
@@ -311,8 +314,8 @@ impl Multicast {
             let gap = Gap { stream: id, from: Sequence(last), packets: 1 };
             self.report_missed(gap, Start::Buffered, cx);
         }
-        let rating = self.share_in_all(id.topic, cx).rating;
-        self.remember(id, Position { next: high, round: self.round, rating }, 1, cx);
+        let fraction = self.share_in_all(id.topic, cx).rating;
+        self.remember(id, Position { next: high, round: self.round, fraction }, 1, cx);
     }
 
     fn restore(&mut self, id: StreamId, cx: &mut Cx<'_>) {
@@ -323,7 +326,7 @@ impl Multicast {
         if self.is_still_subscribed(id, position, cx) {
             stream.assembler = self.start(id.topic).map(|_| Assembler::default());
             stream.resumes = stream.assembler.is_none().then_some(position);
-            stream.take(Share { rating: position.rating, ceiling: self.cap.ceiling() });
+            stream.take(Share { rating: position.fraction, ceiling: self.cap.ceiling() });
         }
         self.add_stream(stream, cx);
         self.rate_stream(id, cx);
@@ -379,9 +382,9 @@ pub(super) fn is_over(id: &StreamId, cx: &Cx<'_>) -> bool {
 impl Stream {
     /// Returns the fraction of a stream's messages to which the application has been subscribed
     /// without interruption.
-    fn delivered_rating(&self) -> Rating {
+    fn delivered_fraction(&self) -> Rating {
         match self.assembler.is_some() && self.deliver_from != NOTHING {
-            true => self.delivered.rating().min(self.rating_before_raise()),
+            true => self.delivered.rating().min(self.fraction_before_raise()),
             false => Rating::NONE,
         }
     }
@@ -404,7 +407,7 @@ mod tests {
         let topics = [2, 4].map(|byte| TopicId([byte; 8]));
         for (topic, (next, round)) in topics.into_iter().zip([(70, 1), (5, 2)]) {
             let (id, position) =
-                (multicast.own_id(topic), Position { next, round, rating: Rating::NONE });
+                (multicast.own_id(topic), Position { next, round, fraction: Rating::NONE });
             multicast.idle.get_or_insert_default().positions.insert(id, position, 0);
         }
         multicast.evict_positions();

@@ -223,7 +223,7 @@ pub(crate) struct Multicast {
     layers: BTreeMap<TopicId, Layer>,
     cap: Cap,
     /// The sampling fraction of each topic that this member does not receive in full.
-    ratings: BTreeMap<TopicId, Rating>,
+    fractions: BTreeMap<TopicId, Rating>,
     /// The wildcard subscriptions. Boxed, since few members use them.
     patterns: Option<Box<Patterns>>,
     /// The state for finding where subscriptions start in each stream. Boxed, since many members
@@ -308,7 +308,7 @@ impl Multicast {
             subscriptions: BTreeMap::new(),
             layers: BTreeMap::new(),
             cap: Cap::new(config.receive_rate_max),
-            ratings: BTreeMap::new(),
+            fractions: BTreeMap::new(),
             patterns: None,
             starts: None,
             responses_left: RESPONSES_PER_ROUND,

@@ -99,7 +99,7 @@ impl Multicast {
     /// The subscribed topic patterns, each with the fraction of messages that it receives.
     pub(super) fn patterns(&self) -> impl Iterator<Item = (&Pattern, Rating)> {
         let all = self.patterns.iter().flat_map(|patterns| &patterns.taken);
-        all.map(|(pattern, (_, rating))| (pattern, *rating))
+        all.map(|(pattern, (_, fraction))| (pattern, *fraction))
     }
 
     /// Iterates over the topics that match a wildcard subscription.

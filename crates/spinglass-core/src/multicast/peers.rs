@@ -43,7 +43,7 @@ pub(super) struct Peer {
     /// The gossip partner's round number when it was last seen. Each member counts rounds
     /// independently.
     pub(super) round: u32,
-    pub(super) heard: Instant,
+    pub(super) last_seen: Instant,
 }
 
 /// Estimates the current round number of a member that was in `round` the time `ago` earlier.
@@ -53,13 +53,19 @@ pub(super) fn rounds_later(round: u32, ago: Duration, interval: Duration) -> u32
 }
 
 impl Peers {
-    pub(super) fn heard(&mut self, id: MemberId, address: SocketAddr, round: u32, now: Instant) {
+    pub(super) fn on_digest(
+        &mut self,
+        id: MemberId,
+        address: SocketAddr,
+        round: u32,
+        now: Instant,
+    ) {
         if let Some(at) = self.recent.iter().position(|peer| peer.id == id) {
             self.recent.remove(at);
         } else if self.recent.len() >= PEERS_MAX {
             self.recent.pop_front();
         }
-        self.recent.push_back(Peer { id, address, round, heard: now });
+        self.recent.push_back(Peer { id, address, round, last_seen: now });
     }
 
     /// Picks a random gossip partner that may hold the missing packets, and was seen recently
@@ -72,7 +78,7 @@ impl Peers {
         rng: &mut Prng,
     ) -> Option<Peer> {
         let old = now - interval * CLOCK_TTL_ROUNDS;
-        let fresh = self.recent.iter().filter(|peer| peer.heard >= old);
+        let fresh = self.recent.iter().filter(|peer| peer.last_seen >= old);
         let fresh: Vec<&Peer> = fresh.filter(|peer| may_have(peer.address)).collect();
         if fresh.is_empty() {
             return None;
@@ -123,7 +129,7 @@ impl Peers {
 
     /// The partners whose last digest has come since a time.
     pub(super) fn active_since(&self, since: Instant) -> impl Iterator<Item = MemberId> {
-        self.recent.iter().filter(move |peer| peer.heard >= since).map(|peer| peer.id)
+        self.recent.iter().filter(move |peer| peer.last_seen >= since).map(|peer| peer.id)
     }
 
     pub(super) fn find(&self, address: SocketAddr) -> Option<&Peer> {

@@ -20,7 +20,7 @@ pub(super) struct Position {
     /// The round in which the stream was last known to be complete up to `next`.
     pub(super) round: u32,
     /// The fraction of the stream's messages that the application received up to `next`.
-    pub(super) rating: Rating,
+    pub(super) fraction: Rating,
 }
 
 /// One incarnation of a sender.
@@ -153,7 +153,7 @@ mod tests {
     }
 
     fn at(round: u32) -> Position {
-        Position { next: 5, round, rating: Rating::ALL }
+        Position { next: 5, round, fraction: Rating::ALL }
     }
 
     #[test]

@@ -139,7 +139,7 @@ impl Multicast {
     pub(crate) fn begin_incarnation(
         &mut self,
         incarnation: Incarnation,
-        was_heard: bool,
+        was_received: bool,
         now: Instant,
     ) {
         self.incarnation = incarnation;
@@ -149,7 +149,7 @@ impl Multicast {
             idle.own_floor = 0;
         }
         for (topic, mut former) in core::mem::take(&mut self.senders) {
-            for draft in self.published(&mut former, !was_heard) {
+            for draft in self.published(&mut former, !was_received) {
                 self.enqueue(topic, draft, now);
             }
         }

@@ -8,7 +8,7 @@ const PROPAGATION_ROUNDS: u32 = 20;
 /// A subscriber's sampling fraction before an increase, which still applies to the packets sent
 /// until then.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct RatingChange {
+pub(super) struct ShareChange {
     sieve: Sieve,
     /// Packets below this number were sent before the sampling fraction was raised; `u64::MAX` if
     /// none has arrived since.
@@ -17,13 +17,13 @@ pub(super) struct RatingChange {
     known_round: u32,
 }
 
-impl RatingChange {
+impl ShareChange {
     /// Records that the sampling fraction in `sieve` is replaced by a larger one in round `since`.
     pub(super) const fn new(sieve: Sieve, since: u32) -> Self {
         Self { sieve, until: u64::MAX, known_round: since.saturating_add(PROPAGATION_ROUNDS) }
     }
 
-    pub(super) fn rating(&self) -> Rating {
+    pub(super) fn fraction(&self) -> Rating {
         self.sieve.rating()
     }
 

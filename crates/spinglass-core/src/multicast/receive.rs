@@ -229,8 +229,8 @@ impl Multicast {
             return Ok(false);
         }
         let StreamId { topic, sender, incarnation } = header.stream;
-        let rating = self.share_in_all(topic, cx).rating;
-        if self.is_nothing_to_us(rating, &header, cx) {
+        let fraction = self.share_in_all(topic, cx).rating;
+        if self.is_nothing_to_us(fraction, &header, cx) {
             return Ok(false);
         }
         cx.members.key_in_incarnation(sender, incarnation)?;
@@ -405,7 +405,7 @@ impl Multicast {
         let key = |sequence, load| PacketKey { stream, sequence, load };
         let first = key(run.range().start, run.head().load());
         if self.config.dissemination == Dissemination::Trees
-            || cx.members.have_one_rating(stream.topic, first.load)
+            || cx.members.have_one_fraction(stream.topic, first.load)
                 && run.iter().all(|(_, held)| held.load() == first.load)
         {
             return self.forward(first, role, run.packets() as u64, cx);

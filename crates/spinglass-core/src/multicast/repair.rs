@@ -142,7 +142,7 @@ impl Multicast {
     /// `pulls` is set, and sends old ones that the peer lacks.
     fn compare(&mut self, from: &Peer, digest: &Digest, pulls: bool, cx: &mut Cx<'_>) {
         cx.stats.digests_received += 1;
-        self.peers.heard(from.id, from.address, digest.round, cx.now);
+        self.peers.on_digest(from.id, from.address, digest.round, cx.now);
         self.compare_samples(from, digest, cx);
         for entry in &digest.entries {
             if pulls {
@@ -382,7 +382,7 @@ impl Multicast {
             && let Some(position) = self.position(&stream).filter(|_| active.is_empty())
         {
             let (high, missing, sample, quiet) = (position.next, Vec::new(), None, u8::MAX);
-            let share = Share { rating: position.rating, ceiling: self.cap.ceiling() };
+            let share = Share { rating: position.fraction, ceiling: self.cap.ceiling() };
             return (
                 alloc::vec![Entry { stream, high, low: high, missing, sample, share, quiet }],
                 None,

@@ -333,7 +333,7 @@ impl Multicast {
         let peer = self.peers.choose(cx.now, self.config.round, may_have, &mut self.rng);
         let (to, round) = match peer {
             Some(peer) => {
-                (peer.address, self.round_there(peer.address, peer.round, peer.heard, cx))
+                (peer.address, self.round_there(peer.address, peer.round, peer.last_seen, cx))
             }
             None => match cx.members.address_of(id.sender) {
                 Some(address) => (address, 0),
@@ -401,7 +401,7 @@ impl Multicast {
     }
 
     /// Estimates the round that `to` will be in when a request reaches it, from its digest of
-    /// `round` that arrived at `heard`, plus one round trip.
+    /// `round` that arrived at `received_at`, plus one round trip.
     ///
     /// Zero if the path's delay varies too much to predict, since a request for a wrong round is
     /// refused.
@@ -409,20 +409,20 @@ impl Multicast {
         &self,
         to: SocketAddr,
         round: u32,
-        heard: Instant,
+        received_at: Instant,
         cx: &Cx<'_>,
     ) -> u32 {
         if cx.paths.rtt(to).is_some_and(|rtt| rtt.margin() > self.config.round) {
             return 0;
         }
-        rounds_later(round, cx.now.since(heard) + cx.paths.expected(to), self.config.round)
+        rounds_later(round, cx.now.since(received_at) + cx.paths.expected(to), self.config.round)
     }
 
     /// Estimates the gossip round that the partner at `address` will be in when a request reaches
     /// it; 0 if unknown.
     fn round_at(&self, address: SocketAddr, cx: &Cx<'_>) -> u32 {
         let peer = self.peers.find(address);
-        peer.map_or(0, |peer| self.round_there(address, peer.round, peer.heard, cx))
+        peer.map_or(0, |peer| self.round_there(address, peer.round, peer.last_seen, cx))
     }
 
     /// Asks a member for packets. `port` is the one at which it wants the request, if not that of

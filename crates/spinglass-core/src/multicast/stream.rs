@@ -26,7 +26,7 @@ use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, Newest, TAIL_ROUNDS};
 use super::packet::PacketHeader;
 use super::pool::Pool;
 use super::positions::Position;
-use super::rating_change::RatingChange;
+use super::rating_change::ShareChange;
 use super::replay::Suspended;
 use super::request_backoff::RequestCredit;
 use super::slot::{Accepted, Holding, Hole, Next, Released, Slot};
@@ -104,7 +104,7 @@ pub(super) struct Stream {
     /// Selects the packets that this member receives, for the application or to relay to others.
     sieve: Sieve,
     /// The sampling fraction before its last increase, which still applies to earlier packets.
-    rating_change: Option<RatingChange>,
+    share_change: Option<ShareChange>,
     /// The filter that selects the messages to deliver, from the sequence number `deliver_from` on.
     /// That number is [`NOTHING`] while all received packets are too old to deliver.
     pub(super) delivered: Sieve,
@@ -165,7 +165,7 @@ impl Stream {
             kept_from: start,
             subscribers: None,
             sieve: Sieve::new(Share::ALL, &id),
-            rating_change: None,
+            share_change: None,
             delivered: Sieve::new(Share::ALL, &id),
             deliver_from: 0,
             floor: 0,
@@ -360,8 +360,8 @@ impl Stream {
         self.slots.extend(core::iter::repeat_n(Slot::Held, run.packets()));
         self.runs.insert(run);
         let sequence = newest.sequence.0;
-        if let Some(rating_change) = &mut self.rating_change {
-            rating_change.advance(sequence, sequence - u64::from(newest.recent), round);
+        if let Some(share_change) = &mut self.share_change {
+            share_change.advance(sequence, sequence - u64::from(newest.recent), round);
         }
         if sequence >= self.newest.end {
             self.note_newest(newest, 0, round);
@@ -411,8 +411,8 @@ impl Stream {
             }
             self.slots.push_back(slot);
         }
-        if let Some(rating_change) = self.rating_change.as_mut().filter(|_| sequence >= high) {
-            rating_change.advance(sequence, recent, round);
+        if let Some(share_change) = self.share_change.as_mut().filter(|_| sequence >= high) {
+            share_change.advance(sequence, recent, round);
         }
         opened
     }
@@ -430,30 +430,30 @@ impl Stream {
     /// Whether the packet was sent after the last increase of the sampling fraction, or was
     /// selected even before it.
     pub(super) fn took(&self, sequence: u64) -> bool {
-        self.rating_change.is_none_or(|it| it.takes(sequence))
+        self.share_change.is_none_or(|it| it.takes(sequence))
     }
 
     /// Whether the stream's sampling fraction was raised, and no new packet has arrived since.
     pub(super) fn is_raised(&self) -> bool {
-        self.rating_change.is_some_and(|it| !it.is_over())
+        self.share_change.is_some_and(|it| !it.is_over())
     }
 
     /// The sampling fraction that applied to the packets so far, ignoring an increase that has not
     /// taken effect.
-    pub(super) fn rating_before_raise(&self) -> Rating {
-        let raise = self.rating_change.filter(|it| !it.is_over());
-        raise.map_or_else(|| self.sieve.rating(), |it| it.rating())
+    pub(super) fn fraction_before_raise(&self) -> Rating {
+        let raise = self.share_change.filter(|it| !it.is_over());
+        raise.map_or_else(|| self.sieve.rating(), |it| it.fraction())
     }
 
     /// Whether the sampling fraction was just raised from zero, so that any number of packets may
     /// have gone by unseen.
     pub(super) fn is_outdated(&self) -> bool {
-        self.is_raised() && self.rating_change.is_some_and(|it| it.rating() == Rating::NONE)
+        self.is_raised() && self.share_change.is_some_and(|it| it.fraction() == Rating::NONE)
     }
 
     /// Applies the raised sampling fraction to all packets from the sequence number `first` on.
     pub(super) fn take_from(&mut self, first: u64) {
-        self.rating_change.iter_mut().for_each(|rating_change| rating_change.end_at(first));
+        self.share_change.iter_mut().for_each(|share_change| share_change.end_at(first));
     }
 
     /// Skips the packets below the sequence number `first`, so that they are neither delivered nor
@@ -573,9 +573,9 @@ impl Stream {
     pub(super) fn rate(&mut self, share: Share, now: Instant, round: u32) {
         let before = self.sieve.rating();
         if share.rating > before
-            && self.rating_change.is_none_or(|it| it.is_over() || it.rating() > before)
+            && self.share_change.is_none_or(|it| it.is_over() || it.fraction() > before)
         {
-            self.rating_change = Some(RatingChange::new(self.sieve, round));
+            self.share_change = Some(ShareChange::new(self.sieve, round));
         }
         self.sieve = Sieve::new(share, &self.id);
         for sequence in self.next..self.high() {

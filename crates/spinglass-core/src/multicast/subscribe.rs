@@ -46,7 +46,7 @@ impl Multicast {
     pub(crate) fn unsubscribe(&mut self, topic: TopicId, cx: &mut Cx<'_>) {
         let topic = topic.plain();
         self.subscriptions.remove(&topic);
-        self.ratings.remove(&topic);
+        self.fractions.remove(&topic);
         self.track_topic(topic, cx.now);
         self.rate_streams(Some(topic), cx);
         cx.members.on_topic_unused(topic);
@@ -129,20 +129,20 @@ impl Multicast {
 
     /// The fraction of `topic`'s messages that this member subscribes to for itself, by name or by
     /// pattern.
-    pub(super) fn rating(&self, topic: TopicId) -> Rating {
+    pub(super) fn fraction(&self, topic: TopicId) -> Rating {
         let plain = topic.plain();
         let named = match self.subscriptions.contains_key(&plain) {
-            true => self.ratings.get(&plain).copied().unwrap_or_default(),
+            true => self.fractions.get(&plain).copied().unwrap_or_default(),
             false => Rating::NONE,
         };
-        let matched = self.matched(topic).map(|(_, rating)| rating);
-        matched.map_or(named, |rating| named.max(rating)).of_topic(topic)
+        let matched = self.matched(topic).map(|(_, fraction)| fraction);
+        matched.map_or(named, |fraction| named.max(fraction)).of_topic(topic)
     }
 
     /// This member's own sampling fraction for `topic`, with the data rate above which streams are
     /// downsampled further.
     fn share(&self, topic: TopicId) -> Share {
-        Share { rating: self.rating(topic), ceiling: self.cap.ceiling() }
+        Share { rating: self.fraction(topic), ceiling: self.cap.ceiling() }
     }
 
     /// Whether this member's subscription to `topic` starts with live or buffered messages; `None`
@@ -156,7 +156,7 @@ impl Multicast {
     /// The fraction of `topic` that this member receives in total: for itself, and for the zones
     /// that it represents.
     pub(super) fn share_in_all(&self, topic: TopicId, cx: &mut Cx<'_>) -> Share {
-        let perhaps = self.perhaps(topic, cx).map_or(Rating::NONE, |(_, rating)| rating);
+        let perhaps = self.perhaps(topic, cx).map_or(Rating::NONE, |(_, fraction)| fraction);
         let perhaps = perhaps.of_topic(topic);
         let share = self.share(topic);
         let own = Share { rating: share.rating.max(perhaps), ..share };
@@ -167,12 +167,12 @@ impl Multicast {
     pub(crate) fn interest(&self) -> Interest {
         let taken = self.subscriptions.keys().map(|&topic| match self.matched(topic) {
             Some((_, Rating::PASSIVE)) => {
-                (topic, self.ratings.get(&topic).copied().unwrap_or_default())
+                (topic, self.fractions.get(&topic).copied().unwrap_or_default())
             }
-            _ => (topic, self.rating(topic)),
+            _ => (topic, self.fraction(topic)),
         });
         let topics = Interest::of(taken, self.cap.ceiling());
-        self.patterns().fold(topics, |all, (pattern, rating)| all.and(pattern, rating))
+        self.patterns().fold(topics, |all, (pattern, fraction)| all.and(pattern, fraction))
     }
 
     /// Recomputes the sampling fraction of the streams of the topic `only`, or of all streams for
@@ -209,13 +209,13 @@ impl Multicast {
     /// If so, counts it in the statistics.
     pub(super) fn is_nothing_to_us(
         &self,
-        rating: Rating,
+        fraction: Rating,
         header: &PacketHeader,
         cx: &mut Cx<'_>,
     ) -> bool {
         let shape = self.config.tree_shape();
         let mut hands_on = || cx.members.tree(&header.key(), shape).hands_on();
-        let is_nothing = rating == Rating::NONE && !hands_on();
+        let is_nothing = fraction == Rating::NONE && !hands_on();
         cx.stats.packets_untaken += u64::from(is_nothing);
         is_nothing
     }
@@ -236,15 +236,15 @@ impl Multicast {
         topics.dedup();
         let drawn = if topics.len() > 1 { self.rng.index(topics.len()) } else { 0 };
         let topic = topics.get(drawn).copied()?;
-        let rating = self.share_in_all(topic, cx).rating;
+        let fraction = self.share_in_all(topic, cx).rating;
         // All members may send on a topic that few subscribe to. Late tails replace their digests.
         let share = DIGESTS_PER_SUBSCRIBER * cx.members.subscriber_count(topic).max(1);
         let members = cx.members.count();
-        if rating == Rating::NONE && members > share && self.rng.index(members) >= share {
+        if fraction == Rating::NONE && members > share && self.rng.index(members) >= share {
             self.tails.unlisted_round = self.round;
             return None;
         }
-        Some((topic, if is_turn { rating } else { Rating::NONE }))
+        Some((topic, if is_turn { fraction } else { Rating::NONE }))
     }
 
     /// Whether this member sends a stream, or subscribes to a share of it.
@@ -255,7 +255,7 @@ impl Multicast {
     /// Whether this member subscribes to, relays or publishes any topic; otherwise it has nothing
     /// to gossip about.
     pub(crate) fn has_any_part(&self) -> bool {
-        let is_taken = |topic: &TopicId| self.rating(*topic) > Rating::NONE;
+        let is_taken = |topic: &TopicId| self.fraction(*topic) > Rating::NONE;
         !self.senders.is_empty()
             || self.patterns.is_some()
             || self.subscriptions.keys().any(is_taken)
@@ -263,16 +263,16 @@ impl Multicast {
     }
 
     /// Subscribes to a share of a topic's messages from now on.
-    pub(crate) fn rate(&mut self, topic: TopicId, rating: Rating, cx: &mut Cx<'_>) {
+    pub(crate) fn rate(&mut self, topic: TopicId, fraction: Rating, cx: &mut Cx<'_>) {
         let topic = topic.plain();
-        if rating == Rating::NONE {
+        if fraction == Rating::NONE {
             // The next subscription sets its own start.
             self.subscriptions.entry(topic).and_modify(|start| *start = Start::Live);
         }
-        if rating == Rating::ALL {
-            self.ratings.remove(&topic);
+        if fraction == Rating::ALL {
+            self.fractions.remove(&topic);
         } else {
-            self.ratings.insert(topic, rating);
+            self.fractions.insert(topic, fraction);
         }
         self.track_topic(topic, cx.now);
         self.rate_streams(Some(topic), cx);

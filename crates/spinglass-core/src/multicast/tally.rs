@@ -119,7 +119,7 @@ impl Multicast {
         }
         for topic in self.subscriptions.keys().copied().chain(self.topics_matched()) {
             let tally = topics.entry(topic).or_default();
-            tally.rating = self.rating(topic);
+            tally.rating = self.fraction(topic);
             tally.subscribed = tally.rating > Rating::NONE;
         }
         topics

@@ -123,12 +123,12 @@ impl Node {
         if self.trust.is_none() {
             return Err(DirectiveError::NotCertified);
         }
-        let (directive, tag, lasts) = match directive {
+        let (directive, tag, ttl) = match directive {
             NewDirective::Rotate => return self.rotate(now),
             NewDirective::Revoke(list) => return self.revoke(list, now),
-            NewDirective::Quarantine { who, lasts } => {
+            NewDirective::Quarantine { who, lasts: ttl } => {
                 let tag = self.tag(&who);
-                (Directive::Quarantine(who), tag, lasts)
+                (Directive::Quarantine(who), tag, ttl)
             }
             NewDirective::Release(who) => {
                 let id = directives::ban_name(&self.tag(&who));
@@ -140,7 +140,7 @@ impl Node {
             NewDirective::Rules(None) => return self.lift(directives::RULES, now),
             NewDirective::Clear => (Directive::Clear, Hash::default(), None),
         };
-        self.issue_directive(&directive, &tag, lasts, now)
+        self.issue_directive(&directive, &tag, ttl, now)
     }
 
     /// Applies a list of revocations (an X.509 CRL in DER) at this member alone.
@@ -170,10 +170,10 @@ impl Node {
         &mut self,
         directive: &Directive,
         tag: &Hash,
-        lasts: Option<Duration>,
+        ttl: Option<Duration>,
         now: Now,
     ) -> Result<(), DirectiveError> {
-        let attributes = directive.attributes(tag, lasts);
+        let attributes = directive.attributes(tag, ttl);
         let id = String::from(row_name(&attributes));
         self.check_right(&id)?;
         self.put_directive(&id, Some(attributes), now)

@@ -197,8 +197,8 @@ impl Driver {
     }
 
     /// Sets the fraction of a topic's messages that this member receives: see [`Node::rate`].
-    pub fn rate(&mut self, now: Now, topic: TopicId, rating: Rating) {
-        self.make(now, Call::Rate { topic, rating });
+    pub fn rate(&mut self, now: Now, topic: TopicId, fraction: Rating) {
+        self.make(now, Call::Rate { topic, rating: fraction });
     }
 
     /// Subscribes to all topics that a pattern matches: see [`Node::subscribe_pattern`].
@@ -210,14 +210,14 @@ impl Driver {
         now: Now,
         pattern: &Pattern,
         start: Start,
-        rating: Rating,
+        fraction: Rating,
     ) -> Result<(), PatternError> {
         let now = self.note(now, || Call::SubscribePattern {
             start,
-            rating,
+            rating: fraction,
             pattern: pattern.as_str().into(),
         });
-        self.node.subscribe_pattern(now, pattern, start, rating)
+        self.node.subscribe_pattern(now, pattern, start, fraction)
     }
 
     /// Retains messages of a topic for later subscribers: see [`Node::keep`].

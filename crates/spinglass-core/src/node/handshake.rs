@@ -22,7 +22,7 @@ impl Node {
     /// Records that a datagram was decrypted, which shows that this member shares a key with
     /// others.
     pub(super) fn on_opened(&mut self) {
-        self.directives.iter_mut().for_each(|directives| directives.handshake.on_heard());
+        self.directives.iter_mut().for_each(|directives| directives.handshake.on_received());
     }
 
     pub(super) fn on_strange(&mut self, from: SocketAddr, datagram: &[u8], now: Now) {

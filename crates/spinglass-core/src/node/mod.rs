@@ -371,7 +371,7 @@ impl Node {
                 }
                 self.check_sealer(member, now).map(|()| {
                     self.on_data(data, (member, *from), &mut candidates, now);
-                    self.note_heard(member);
+                    self.note_received(member);
                     Some(member)
                 })
             } else {
@@ -563,13 +563,13 @@ impl Node {
         if let Some((windows, address)) = self.path_table.windows_mut().zip(origin.address) {
             windows.on_activity(address, now.monotonic);
         }
-        self.note_heard(member);
+        self.note_received(member);
         Ok(())
     }
 
-    fn note_heard(&mut self, member: MemberId) {
+    fn note_received(&mut self, member: MemberId) {
         if member != self.own.id() {
-            self.detector.on_heard();
+            self.detector.on_received();
         }
     }
 

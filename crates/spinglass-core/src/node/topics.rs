@@ -66,14 +66,14 @@ impl Node {
 
     /// Sets the fraction of a topic's messages to receive from now on; the default is all. The
     /// sample is spread evenly over time, and the same at all members with that fraction.
-    pub fn rate(&mut self, now: Now, topic: TopicId, rating: Rating) {
+    pub fn rate(&mut self, now: Now, topic: TopicId, fraction: Rating) {
         self.input(now, |node| {
-            node.multicast.rate(topic, rating, &mut cx!(node, now.monotonic));
+            node.multicast.rate(topic, fraction, &mut cx!(node, now.monotonic));
             node.on_interest_changed();
         });
     }
 
-    /// Subscribes to the fraction `rating` of all topics that match a pattern, from now on or from
+    /// Subscribes to the given `fraction` of all topics that match a pattern, from now on or from
     /// their retained messages; [`Rating::NONE`] unsubscribes. [`poll_matched`](Self::poll_matched)
     /// returns these topics. Topics that the access rules deny are skipped.
     ///
@@ -84,11 +84,11 @@ impl Node {
         now: Now,
         pattern: &Pattern,
         start: Start,
-        rating: Rating,
+        fraction: Rating,
     ) -> Result<(), PatternError> {
         self.input(now, |node| {
             let now = now.monotonic;
-            node.multicast.subscribe_pattern(pattern, (start, rating), &mut cx!(node, now))?;
+            node.multicast.subscribe_pattern(pattern, (start, fraction), &mut cx!(node, now))?;
             for topic in node.multicast.topics_met() {
                 node.resolve_topic(topic, now);
             }

@@ -230,8 +230,8 @@ impl Directive {
     }
 
     /// Encodes the directive as table row attributes. `tag` distinguishes it from others of its
-    /// kind, and `lasts` is its time to live.
-    pub(crate) fn attributes(&self, tag: &Hash, lasts: Option<Duration>) -> Row {
+    /// kind, and `ttl` is its time to live.
+    pub(crate) fn attributes(&self, tag: &Hash, ttl: Option<Duration>) -> Row {
         let mut builder = RowBuilder::default();
         let id = match self {
             Self::Rekey { epoch, hash } => {
@@ -255,9 +255,9 @@ impl Directive {
             Self::Trees => PATH.to_string(),
         };
         builder.set(name(ID), Value::text(&id));
-        if let Some(lasts) = lasts {
-            let lasts = i64::try_from(lasts.as_millis()).unwrap_or(i64::MAX);
-            builder.set(name(TTL_MS), Value::Int(lasts));
+        if let Some(ttl) = ttl {
+            let ttl = i64::try_from(ttl.as_millis()).unwrap_or(i64::MAX);
+            builder.set(name(TTL_MS), Value::Int(ttl));
         }
         builder.build()
     }

@@ -335,7 +335,7 @@ impl Handshake {
     }
 
     /// Records that a datagram was decrypted, which postpones the next join handshake.
-    pub(crate) const fn on_heard(&mut self) {
+    pub(crate) const fn on_received(&mut self) {
         (self.last_seen, self.patience) = (Some(self.round), LOCKED_ROUNDS);
     }
 
@@ -343,7 +343,7 @@ impl Handshake {
     /// any datagram arrives.
     pub(crate) const fn on_given(&mut self) {
         if self.last_seen.is_none() {
-            self.on_heard();
+            self.on_received();
         }
     }
 
@@ -361,7 +361,7 @@ impl Handshake {
     /// Records that a new group key was adopted, and delays the next handshake so that the key's
     /// other holders can make contact.
     pub(crate) fn on_new_key(&mut self) {
-        self.on_heard();
+        self.on_received();
         (self.started, self.asked) = (self.round, None);
     }
 

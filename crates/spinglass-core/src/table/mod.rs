@@ -420,7 +420,7 @@ impl Table {
         cx: &mut TableCx<'_>,
     ) -> Result<(), SetError> {
         let function = Function::parse(new.sql).map_err(SetError::Sql)?;
-        if new.lasts.is_some_and(|lasts| lasts < Duration::from_millis(1)) {
+        if new.lasts.is_some_and(|ttl| ttl < Duration::from_millis(1)) {
             return Err(SetError::NoTime);
         }
         if let Some(object) = object {

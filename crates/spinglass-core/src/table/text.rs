@@ -51,9 +51,9 @@ impl NewFunction<'_> {
             Some(object) => builder.set(legal(OBJECT), object.to_value()),
             None => builder.set(legal(SQL), Value::text(self.sql)),
         }
-        if let Some(lasts) = self.lasts {
-            let lasts = i64::try_from(lasts.as_millis()).unwrap_or(i64::MAX);
-            builder.set(legal(TTL_MS), Value::Int(lasts));
+        if let Some(ttl) = self.lasts {
+            let ttl = i64::try_from(ttl.as_millis()).unwrap_or(i64::MAX);
+            builder.set(legal(TTL_MS), Value::Int(ttl));
         }
         builder.build()
     }
@@ -92,8 +92,8 @@ impl Terms {
 /// Returns the expiry time of a summary function or directive, in Unix milliseconds. An invalid TTL
 /// makes it expire at once.
 pub(super) fn lapses_ms(attributes: &Row, issued_ms: u64) -> Option<u64> {
-    let lasts = attributes.get(TTL_MS)?.as_int().and_then(|lasts| u64::try_from(lasts).ok());
-    Some(issued_ms.saturating_add(lasts.unwrap_or(0)))
+    let ttl = attributes.get(TTL_MS)?.as_int().and_then(|ttl| u64::try_from(ttl).ok());
+    Some(issued_ms.saturating_add(ttl.unwrap_or(0)))
 }
 
 /// A cache of summary functions whose SQL is downloaded as an object, and of the earlier versions

@@ -58,7 +58,7 @@ const LARGE_DATAGRAMS_MAX: u64 = 1 << 23;
 const SMALL_BYTES_MAX: usize = 1 << 11;
 /// The granularity of peers' last-seen times, which are measured by the number of datagrams that
 /// this member has sent.
-const HEARD_DATAGRAMS: u64 = 1 << 8;
+const LAST_SEEN_DATAGRAMS: u64 = 1 << 8;
 /// Maximum number of peer process starts (boots) whose key and replay window are kept. When full,
 /// the least recently seen is evicted.
 const BOOTS_MAX: usize = 65_536;
@@ -220,8 +220,8 @@ struct Met {
     /// The group key generation from which `key` was derived: that of the peer's last datagram.
     epoch: Epoch,
     /// When the peer was last seen, for eviction: this member's own send counter in units of
-    /// [`HEARD_DATAGRAMS`], big-endian.
-    heard: [u8; 3],
+    /// [`LAST_SEEN_DATAGRAMS`], big-endian.
+    last_seen: [u8; 3],
     window: Window,
 }
 
@@ -450,13 +450,15 @@ impl Link {
         }
         self.refused = None;
         self.strangers.understand(name);
-        self.follower.hear(header.epoch);
+        self.follower.observe(header.epoch);
         match (sealer, found, position) {
             (Sealer::Claimed(_), ..) => crypto.forget(key),
             (Sealer::Known(_), Some(record), _) => {
                 self.meet((name, header.epoch), record, key, header.counter, crypto);
             }
-            (Sealer::Known(_), None, Some(position)) => self.hear(position, header.counter),
+            (Sealer::Known(_), None, Some(position)) => {
+                self.note_received(position, header.counter);
+            }
             (Sealer::Known(_), None, None) => (),
         }
         Ok(Opened {
@@ -475,7 +477,7 @@ impl Link {
             |position: &usize| self.met.get(*position).is_some_and(|met| met.record.is_some());
         if let Some(position) = known.filter(is_met) {
             // Another datagram of the same batch has brought it.
-            return self.hear(position, counter);
+            return self.note_received(position, counter);
         }
         let boot = record.boot();
         let key = crypto.link_key(epoch, &boot.sender, &boot.salt, boot.generation);
@@ -507,7 +509,7 @@ impl Link {
     ) {
         let position = self.position_of(name).unwrap_or_else(|| {
             let window = Window::default();
-            self.add(Met { name, record: None, key, epoch, heard: [0; 3], window })
+            self.add(Met { name, record: None, key, epoch, last_seen: [0; 3], window })
         });
         if let Some(met) = self.met.get_mut(position) {
             if met.record.is_some() {
@@ -515,14 +517,14 @@ impl Link {
             }
             (met.record, met.key, met.epoch) = (Some(record), key, epoch);
         }
-        self.hear(position, counter);
+        self.note_received(position, counter);
     }
 
-    fn hear(&mut self, position: usize, counter: u64) {
-        let heard = u32::try_from(self.counter / HEARD_DATAGRAMS).unwrap_or(u32::MAX);
-        let [_, heard @ ..] = heard.min(0xff_ffff).to_be_bytes();
+    fn note_received(&mut self, position: usize, counter: u64) {
+        let last_seen = u32::try_from(self.counter / LAST_SEEN_DATAGRAMS).unwrap_or(u32::MAX);
+        let [_, last_seen @ ..] = last_seen.min(0xff_ffff).to_be_bytes();
         if let Some(met) = self.met.get_mut(position) {
-            met.heard = heard;
+            met.last_seen = last_seen;
             met.window.insert(counter);
         }
     }
@@ -536,9 +538,9 @@ impl Link {
     /// far more than any fleet has, it replaces the least recently seen, which loses only a replay
     /// window.
     fn add(&mut self, boot: Met) -> usize {
-        let heard = |(_, met): &(usize, &Met)| (met.heard, met.name);
+        let last_seen = |(_, met): &(usize, &Met)| (met.last_seen, met.name);
         let oldest = if self.met.len() >= BOOTS_MAX {
-            self.met.iter().enumerate().min_by_key(heard).map(|(position, _)| position)
+            self.met.iter().enumerate().min_by_key(last_seen).map(|(position, _)| position)
         } else {
             None
         };

@@ -17,7 +17,7 @@ use spinglass_core::record::Entry;
 const MUTATIONS: usize = 20_000;
 /// The number of mutations per input for the fuzz target that runs a whole member. It is lower than
 /// for other targets, since each run takes a thousand times as long.
-const LIVES: usize = 3000;
+const MEMBER_MUTATIONS: usize = 3000;
 
 type Body = fn(&[u8]);
 
@@ -40,7 +40,7 @@ const TARGETS: [(&str, Body, usize); 17] = [
     ("recording", bodies::recording, MUTATIONS),
     ("identity", bodies::identity, MUTATIONS),
     ("policy", bodies::policy, MUTATIONS),
-    ("member", bodies::member, LIVES),
+    ("member", bodies::member, MEMBER_MUTATIONS),
 ];
 
 fn corpus() -> PathBuf {
@@ -121,8 +121,8 @@ fn no_fuzz_target_panics_on_the_corpus_or_its_mutations() {
 
 #[test]
 fn replaying_the_member_fuzz_seed_delivers_all_four_of_its_messages() {
-    let life = fs::read(corpus().join("member/seed-a-life")).expect("the seed is readable");
-    assert_eq!(member::member_messages(&life), 4, "the seed reaches behind every check");
+    let seed = fs::read(corpus().join("member/seed-a-life")).expect("the seed is readable");
+    assert_eq!(member::member_messages(&seed), 4, "the seed reaches behind every check");
 }
 
 #[test]

@@ -296,15 +296,15 @@ fn all_frames() -> Vec<u8> {
         object_frames(buffer);
         let (mark, strains) = (7, 1);
         Frame::PaceAsk(PaceAsk { mark, rate: 1 << 10, wants_more: true }).encode(buffer);
-        let tell = PaceReport { mark, strains, level: 900, lost: 13, behind: 2 };
-        Frame::PaceTell(tell).encode(buffer);
+        let report = PaceReport { mark, strains, level: 900, lost: 13, behind: 2 };
+        Frame::PaceTell(report).encode(buffer);
         buffer.put(&[200, 2, 0, 1, 2]);
     })
 }
 
 /// Builds a seed input for fuzzing a whole member, which mixes incoming frames, API calls and clock
 /// advances.
-fn a_life() -> Vec<u8> {
+fn member_run() -> Vec<u8> {
     let frames = |frames: &[u8], buffer: &mut Vec<u8>| {
         buffer.put_u8(FRAMES);
         buffer.put_u16(u16::try_from(frames.len()).expect("the length fits in u16"));
@@ -376,7 +376,7 @@ fn table_entries() -> Vec<Entry<'static>> {
 fn entries() -> Vec<Entry<'static>> {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 6 };
     let address: SocketAddr = "127.0.0.1:7710".parse().expect("the address parses");
-    let (id, incarnation, rating) = (MemberId([5; 16]), Incarnation(3), Rating::NONE);
+    let (id, incarnation, fraction) = (MemberId([5; 16]), Incarnation(3), Rating::NONE);
     let message = Message {
         stream: stream(),
         first: Sequence(1),
@@ -414,9 +414,9 @@ fn entries() -> Vec<Entry<'static>> {
         },
         Entry::SetReplyPort { now, port: NonZeroU16::new(40_123) },
         Entry::SetReplyPort { now, port: None },
-        Entry::Rate { now, topic: TopicId([1; 8]), rating },
+        Entry::Rate { now, topic: TopicId([1; 8]), rating: fraction },
         Entry::Keep { now, topic: TopicId([1; 8]), keep: Keep::Last(300) },
-        Entry::SubscribePattern { now, pattern: "#".into(), start: Start::Live, rating },
+        Entry::SubscribePattern { now, pattern: "#".into(), start: Start::Live, rating: fraction },
         Entry::Emptied { now },
         Entry::Leave { now },
         Entry::Transmit {
@@ -576,7 +576,7 @@ pub(crate) fn seeds() -> Vec<Seed> {
         ("identity", "name", b"spiffe://example.org/usa/ithaca/n1".to_vec()),
         ("policy", "every-kind", bytes(|to| a_policy().encode(to))),
         ("policy", "action", b"install load* in /usa/** below 1".to_vec()),
-        ("member", "a-life", a_life()),
+        ("member", "a-life", member_run()),
         ("member", "calls", calls()),
         ("member", "silence", vec![200; 60]),
     ];

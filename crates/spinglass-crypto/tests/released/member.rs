@@ -17,7 +17,7 @@ use super::{capture, member, released};
 
 /// The address of the captured agent whose incoming datagrams are replayed to a member of the
 /// current build.
-const HEARD: &str = "127.0.0.1:7720";
+const RECEIVER: &str = "127.0.0.1:7720";
 
 /// A test host that discards outgoing datagrams and collects the delivered events.
 #[derive(Default)]
@@ -37,10 +37,10 @@ impl Host for Outside {
 
 /// Replays to a current-build member the datagrams that an agent of the earlier release received,
 /// with their original timing.
-fn hear(name: &str, config: Config, crypto: RealCrypto) -> (Driver, Vec<Event>) {
-    let heard: SocketAddr = HEARD.parse().unwrap();
+fn replay(name: &str, config: Config, crypto: RealCrypto) -> (Driver, Vec<Event>) {
+    let receiver: SocketAddr = RECEIVER.parse().unwrap();
     let mut datagrams = capture::read(name);
-    datagrams.retain(|datagram| datagram.to == heard);
+    datagrams.retain(|datagram| datagram.to == receiver);
     // Members of the release gave no later key to this one.
     let is_later =
         |datagram: &capture::Captured| datagram.bytes[0] != 0x41 && datagram.bytes[1] > 0;
@@ -107,7 +107,7 @@ fn check(driver: &Driver, events: &[Event]) {
 
 #[test]
 fn a_current_member_accepts_traffic_captured_from_an_earlier_release() {
-    let (driver, events) = hear("plain.pcap", Config::lan(), member("n4"));
+    let (driver, events) = replay("plain.pcap", Config::lan(), member("n4"));
     check(&driver, &events);
 }
 
@@ -119,6 +119,6 @@ fn a_member_with_a_certificate_accepts_traffic_captured_from_an_earlier_release(
     let chain = chain_of(&load("stored/n4.crt")).unwrap();
     let mut config = Config::lan();
     config.security = Some(Box::new(Security { chain, policy: None }));
-    let (driver, events) = hear("certified.pcap", config, member("n4").trusting(verifier));
+    let (driver, events) = replay("certified.pcap", config, member("n4").trusting(verifier));
     check(&driver, &events);
 }

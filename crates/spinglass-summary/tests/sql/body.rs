@@ -64,26 +64,26 @@ fn check_function(function: &Function) {
 
 fn check_query(query: &Query) {
     let rows = keyed();
-    let tell = |(_, row): &(&str, &Row)| (query.sort_key(row), query.project(row));
-    let mut told: Vec<(Value, Row)> =
-        rows.iter().filter(|(_, row)| query.matches(row)).map(tell).collect();
+    let to_result = |(_, row): &(&str, &Row)| (query.sort_key(row), query.project(row));
+    let mut results: Vec<(Value, Row)> =
+        rows.iter().filter(|(_, row)| query.matches(row)).map(to_result).collect();
     let (bounds, summary) = summary();
     let may_match = query.may_match(summary, &[bounds], &[]);
-    assert!(may_match || told.is_empty(), "a zone with an answer was passed by");
-    let finished = query.finish(told.clone());
+    assert!(may_match || results.is_empty(), "a zone with an answer was passed by");
+    let finished = query.finish(results.clone());
     let selected = query.select(rows.iter().map(|(_, row)| *row), u32::MAX);
     if !selected.is_cut {
         let found = selected.found.into_iter().map(|(_, key, row)| (key, row)).collect::<Vec<_>>();
-        assert_eq!(found, told, "all at once is one by one");
+        assert_eq!(found, results, "all at once is one by one");
     }
     let tight = query.select(rows.iter().map(|(_, row)| *row), TIGHT.steps);
-    assert!(tight.steps <= TIGHT.steps && tight.found.len() <= told.len());
+    assert!(tight.steps <= TIGHT.steps && tight.found.len() <= results.len());
     // The first rows of both halves' first rows are the first of all.
-    let (front, back) = told.split_at(told.len() / 2);
+    let (front, back) = results.split_at(results.len() / 2);
     let halves = [front, back].map(|half| query.leading(half.to_vec())).concat();
     assert_eq!(query.finish(halves), finished, "leading answers lead wherever they are merged");
-    told.reverse();
-    assert_eq!(query.finish(told), finished, "the answers' order is nothing");
+    results.reverse();
+    assert_eq!(query.finish(results), finished, "the answers' order is nothing");
 }
 
 /// Returns a summary function that computes column bounds, and its result over the test rows, for

@@ -427,8 +427,8 @@ impl Detector {
     }
 
     /// Notes that a datagram from another member has arrived.
-    pub(crate) const fn on_heard(&mut self) {
-        self.outlook.on_heard();
+    pub(crate) const fn on_received(&mut self) {
+        self.outlook.on_received();
     }
 
     /// Whether this agent appears to be isolated: it knows other agents, but has received nothing

@@ -131,7 +131,7 @@ struct Probe {
 pub(super) struct Outlook {
     tick: u32,
     /// Whether a datagram from another member has arrived since the last detector tick.
-    has_heard: bool,
+    has_received: bool,
     /// Consecutive detector ticks without a datagram from another member.
     quiet: u32,
     is_cut_off: bool,
@@ -149,7 +149,7 @@ impl Outlook {
     pub(super) const fn new(rng: Prng) -> Self {
         Self {
             tick: 0,
-            has_heard: false,
+            has_received: false,
             quiet: 0,
             is_cut_off: false,
             probes: VecDeque::new(),
@@ -161,8 +161,8 @@ impl Outlook {
     }
 
     /// Notes that a datagram from another member has arrived.
-    pub(super) const fn on_heard(&mut self) {
-        (self.has_heard, self.quiet, self.is_cut_off) = (true, 0, false);
+    pub(super) const fn on_received(&mut self) {
+        (self.has_received, self.quiet, self.is_cut_off) = (true, 0, false);
     }
 
     /// Whether this agent appears to be isolated: it knows other agents, but has received nothing
@@ -223,8 +223,8 @@ impl Outlook {
     /// Evaluates the last tick's probes of zones, and detects whether this agent is cut off.
     /// `any_answered`: whether any agent answered a probe.
     pub(super) fn judge(&mut self, any_answered: bool, lost_ppm: u32, table: &Table) {
-        self.quiet = if self.has_heard { 0 } else { self.quiet.saturating_add(1) };
-        self.has_heard = false;
+        self.quiet = if self.has_received { 0 } else { self.quiet.saturating_add(1) };
+        self.has_received = false;
         self.is_cut_off |= self.quiet >= CUT_OFF_TICKS && table.agents_in_all() > 1;
         let mut probed: Vec<(RowKey, bool)> = Vec::new();
         for probe in self.probes.iter().filter(|probe| probe.tick == self.tick) {

@@ -355,7 +355,7 @@ fn queueing_delay_limits_the_rate_of_a_fast_sender_but_not_of_a_slow_one() {
         rates(24 * MB, Votes { queued: Duration::from_micros(3_500), ..queued(0) }, 1),
         [24 * MB]
     );
-    assert!(rates(MB, queued(200), 9)[8] > 4 * MB, "a slow one has time to hear of a strain");
+    assert!(rates(MB, queued(200), 9)[8] > 4 * MB, "a slow sender has time to see overload");
 }
 
 /// Simulates 60 s of a sender with the maximum rate `ceiling` and no congestion windows, and

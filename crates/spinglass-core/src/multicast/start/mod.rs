@@ -105,14 +105,14 @@ impl Multicast {
     /// Records the start or the end of a subscription by name.
     pub(super) fn track_topic(&mut self, topic: TopicId, now: Instant) {
         let is_active = self.subscriptions.contains_key(&topic)
-            && self.ratings.get(&topic) != Some(&Rating::NONE);
+            && self.fractions.get(&topic) != Some(&Rating::NONE);
         track(&mut self.starts.get_or_insert_default().topics, topic, is_active, (now, self.round));
     }
 
     /// Records the start or the end of a subscription by pattern.
-    pub(super) fn track_pattern(&mut self, pattern: &Pattern, rating: Rating, now: Instant) {
+    pub(super) fn track_pattern(&mut self, pattern: &Pattern, fraction: Rating, now: Instant) {
         let patterns = &mut self.starts.get_or_insert_default().patterns;
-        track(patterns, pattern.clone(), rating > Rating::NONE, (now, self.round));
+        track(patterns, pattern.clone(), fraction > Rating::NONE, (now, self.round));
     }
 
     /// Whether a stream's delivery waits for its sender to report the start position.
@@ -179,7 +179,7 @@ impl Multicast {
         let matches = |it: &Pattern| cx.members.text(topic).is_none_or(|text| it.matches(text));
         let since = self.starts.as_ref().and_then(|starts| starts.since(topic, matches));
         let has_lasted = since.is_some_and(|(_, round)| round <= idle.round);
-        idle.rating > Rating::NONE && (has_lasted || self.layers.contains_key(&topic))
+        idle.fraction > Rating::NONE && (has_lasted || self.layers.contains_key(&topic))
     }
 
     /// Whether to ask the sender for the stream's start position: packets may have been missed, and

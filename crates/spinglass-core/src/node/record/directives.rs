@@ -22,15 +22,15 @@ impl Argument<'_> for NewDirective {
                 buffer.put_u8(3);
                 buffer.put_text(&who.to_string());
             }
-            Self::Quarantine { who, lasts: Some(lasts) } if lasts.as_millis() == 0 => {
+            Self::Quarantine { who, lasts: Some(ttl) } if ttl.as_millis() == 0 => {
                 buffer.put_u8(9);
                 buffer.put_text(&who.to_string());
             }
-            Self::Quarantine { who, lasts } => {
+            Self::Quarantine { who, lasts: ttl } => {
                 buffer.put_u8(4);
                 buffer.put_text(&who.to_string());
                 // 0 stands for no limit.
-                let millis = lasts.map_or(0, |lasts| lasts.as_millis());
+                let millis = ttl.map_or(0, |ttl| ttl.as_millis());
                 buffer.put_u64(u64::try_from(millis).unwrap_or(u64::MAX));
             }
             Self::Revoke(list) => {
@@ -57,8 +57,8 @@ impl Argument<'_> for NewDirective {
             3 => Self::Release(who(reader)?),
             4 => {
                 let (who, millis) = (who(reader)?, reader.u64()?);
-                let lasts = (millis > 0).then(|| Duration::from_millis(millis));
-                Self::Quarantine { who, lasts }
+                let ttl = (millis > 0).then(|| Duration::from_millis(millis));
+                Self::Quarantine { who, lasts: ttl }
             }
             5 => Self::Revoke(Bytes::read(reader)?),
             6 => Self::Rules(None),

@@ -130,15 +130,15 @@ fn replay_recording_entries_round_trip() {
 #[test]
 fn topic_api_calls_round_trip_through_a_replay_recording() {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 6 };
-    let (topic, start, rating) = (TopicId([1; 8]), Start::Buffered, Rating::NONE);
+    let (topic, start, fraction) = (TopicId([1; 8]), Start::Buffered, Rating::NONE);
     come_back(&[
         Entry::Topic("news/ithaca".into()),
         Entry::Publish { now, topic, draft: "x".into() },
         Entry::Subscribe { now, topic, start },
-        Entry::Rate { now, topic, rating },
+        Entry::Rate { now, topic, rating: fraction },
         Entry::Keep { now, topic, keep: Keep::Last(300) },
         Entry::Keep { now, topic, keep: Keep::Latest(b' ') },
-        Entry::SubscribePattern { now, pattern: "grid/#".into(), start, rating },
+        Entry::SubscribePattern { now, pattern: "grid/#".into(), start, rating: fraction },
     ]);
 }
 
@@ -146,7 +146,7 @@ fn topic_api_calls_round_trip_through_a_replay_recording() {
 fn admin_directives_round_trip_through_a_replay_recording() {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 9 };
     let who = NamePattern::parse("spiffe://example.org/usa/*").unwrap();
-    let lasts = Some(Duration::from_millis(7));
+    let ttl = Some(Duration::from_millis(7));
     let directives = [
         NewDirective::Rotate,
         NewDirective::Revoke(Bytes::from_static(b"list")),
@@ -155,7 +155,7 @@ fn admin_directives_round_trip_through_a_replay_recording() {
         NewDirective::Rules(None),
         NewDirective::Rules(Some(Policy::default())),
         NewDirective::Clear,
-        NewDirective::Quarantine { who: who.clone(), lasts },
+        NewDirective::Quarantine { who: who.clone(), lasts: ttl },
         NewDirective::Quarantine { who: who.clone(), lasts: None },
         NewDirective::Quarantine { who, lasts: Some(Duration::ZERO) },
     ];

@@ -204,8 +204,8 @@ impl Trust {
             }
         };
         let id = MemberId::of_key(certified.public_key(), crypto);
-        let lasts = |held: &Held| held.holder.certified.not_after();
-        let is_older = self.held.get(&id).is_some_and(|held| lasts(held) > certified.not_after());
+        let expiry = |held: &Held| held.holder.certified.not_after();
+        let is_older = self.held.get(&id).is_some_and(|held| expiry(held) > certified.not_after());
         if is_older || id == self.own {
             return Ok(false);
         }

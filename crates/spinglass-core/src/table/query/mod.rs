@@ -230,7 +230,7 @@ impl Queries {
             Message::Ask(ask) => self.on_ask(from, &ask, cx),
             Message::Heard(number) => {
                 if let Some((_, subquery)) = self.subquery(number, from.1) {
-                    subquery.on_heard(cx.now.monotonic);
+                    subquery.on_ack(cx.now.monotonic);
                 }
             }
             Message::Piece(piece) => return self.on_piece(from.1, piece, cx),

@@ -136,7 +136,7 @@ impl Subquery {
     }
 
     /// Records that the contact acknowledged the subquery, and restarts the retry timer.
-    pub(super) fn on_heard(&mut self, now: Instant) {
+    pub(super) fn on_ack(&mut self, now: Instant) {
         (self.is_confirmed, self.has_reaction, self.misses) = (true, true, 0);
         self.waiting_since = Some(now);
     }
@@ -152,7 +152,7 @@ impl Subquery {
         }
         let index = piece.index;
         self.pieces.insert(index, piece.bytes);
-        self.on_heard(now);
+        self.on_ack(now);
         if self.pieces.len() == usize::from(self.count) {
             return Taken::Whole(
                 core::mem::take(&mut self.pieces).into_values().flatten().collect(),
@@ -253,7 +253,7 @@ mod tests {
     fn a_contact_that_acknowledged_a_subquery_gets_several_retries() {
         let mut subquery = subquery(2);
         assert_eq!(subquery.on_due(8, Instant::START), Next::Ask);
-        subquery.on_heard(Instant::START);
+        subquery.on_ack(Instant::START);
         for _ in 0..CONFIRMED_MISSES_MAX {
             assert_eq!(subquery.on_due(9, Instant::START), Next::Ask);
             assert_eq!((subquery.contact().unwrap().port(), subquery.number), (0, 7));

@@ -3,7 +3,7 @@
 //!
 //! ```text
 //!  1  every member gets both keys     it seals under the older one, and opens both
-//!  2  every member gets the new one   others hear it seal under that, and move on to it
+//!  2  every member gets the new one   others see it seal under that, and move on to it
 //! ```
 //!
 //! A member changes to a newer key when it has seen others use it for some time. A member that has
@@ -25,7 +25,7 @@ const TRY_ROUNDS: u32 = 50;
 #[derive(Debug, Default)]
 pub(super) struct Follower {
     /// The newest group key epoch among the datagrams decrypted since the last gossip round.
-    heard: Option<Epoch>,
+    seen: Option<Epoch>,
     /// A group key epoch that peers use and that is newer than this member's, with the first and
     /// last gossip round in which it was seen.
     newer: Option<(Epoch, u32, u32)>,
@@ -38,9 +38,9 @@ pub(super) struct Follower {
 }
 
 impl Follower {
-    pub(super) fn hear(&mut self, epoch: Epoch) {
-        self.heard = Some(match self.heard {
-            Some(heard) if !epoch.is_after(heard) => heard,
+    pub(super) fn observe(&mut self, epoch: Epoch) {
+        self.seen = Some(match self.seen {
+            Some(seen) if !epoch.is_after(seen) => seen,
             _ => epoch,
         });
     }
@@ -53,7 +53,7 @@ impl Follower {
         is_alone: impl FnOnce() -> bool,
         next: impl FnOnce() -> Option<Epoch>,
     ) -> Option<Epoch> {
-        let Some(heard) = self.heard.take() else {
+        let Some(seen) = self.seen.take() else {
             let is_due = round.saturating_sub(self.last) >= TRY_ROUNDS;
             if self.has_one_key || !is_due || !is_alone() {
                 return None;
@@ -65,17 +65,17 @@ impl Follower {
         };
         self.last = round;
         if core::mem::take(&mut self.is_trying) {
-            return Some(heard).filter(|heard| *heard != own);
+            return Some(seen).filter(|seen| *seen != own);
         }
-        if !heard.is_after(own) {
+        if !seen.is_after(own) {
             return None;
         }
         let is_it = |(epoch, _, last): &(Epoch, u32, u32)| {
-            *epoch == heard && round.saturating_sub(*last) <= NEWER_SILENT_MAX
+            *epoch == seen && round.saturating_sub(*last) <= NEWER_SILENT_MAX
         };
         let first = self.newer.filter(is_it).map_or(round, |(_, first, _)| first);
-        self.newer = Some((heard, first, round));
-        (round.saturating_sub(first) >= NEWER_ROUNDS).then_some(heard)
+        self.newer = Some((seen, first, round));
+        (round.saturating_sub(first) >= NEWER_ROUNDS).then_some(seen)
     }
 }
 
@@ -94,16 +94,16 @@ mod tests {
     fn a_member_switches_to_a_newer_group_key_that_its_peers_use_steadily() {
         let (mut follower, mut own) = (Follower::default(), OLD);
         for round in 1..200 {
-            follower.hear(OLD);
+            follower.observe(OLD);
             if round >= 100 {
-                follower.hear(NEW);
+                follower.observe(NEW);
             }
             let moved = follower.on_round((round, own), || false, || None);
             own = moved.unwrap_or(own);
             assert_eq!(own, if round < 120 { OLD } else { NEW }, "in round {round}");
         }
         // A late member under the old key does not change it back.
-        follower.hear(OLD);
+        follower.observe(OLD);
         assert_eq!(follower.on_round((200, own), || false, || None), None);
     }
 
@@ -112,7 +112,7 @@ mod tests {
         let mut follower = Follower::default();
         for round in 1..1000 {
             if round % 150 == 0 {
-                follower.hear(NEW);
+                follower.observe(NEW);
             }
             assert_eq!(follower.on_round((round, OLD), || false, || None), None);
         }
@@ -128,7 +128,7 @@ mod tests {
         }
         assert_eq!((moves, own), (2, OLD));
         own = follower.on_round((150, own), || true, || Some(NEW)).expect("the new key is tried");
-        follower.hear(OLD);
+        follower.observe(OLD);
         assert_eq!(follower.on_round((151, own), || false, || None), Some(OLD));
         // A member that knows others keeps its key, however quiet they are.
         assert_eq!(follower.on_round((900, OLD), || false, || Some(NEW)), None);
