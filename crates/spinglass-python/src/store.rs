@@ -74,11 +74,11 @@ impl Store {
     ) -> Result<Call> {
         let (value, expected) = (Bytes::copy_from_slice(value), expected.map(Position));
         // The store counts whole seconds, and a key must not expire early.
-        let lasts = ttl.map(|ttl| Duration::from_secs_f64(ttl.0.as_secs_f64().ceil()));
-        if lasts == Some(Duration::ZERO) {
+        let ttl = ttl.map(|ttl| Duration::from_secs_f64(ttl.0.as_secs_f64().ceil()));
+        if ttl == Some(Duration::ZERO) {
             return Err(Failure::invalid("ttl must be above 0, or None for a key that stays"));
         }
-        let change = KeyChange { key, expected, value: Some(value), lasts };
+        let change = KeyChange { key, expected, value: Some(value), lasts: ttl };
         self.0.call(|store| async move { Ok(store.change(vec![change]).await?.0) })
     }
 

@@ -21,24 +21,24 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     group.flush().await?;
 
-    let (mut heard, mut missed) = (0, 0);
-    while heard + missed < u64::from(MESSAGES) {
+    let (mut received, mut missed) = (0, 0);
+    while received + missed < u64::from(MESSAGES) {
         match ticks.next().await {
-            Some(Event::Message(_)) => heard += 1,
+            Some(Event::Message(_)) => received += 1,
             Some(Event::Lagged(lagged)) => {
                 println!(
-                    "after {heard}: missed {} messages, {} bytes",
+                    "after {received}: missed {} messages, {} bytes",
                     lagged.messages, lagged.bytes
                 );
                 missed += lagged.messages;
             }
             // Reports packets that the network lost, and that no member has any more.
-            Some(Event::Gap(gap)) => println!("after {heard}: {} packets lost", gap.packets),
+            Some(Event::Gap(gap)) => println!("after {received}: {} packets lost", gap.packets),
             // Members that come and go, and members that were proven to lie.
             Some(_) => (),
             None => break,
         }
     }
-    println!("heard {heard}, was told that it missed {missed}, of {MESSAGES}");
+    println!("heard {received}, was told that it missed {missed}, of {MESSAGES}");
     Ok(())
 }

@@ -28,10 +28,10 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         }
     }
     for (index, listener) in (1..).zip(listeners) {
-        let heard = listener.await?;
+        let received = listener.await?;
         let stats = nodes[index].stats().await;
         println!(
-            "member {index:2} heard {heard} of {MESSAGES} in order; {} datagrams were \
+            "member {index:2} heard {received} of {MESSAGES} in order; {} datagrams were \
              dropped, {} packets repaired",
             stats.runtime.dropped_on_purpose, stats.protocol.repairs_received
         );
@@ -44,16 +44,16 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
 fn listen(node: &Node) -> tokio::task::JoinHandle<u32> {
     let mut numbers = node.group("numbers").subscribe();
     tokio::spawn(async move {
-        let mut heard = 0;
+        let mut received = 0;
         while let Some(event) = numbers.next().await {
             let Event::Message(message) = event else { continue };
             let number = u32::from_le_bytes(message.payload[..].try_into().unwrap_or_default());
-            assert!(number >= heard, "in order");
-            heard += 1;
+            assert!(number >= received, "in order");
+            received += 1;
             if number + 1 == MESSAGES {
                 break;
             }
         }
-        heard
+        received
     })
 }

@@ -32,21 +32,23 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
         tokio::time::sleep(EVERY).await;
     }
     for (share, _node, readings) in &mut subscribers {
-        println!("{share}: {}", heard(readings).await.join(" "));
+        println!("{share}: {}", drain(readings).await.join(" "));
     }
     Ok(())
 }
 
 /// Collects readings until the subscription goes quiet. Readings outside the subscribed fraction
 /// are not reported as gaps.
-async fn heard(readings: &mut Subscription) -> Vec<String> {
-    let mut heard = Vec::new();
+async fn drain(readings: &mut Subscription) -> Vec<String> {
+    let mut received = Vec::new();
     while let Ok(Some(event)) = tokio::time::timeout(QUIET, readings.next()).await {
         match event {
-            Event::Message(message) => heard.push(String::from_utf8_lossy(&message.payload).into()),
+            Event::Message(message) => {
+                received.push(String::from_utf8_lossy(&message.payload).into());
+            }
             Event::Gap(gap) => println!("{} packets lost", gap.packets),
             _ => (),
         }
     }
-    heard
+    received
 }

@@ -226,10 +226,10 @@ impl Table {
         name: &str,
         function: impl Into<NewFunction<'a>>,
     ) -> Result<(), TableError> {
-        let NewFunction { sql, lasts } = function.into();
+        let NewFunction { sql, lasts: ttl } = function.into();
         let (zone, name, sql) = (zone.clone(), String::from(name), String::from(sql));
         self.act(move |driver, now| {
-            driver.set_summary(now, &zone, &name, Some(NewFunction { sql: &sql, lasts }))
+            driver.set_summary(now, &zone, &name, Some(NewFunction { sql: &sql, lasts: ttl }))
         })
         .await
     }

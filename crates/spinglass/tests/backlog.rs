@@ -15,7 +15,7 @@ async fn a_subscriber_on_the_nodes_thread_gets_messages_before_the_socket_is_dra
     let elsewhere =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build().unwrap();
     let node = Node::builder().start().await.unwrap();
-    let mut heard = subscribe_to(&node, "many").await;
+    let mut subscription = subscribe_to(&node, "many").await;
     let sender = Node::builder().seeds([node.local_addr()]).start();
     let sender = elsewhere.spawn(sender).await.unwrap().unwrap();
     let group = sender.group("many");
@@ -38,7 +38,7 @@ async fn a_subscriber_on_the_nodes_thread_gets_messages_before_the_socket_is_dra
     let (mut all, mut most) = (0, 0);
     while all < WAITING {
         let mut events = Vec::new();
-        patiently(heard.next_batch(&mut events)).await;
+        patiently(subscription.next_batch(&mut events)).await;
         let messages = events.iter().filter(|event| matches!(event, Event::Message(_))).count();
         (all, most) = (all + messages, most.max(messages));
     }

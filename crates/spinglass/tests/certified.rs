@@ -95,19 +95,19 @@ async fn certified_members_communicate_and_ignore_a_node_with_only_the_group_key
     for node in nodes {
         patiently(node.wait_for_members(3)).await.expect("node is up");
     }
-    let mut heard: Vec<_> = nodes.map(|node| node.group("news").subscribe()).into();
+    let mut subscriptions: Vec<_> = nodes.map(|node| node.group("news").subscribe()).into();
     for node in nodes {
         node.stats().await;
     }
     let done = async {
         // Until each node has received messages from both others. The first messages may be lost.
-        for (at, heard) in heard.iter_mut().enumerate() {
+        for (at, subscription) in subscriptions.iter_mut().enumerate() {
             let mut from = std::collections::BTreeSet::new();
             while from.len() < 2 {
-                let Some(event) = heard.next().await else { panic!("{at} has stopped") };
+                let Some(event) = subscription.next().await else { panic!("{at} has stopped") };
                 if let Event::Message(message) = event {
                     let sender = message.stream.sender;
-                    assert_ne!(sender, stranger.id(), "the stranger is heard by {at}");
+                    assert_ne!(sender, stranger.id(), "{at} received from the stranger");
                     from.insert(sender);
                 }
             }
@@ -290,7 +290,7 @@ async fn key_rotation_in_a_certified_group_excludes_quarantined_members() {
     for node in nodes {
         patiently(node.wait_for_members(3)).await.expect("node is up");
     }
-    let mut heard = second.group("news").subscribe();
+    let mut subscription = second.group("news").subscribe();
     let (mut shunned, news) = (third.group("news").subscribe(), first.group("news"));
     for node in nodes {
         // The node answers after it has run the commands before.
@@ -312,7 +312,7 @@ async fn key_rotation_in_a_certified_group_excludes_quarantined_members() {
         wait_for_epoch(&nodes, epoch).await;
     }
     for expected in 0..number {
-        for queue in [&mut heard, &mut shunned] {
+        for queue in [&mut subscription, &mut shunned] {
             let message = loop {
                 match patiently(queue.next()).await {
                     Some(Event::Message(message)) => break message,

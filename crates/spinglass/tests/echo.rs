@@ -6,7 +6,7 @@ use crate::common::{members, next_message, patiently, subscribe_to};
 
 /// Subscribes to a topic with the given options, and waits until the node has registered the
 /// subscription.
-async fn hear(node: &Node, topic: &str, wanted: Wanted) -> Subscription {
+async fn subscribe(node: &Node, topic: &str, wanted: Wanted) -> Subscription {
     let subscription = node.group(topic).subscribe_to(wanted);
     node.stats().await;
     subscription
@@ -18,7 +18,7 @@ async fn hear(node: &Node, topic: &str, wanted: Wanted) -> Subscription {
 async fn own_messages_reach_only_subscriptions_that_opt_in() {
     let nodes = members(2, |_, builder| builder).await;
     let [here, there] = &nodes[..] else { panic!("two") };
-    let mut both = hear(here, "news", Wanted::live().with_own()).await;
+    let mut both = subscribe(here, "news", Wanted::live().with_own()).await;
     let mut others = subscribe_to(here, "news").await;
     let mut by_pattern = here.groups("+").unwrap().subscribe_to(Wanted::live().with_own());
     let mut far = subscribe_to(there, "news").await;
@@ -27,18 +27,18 @@ async fn own_messages_reach_only_subscriptions_that_opt_in() {
     for message in [b"one".to_vec(), large.clone(), b"three".to_vec()] {
         news.publish(message).await.unwrap();
     }
-    for heard in [&mut both, &mut by_pattern, &mut far] {
-        assert_eq!(next_message(heard).await, "one");
-        assert_eq!(next_message(heard).await, large);
-        assert_eq!(next_message(heard).await, "three");
+    for subscription in [&mut both, &mut by_pattern, &mut far] {
+        assert_eq!(next_message(subscription).await, "one");
+        assert_eq!(next_message(subscription).await, large);
+        assert_eq!(next_message(subscription).await, "three");
     }
     news.for_all().publish("alarm").await.unwrap();
     assert_eq!(next_message(&mut both).await, "alarm");
     there.group("news").publish("answer").await.unwrap();
-    for heard in [&mut both, &mut by_pattern, &mut others] {
-        let mut next = next_message(heard).await;
+    for subscription in [&mut both, &mut by_pattern, &mut others] {
+        let mut next = next_message(subscription).await;
         if next == "alarm" {
-            next = next_message(heard).await;
+            next = next_message(subscription).await;
         }
         assert_eq!(next, "answer", "nothing comes twice");
     }
@@ -56,17 +56,17 @@ async fn own_retained_messages_reach_later_local_subscriptions() {
         prices.publish(price).await.unwrap();
         prices.flush().await.unwrap();
     }
-    let mut later = hear(node, "prices", Wanted::buffered().with_own()).await;
+    let mut later = subscribe(node, "prices", Wanted::buffered().with_own()).await;
     let mut by_pattern = node.groups("#").unwrap().subscribe_to(Wanted::buffered().with_own());
     node.stats().await;
     prices.publish("43").await.unwrap();
-    for heard in [&mut later, &mut by_pattern] {
-        let mut got = next_message(heard).await;
+    for subscription in [&mut later, &mut by_pattern] {
+        let mut got = next_message(subscription).await;
         if got == "41" {
             // The older message is still held for repair.
-            got = next_message(heard).await;
+            got = next_message(subscription).await;
         }
-        assert_eq!([got, next_message(heard).await], ["42", "43"]);
+        assert_eq!([got, next_message(subscription).await], ["42", "43"]);
     }
 }
 
@@ -77,8 +77,8 @@ async fn subscriptions_of_one_member_can_sample_a_topic_at_different_rates() {
     let nodes = members(2, |_, builder| builder).await;
     let [here, there] = &nodes[..] else { panic!("two") };
     let fifth = || Wanted::live().with_own().share(Rating::new(0.2).unwrap());
-    let mut own = hear(here, "readings", fifth()).await;
-    let mut some = hear(there, "readings", fifth()).await;
+    let mut own = subscribe(here, "readings", fifth()).await;
+    let mut some = subscribe(there, "readings", fifth()).await;
     let mut all = subscribe_to(there, "readings").await;
     let readings = here.group("readings");
     for number in 0..50_u8 {

@@ -9,7 +9,7 @@ const MESSAGES: u64 = 4000;
 #[tokio::test]
 async fn small_publishes_are_batched_into_few_wakeups_and_all_arrive() {
     let nodes = members(2, |_, builder| builder.fixed_pace()).await;
-    let mut heard = subscribe_to(&nodes[1], "many").await;
+    let mut subscription = subscribe_to(&nodes[1], "many").await;
     let group = nodes[0].group("many");
     patiently(async {
         while !group.has_subscribers().await {
@@ -23,7 +23,7 @@ async fn small_publishes_are_batched_into_few_wakeups_and_all_arrive() {
         tokio::task::yield_now().await;
     }
     for number in 0..MESSAGES {
-        assert_eq!(next_message(&mut heard).await, number.to_string());
+        assert_eq!(next_message(&mut subscription).await, number.to_string());
     }
     let turns = nodes[0].stats().await.runtime.turns - before;
     assert!(turns < MESSAGES / 2, "{turns}");

@@ -34,22 +34,22 @@ fn instances_of_the_hello_example_receive_each_others_messages() {
         trap 'kill -9 $(jobs -p) 2> /dev/null; rm -rf "$folder"' EXIT
         folder=$(mktemp -d) && cd "$folder" || exit 1
         run() { "$PROGRAM" --exact hello::program --ignored --nocapture > "$1" 2> "$1.err" & }
-        hears() { # who, how many
+        receives() { # who, how many
             for _ in $(seq 400); do
                 [ "$(grep -c 'hello from' "$1")" = "$2" ] && return
                 sleep 0.1
             done
-            echo "$1 does not hear $2:"; cat "$1" "$1.err"; exit 1
+            echo "$1 does not receive $2:"; cat "$1" "$1.err"; exit 1
         }
         run first; first=$!
-        hears first 1
+        receives first 1
         run second
-        hears first 2
-        hears second 2
+        receives first 2
+        receives second 2
         kill -9 $first
         wait $first # until its port, the only seed, is free for the third
         run third
-        hears second 3
+        receives second 3
         [ -z "$(sort second | grep 'hello from' | uniq -d)" ] && exit
         echo "twice"; cat second; exit 1
     "#;

@@ -25,7 +25,7 @@ async fn subscribe(node: &Node) -> Subscription {
 
 /// Publishes 100 messages from each member, and asserts that every other member receives them in
 /// order.
-async fn everybody_hears_everybody(nodes: &[Node]) {
+async fn assert_all_to_all_delivery(nodes: &[Node]) {
     let mut subscriptions = Vec::new();
     for node in nodes {
         subscriptions.push(subscribe(node).await);
@@ -54,7 +54,7 @@ fn file(name: &str) -> PathBuf {
 #[tokio::test]
 async fn members_exchange_messages_over_multicast_trees() {
     let nodes = members(3, |_, builder| builder).await;
-    everybody_hears_everybody(&nodes).await;
+    assert_all_to_all_delivery(&nodes).await;
     assert_eq!(nodes[0].members().await.len(), 3);
     assert!(nodes[0].stats().await.protocol.messages_delivered >= 200);
 }
@@ -107,7 +107,7 @@ async fn members_exchange_messages_during_a_datagram_flood() {
         })
         .await;
     }
-    everybody_hears_everybody(&nodes).await;
+    assert_all_to_all_delivery(&nodes).await;
     drop(flood);
     let refused = nodes[0].stats().await.protocol.rejected(Reject::UnknownBoot);
     assert!(refused > 1000, "{refused} datagrams of a flood were refused");
@@ -117,7 +117,7 @@ async fn members_exchange_messages_during_a_datagram_flood() {
 async fn replies_arrive_on_separate_ports_if_configured() {
     let ports = |index| if index == 0 { ReplyPorts::Always } else { ReplyPorts::Never };
     let nodes = members(3, |index, builder| builder.reply_ports(ports(index))).await;
-    everybody_hears_everybody(&nodes).await;
+    assert_all_to_all_delivery(&nodes).await;
     patiently(async {
         while nodes[0].stats().await.runtime.reply_datagrams == 0 {
             tokio::time::sleep(Duration::from_millis(20)).await;
@@ -133,7 +133,7 @@ async fn members_exchange_messages_over_ip_multicast() {
     let free = UdpSocket::bind("127.0.0.1:0").unwrap().local_addr().unwrap().port();
     let group = SocketAddrV4::new(Ipv4Addr::new(239, 192, 77, 11), free);
     let nodes = members(3, |_, builder| builder.multicast(group, Ipv4Addr::LOCALHOST)).await;
-    everybody_hears_everybody(&nodes).await;
+    assert_all_to_all_delivery(&nodes).await;
     assert!(nodes[0].stats().await.runtime.receives > 0);
 }
 
@@ -141,7 +141,7 @@ async fn members_exchange_messages_over_ip_multicast() {
 async fn members_exchange_messages_despite_packet_loss() {
     let lossy = |index, builder: Builder| builder.drop_probability(0.2, index as u64);
     let nodes = members(3, lossy).await;
-    everybody_hears_everybody(&nodes).await;
+    assert_all_to_all_delivery(&nodes).await;
     assert!(nodes[1].stats().await.runtime.dropped_on_purpose > 0);
 }
 
@@ -156,11 +156,14 @@ async fn a_member_reports_traffic_counters_per_topic() {
     let sent = nodes[0].topics().await;
     let sent = sent.iter().find(|topic| topic.text.as_deref() == Some("news")).unwrap();
     assert_eq!((sent.tally.messages_published, sent.tally.bytes_published), (5, 500));
-    let heard = nodes[2].topics().await;
-    let heard = heard.iter().find(|topic| topic.id == sent.id).unwrap().tally;
-    assert!(heard.subscribed && heard.streams == 1 && heard.packets_lost == 0, "{heard:?}");
-    assert_eq!((heard.messages_delivered, heard.bytes_delivered), (5, 500));
-    assert!(heard.packets_received > 0 && heard.bytes_received > 500);
+    let received = nodes[2].topics().await;
+    let received = received.iter().find(|topic| topic.id == sent.id).unwrap().tally;
+    assert!(
+        received.subscribed && received.streams == 1 && received.packets_lost == 0,
+        "{received:?}"
+    );
+    assert_eq!((received.messages_delivered, received.bytes_delivered), (5, 500));
+    assert!(received.packets_received > 0 && received.bytes_received > 500);
 }
 
 #[tokio::test]
@@ -219,12 +222,12 @@ async fn a_publisher_that_exceeds_its_rate_limit_waits_and_loses_no_message() {
         }
         group.flush().await.expect("node is up");
     };
-    let hear = async {
+    let receive = async {
         for number in 0..20_000_u32 {
             assert_eq!(next_message(&mut subscription).await, number.to_string());
         }
     };
-    tokio::join!(publish, hear);
+    tokio::join!(publish, receive);
 }
 
 #[tokio::test]
@@ -248,12 +251,12 @@ async fn a_slow_subscriber_gets_lagged_events_while_others_lose_nothing() {
         }
     })
     .await;
-    let (mut heard, mut missed) = (0, 0);
-    while heard + missed < 1000 {
+    let (mut received, mut missed) = (0, 0);
+    while received + missed < 1000 {
         match patiently(slow.next()).await.unwrap() {
             Event::Message(message) => {
-                assert_eq!(message.payload, (heard + missed).to_string());
-                heard += 1;
+                assert_eq!(message.payload, (received + missed).to_string());
+                received += 1;
             }
             Event::Lagged(lagged) => missed += lagged.messages,
             Event::MemberUp(_) | Event::MemberDown { .. } => (),
@@ -293,11 +296,11 @@ async fn a_restart_keeps_the_id_and_increases_the_incarnation() {
     let key = || SigningKey::from_seed([7; 32]);
     let start = || Node::builder().signing_key(key()).state_file(&state).start();
     let first = start().await.unwrap();
-    let (id, life) = (first.id(), first.incarnation());
+    let (id, incarnation) = (first.id(), first.incarnation());
     first.close().await.unwrap();
     let second = start().await.unwrap();
     assert_eq!(second.id(), id);
-    assert!(second.incarnation() > life);
+    assert!(second.incarnation() > incarnation);
     std::fs::remove_file(&state).unwrap();
 }
 
@@ -396,13 +399,13 @@ async fn a_nodes_recording_contains_its_start_delivered_messages_and_departure()
     }
     assert!(entries.iter().any(|entry| matches!(entry, Entry::Beginnings(_))));
     assert!(entries.iter().any(|entry| matches!(entry, Entry::Leave { .. })));
-    let told = |entry: &Entry<'_>| match entry {
+    let is_the_message = |entry: &Entry<'_>| match entry {
         Entry::Event { event: spinglass_core::Event::Message(message) } => {
             message.payload == "to be remembered"
         }
         _ => false,
     };
-    assert!(entries.iter().any(told));
+    assert!(entries.iter().any(is_the_message));
     std::fs::remove_file(&path).unwrap();
 }
 
@@ -446,7 +449,7 @@ async fn traffic_is_counted_per_peer_and_excludes_dropped_datagrams() {
     second.drop_packets(1.0, 1).expect("valid probability");
     let deaf = to_first().await.received_bytes;
     tokio::time::sleep(Duration::from_millis(500)).await;
-    assert_eq!(to_first().await.received_bytes, deaf, "what is dropped is not heard");
+    assert_eq!(to_first().await.received_bytes, deaf, "what is dropped is not counted");
     second.drop_packets(0.0, 1).expect("valid probability");
     patiently(async {
         while to_first().await.received_bytes == deaf {

@@ -97,7 +97,7 @@ async fn urgent_messages_reach_a_subscriber_that_samples_only_part_of_the_topic(
     let nodes = members(2, |_, builder| builder).await;
     let [sender, reader] = &nodes[..] else { panic!("two") };
     reader.group("readings").set_share(Rating::new(0.001).expect("valid share"));
-    let mut heard = subscribe_to(reader, "readings").await;
+    let mut subscription = subscribe_to(reader, "readings").await;
     let readings = sender.group("readings");
     let alarms = readings.for_all();
     assert_eq!(alarms.name(), readings.name());
@@ -107,7 +107,7 @@ async fn urgent_messages_reach_a_subscriber_that_samples_only_part_of_the_topic(
     }
     let mut got = Vec::new();
     while got.len() < 100 {
-        let Some(Event::Message(message)) = patiently(heard.next()).await else { continue };
+        let Some(Event::Message(message)) = patiently(subscription.next()).await else { continue };
         if message.stream.topic.is_for_all() {
             assert_eq!(message.stream.topic.plain(), readings.topic());
             got.push(message.payload[0]);
@@ -143,7 +143,7 @@ async fn a_subscription_filter_delivers_only_messages_with_matching_headers() {
     let nodes = members(2, |_, builder| builder).await;
     let [sender, reader] = &nodes[..] else { panic!("two") };
     let dear = Filter::parse("price > 10 AND symbol LIKE 'I%'").expect("valid filter");
-    let mut heard = reader.group("trades").subscribe_to(Wanted::live().only(dear));
+    let mut subscription = reader.group("trades").subscribe_to(Wanted::live().only(dear));
     reader.stats().await;
     let trades = sender.group("trades");
     for (symbol, price) in [("IBM", 9.5), ("IBM", 12.5), ("AAPL", 200.0), ("INTC", 20.0)] {
@@ -154,7 +154,7 @@ async fn a_subscription_filter_delivers_only_messages_with_matching_headers() {
     trades.publish("no trade").await.expect("publish succeeds");
     let mut got = Vec::new();
     while got.len() < 2 {
-        if let Some(Event::Message(message)) = patiently(heard.next()).await {
+        if let Some(Event::Message(message)) = patiently(subscription.next()).await {
             got.push(message);
         }
     }
@@ -170,13 +170,14 @@ async fn a_subscription_filter_delivers_only_messages_with_matching_headers() {
 async fn a_wildcard_subscription_receives_every_topic_whose_name_matches() {
     let mut nodes = members(3, |_, builder| builder).await;
     let mut groups = nodes[1].groups("grid/+/hz").expect("valid pattern");
-    let (mut heard, mut beside) = (groups.subscribe(), nodes[1].group("grid/ny/hz").subscribe());
+    let (mut subscription, mut beside) =
+        (groups.subscribe(), nodes[1].group("grid/ny/hz").subscribe());
     for (topic, text) in [("grid/ny/mw", "700"), ("grid/ny/hz", "50"), ("grid/nj/hz", "49")] {
         nodes[2].group(topic).publish(text).await.expect("publish succeeds");
     }
     let mut got = Vec::new();
     while got.len() < 2 {
-        if let Some(Event::Message(message)) = patiently(heard.next()).await {
+        if let Some(Event::Message(message)) = patiently(subscription.next()).await {
             let topic = nodes[1].topic_text(message.stream.topic).expect("the topic name is known");
             got.push((topic.to_string(), message.payload));
         }
@@ -241,8 +242,8 @@ async fn retained_messages_are_replayed_only_to_the_subscription_that_requests_t
         assert!(got.len() >= 3 && got.is_sorted_by(|one, next| one + 1 == *next), "{got:?}");
         asked.push(late);
         prices.publish(vec![price]).await.expect("publish succeeds");
-        for heard in asked.iter_mut().chain([&mut live]) {
-            assert_eq!(*next_message(heard).await, [price]);
+        for subscription in asked.iter_mut().chain([&mut live]) {
+            assert_eq!(*next_message(subscription).await, [price]);
         }
     }
 }

@@ -37,7 +37,7 @@ struct Plant {
 
 /// Counts of readings received and packets lost, summed over all nodes with one role.
 #[derive(Default)]
-struct Heard {
+struct Counters {
     readings: AtomicU64,
     gaps: AtomicU64,
 }
@@ -80,7 +80,7 @@ impl Plant {
         at: usize,
         mut hz: Subscription,
         mut load: Subscription,
-        heard: Arc<Heard>,
+        counters: Arc<Counters>,
     ) {
         let (mut last_hz, mut last_load) = (NOMINAL_HZ, 0.8);
         loop {
@@ -89,7 +89,7 @@ impl Plant {
                 Some(event) = load.next() => (event, &mut last_load),
                 else => return,
             };
-            if let Some(reading) = note(&event.0, &heard) {
+            if let Some(reading) = note(&event.0, &counters) {
                 *event.1 = reading;
                 self.with(|grid| grid.regions[at].wanted = wanted(last_load, last_hz));
             }
@@ -97,33 +97,33 @@ impl Plant {
     }
 }
 
-/// Counts a received message or gap in `heard`, and returns the message's sensor reading, if any.
-fn note(event: &Event, heard: &Heard) -> Option<f64> {
+/// Counts a received message or gap in `counters`, and returns its sensor reading, if any.
+fn note(event: &Event, counters: &Counters) -> Option<f64> {
     match event {
         Event::Message(message) => {
-            heard.readings.fetch_add(1, Ordering::Relaxed);
+            counters.readings.fetch_add(1, Ordering::Relaxed);
             std::str::from_utf8(&message.payload).ok()?.parse().ok()
         }
         Event::Gap(gap) => {
-            heard.gaps.fetch_add(gap.packets, Ordering::Relaxed);
+            counters.gaps.fetch_add(gap.packets, Ordering::Relaxed);
             None
         }
         _ => None,
     }
 }
 
-async fn listen(mut topic: Subscription, heard: Arc<Heard>) {
+async fn listen(mut topic: Subscription, counters: Arc<Counters>) {
     while let Some(event) = topic.next().await {
-        note(&event, &heard);
+        note(&event, &counters);
     }
 }
 
 /// The demo's nodes, with counters of received readings and gaps for each role.
 struct Cast {
     nodes: Vec<Arc<Node>>,
-    producers: Arc<Heard>,
-    relays: Arc<Heard>,
-    market: Arc<Heard>,
+    producers: Arc<Counters>,
+    relays: Arc<Counters>,
+    market: Arc<Counters>,
 }
 
 impl Cast {
@@ -175,8 +175,8 @@ pub(crate) async fn run(phases: [u32; 3]) -> Outcome<String> {
         let (hz, load) = (producer.group(&frequency).subscribe(), producer.group(&own).subscribe());
         tokio::spawn(plant.clone().produce(at, hz, load, Arc::clone(&cast.producers)));
         for topic in [&frequency, &contract, &own] {
-            let heard = Cast::share(&relay, topic, RELAY_SHARE)?;
-            tokio::spawn(listen(heard, Arc::clone(&cast.relays)));
+            let subscription = Cast::share(&relay, topic, RELAY_SHARE)?;
+            tokio::spawn(listen(subscription, Arc::clone(&cast.relays)));
         }
         sensors.push((at, sensor, frequency, consumer, contract));
     }
@@ -231,7 +231,7 @@ async fn watch(
 }
 
 fn counts(cast: &Cast) -> [u64; 4] {
-    let of = |heard: &Heard| heard.readings.load(Ordering::Relaxed);
+    let of = |counters: &Counters| counters.readings.load(Ordering::Relaxed);
     let gaps = cast.relays.gaps.load(Ordering::Relaxed);
     [of(&cast.producers), of(&cast.relays), of(&cast.market), gaps]
 }

@@ -88,13 +88,13 @@ pub(crate) fn wanted(load: f64, hz: f64) -> f64 {
 
 #[test]
 fn power_grid_frequency_is_stable_only_if_producers_receive_sensor_readings() {
-    let farthest = |hears: bool| {
+    let farthest = |has_readings: bool| {
         let mut grid = Grid::new(4);
         let mut worst = 0.0_f64;
         for _ in 0..5_000 {
             grid.step(0.01, true);
             for region in &mut grid.regions {
-                region.wanted = if hears { wanted(region.used, region.hz) } else { 0.75 };
+                region.wanted = if has_readings { wanted(region.used, region.hz) } else { 0.75 };
                 worst = worst.max((region.hz - NOMINAL_HZ).abs());
             }
         }

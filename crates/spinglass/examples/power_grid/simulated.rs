@@ -44,14 +44,14 @@ fn role(member: usize, members: usize) -> Role {
 
 /// Counts of messages received and packets lost, summed by the members' grid role.
 #[derive(Default)]
-struct Heard {
+struct Counters {
     roles: Vec<Role>,
     got: BTreeMap<Role, u64>,
     gaps: BTreeMap<Role, u64>,
 }
 
-impl Observer for Heard {
-    fn event(&mut self, _at: Instant, member: usize, _life: u64, event: &Event) {
+impl Observer for Counters {
+    fn event(&mut self, _at: Instant, member: usize, _incarnation: u64, event: &Event) {
         let Some(role) = self.roles.get(member) else { return };
         match event {
             Event::Message(_) => *self.got.entry(*role).or_default() += 1,
@@ -84,13 +84,13 @@ pub(crate) fn run(members: usize, phases: [u32; 3]) -> Outcome<String> {
     let roles: Vec<Role> = (0..members).map(|member| role(member, members)).collect();
     subscribe(&mut world, &roles, &topics)?;
     world.settle(&[]);
-    let mut heard = Heard { roles: roles.clone(), ..Heard::default() };
-    world.run(Duration::from_secs(10), &mut heard);
+    let mut counters = Counters { roles: roles.clone(), ..Counters::default() };
+    world.run(Duration::from_secs(10), &mut counters);
     let mut seen = format!("{members} members in {regions} regions, {} topics\n", 2 * regions);
     let (mut due, mut sent) = (0, 0_u64);
     for (phase, seconds) in phases.into_iter().enumerate() {
         let times = if phase == 1 { STORM_TIMES } else { 1 };
-        (heard.got, heard.gaps) = (BTreeMap::new(), BTreeMap::new());
+        (counters.got, counters.gaps) = (BTreeMap::new(), BTreeMap::new());
         let before = paid(&world, &roles);
         for _ in 0..u64::from(seconds) * STEPS {
             due += READINGS * times;
@@ -99,12 +99,12 @@ pub(crate) fn run(members: usize, phases: [u32; 3]) -> Outcome<String> {
                 for (region, (frequency, contract)) in topics.iter().enumerate() {
                     let first = region * REGION_MEMBERS;
                     let text = |what: u64| format!("{:<200}", sent * 2 + what);
-                    world.publish(first, *frequency, text(0), &mut heard)?;
-                    world.publish(first + 1, *contract, text(1), &mut heard)?;
+                    world.publish(first, *frequency, text(0), &mut counters)?;
+                    world.publish(first + 1, *contract, text(1), &mut counters)?;
                 }
             }
             due %= STEPS;
-            world.run(Duration::from_secs(1) / STEPS as u32, &mut heard);
+            world.run(Duration::from_secs(1) / STEPS as u32, &mut counters);
         }
         writeln!(seen, "{}, a second:", ["calm", "storm", "calm"][phase])?;
         for (role, bytes) in paid(&world, &roles) {
@@ -114,12 +114,12 @@ pub(crate) fn run(members: usize, phases: [u32; 3]) -> Outcome<String> {
             writeln!(
                 seen,
                 "  {role:<8?} {count:>6}: {:>7.1} readings, {:>6.1} in gaps, {:>7.1} KB in, out",
-                of(&heard.got),
-                of(&heard.gaps),
+                of(&counters.got),
+                of(&counters.gaps),
                 each(bytes - before.get(&role).copied().unwrap_or(0)) / 1e3,
             )?;
         }
-        let lacked = heard.gaps.get(&Role::Producer).copied().unwrap_or(0);
+        let lacked = counters.gaps.get(&Role::Producer).copied().unwrap_or(0);
         if lacked > 0 {
             return Err(format!("{seen}producers, who take everything, lacked {lacked}").into());
         }

@@ -5,9 +5,9 @@
 //! use spinglass::adhoc::{AdHoc, Event};
 //!
 //! let node = AdHoc::builder(key).interface("wlan0").start()?;
-//! let mut heard = node.subscribe("positions/#")?;
+//! let mut positions = node.subscribe("positions/#")?;
 //! node.publish("positions/rover1", "52.52,13.40").await?;
-//! while let Some(event) = heard.next().await {
+//! while let Some(event) = positions.next().await {
 //!     match event {
 //!         Event::Message(message) => println!("{:?}", message.payload),
 //!         Event::Gap(gap) => println!("{} packets are lost", gap.packets.len()),

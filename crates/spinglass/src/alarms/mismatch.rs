@@ -41,7 +41,7 @@ const EPOCH: &str = "key_epoch";
 const ALONE: &str = "alone";
 
 /// A snapshot for alarm checks: peers whose datagrams fail to decrypt, the local key epoch, and
-/// whether any peer has been heard from.
+/// whether anything has been received from a peer.
 struct Seen {
     strangers: Vec<Stranger>,
     epoch: u32,

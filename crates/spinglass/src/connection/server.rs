@@ -52,7 +52,7 @@ struct Connection {
     session: Session,
     /// The handshake reply, kept for retransmission until the client first sends data.
     welcome: Option<Handshake>,
-    heard: Instant,
+    last_seen: Instant,
     /// The requests that have partly arrived.
     partial: BTreeMap<u64, Vec<u8>>,
     /// The request size of each unanswered call, by call id. `open_bytes` is the sum.
@@ -135,7 +135,7 @@ impl Server {
             let connection = Connection {
                 session: Session::new((Role::Server, id.1), key, path.rtt, cx.now),
                 welcome: Some(welcome),
-                heard: cx.now,
+                last_seen: cx.now,
                 partial: BTreeMap::new(),
                 open: BTreeMap::new(),
                 open_bytes: 0,
@@ -150,7 +150,8 @@ impl Server {
     /// Evicts a connection if `member` or the server is at its limit. Never-used connections go
     /// first, so that replayed handshakes cannot evict an active one.
     fn make_room(&mut self, member: MemberId) {
-        let rank = |(id, it): (&ConnectionId, &Connection)| (it.welcome.is_none(), it.heard, *id);
+        let rank =
+            |(id, it): (&ConnectionId, &Connection)| (it.welcome.is_none(), it.last_seen, *id);
         let own = self.connections.range((member, 0)..=(member, u64::MAX));
         let oldest = if own.clone().count() >= MEMBER_CONNECTIONS_MAX {
             own.map(rank).min()
@@ -171,7 +172,7 @@ impl Server {
         if !connection.session.is_authentic(datagram) {
             return;
         }
-        (connection.welcome, connection.heard) = (None, now);
+        (connection.welcome, connection.last_seen) = (None, now);
         self.active.insert(id);
         let handled = connection.session.receive(data, now).and_then(|frames| {
             frames.into_iter().try_for_each(|frame| {
@@ -245,7 +246,7 @@ impl Server {
 
     fn sweep(&mut self, now: Instant) {
         self.sweep_at = now + SWEEP_INTERVAL;
-        self.connections.retain(|_, it| now < it.heard + IDLE_MAX + IDLE_MAX / 4);
+        self.connections.retain(|_, it| now < it.last_seen + IDLE_MAX + IDLE_MAX / 4);
         let sizes = self.connections.iter().map(|(id, it)| (it.buffered_bytes(), *id));
         let mut sizes: Vec<_> = sizes.filter(|(bytes, _)| *bytes > 0).collect();
         sizes.sort_unstable();

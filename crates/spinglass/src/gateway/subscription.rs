@@ -26,12 +26,12 @@ impl PatternSet {
     /// Replaces the subscription's topic patterns. Delivery continues uninterrupted on topics that
     /// match both before and after.
     pub fn set(&mut self, patterns: &[Pattern]) {
-        let (queue, start, rating) = (|| Arc::clone(&self.queue), Start::Live, Rating::ALL);
+        let (queue, start, share) = (|| Arc::clone(&self.queue), Start::Live, Rating::ALL);
         let added = patterns.iter().filter(|it| !self.patterns.contains(it)).cloned();
         let added = added.map(|pattern| Command::SubscribePattern {
             pattern,
             start,
-            rating,
+            share,
             queue: queue(),
         });
         let removed = self.patterns.iter().filter(|it| !patterns.contains(it)).cloned();

@@ -50,9 +50,9 @@ pub(crate) struct Entry {
     /// When this peer was last sent a datagram large enough for a small MTU to drop it.
     pub(crate) large_sent: Option<Instant>,
     /// When a datagram last arrived from this peer, from either its advertised or its LAN address.
-    pub(crate) heard: Option<Instant>,
+    pub(crate) last_seen: Option<Instant>,
     /// The time of the last datagram from the advertised address itself, not from the local one.
-    pub(crate) heard_from_address: Option<Instant>,
+    pub(crate) last_seen_at_address: Option<Instant>,
     /// The number of sends since the last datagram from this peer.
     pub(crate) unanswered: u32,
 }
@@ -108,9 +108,9 @@ impl Ledger {
             let advertised = routes.advertised(source);
             if let Some(entry) = self.entries.get_mut(&advertised.map_or(source, canonical)) {
                 entry.received_bytes += run.iter().map(|it| it.bytes.len() as u64).sum::<u64>();
-                (entry.heard, entry.unanswered) = (Some(self.now), 0);
+                (entry.last_seen, entry.unanswered) = (Some(self.now), 0);
                 if advertised.is_none() {
-                    entry.heard_from_address = entry.heard;
+                    entry.last_seen_at_address = entry.last_seen;
                 }
             }
         }
@@ -123,7 +123,7 @@ impl Ledger {
             sent_bytes: entry.sent_bytes,
             received_bytes: entry.received_bytes,
             since: ago(entry.since),
-            heard: entry.heard.map(ago),
+            heard: entry.last_seen.map(ago),
         };
         self.entries.iter().map(report).collect()
     }

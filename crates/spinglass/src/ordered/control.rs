@@ -88,7 +88,7 @@ impl ControlMessage {
             }
             Self::Lacks(sender, packets) => put_packets(&mut bytes, 2, *sender, *packets),
             Self::Payload(sender, number, payload) => {
-                put_life(&mut bytes, 3, *sender);
+                put_sender(&mut bytes, 3, *sender);
                 bytes.put_u64_le(*number);
                 bytes.put_slice(payload);
             }
@@ -135,25 +135,25 @@ impl ControlMessage {
                 if kind == 1 {
                     signature = Signature(take::<SIGNATURE_BYTES>(&mut bytes)?);
                 }
-                let (life, message) = codec::parse(from, &bytes).ok()?;
+                let (author, message) = codec::parse(from, &bytes).ok()?;
                 let is_vote = matches!(message.body, Body::Grant(_));
                 let is_signed = || {
-                    let text = codec::signed_text(topic, life, &message);
-                    verify(life, &text, &signature)
+                    let text = codec::signed_text(topic, author, &message);
+                    verify(author, &text, &signature)
                 };
                 let mut votes = codec::votes(topic, &message).into_iter();
                 let are_signed = votes.all(|vote| verify(vote.by, &vote.text, &vote.signature));
                 if is_vote != (kind == 1) || (is_vote && !is_signed()) || !are_signed {
                     return None;
                 }
-                return Some(Self::Protocol(life, message, signature));
+                return Some(Self::Protocol(author, message, signature));
             }
-            2 => Self::Lacks(take_life(&mut bytes)?, take_packets(&mut bytes)?),
+            2 => Self::Lacks(take_sender(&mut bytes)?, take_packets(&mut bytes)?),
             3 => {
-                let (sender, number) = (take_life(&mut bytes)?, bytes.try_get_u64_le().ok()?);
+                let (sender, number) = (take_sender(&mut bytes)?, bytes.try_get_u64_le().ok()?);
                 return Some(Self::Payload(sender, number, bytes));
             }
-            4 => Self::End(take_life(&mut bytes)?, take_packets(&mut bytes)?),
+            4 => Self::End(take_sender(&mut bytes)?, take_packets(&mut bytes)?),
             5 => Self::Wants(take(&mut bytes)?),
             6 => {
                 let (state, from) = (take(&mut bytes)?, bytes.try_get_u64_le().ok()?);
@@ -170,7 +170,7 @@ impl ControlMessage {
                 resume: bytes.try_get_u64_le().ok(),
             }),
             10 => Self::Wait(
-                take_life(&mut bytes)?,
+                take_sender(&mut bytes)?,
                 take_packets(&mut bytes)?,
                 bytes.try_get_u32_le().ok()?,
             ),
@@ -180,24 +180,24 @@ impl ControlMessage {
     }
 }
 
-/// Whether `signature` holds the public key of the member in `life`, and that key's valid signature
-/// over `text`.
-fn verify(life: MemberIncarnation, text: &[u8], signature: &Signature) -> bool {
+/// Whether `signature` holds the public key of `signer`, and that key's valid signature over
+/// `text`.
+fn verify(signer: MemberIncarnation, text: &[u8], signature: &Signature) -> bool {
     let Some((key, signed)) = signature.0.split_first_chunk::<32>() else { return false };
     let Ok(signed) = signed.try_into() else { return false };
     let key = PublicKey(*key);
     let id = spinglass_crypto::hash(Domain::Member, &key.0);
-    id.0 == life.member.0 && crate::env::crypto::verify(&key, text, &Signed(signed))
+    id.0 == signer.member.0 && crate::env::crypto::verify(&key, text, &Signed(signed))
 }
 
-fn put_life(bytes: &mut BytesMut, kind: u8, life: MemberIncarnation) {
+fn put_sender(bytes: &mut BytesMut, kind: u8, sender: MemberIncarnation) {
     bytes.put_u8(kind);
-    bytes.put_slice(&life.member.0);
-    bytes.put_u64_le(life.incarnation.0);
+    bytes.put_slice(&sender.member.0);
+    bytes.put_u64_le(sender.incarnation.0);
 }
 
 fn put_packets(bytes: &mut BytesMut, kind: u8, sender: MemberIncarnation, packets: Packets) {
-    put_life(bytes, kind, sender);
+    put_sender(bytes, kind, sender);
     bytes.put_u64_le(packets.from);
     bytes.put_u64_le(packets.until);
 }
@@ -208,7 +208,7 @@ fn take<const N: usize>(bytes: &mut Bytes) -> Option<[u8; N]> {
     Some(taken)
 }
 
-fn take_life(bytes: &mut Bytes) -> Option<MemberIncarnation> {
+fn take_sender(bytes: &mut Bytes) -> Option<MemberIncarnation> {
     let (member, incarnation) = (MemberId(take(bytes)?), bytes.try_get_u64_le().ok()?);
     Some(MemberIncarnation { member, incarnation: Incarnation(incarnation) })
 }
@@ -229,7 +229,7 @@ mod tests {
 
     const TOPIC: [u8; 8] = *b"in order";
 
-    fn life(byte: u8) -> MemberIncarnation {
+    fn member(byte: u8) -> MemberIncarnation {
         MemberIncarnation { member: MemberId([byte; 16]), incarnation: Incarnation(byte.into()) }
     }
 
@@ -239,9 +239,9 @@ mod tests {
             let (packets, bytes) = (Packets { from, until: 9 }, Bytes::from(bytes));
             let status = ReadStatus::parse(&[0, 7, 1, 3, byte % 4]).unwrap();
             let controls = [
-                ControlMessage::Lacks(life(byte), packets),
-                ControlMessage::Payload(life(byte), from, bytes.clone()),
-                ControlMessage::End(life(byte), packets),
+                ControlMessage::Lacks(member(byte), packets),
+                ControlMessage::Payload(member(byte), from, bytes.clone()),
+                ControlMessage::End(member(byte), packets),
                 ControlMessage::Wants([byte; 16]),
                 ControlMessage::State([byte; 16], from, bytes),
                 ControlMessage::ReadRequest(from),
@@ -267,7 +267,7 @@ mod tests {
         let signer = SigningKey::from_seed([1; 32]);
         let id = spinglass_crypto::hash(Domain::Member, &signer.public_key().0);
         let from = MemberIncarnation { member: MemberId(id.0), incarnation: Incarnation(3) };
-        let vote = Vote { epoch: Term(2), view: 1, claimer: life(2), intent: Intent::Lead };
+        let vote = Vote { epoch: Term(2), view: 1, claimer: member(2), intent: Intent::Lead };
         let message = Message { generation: Generation::default(), body: Body::Grant(vote) };
         let control = ControlMessage::of(TOPIC, from, message, &signer);
         let bytes = control.encode();

@@ -217,7 +217,7 @@ pub struct OrderedStatus {
     /// The members that answered [`Ordered::survivors`].
     pub survivors: Option<Survivors>,
     pub(crate) generation: Generation,
-    /// When a leader was last heard from while this member has not yet been admitted. Updates do
+    /// When a leader was last seen while this member has not yet been admitted. Updates do
     /// not notify watchers.
     pub(crate) leader_seen: Option<Instant>,
 }

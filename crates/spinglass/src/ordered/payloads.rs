@@ -89,56 +89,56 @@ impl Payloads {
     /// loss events to `news`. Returns whether it was newly stored.
     pub(super) fn take(
         &mut self,
-        (life, number): (MemberIncarnation, u64),
+        (member, number): (MemberIncarnation, u64),
         bytes: Bytes,
         bytes_max: usize,
         news: &mut Vec<Input>,
     ) -> bool {
-        if !self.has_capacity_for(life) {
+        if !self.has_capacity_for(member) {
             return false;
         }
-        let next = self.senders.get(&life).map_or(0, |sender| sender.next);
+        let next = self.senders.get(&member).map_or(0, |sender| sender.next);
         let until = number.saturating_add(1);
         let is_next = number >= next;
         if number > next {
             let packets = Packets { from: next, until: number };
-            news.push(Input::Lost { sender: life, packets });
+            news.push(Input::Lost { sender: member, packets });
         }
         let packets = Packets { from: number, until };
-        let Some(is_new) = self.keep((life, number), bytes, bytes_max) else {
+        let Some(is_new) = self.keep((member, number), bytes, bytes_max) else {
             if is_next {
-                news.push(Input::Lost { sender: life, packets });
+                news.push(Input::Lost { sender: member, packets });
             }
             return false;
         };
         match news.last_mut() {
-            Some(Input::Arrived { sender, until: last }) if is_next && *sender == life => {
+            Some(Input::Arrived { sender, until: last }) if is_next && *sender == member => {
                 *last = until;
             }
-            _ if is_next => news.push(Input::Arrived { sender: life, until }),
-            _ => news.push(Input::Fetched { sender: life, packets }),
+            _ if is_next => news.push(Input::Arrived { sender: member, until }),
+            _ => news.push(Input::Fetched { sender: member, packets }),
         }
         is_new
     }
 
-    fn has_capacity_for(&self, life: MemberIncarnation) -> bool {
-        self.senders.contains_key(&life) || self.senders.len() < SENDERS_MAX
+    fn has_capacity_for(&self, member: MemberIncarnation) -> bool {
+        self.senders.contains_key(&member) || self.senders.len() < SENDERS_MAX
     }
 
     /// Stores a message, evicting delivered ones if needed. Returns whether it is new, or `None` if
     /// it does not fit within `most` bytes.
     fn keep(
         &mut self,
-        (life, number): (MemberIncarnation, u64),
+        (member, number): (MemberIncarnation, u64),
         bytes: Bytes,
         most: usize,
     ) -> Option<bool> {
-        if !self.has_capacity_for(life) {
+        if !self.has_capacity_for(member) {
             return None;
         }
         let size = bytes.len() + OVERHEAD;
         while self.bytes + size > HELD_BYTES_MAX && self.drop_oldest() {}
-        let sender = self.senders.entry(life).or_default();
+        let sender = self.senders.entry(member).or_default();
         sender.next = sender.next.max(number.saturating_add(1));
         if self.bytes + size > most {
             return None;
@@ -150,9 +150,9 @@ impl Payloads {
 
     /// Stores a message recovered from the write-ahead log, ignoring the memory limit: it may be
     /// committed, and no other member may have it.
-    pub(super) fn restore(&mut self, life: MemberIncarnation, number: u64, bytes: Bytes) {
+    pub(super) fn restore(&mut self, member: MemberIncarnation, number: u64, bytes: Bytes) {
         let size = bytes.len() + OVERHEAD;
-        let sender = self.senders.entry(life).or_default();
+        let sender = self.senders.entry(member).or_default();
         sender.next = sender.next.max(number.saturating_add(1));
         if sender.messages.insert(number, bytes) {
             self.bytes += size;
@@ -170,9 +170,9 @@ impl Payloads {
         &self,
         next: impl Fn(MemberIncarnation) -> u64,
     ) -> impl Iterator<Item = (MemberIncarnation, u64, &Bytes)> {
-        self.senders.iter().flat_map(move |(life, sender)| {
-            let messages = sender.messages.range(from(next(*life)));
-            messages.map(|(number, bytes)| (*life, number, bytes))
+        self.senders.iter().flat_map(move |(member, sender)| {
+            let messages = sender.messages.range(from(next(*member)));
+            messages.map(|(number, bytes)| (*member, number, bytes))
         })
     }
 
@@ -180,26 +180,26 @@ impl Payloads {
     /// and which are missing.
     pub(super) fn report_held(
         &mut self,
-        life: MemberIncarnation,
+        member: MemberIncarnation,
         next: u64,
         news: &mut Vec<Input>,
     ) {
-        if !self.has_capacity_for(life) {
+        if !self.has_capacity_for(member) {
             return;
         }
-        let sender = self.senders.entry(life).or_default();
+        let sender = self.senders.entry(member).or_default();
         // Earlier messages are of no interest.
         sender.next = sender.next.max(next);
         let mut reported = next;
         for (number, _) in sender.messages.range(from(next)) {
             if number > reported {
                 let packets = Packets { from: reported, until: number };
-                news.push(Input::Lost { sender: life, packets });
+                news.push(Input::Lost { sender: member, packets });
             }
             reported = number.saturating_add(1);
             match news.last_mut() {
-                Some(Input::Arrived { sender, until }) if *sender == life => *until = reported,
-                _ => news.push(Input::Arrived { sender: life, until: reported }),
+                Some(Input::Arrived { sender, until }) if *sender == member => *until = reported,
+                _ => news.push(Input::Arrived { sender: member, until: reported }),
             }
         }
     }
@@ -209,13 +209,13 @@ impl Payloads {
     pub(super) fn deliver(
         &mut self,
         at: Index,
-        life: MemberIncarnation,
+        member: MemberIncarnation,
         packets: Packets,
     ) -> Vec<Bytes> {
         let count = usize::try_from(packets.until - packets.from).unwrap_or(0);
         let mut messages = Vec::with_capacity(count.min(self.bytes / OVERHEAD));
-        self.some(life, packets).for_each(|(_, bytes)| messages.push(bytes));
-        self.kept.push_back((at, life, packets));
+        self.some(member, packets).for_each(|(_, bytes)| messages.push(bytes));
+        self.kept.push_back((at, member, packets));
         self.kept_bytes += messages.iter().map(|bytes| bytes.len() + OVERHEAD).sum::<usize>();
         while self.kept_bytes > KEPT_BYTES_MAX && self.drop_oldest() {}
         messages
@@ -224,18 +224,18 @@ impl Payloads {
     /// Iterates over a sender's stored messages in the range `packets`, skipping missing ones.
     pub(super) fn some(
         &self,
-        life: MemberIncarnation,
+        member: MemberIncarnation,
         packets: Packets,
     ) -> impl Iterator<Item = (u64, Bytes)> + '_ {
-        let sender = self.senders.get(&life).into_iter();
+        let sender = self.senders.get(&member).into_iter();
         let messages = sender.flat_map(move |it| it.messages.range(packets));
         messages.map(|(number, bytes)| (number, bytes.clone()))
     }
 
     /// Returns the first sequence number in `packets` whose message is not stored, or the range's
     /// end if none is missing.
-    pub(super) fn first_missing(&self, life: MemberIncarnation, packets: Packets) -> u64 {
-        let Some(sender) = self.senders.get(&life) else { return packets.from };
+    pub(super) fn first_missing(&self, member: MemberIncarnation, packets: Packets) -> u64 {
+        let Some(sender) = self.senders.get(&member) else { return packets.from };
         let held = sender.messages.range(packets);
         held.zip(packets.from..).take_while(|((number, _), at)| number == at).count() as u64
             + packets.from
@@ -243,8 +243,8 @@ impl Payloads {
 
     /// Removes and returns a sender's messages in the range `packets`, once no other member will
     /// request them.
-    pub(super) fn remove(&mut self, life: MemberIncarnation, packets: Packets) -> Vec<Bytes> {
-        let Some(sender) = self.senders.get_mut(&life) else { return Vec::new() };
+    pub(super) fn remove(&mut self, member: MemberIncarnation, packets: Packets) -> Vec<Bytes> {
+        let Some(sender) = self.senders.get_mut(&member) else { return Vec::new() };
         let removed = sender.messages.remove(packets);
         self.bytes -= removed.iter().map(|bytes| bytes.len() + OVERHEAD).sum::<usize>();
         removed
@@ -259,9 +259,9 @@ impl Payloads {
     }
 
     fn drop_oldest(&mut self) -> bool {
-        let Some((_, life, packets)) = self.kept.pop_front() else { return false };
+        let Some((_, member, packets)) = self.kept.pop_front() else { return false };
         let before = self.bytes;
-        self.remove(life, packets);
+        self.remove(member, packets);
         self.kept_bytes = self.kept_bytes.saturating_sub(before - self.bytes);
         true
     }
@@ -275,13 +275,14 @@ impl Payloads {
         is_gone: impl Fn(MemberIncarnation) -> bool,
     ) {
         let kept = &self.kept;
-        let is_kept = |life: MemberIncarnation| kept.iter().any(|(_, sender, _)| *sender == life);
+        let is_kept =
+            |member: MemberIncarnation| kept.iter().any(|(_, sender, _)| *sender == member);
         let bytes = &mut self.bytes;
-        self.senders.retain(|life, sender| {
-            let gone_at = is_gone(*life).then_some(sender.next);
+        self.senders.retain(|member, sender| {
+            let gone_at = is_gone(*member).then_some(sender.next);
             let is_new = std::mem::replace(&mut sender.gone_at, gone_at) != gone_at;
             let may_come = !sender.messages.is_empty() && (gone_at.is_none() || is_new);
-            let stays = is_here(*life) || may_come || is_kept(*life);
+            let stays = is_here(*member) || may_come || is_kept(*member);
             let messages = sender.messages.range(from(0)).filter(|_| !stays);
             *bytes -= messages.map(|(_, bytes)| bytes.len() + OVERHEAD).sum::<usize>();
             stays
@@ -364,11 +365,11 @@ mod tests {
         assert!(payloads.kept_bytes <= KEPT_BYTES_MAX);
         for byte in 0..=255 {
             for incarnation in 0..4 {
-                let life = MemberIncarnation {
+                let member = MemberIncarnation {
                     member: MemberId([byte; 16]),
                     incarnation: Incarnation(incarnation),
                 };
-                payloads.take((life, 0), Bytes::new(), HELD_BYTES_MAX, &mut news);
+                payloads.take((member, 0), Bytes::new(), HELD_BYTES_MAX, &mut news);
             }
         }
         assert!(payloads.senders.len() <= SENDERS_MAX);

@@ -102,7 +102,7 @@ impl Peers {
         Self {
             is_outside: false,
             leader: (leader != own).then(|| core_id(leader)),
-            keepers: keepers.filter(|life| ![own, leader].contains(life)).map(core_id).collect(),
+            keepers: keepers.filter(|it| ![own, leader].contains(it)).map(core_id).collect(),
             needed: roster.keepers().count() / 2 + usize::from(!roster.is_keeper(own)),
         }
     }

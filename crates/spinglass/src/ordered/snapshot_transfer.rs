@@ -101,8 +101,8 @@ pub(super) fn root_of(state: &[u8]) -> [u8; 16] {
 }
 
 /// Converts the ordering protocol's member id to the core's.
-pub(super) const fn core_id(life: MemberIncarnation) -> spinglass_core::MemberId {
-    spinglass_core::MemberId(life.member.0)
+pub(super) const fn core_id(peer: MemberIncarnation) -> spinglass_core::MemberId {
+    spinglass_core::MemberId(peer.member.0)
 }
 
 #[cfg(test)]

@@ -448,13 +448,13 @@ impl Task {
         for event in payload.events.drain(..) {
             match event {
                 Event::Message(message) => {
-                    self.numbers.take(life_of(&message), message, &mut payloads);
+                    self.numbers.take(incarnation_of(&message), message, &mut payloads);
                 }
                 Event::MemberDown { id, incarnation, .. } => {
                     let member = spinglass_order::MemberId(id.0);
-                    let life =
+                    let peer =
                         MemberIncarnation { member, incarnation: Incarnation(incarnation.0) };
-                    self.engine.input(now, Input::Down(life));
+                    self.engine.input(now, Input::Down(peer));
                 }
                 // The next message's number shows what is missing.
                 _ => (),
@@ -467,7 +467,8 @@ impl Task {
             if let Event::Message(message) = event
                 && self.engine.admit(&message)
             {
-                let (from, right) = (life_of(&message), self.rights.of(message.stream.sender));
+                let (from, right) =
+                    (incarnation_of(&message), self.rights.of(message.stream.sender));
                 self.engine.on_control(now, (from, right), message.payload);
             }
         }
@@ -709,11 +710,11 @@ impl Task {
             };
             match to {
                 To::All => self.outgoing.control(&self.log, self.draft(&control)),
-                To::One(life) if is_bulk => {
-                    let group = self.member(core_id(life)).clone();
+                To::One(peer) if is_bulk => {
+                    let group = self.member(core_id(peer)).clone();
                     self.outgoing.part(&group, self.draft(&control));
                 }
-                To::One(life) => self.post_to(core_id(life), &control),
+                To::One(peer) => self.post_to(core_id(peer), &control),
             }
             is_large = match control {
                 ControlMessage::Wait(..) => true,
@@ -780,7 +781,7 @@ fn sender_of(event: &Event) -> Option<MemberId> {
 }
 
 /// The incarnation of a message's sender.
-fn life_of(message: &Message) -> MemberIncarnation {
+fn incarnation_of(message: &Message) -> MemberIncarnation {
     let stream = &message.stream;
     let member = spinglass_order::MemberId(stream.sender.0);
     MemberIncarnation { member, incarnation: Incarnation(stream.incarnation.0) }

@@ -139,9 +139,7 @@ fn load(path: &Path, owner: &Owner) -> io::Result<Content> {
     // The user chose the path of a group without a gate, and may have named some other file.
     let must_be_log = owner.gate.is_some() && !is_of_later_version(&bytes);
     let reason = match read(&bytes) {
-        Ok(content)
-            if content.saved.incarnation().is_none_or(|life| life.member.0 == owner.id.0) =>
-        {
+        Ok(content) if content.saved.incarnation().is_none_or(|it| it.member.0 == owner.id.0) => {
             return Ok(content);
         }
         Ok(_) => "belongs to another member",

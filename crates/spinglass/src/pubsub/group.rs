@@ -241,15 +241,15 @@ impl Group {
     /// A fifth ([`Rating::new(0.2)`](Rating::new)) is every fifth packet of each sender, the same
     /// ones at all members with that share. The others are not reported as gaps. A message is taken
     /// whole or not at all; messages that share a packet are taken together.
-    pub fn set_share(&self, rating: Rating) {
+    pub fn set_share(&self, share: Rating) {
         // A stopped node has no subscriptions.
-        let _ = self.shared.inbox.command(Command::Rate { topic: self.topic.plain(), rating });
+        let _ = self.shared.inbox.command(Command::SetShare { topic: self.topic.plain(), share });
     }
 
     #[doc(hidden)]
     #[deprecated(note = "renamed to `set_share`")]
-    pub fn set_rating(&self, rating: Rating) {
-        self.set_share(rating);
+    pub fn set_rating(&self, share: Rating) {
+        self.set_share(share);
     }
 }
 

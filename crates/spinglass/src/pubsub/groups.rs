@@ -15,12 +15,12 @@ use crate::runtime::inbox::Command;
 pub struct Groups {
     shared: Arc<Shared>,
     pattern: Pattern,
-    rating: Rating,
+    share: Rating,
 }
 
 impl Groups {
     pub(crate) const fn new(shared: Arc<Shared>, pattern: Pattern) -> Self {
-        Self { shared, pattern, rating: Rating::ALL }
+        Self { shared, pattern, share: Rating::ALL }
     }
 
     /// The wildcard pattern that selects this handle's topics.
@@ -31,17 +31,17 @@ impl Groups {
 
     /// Sets the fraction of each topic's messages that this member's subscriptions to this pattern
     /// receive from now on. See [`Group::set_share`](crate::Group::set_share).
-    pub fn set_share(&mut self, rating: Rating) {
-        self.rating = rating;
+    pub fn set_share(&mut self, share: Rating) {
+        self.share = share;
         let pattern = self.pattern.clone();
         // A stopped node has no subscriptions.
-        let _ = self.shared.inbox.command(Command::RatePattern { pattern, rating });
+        let _ = self.shared.inbox.command(Command::SetPatternShare { pattern, share });
     }
 
     #[doc(hidden)]
     #[deprecated(note = "renamed to `set_share`")]
-    pub fn set_rating(&mut self, rating: Rating) {
-        self.set_share(rating);
+    pub fn set_rating(&mut self, share: Rating) {
+        self.set_share(share);
     }
 
     /// Subscribes to new messages on all topics that match the pattern and that the access rules
@@ -66,9 +66,9 @@ impl Groups {
     pub fn subscribe_to(&self, wanted: Wanted) -> Subscription {
         let start = wanted.start;
         let queue = Arc::new(Queue::new(self.shared.limits, wanted));
-        let (pattern, rating) = (self.pattern.clone(), self.rating);
+        let (pattern, share) = (self.pattern.clone(), self.share);
         let taken = Arc::clone(&queue);
-        let command = Command::SubscribePattern { pattern, start, rating, queue: taken };
+        let command = Command::SubscribePattern { pattern, start, share, queue: taken };
         if self.shared.inbox.command(command).is_err() {
             queue.close();
         }

@@ -29,7 +29,7 @@ pub struct Wanted {
     pub(crate) own: bool,
     /// The fraction of messages that this subscription receives, if it overrides the topic's
     /// setting.
-    pub(crate) rating: Option<Rating>,
+    pub(crate) fraction: Option<Rating>,
     filter: Option<Filter>,
     key_of: Option<KeyOf>,
 }
@@ -56,12 +56,12 @@ impl Wanted {
         Self { own: true, ..self }
     }
 
-    /// Delivers only the fraction `rating` of each sender's messages, regardless of this member's
+    /// Delivers only the given `fraction` of each sender's messages, regardless of this member's
     /// other subscriptions. Without this option, [`Group::set_share`](crate::Group::set_share)
     /// applies.
     #[must_use]
-    pub fn share(self, rating: Rating) -> Self {
-        Self { rating: Some(rating), ..self }
+    pub fn share(self, fraction: Rating) -> Self {
+        Self { fraction: Some(fraction), ..self }
     }
 
     /// Delivers only the messages whose [headers](Message::headers) match `filter`. Missing headers
@@ -98,13 +98,13 @@ impl Wanted {
     pub(crate) fn is_selective(&self) -> bool {
         self.filter.is_some()
             || self.key_of.is_some()
-            || self.rating.is_some_and(|it| it < Rating::ALL)
+            || self.fraction.is_some_and(|it| it < Rating::ALL)
     }
 
     /// Whether any of the `packets` packets starting at number `from` is in the fraction of
     /// `stream` that this subscription receives.
     fn takes(&self, stream: &StreamId, from: u64, packets: u64) -> bool {
-        self.rating.is_none_or(|rating| takes(rating, stream, from, packets))
+        self.fraction.is_none_or(|fraction| takes(fraction, stream, from, packets))
     }
 
     /// The key by which this message replaces an older queued one; `None` for other events, or
@@ -118,12 +118,12 @@ impl Wanted {
 }
 
 /// Whether any of the `packets` packets of `stream` starting at number `from` lies in the sampled
-/// fraction `rating`.
-pub(crate) fn takes(rating: Rating, stream: &StreamId, from: u64, packets: u64) -> bool {
-    if rating == Rating::NONE || rating == Rating::ALL {
-        return rating == Rating::ALL;
+/// `fraction`.
+pub(crate) fn takes(fraction: Rating, stream: &StreamId, from: u64, packets: u64) -> bool {
+    if fraction == Rating::NONE || fraction == Rating::ALL {
+        return fraction == Rating::ALL;
     }
-    let sieve = Sieve::new(Share { rating: rating.of_topic(stream.topic), ..Share::ALL }, stream);
+    let sieve = Sieve::new(Share { rating: fraction.of_topic(stream.topic), ..Share::ALL }, stream);
     let mut numbers = from..from.saturating_add(packets.min(GAP_PACKETS_MAX));
     packets > GAP_PACKETS_MAX || numbers.any(|number| sieve.takes(number))
 }

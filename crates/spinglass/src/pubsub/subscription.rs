@@ -143,8 +143,8 @@ impl Queue {
 
     /// The fraction of messages that this subscription receives, if it overrides the topic's
     /// setting.
-    pub(crate) const fn rating(&self) -> Option<Rating> {
-        self.wanted.rating
+    pub(crate) const fn share(&self) -> Option<Rating> {
+        self.wanted.fraction
     }
 
     /// Whether the queue accepts no more events, because the subscription has ended or was dropped.

@@ -230,9 +230,9 @@ impl Directory {
 
     /// How long queued messages wait while their group has no worker.
     pub(super) fn vacancy_max(&self, group: GroupId, round_trip: Duration) -> Duration {
-        let lasts = group.policy == QueuePolicy::Persistent
+        let is_kept = group.policy == QueuePolicy::Persistent
             || self.vacant.keys().any(|it| it.group == group);
-        if lasts { VACANCY_MAX } else { TRANSIENT_VACANCY_MAX + round_trip * VACANCY_ROUND_TRIPS }
+        if is_kept { VACANCY_MAX } else { TRANSIENT_VACANCY_MAX + round_trip * VACANCY_ROUND_TRIPS }
     }
 
     pub(super) fn has(&self, member: MemberId, entry: Entry) -> bool {

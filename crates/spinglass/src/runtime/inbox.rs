@@ -66,11 +66,11 @@ pub(crate) enum Command {
     /// Subscribe a queue to a topic.
     Subscribe { topic: TopicId, start: Start, queue: SharedQueue },
     /// Sets the fraction of a topic's messages that this member receives.
-    Rate { topic: TopicId, rating: Rating },
+    SetShare { topic: TopicId, share: Rating },
     /// Subscribe a queue to a pattern.
-    SubscribePattern { pattern: Pattern, start: Start, rating: Rating, queue: SharedQueue },
+    SubscribePattern { pattern: Pattern, start: Start, share: Rating, queue: SharedQueue },
     /// Set the fraction of messages to receive on the topics that match a pattern.
-    RatePattern { pattern: Pattern, rating: Rating },
+    SetPatternShare { pattern: Pattern, share: Rating },
     /// Removes one wildcard pattern from a subscription.
     UnsubscribePattern { pattern: Pattern, queue: SharedQueue },
     /// Register a higher protocol layer to run in each event-loop iteration.

@@ -126,7 +126,7 @@ mod tests {
         store(&path, future).unwrap();
         assert_eq!(incarnation(&path), future + 1);
         remember(&path, Incarnation(future)).unwrap();
-        assert_eq!(load(&path).unwrap(), future + 1, "a later life stays remembered");
+        assert_eq!(load(&path).unwrap(), future + 1, "a later incarnation stays remembered");
         fs::remove_file(&path).unwrap();
     }
 

@@ -512,19 +512,19 @@ impl Task {
                 self.router(now).subscribe(topic, start, queue);
                 self.has_subscribed = true;
             }
-            Command::SubscribePattern { pattern, start, rating, queue } => {
+            Command::SubscribePattern { pattern, start, share, queue } => {
                 let exchange = Arc::clone(&self.exchange);
                 let allows = |text: &str| exchange.may_subscribe(text);
-                self.router(now).subscribe_pattern(pattern, (start, rating), queue, allows);
+                self.router(now).subscribe_pattern(pattern, (start, share), queue, allows);
                 self.has_subscribed = true;
             }
             Command::UnsubscribePattern { pattern, queue } => {
                 self.router(now).unsubscribe_pattern(&pattern, &queue);
             }
             Command::AddLayer(layer) => self.layers.add(layer),
-            Command::Rate { topic, rating } => self.router(now).rate(topic, rating),
-            Command::RatePattern { pattern, rating } => {
-                self.router(now).rate_pattern(&pattern, rating);
+            Command::SetShare { topic, share } => self.router(now).set_share(topic, share),
+            Command::SetPatternShare { pattern, share } => {
+                self.router(now).set_pattern_share(&pattern, share);
             }
             Command::Flush(done) => {
                 self.flushes.retain(|caller| !caller.is_closed());

@@ -172,7 +172,7 @@ impl Services {
     }
 
     /// Installs a service's weighting policy at all agents of a zone that contains this node, for
-    /// `lasts` or indefinitely.
+    /// `ttl` or indefinitely.
     ///
     /// # Errors
     /// As [`Table::install`](crate::Table::install); or the text is too long for a row.
@@ -181,9 +181,9 @@ impl Services {
         zone: &ZonePath,
         service: &str,
         policy: &SqlPolicy,
-        lasts: Option<Duration>,
+        ttl: Option<Duration>,
     ) -> Result<(), TableError> {
-        let function = NewFunction { sql: policy.sql(), lasts };
+        let function = NewFunction { sql: policy.sql(), lasts: ttl };
         self.table().install(zone, &format!("{POLICY_PREFIX}{service}"), function).await
     }
 

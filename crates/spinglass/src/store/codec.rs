@@ -45,13 +45,13 @@ pub(super) fn change(change: &Change) -> Bytes {
         Change::Keys(changes) => {
             bytes.put_u8(0);
             count(&mut bytes, changes.len());
-            for KeyChange { key, expected, value, lasts } in changes {
+            for KeyChange { key, expected, value, lasts: ttl } in changes {
                 put(&mut bytes, key.as_bytes());
                 bytes.put_u8(expected.is_some().into());
                 expected.iter().for_each(|revision| bytes.put_u64_le(revision.0));
                 bytes.put_u8(value.is_some().into());
                 value.iter().for_each(|value| put(&mut bytes, value));
-                put_ttl(&mut bytes, *lasts);
+                put_ttl(&mut bytes, *ttl);
             }
         }
         Change::Expire(keys) => {
@@ -125,8 +125,8 @@ fn key_change(from: &mut &[u8]) -> Option<KeyChange> {
 }
 
 /// Encodes a key's TTL, which is at least a second.
-fn put_ttl(bytes: &mut BytesMut, lasts: Option<Duration>) {
-    let seconds = lasts.map_or(0, |lasts| lasts.as_secs().max(1));
+fn put_ttl(bytes: &mut BytesMut, ttl: Option<Duration>) {
+    let seconds = ttl.map_or(0, |ttl| ttl.as_secs().max(1));
     bytes.put_u32_le(u32::try_from(seconds).unwrap_or(u32::MAX));
 }
 

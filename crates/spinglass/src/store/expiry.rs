@@ -124,8 +124,8 @@ impl LegacyExpiry {
             if seen.0 != entry.revision {
                 *seen = (entry.revision, now);
             }
-            let lasts = entry.lasts.unwrap_or(Duration::MAX);
-            if now.saturating_sub(seen.1) >= lasts.saturating_add(delay) {
+            let ttl = entry.lasts.unwrap_or(Duration::MAX);
+            if now.saturating_sub(seen.1) >= ttl.saturating_add(delay) {
                 expired.push((key.clone(), entry.revision));
             }
             if expired.len() == KEYS_MAX {
@@ -152,10 +152,10 @@ mod tests {
     fn setting_a_key_again_restarts_its_ttl() {
         let mut state = State::default();
         let mut at = 0;
-        let mut set = |state: &mut State, lasts| {
+        let mut set = |state: &mut State, ttl| {
             at += 1;
             let value = Some(Bytes::new());
-            let change = KeyChange { key: "a".into(), expected: None, value, lasts };
+            let change = KeyChange { key: "a".into(), expected: None, value, lasts: ttl };
             state.apply(
                 Position(at),
                 MemberId([1; 16]),

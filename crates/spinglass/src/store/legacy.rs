@@ -59,14 +59,14 @@ pub(super) fn call(founder: MemberId) -> Bytes {
 /// Builds a fake leader heartbeat, which keeps agents of earlier releases from creating a store.
 /// With `evicts`, members of a legacy store also abandon it. Upgraded stores ignore it.
 pub(super) fn heartbeat(own: MemberId, evicts: bool) -> Draft {
-    let life = MemberIncarnation {
+    let leader = MemberIncarnation {
         member: spinglass_order::MemberId(own.0),
         ..MemberIncarnation::default()
     };
     let append = Append { epoch: Term(0), settled: Index(evicts.into()), slice: Slice::default() };
-    let generation = Generation { number: EVICTING, founder: life };
+    let generation = Generation { number: EVICTING, founder: leader };
     let message = Protocol { generation, body: Body::Append(append) };
-    let bytes = ControlMessage::Protocol(life, message, Signature::default()).encode();
+    let bytes = ControlMessage::Protocol(leader, message, Signature::default()).encode();
     gate::tag(bytes.into(), StoreId(u64::MAX), Traits::default())
 }
 

@@ -130,7 +130,7 @@ pub struct StoreReport {
     pub members: usize,
     /// The number of voting replicas.
     pub keepers: usize,
-    /// The number of voting replicas (keepers) with a disk. Those not heard from are assumed to
+    /// The number of voting replicas (keepers) with a disk. Those not yet seen are assumed to
     /// have one if this agent does.
     pub durable_keepers: usize,
     /// The number of distinct machines that host voting replicas.

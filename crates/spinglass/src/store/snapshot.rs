@@ -94,8 +94,8 @@ impl Record {
         if ttl == Some(0) {
             return Err(invalid("has a `ttl` of 0: use at least 1 second, or remove it"));
         }
-        let lasts = ttl.map(|ttl| Duration::from_secs(ttl.into()));
-        Ok((key, Entry { value, revision: Position(revision), lasts }))
+        let ttl = ttl.map(|ttl| Duration::from_secs(ttl.into()));
+        Ok((key, Entry { value, revision: Position(revision), lasts: ttl }))
     }
 }
 
@@ -176,8 +176,8 @@ impl Snapshot {
                 bytes = 0;
             }
             bytes += size(pair);
-            let (value, lasts) = (Some(entry.value.clone()), entry.lasts);
-            let change = KeyChange { key: key.clone(), expected: None, value, lasts };
+            let (value, ttl) = (Some(entry.value.clone()), entry.lasts);
+            let change = KeyChange { key: key.clone(), expected: None, value, lasts: ttl };
             batches.last_mut().into_iter().for_each(|batch| batch.push(change.clone()));
         }
         batches
@@ -196,8 +196,8 @@ mod tests {
             keys in prop::collection::btree_map(".{1,20}", any::<(Vec<u8>, u64, u32)>(), 0..8),
         ) {
             let entry = |(key, (value, revision, ttl)): (String, (Vec<u8>, u64, u32))| {
-                let lasts = (ttl % 2 == 1).then(|| Duration::from_secs(ttl.into()));
-                (key, Entry { value: value.into(), revision: Position(revision), lasts })
+                let ttl = (ttl % 2 == 1).then(|| Duration::from_secs(ttl.into()));
+                (key, Entry { value: value.into(), revision: Position(revision), lasts: ttl })
             };
             let snapshot = Snapshot::new(Position(9), keys.into_iter().map(entry).collect());
             let mut json = Vec::new();

@@ -356,7 +356,7 @@ impl State {
         let at = self.applied;
         let (mut former, mut events) = (Vec::new(), KeyEvents::new());
         let (mut changed, mut has_set) = (Changed::Done(at), false);
-        for KeyChange { key, expected, value, lasts } in changes {
+        for KeyChange { key, expected, value, lasts: ttl } in changes {
             let revision = self.revision(&key);
             if expected.is_some_and(|expected| expected != revision) {
                 changed = Changed::Conflict(revision);
@@ -367,7 +367,7 @@ impl State {
             } else if !has_set {
                 changed = Changed::Done(revision);
             }
-            let entry = value.map(|value| Entry { value, revision: at, lasts });
+            let entry = value.map(|value| Entry { value, revision: at, lasts: ttl });
             let before = self.put(&key, entry.clone());
             if before.is_some() || entry.is_some() {
                 events.push((key.clone(), entry));
@@ -591,8 +591,8 @@ mod tests {
     #[test]
     fn a_key_expires_unless_it_was_set_again() {
         let mut it = state();
-        let lasts = Some(Duration::from_secs(5));
-        let timed = KeyChange { lasts, ..key("a", None, Some(b"alive")) };
+        let ttl = Some(Duration::from_secs(5));
+        let timed = KeyChange { lasts: ttl, ..key("a", None, Some(b"alive")) };
         apply(&mut it, 1, ONE, Change::Keys(vec![timed.clone()]));
         apply(&mut it, 2, ONE, Change::Keys(vec![timed]));
         let expire = |revision| Change::Expire(vec![("a".into(), Position(revision))]);
@@ -747,8 +747,8 @@ mod tests {
         fn loading_a_bad_snapshot_never_panics(at: prop::sample::Index, byte: u8, is_cut: bool) {
             let mut it = state();
             upgrade(&mut it, 1);
-            let lasts = Some(Duration::from_secs(9));
-            let timed = Change::Keys(vec![KeyChange { lasts, ..key("t", None, Some(b"x")) }]);
+            let ttl = Some(Duration::from_secs(9));
+            let timed = Change::Keys(vec![KeyChange { lasts: ttl, ..key("t", None, Some(b"x")) }]);
             let changes = [lock(1, true, None), tick(0, 1, 9), timed, delete("t", None)];
             for (change, at) in changes.into_iter().zip(2..) {
                 apply(&mut it, at, ONE, change);

@@ -87,11 +87,12 @@ fn auto(relay: &Running, tls: &Tls) -> Builder {
 /// Publishes `count` numbered messages from each node, and asserts that all other nodes receive
 /// them in order.
 async fn talk(nodes: &[&Node], count: u32) {
-    let mut heard: Vec<_> = nodes.iter().map(|node| node.group("news").subscribe()).collect();
+    let mut subscriptions: Vec<_> =
+        nodes.iter().map(|node| node.group("news").subscribe()).collect();
     for node in nodes {
         node.stats().await;
     }
-    let say = async {
+    let publish = async {
         for number in 0..count {
             for node in nodes {
                 let text = number.to_string();
@@ -102,12 +103,12 @@ async fn talk(nodes: &[&Node], count: u32) {
             }
         }
     };
-    let hear = async {
-        for (node, heard) in nodes.iter().zip(&mut heard) {
+    let receive = async {
+        for (node, subscription) in nodes.iter().zip(&mut subscriptions) {
             let mut next = BTreeMap::<MemberId, u32>::new();
             let mut left = (nodes.len() - 1) as u32 * count;
             while left > 0 {
-                match heard.next().await {
+                match subscription.next().await {
                     Some(Event::Message(message)) => {
                         let next = next.entry(message.stream.sender).or_default();
                         assert_eq!(message.payload, next.to_string(), "at {}", node.id());
@@ -120,7 +121,7 @@ async fn talk(nodes: &[&Node], count: u32) {
             }
         }
     };
-    patiently("to hear everything", async { tokio::join!(say, hear) }).await;
+    patiently("to receive everything", async { tokio::join!(publish, receive) }).await;
 }
 
 /// Sets a table attribute at each node, and waits until every node sees all of them.
@@ -258,7 +259,7 @@ async fn a_member_that_reconnects_to_its_relay_keeps_its_address_or_announces_a_
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         };
-        patiently("to hear of the new address", seen).await;
+        patiently("to learn of the new address", seen).await;
     }
     assert!(inside.stats().await.relay.connections >= 3);
     assert!(relay.watch.counters().admitted >= 1);
@@ -312,16 +313,16 @@ async fn a_revoked_member_reconnects_to_the_relay_with_a_renewed_certificate() {
     let mut verifier = papers.verifier();
     verifier.add_revocations(papers.revoke("/usa/n1")).expect("the revocation list fits");
     // A file that can't be used raises an alarm, which ends when a good one has been read.
-    let is_told = async |told: bool| {
-        let tells = || inside.alarms().iter().any(|alarm| alarm.kind == "security_files");
-        while tells() != told {
+    let wait_for_alarm = async |expected: bool| {
+        let is_raised = || inside.alarms().iter().any(|alarm| alarm.kind == "security_files");
+        while is_raised() != expected {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
     std::fs::write(papers.certificate("/usa/n1"), "no certificate").expect("file is writable");
-    patiently("to tell that the file is none", is_told(true)).await;
+    patiently("to report the invalid file", wait_for_alarm(true)).await;
     let _ = papers.member_with("/usa/n1", &key);
-    patiently("to read the new one", is_told(false)).await;
+    patiently("to read the new one", wait_for_alarm(false)).await;
     let guard = Guard::Certified { verifier, policy: None };
     relay.keeper.change(Door { tls: tls.server(), guard });
     let is_back = async {

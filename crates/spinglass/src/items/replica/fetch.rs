@@ -38,7 +38,7 @@ pub(super) struct Fetch {
     pub(super) from: MemberId,
     /// The digest that the other replica has announced, and when.
     pub(super) theirs: Digest,
-    pub(super) heard_at: u64,
+    pub(super) last_seen_at: u64,
     pub(super) overdue_at: u64,
     pub(super) request_at: u64,
     pub(super) attempts: u32,
@@ -70,9 +70,9 @@ impl Fetch {
         self.attempts >= ATTEMPTS_FAST
     }
 
-    /// Shortens a long retry delay after hearing from the remote replica, so that a request lost in
+    /// Shortens a long retry delay when the remote replica is seen, so that a request lost in
     /// a partition is repeated soon.
-    pub(super) fn on_holder_heard(&mut self) {
+    pub(super) fn on_holder_seen(&mut self) {
         if let Some(at) = self.paging.open.filter(|_| self.attempts > ATTEMPTS_FAST) {
             self.request_at = self.request_at.min(at + (RETRY_MS << RETRY_DOUBLINGS_MAX));
         }
@@ -192,7 +192,7 @@ impl Replica {
             // A pass is one attempt, however many pages it has.
             let most = if fetch.paging.has_progressed && !is_full { 1 } else { u32::MAX };
             fetch.attempts = fetch.attempts.saturating_sub(1).min(most);
-            (fetch.from, fetch.heard_at, fetch.request_at) = (from, now.ms, now.ms);
+            (fetch.from, fetch.last_seen_at, fetch.request_at) = (from, now.ms, now.ms);
         }
         let is_legacy = is_under_way && fetch.paging.is_legacy;
         fetch.paging = Paging { start: end.next, is_legacy, is_under_way, ..Paging::default() };

@@ -197,7 +197,7 @@ pub(super) struct Replica {
     /// announcements.
     hello_at: u64,
     /// The members from which messages have come lately, and when.
-    heard_at: BTreeMap<MemberId, u64>,
+    last_seen_at: BTreeMap<MemberId, u64>,
     rng: Prng,
     changes: Vec<Change>,
 }
@@ -223,7 +223,7 @@ impl Replica {
             control: VecDeque::new(),
             turn: rng.below(1000),
             hello_at: 0,
-            heard_at: BTreeMap::new(),
+            last_seen_at: BTreeMap::new(),
             rng,
             changes: Vec::new(),
         }

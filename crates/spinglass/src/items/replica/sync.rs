@@ -53,7 +53,7 @@ impl Replica {
         author: Option<Author>,
         now: Now,
     ) {
-        self.heard_at.insert(from, now.ms);
+        self.last_seen_at.insert(from, now.ms);
         match message {
             Message::Hello(pattern) => self.on_hello(&pattern, now),
             Message::Request(request) => self.on_request(from, request, now),
@@ -166,7 +166,7 @@ impl Replica {
         let fetch = source.fetch.get_or_insert_with(|| Fetch {
             from,
             theirs,
-            heard_at: now.ms,
+            last_seen_at: now.ms,
             overdue_at: now.ms + grace_ms,
             request_at: now.ms + self.rng.below(JITTER_MS),
             attempts: 0,
@@ -174,8 +174,8 @@ impl Replica {
         });
         // A busy publisher's batches must not displace a replica that has yet to be asked.
         if fetch.from == from || fetch.attempts > 0 && !fetch.paging.is_under_way {
-            (fetch.from, fetch.theirs, fetch.heard_at) = (from, theirs, now.ms);
-            fetch.on_holder_heard();
+            (fetch.from, fetch.theirs, fetch.last_seen_at) = (from, theirs, now.ms);
+            fetch.on_holder_seen();
         }
     }
 
@@ -189,7 +189,7 @@ impl Replica {
             self.repaired.clear();
             self.repaired_since = now.ms;
         }
-        self.heard_at.retain(|_, at| now.ms <= *at + FETCH_TIMEOUT_MS);
+        self.last_seen_at.retain(|_, at| now.ms <= *at + FETCH_TIMEOUT_MS);
         if !self.control.is_empty() {
             return;
         }
@@ -201,9 +201,11 @@ impl Replica {
             // A full link may lose all announcements of one source.
             let is_reachable = |it: &Fetch| {
                 self.open_calls.contains_key(id)
-                    || self.heard_at.contains_key(&it.from) && !it.is_fruitless()
+                    || self.last_seen_at.contains_key(&it.from) && !it.is_fruitless()
             };
-            source.fetch.take_if(|it| now.ms > it.heard_at + FETCH_TIMEOUT_MS && !is_reachable(it));
+            source
+                .fetch
+                .take_if(|it| now.ms > it.last_seen_at + FETCH_TIMEOUT_MS && !is_reachable(it));
             let is_due = source.is_announced_by(now.ms, now);
             due_topics.extend(is_due.then(|| Arc::clone(topic)));
         }

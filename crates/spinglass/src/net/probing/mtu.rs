@@ -36,9 +36,9 @@ const STEP_INTERVAL_MIN: Duration = Duration::from_millis(500);
 /// The number of intervals to wait after an MTU probe round in which even the smaller probes were
 /// lost, since the link may be congested.
 const LOST_STEP_INTERVALS: u32 = 4;
-/// A peer's path gets an MTU test only if the peer was heard from within this time. `KNOWN_FOR`
+/// A peer's path gets an MTU test only if the peer was last seen within this time. `KNOWN_FOR`
 /// also exempts short-lived programs.
-const HEARD_WITHIN: Duration = Duration::from_secs(10);
+const SEEN_WITHIN: Duration = Duration::from_secs(10);
 const KNOWN_FOR: Duration = Duration::from_secs(3);
 /// How long after a packet is lost or retransmitted MTU tests run at the higher rate.
 const SUSPECT_TIME: Duration = Duration::from_secs(10);
@@ -150,7 +150,7 @@ impl BlackHoles {
     fn choose(&self, traffic: &Ledger, interval: Duration, now: Instant) -> Option<SocketAddr> {
         let paths = traffic.iter().filter_map(|(address, entry)| {
             let tested = self.tested.get(&address).copied();
-            let is_due = now.since(entry.heard?) < HEARD_WITHIN
+            let is_due = now.since(entry.last_seen?) < SEEN_WITHIN
                 && now.since(entry.since) >= KNOWN_FOR
                 && tested.is_none_or(|at| now.since(at) >= interval)
                 && !address.ip().is_loopback()

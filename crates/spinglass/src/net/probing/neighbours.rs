@@ -253,7 +253,8 @@ impl Neighbours {
         due.sort_by_key(|(to, is_silent)| (!is_silent, self.offers.get(to).map(|it| it.count)));
         let mut seeds = seeds();
         seeds.retain(is_other);
-        let heard: Vec<_> = peers.iter().filter(|it| !it.1).map(|(address, _)| *address).collect();
+        let responsive: Vec<_> =
+            peers.iter().filter(|it| !it.1).map(|(address, _)| *address).collect();
         for (target, is_silent) in due {
             if !self.budget.take(now) {
                 break;
@@ -265,7 +266,7 @@ impl Neighbours {
                 continue;
             }
             // A strict NAT admits only the member that its inhabitant asked first: mostly a seed.
-            let mut thirds: Vec<_> = [&seeds, &heard]
+            let mut thirds: Vec<_> = [&seeds, &responsive]
                 .into_iter()
                 .filter_map(|all| all.get(self.rng.index(all.len())).copied())
                 .filter(|third| *third != target)
@@ -287,9 +288,9 @@ impl Neighbours {
             let Some(Neighbour { advertised, since, .. }) = candidate.neighbour else { continue };
             // Any member can claim an address. If datagrams still come from there, another member
             // may be behind it, and must not lose its traffic.
-            let heard = traffic.get(advertised).and_then(|entry| entry.heard_from_address);
-            let is_contested = heard.is_some_and(|heard| {
-                heard.since(since) > SETTLING_TIME && now.since(heard) < IDLE_CHECK_INTERVAL
+            let last_seen = traffic.get(advertised).and_then(|entry| entry.last_seen_at_address);
+            let is_contested = last_seen.is_some_and(|last_seen| {
+                last_seen.since(since) > SETTLING_TIME && now.since(last_seen) < IDLE_CHECK_INTERVAL
             });
             routes.insert(advertised, *local, !is_contested && !candidate.is_overdue());
         }
@@ -320,7 +321,7 @@ impl Offers {
 }
 
 const fn is_silent(entry: &Entry) -> bool {
-    entry.heard.is_none() || entry.unanswered >= SILENT_SENDS
+    entry.last_seen.is_none() || entry.unanswered >= SILENT_SENDS
 }
 
 /// Whether two addresses may belong to one site: both are private, or they share a /24 or /64. This

@@ -82,7 +82,7 @@ impl Engine {
         let (own, latest) = (protocol.own(), protocol.latest());
         // Only its former keepers may have what precedes a view that is not committed.
         let outgoing = latest.outgoing.iter().filter(|_| latest.since > protocol.committed());
-        let outgoing = outgoing.copied().filter(|life| holders(latest).all(|it| it.life != *life));
+        let outgoing = outgoing.copied().filter(|peer| holders(latest).all(|it| it.life != *peer));
         let others = outgoing.chain(holders(latest).map(|member| member.life));
         let mut others: Vec<(MemberIncarnation, u8)> =
             others.filter(|it| *it != own).map(|it| (it, 0)).collect();
@@ -164,7 +164,7 @@ impl Engine {
         self.missing.superseded.retain(|it| (it.0, it.1.until) != (sender, packets.until));
         let Some(lacking) = self.missing.current(sender, packets.from) else { return };
         lacking.others.extend(lacking.asked.take());
-        lacking.others.retain(|(life, _)| life.member != from.member);
+        lacking.others.retain(|(peer, _)| peer.member != from.member);
         if self.payloads.first_missing(sender, packets) > packets.from {
             lacking.others.push((from, 0));
         }

@@ -231,7 +231,7 @@ impl Engine {
     ) -> Progress {
         self.member.set_profiles(now, profiles);
         let protocol = self.member.protocol();
-        let confirmed = protocol.confirmed().into_iter().map(|(life, at)| (core_id(life), at));
+        let confirmed = protocol.confirmed().into_iter().map(|(member, at)| (core_id(member), at));
         let (last, committed) = (protocol.latest().at.index, protocol.committed());
         Progress { last, committed, confirmed: confirmed.collect() }
     }
@@ -406,13 +406,13 @@ impl Engine {
                     Body::Claim(VoteRequest { intent: Intent::Recover, .. })
                 ) && right.is_some_and(|right| !right.recovers) => {}
             // A member that was restored is in the group by its former incarnation.
-            Some(ControlMessage::Protocol(life, message, signature))
-                if life.member == from.member && life.incarnation <= from.incarnation =>
+            Some(ControlMessage::Protocol(author, message, signature))
+                if author.member == from.member && author.incarnation <= from.incarnation =>
             {
                 if matches!(message.body, Body::Append(_)) && right.is_none_or(|it| it.keeps) {
                     self.leader_seen = Some(now);
                 }
-                self.input(now, Input::Message { from: life, message, signature });
+                self.input(now, Input::Message { from: author, message, signature });
             }
             Some(ControlMessage::Lacks(sender, packets)) => {
                 self.respond(now, from, sender, packets);
@@ -656,7 +656,7 @@ impl Engine {
             let has_it = |roster| sent_by(roster, sender).is_some();
             sender == own || has_it(latest) || has_it(delivered)
         };
-        let is_gone = |sender| delivered.former.iter().any(|(life, _)| *life == sender);
+        let is_gone = |sender| delivered.former.iter().any(|(member, _)| *member == sender);
         // A sender may rejoin and leave again in the views between the two, as in a replayed log.
         if delivered.view == latest.view {
             self.payloads.forget(is_here, is_gone);
@@ -733,8 +733,8 @@ impl Engine {
             }
             Notice::Following(members) => {
                 let mut news = Vec::new();
-                for (life, next) in members {
-                    self.payloads.report_held(life, next, &mut news);
+                for (member, next) in members {
+                    self.payloads.report_held(member, next, &mut news);
                 }
                 self.handle_inputs(now, news);
             }
@@ -758,8 +758,8 @@ impl Engine {
             }
             // Only members that may publish on the group's topics get here.
             Notice::Estranged { from } => self.handle_inputs(now, [Input::Trust(from)]),
-            Notice::Survivors { lives, members, is_complete } => {
-                let left = lives.into_iter().map(core_id).collect();
+            Notice::Survivors { lives: survivors, members, is_complete } => {
+                let left = survivors.into_iter().map(core_id).collect();
                 self.steps.push_back(Step::Survivors(Survivors { left, members, is_complete }));
             }
             Notice::Unanswered => (),

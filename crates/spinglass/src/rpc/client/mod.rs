@@ -335,7 +335,7 @@ impl Client {
         else {
             return;
         };
-        (peer.token, peer.heard) = (packet.token, now);
+        (peer.token, peer.last_seen) = (packet.token, now);
         match (packet.kind == Kind::ToClient).then(|| peer.channel.receive(packet, now)) {
             Some(Ok(messages)) => {
                 messages.into_iter().for_each(|it| _ = self.on_message(member, it, now));

@@ -74,7 +74,7 @@ pub(super) struct Peer {
     pub(super) uses_permits: bool,
     pub(super) attempts: BTreeMap<u64, Attempt>,
     pub(super) slots: BTreeMap<Entry, Slot>,
-    pub(super) heard: Instant,
+    pub(super) last_seen: Instant,
     /// When the peer was last considered for a job, or last held one; used to close idle
     /// connections.
     pub(super) used: Instant,
@@ -102,7 +102,7 @@ impl Peer {
             uses_permits: false,
             attempts,
             slots,
-            heard: now,
+            last_seen: now,
             used: now,
             was_silent: false,
         }
@@ -114,7 +114,7 @@ impl Peer {
 
     /// Whether the peer was seen recently enough to get a job. If not, pings it.
     pub(super) fn confirm(&mut self, now: Instant) -> bool {
-        let is_fresh = now < self.heard + FRESH;
+        let is_fresh = now < self.last_seen + FRESH;
         if !is_fresh && self.channel.is_flushed() {
             self.channel.send(0, Body::Ping, now);
         }
@@ -136,7 +136,8 @@ impl Peer {
     }
 
     fn ping_at(&self) -> Option<Instant> {
-        (!self.attempts.is_empty() && self.channel.is_flushed()).then(|| self.heard + PING_INTERVAL)
+        (!self.attempts.is_empty() && self.channel.is_flushed())
+            .then(|| self.last_seen + PING_INTERVAL)
     }
 
     pub(super) fn poll(&mut self, rng: &mut Prng, cx: &mut Cx<'_>) -> Option<Instant> {

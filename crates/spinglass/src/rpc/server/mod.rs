@@ -43,7 +43,7 @@ struct Connection {
     channel: Channel,
     token: u64,
     address: SocketAddr,
-    heard: Instant,
+    last_seen: Instant,
     round_trip: Duration,
     /// The client's random per-process id, used to detect restarts. `None` unless workers must ask
     /// this client before starting its jobs.
@@ -225,7 +225,7 @@ impl Server {
             let reset = Packet { kind: Kind::Reset, connection: id.1, token, ..Packet::default() };
             return cx.out.push((from, reset));
         };
-        (connection.address, connection.heard) = (from.1, cx.now);
+        (connection.address, connection.last_seen) = (from.1, cx.now);
         connection.round_trip = (cx.rtt)(from.0).map(|it| it.smoothed()).unwrap_or_default();
         self.active.insert(id);
         let Ok(messages) = connection.channel.receive(packet, cx.now) else {
@@ -264,7 +264,7 @@ impl Server {
     fn connect(&mut self, id: ConnectionId, address: SocketAddr, now: Instant) {
         let others = self.connections.range((id.0, 0)..=(id.0, u64::MAX));
         if others.clone().count() >= MEMBER_CONNECTIONS_MAX
-            && let Some((&oldest, _)) = others.min_by_key(|(_, it)| it.heard)
+            && let Some((&oldest, _)) = others.min_by_key(|(_, it)| it.last_seen)
         {
             self.connections.remove(&oldest);
         }
@@ -276,7 +276,7 @@ impl Server {
                     channel,
                     token,
                     address,
-                    heard: now,
+                    last_seen: now,
                     round_trip: Duration::ZERO,
                     instance: None,
                     parked: Vec::new(),
@@ -370,7 +370,7 @@ impl Server {
         self.active.retain(|id| {
             let Some(it) = self.connections.get_mut(id) else { return false };
             cx.transmit(&mut it.channel, (id.0, it.address), (Kind::ToClient, id.1, it.token));
-            let next = it.channel.due().filter(|_| cx.now < it.heard + QUIET_AFTER);
+            let next = it.channel.due().filter(|_| cx.now < it.last_seen + QUIET_AFTER);
             next.map(|next| due = due.min(next)).is_some()
         });
         (!self.connections.is_empty()).then_some(due)
@@ -378,7 +378,7 @@ impl Server {
 
     fn sweep(&mut self, now: Instant) {
         self.sweep_at = now + SWEEP_INTERVAL;
-        self.connections.retain(|_, it| now < it.heard + IDLE_MAX);
+        self.connections.retain(|_, it| now < it.last_seen + IDLE_MAX);
         self.watchers.retain(|_, watchers| {
             watchers.retain(|id| self.connections.contains_key(id));
             !watchers.is_empty()

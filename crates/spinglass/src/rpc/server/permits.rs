@@ -73,7 +73,7 @@ impl Server {
             let slack =
                 connection.as_ref().map_or(Duration::ZERO, |it| it.round_trip * ROUND_TRIPS);
             if !job.may_begin()
-                && connection.as_ref().is_none_or(|it| now >= it.heard + SILENCE_MAX + slack)
+                && connection.as_ref().is_none_or(|it| now >= it.last_seen + SILENCE_MAX + slack)
             {
                 if let Some((job, connection)) = worker.remove(at).zip(connection) {
                     connection.parked.push(Queued { since: now, ..job });
@@ -160,7 +160,7 @@ impl Server {
             let query = Packet { kind: Kind::Query, connection: id.1, ..Packet::default() };
             cx.out.push(((id.0, it.address), query));
             let is_gone = cx.now >= first.since + ADOPT_AFTER && !(cx.is_member)(id.0);
-            gone.extend((is_gone && self.worker_vanished_at < Some(it.heard)).then_some(*id));
+            gone.extend((is_gone && self.worker_vanished_at < Some(it.last_seen)).then_some(*id));
         }
         gone.into_iter().for_each(|id| self.adopt(id));
     }

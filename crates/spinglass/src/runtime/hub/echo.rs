@@ -129,13 +129,13 @@ impl Echo {
         }
     }
 
-    /// Delivers this member's newly sent messages to its local subscribers. `rating` gives each
+    /// Delivers this member's newly sent messages to its local subscribers. `share` gives each
     /// topic's default sampling rate. Returns whether there were any messages, and how many were
     /// dropped.
     pub(crate) fn hand_over(
         &mut self,
         node: &CoreNode,
-        rating: impl Fn(TopicId) -> Rating,
+        share: impl Fn(TopicId) -> Rating,
     ) -> (bool, u64) {
         let packets = node.packets_published();
         if std::mem::replace(&mut self.packets_delivered, packets) == packets {
@@ -147,16 +147,16 @@ impl Echo {
             let Some(topic) = self.topics.get_mut(id) else { return is_sending };
             let events = topic.read(node);
             delivered |= !events.is_empty();
-            let rating = rating(*id);
+            let share = share(*id);
             let is_taken = |event: &Event| match event {
-                Event::Message(message) => takes(rating, &message.stream, message.first.0, 1),
-                Event::Gap(gap) => takes(rating, &gap.stream, gap.from.0, gap.packets),
+                Event::Message(message) => takes(share, &message.stream, message.first.0, 1),
+                Event::Gap(gap) => takes(share, &gap.stream, gap.from.0, gap.packets),
                 _ => true,
             };
             topic.queues.retain(|queue| {
                 let visible: Vec<&Event> = events.iter().filter(|it| !queue.hides(it)).collect();
                 let taken =
-                    visible.into_iter().filter(|it| queue.rating().is_some() || is_taken(it));
+                    visible.into_iter().filter(|it| queue.share().is_some() || is_taken(it));
                 let lost = queue.extend_named(taken.cloned(), topic.name.as_ref());
                 dropped += lost.unwrap_or(0);
                 lost.is_some()

@@ -46,7 +46,7 @@ pub(crate) struct Hub {
     gathered: bool,
     dropped: u64,
     /// The fraction of each topic's messages that the application has asked to receive.
-    ratings: BTreeMap<TopicId, Rating>,
+    shares: BTreeMap<TopicId, Rating>,
     /// Topics that have lost subscribers since the last [`take_deserted`](Self::take_deserted).
     deserted: BTreeSet<TopicId>,
     /// The subscription for which the core is currently starting a replay of retained messages;
@@ -61,7 +61,7 @@ pub(crate) struct Hub {
 struct Patterned {
     pattern: Pattern,
     /// The fraction of messages to receive for subscribers that set no fraction themselves.
-    rating: Rating,
+    share: Rating,
     readers: Vec<Reader>,
 }
 
@@ -108,14 +108,14 @@ impl Hub {
 
     /// Subscribes a reader to all topics that match a wildcard pattern, as they are discovered. The
     /// protocol core reports already known topics when the pattern is registered with it.
-    pub(crate) fn add_pattern(&mut self, pattern: Pattern, rating: Rating, reader: Reader) {
+    pub(crate) fn add_pattern(&mut self, pattern: Pattern, share: Rating, reader: Reader) {
         let reader = Reader { wants_member_events: false, ..reader };
         match self.patterns.iter_mut().find(|known| known.pattern == pattern) {
             Some(known) => {
-                known.rating = rating;
+                known.share = share;
                 known.readers.push(reader);
             }
-            None => self.patterns.push(Patterned { pattern, rating, readers: vec![reader] }),
+            None => self.patterns.push(Patterned { pattern, share, readers: vec![reader] }),
         }
     }
 
@@ -129,22 +129,22 @@ impl Hub {
     }
 
     /// Returns the largest fraction of messages that any subscriber of a pattern wants, the new
-    /// `reader` included. `rating` is the default for those that set none.
-    pub(crate) fn rating_of(
+    /// `reader` included. `share` is the default for those that set none.
+    pub(crate) fn share_of(
         &self,
         pattern: &Pattern,
-        rating: Rating,
+        share: Rating,
         reader: Option<&Reader>,
     ) -> Rating {
         let known = self.patterns.iter().filter(|known| known.pattern == *pattern);
         let readers = known.flat_map(|known| &known.readers).chain(reader);
-        most(readers, rating).unwrap_or(rating)
+        most(readers, share).unwrap_or(share)
     }
 
     /// Sets the default fraction of messages that a pattern's subscribers receive.
-    pub(crate) fn rate_pattern(&mut self, pattern: &Pattern, rating: Rating) {
+    pub(crate) fn set_pattern_share(&mut self, pattern: &Pattern, share: Rating) {
         let mut known = self.patterns.iter_mut().filter(|known| known.pattern == *pattern);
-        known.by_ref().for_each(|known| known.rating = rating);
+        known.by_ref().for_each(|known| known.share = share);
     }
 
     /// Attaches a newly matched topic to every subscription whose pattern matches its name.
@@ -192,12 +192,12 @@ impl Hub {
         is_gone: impl Fn(&Pattern, &SharedQueue) -> bool,
     ) -> Vec<(Pattern, Rating)> {
         let mut changed = Vec::new();
-        self.patterns.retain_mut(|Patterned { pattern, rating, readers }| {
-            let before = most(&*readers, *rating);
+        self.patterns.retain_mut(|Patterned { pattern, share, readers }| {
+            let before = most(&*readers, *share);
             let count = readers.len();
             readers.retain(|reader| !is_gone(pattern, &reader.queue));
             self.has_lost_patterns |= readers.len() < count;
-            let after = most(&*readers, *rating);
+            let after = most(&*readers, *share);
             if after != before {
                 changed.push((pattern.clone(), after.unwrap_or(Rating::NONE)));
             }
@@ -208,22 +208,22 @@ impl Hub {
 
     /// Records the requested fraction of a topic's messages. Returns whether the core must be
     /// updated: the topic has subscribers, or had no fraction before.
-    pub(crate) fn rate(&mut self, id: TopicId, rating: Rating) -> bool {
-        let was_known = self.ratings.insert(id, rating).is_some();
+    pub(crate) fn set_share(&mut self, id: TopicId, share: Rating) -> bool {
+        let was_known = self.shares.insert(id, share).is_some();
         !was_known || self.topics.contains_key(&id)
     }
 
     /// Returns the fraction of a topic's messages to receive: the largest that any subscriber
     /// wants.
-    pub(crate) fn rating(&self, id: TopicId) -> Rating {
-        let asked = self.ratings.get(&id).copied().unwrap_or_default();
+    pub(crate) fn share(&self, id: TopicId) -> Rating {
+        let asked = self.shares.get(&id).copied().unwrap_or_default();
         let topic = self.topics.get(&id);
         topic.and_then(|topic| most(topic.readers.iter().map(|it| &it.0), asked)).unwrap_or(asked)
     }
 
     /// Returns the fraction of a topic's messages to receive once `reader` has been added.
-    fn rating_with(&self, id: TopicId, reader: &Reader) -> Rating {
-        let asked = self.ratings.get(&id).copied().unwrap_or_default();
+    fn share_with(&self, id: TopicId, reader: &Reader) -> Rating {
+        let asked = self.shares.get(&id).copied().unwrap_or_default();
         let present = self.topics.get(&id).into_iter().flat_map(|it| &it.readers);
         most(present.map(|it| &it.0).chain([reader]), asked).unwrap_or(asked)
     }
@@ -234,7 +234,7 @@ impl Hub {
         let mut changes = Vec::new();
         for id in std::mem::take(&mut self.deserted) {
             if self.topics.contains_key(&id) {
-                changes.extend(self.named.contains(&id).then(|| (id, Some(self.rating(id)))));
+                changes.extend(self.named.contains(&id).then(|| (id, Some(self.share(id)))));
             } else if self.named.remove(&id) {
                 changes.push((id, None));
             }
@@ -369,7 +369,7 @@ impl Hub {
 /// Returns the largest fraction of messages that any reader wants, with `asked` as their default;
 /// `None` if there are no readers.
 fn most<'a>(readers: impl IntoIterator<Item = &'a Reader>, asked: Rating) -> Option<Rating> {
-    readers.into_iter().map(|reader| reader.queue.rating().unwrap_or(asked)).reduce(Rating::union)
+    readers.into_iter().map(|reader| reader.queue.share().unwrap_or(asked)).reduce(Rating::union)
 }
 
 impl Topic {

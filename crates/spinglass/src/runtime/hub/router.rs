@@ -29,7 +29,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         if queue.wants_own() {
             hub.own.add(self.driver.node(), topic, &reader);
         }
-        self.driver.rate(self.now, topic, hub.rating_with(topic, &reader));
+        self.driver.rate(self.now, topic, hub.share_with(topic, &reader));
         if start == Start::Live {
             return hub.add(topic, reader);
         }
@@ -45,7 +45,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
     pub(crate) fn subscribe_pattern(
         &mut self,
         pattern: Pattern,
-        (start, rating): (Start, Rating),
+        (start, share): (Start, Rating),
         queue: SharedQueue,
         allows: impl Fn(&str) -> bool,
     ) {
@@ -53,7 +53,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         let hub = self.host.as_mut();
         let reader = Reader { queue: Arc::clone(&queue), start, wants_member_events: true };
         let earliest = hub.start_of(&pattern).filter(|it| *it == Start::Buffered).unwrap_or(start);
-        let taken = hub.rating_of(&pattern, rating, Some(&reader));
+        let taken = hub.share_of(&pattern, share, Some(&reader));
         if self.driver.subscribe_pattern(self.now, &pattern, earliest, taken).is_err() {
             return queue.close();
         }
@@ -61,32 +61,32 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
             hub.own.add_pattern(self.driver.node(), (pattern.clone(), reader.clone()), allows);
         }
         if start == Start::Live {
-            return hub.add_pattern(pattern, rating, reader);
+            return hub.add_pattern(pattern, share, reader);
         }
         // The core now reports all matching topics, but replays only those that are new to it.
         self.flush();
         queue.extend(self.driver.node().evicted_retained(&pattern).into_iter().map(Event::Gap));
         let hub = self.host.as_mut();
-        hub.add_pattern(pattern, rating, reader);
+        hub.add_pattern(pattern, share, reader);
         hub.take_met().iter().for_each(|(topic, text)| hub.meet(*topic, text));
         hub.topics_of(&queue).into_iter().for_each(|topic| self.driver.replay(self.now, topic));
         self.flush_replays(queue);
     }
 
     /// Sets the default fraction of a topic's messages that its subscriptions receive.
-    pub(crate) fn rate(&mut self, topic: TopicId, rating: Rating) {
+    pub(crate) fn set_share(&mut self, topic: TopicId, share: Rating) {
         let hub = self.host.as_mut();
-        if hub.rate(topic, rating) {
-            self.driver.rate(self.now, topic, hub.rating(topic));
+        if hub.set_share(topic, share) {
+            self.driver.rate(self.now, topic, hub.share(topic));
         }
     }
 
     /// Sets the fraction of messages to receive on the topics that match a pattern.
-    pub(crate) fn rate_pattern(&mut self, pattern: &Pattern, rating: Rating) {
+    pub(crate) fn set_pattern_share(&mut self, pattern: &Pattern, share: Rating) {
         let hub = self.host.as_mut();
         if let Some(start) = hub.start_of(pattern) {
-            hub.rate_pattern(pattern, rating);
-            let taken = hub.rating_of(pattern, rating, None);
+            hub.set_pattern_share(pattern, share);
+            let taken = hub.share_of(pattern, share, None);
             // The pattern is known already, so there can't be too many.
             let _ = self.driver.subscribe_pattern(self.now, pattern, start, taken);
         }
@@ -112,18 +112,18 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
     }
 
     fn remove_pattern_readers(&mut self, is_gone: impl Fn(&Pattern, &SharedQueue) -> bool) {
-        for (pattern, rating) in self.host.as_mut().remove_pattern_readers(is_gone) {
+        for (pattern, share) in self.host.as_mut().remove_pattern_readers(is_gone) {
             let start = self.host.as_mut().start_of(&pattern).unwrap_or(Start::Live);
-            let _ = self.driver.subscribe_pattern(self.now, &pattern, start, rating);
+            let _ = self.driver.subscribe_pattern(self.now, &pattern, start, share);
         }
     }
 
     /// For topics that have lost subscribers, lowers the received fraction of messages, or
     /// unsubscribes if none are left.
     pub(crate) fn release_topics(&mut self) {
-        for (topic, rating) in self.host.as_mut().take_deserted() {
-            match rating {
-                Some(rating) => self.driver.rate(self.now, topic, rating),
+        for (topic, share) in self.host.as_mut().take_deserted() {
+            match share {
+                Some(share) => self.driver.rate(self.now, topic, share),
                 None => self.driver.unsubscribe(self.now, topic),
             }
         }
@@ -134,8 +134,8 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
     pub(crate) fn dispatch(&mut self) -> (bool, u64) {
         let (node, hub) = (self.driver.node(), self.host.as_mut());
         let (has_events, dropped) = hub.hand_over(|stream| node.delivery_position(stream));
-        let rating = |topic| hub.ratings.get(&topic).copied().unwrap_or_default();
-        let (has_own, own_dropped) = hub.own.hand_over(node, rating);
+        let share = |topic| hub.shares.get(&topic).copied().unwrap_or_default();
+        let (has_own, own_dropped) = hub.own.hand_over(node, share);
         (has_events || has_own, dropped + own_dropped)
     }
 

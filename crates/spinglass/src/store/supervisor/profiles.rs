@@ -28,7 +28,7 @@ pub(super) struct Profiles {
     /// The members that have announced their shutdown. They are tracked here because a member's
     /// status announcement is discarded once it is down.
     stopping: BTreeMap<MemberId, Stop>,
-    /// Each member's voting properties, with its machine resolved. A member never heard from is
+    /// Each member's voting properties, with its machine resolved. A member never seen is
     /// listed only if it votes, with presumed properties.
     agents: BTreeMap<MemberId, Traits>,
 }
@@ -136,11 +136,11 @@ impl Supervisor {
         };
         stopping.retain(|id, stop| members.contains(id) && !is_back(id, stop.announced_at));
         for id in members {
-            let is_heard = env::is_within(observed.last_seen_at.get(id).copied(), FRESH);
+            let is_recently_seen = env::is_within(observed.last_seen_at.get(id).copied(), FRESH);
             let tagged = observed.senders.get(id).copied();
             let announced = self.peers.get(*id).map(|beacon| beacon.traits);
             // Followers receive each other's beacons, but few of their control messages.
-            let traits = match is_heard {
+            let traits = match is_recently_seen {
                 true => tagged.or_else(|| Some(self.presumed_traits())),
                 false => announced.or(tagged),
             };

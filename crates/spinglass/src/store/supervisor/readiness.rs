@@ -18,7 +18,7 @@ use crate::store::{REPLICAS_MAX, StoreId, VotingRole};
 /// The time after its start for which an agent waits to meet others before it counts as ready.
 const MEET_WITHIN: Duration = Duration::from_secs(5);
 /// How long a starting agent listens for an existing store after meeting other members. A leader of
-/// an earlier release is heard once a second.
+/// an earlier release sends a message once a second.
 const PROBE_FOR: Duration = Duration::from_millis(1_600);
 /// How long after meeting other members an agent waits for the store's leader to appear, which it
 /// should if there is a quorum.

@@ -77,7 +77,7 @@ fn random_history(seed: u64) -> Model {
                     is_latest: rng.index(4) == 0,
                     is_filtered: rng.index(5) == 0,
                     is_slow: rng.index(4) == 0,
-                    rating: Rating::new(pick(rng, &[1.0, 1.0, 1.0, 0.3])).unwrap(),
+                    share: Rating::new(pick(rng, &[1.0, 1.0, 1.0, 0.3])).unwrap(),
                 };
                 model.subscribe(agent, options);
             }
@@ -154,7 +154,7 @@ const BUFFERED: Options = Options {
     is_latest: false,
     is_filtered: false,
     is_slow: false,
-    rating: Rating::ALL,
+    share: Rating::ALL,
 };
 
 const fn retained(keep: Keep, count: usize) -> Publication {

@@ -34,7 +34,7 @@ pub(super) struct Options {
     pub(super) is_filtered: bool,
     /// Whether the subscriber has a short queue, which it reads only when the subscription ends.
     pub(super) is_slow: bool,
-    pub(super) rating: Rating,
+    pub(super) share: Rating,
 }
 
 /// The parameters of a simulated series of messages, like one run of the `send` command.
@@ -80,13 +80,13 @@ impl Reader {
     }
 
     fn is_owed(&self, Published { message, topic, at_ms, retained_until_ms }: &Published) -> bool {
-        let Options { is_buffered, is_filtered, rating, .. } = self.options;
+        let Options { is_buffered, is_filtered, share, .. } = self.options;
         let due_ms = self.since_ms.max(*at_ms) + SETTLE_MS;
         (*at_ms >= self.since_ms + KNOWN_MS || is_buffered && *retained_until_ms >= due_ms)
             && self.until_ms >= due_ms
             && self.options.topic.is_none_or(|own| own == *topic)
             && (!is_filtered || number(message).is_multiple_of(2))
-            && takes(rating, &message.stream, message.first.0, 1)
+            && takes(share, &message.stream, message.first.0, 1)
     }
 }
 
@@ -180,7 +180,7 @@ impl Model {
         let member = agent.unwrap_or_else(|| self.network.join(self.agents));
         self.log(format!("reader {} at {member}: {options:?}", self.readers.len()));
         let start = if options.is_buffered { Start::Buffered } else { Start::Live };
-        let mut wanted = Wanted::from(start).with_own().share(options.rating);
+        let mut wanted = Wanted::from(start).with_own().share(options.share);
         if options.is_filtered {
             wanted = wanted.only(Filter::parse("parity = 0").unwrap());
         }
