@@ -207,7 +207,7 @@ struct Host<P> {
     backlog_bytes: usize,
     sleep_ppm: u32,
     sent: Counts,
-    heard: Counts,
+    received: Counts,
 }
 
 #[derive(Debug)]
@@ -257,7 +257,7 @@ impl<P: Protocol> Stage<P> {
             backlog_bytes: 0,
             sleep_ppm: 0,
             sent: Counts::default(),
-            heard: Counts::default(),
+            received: Counts::default(),
         };
         let hosts: Vec<_> = members.into_iter().enumerate().map(host).collect();
         let (queue, out) = (Queue::default(), Vec::new());
@@ -290,7 +290,7 @@ impl<P: Protocol> Stage<P> {
     /// Messages that a member has received.
     #[must_use]
     pub fn received(&self, member: usize) -> Counts {
-        self.hosts[member].heard
+        self.hosts[member].received
     }
 
     #[doc(hidden)]
@@ -353,7 +353,7 @@ impl<P: Protocol> Stage<P> {
             Event::Arrives { to, from, bytes, waited, message } => {
                 let host = &mut self.hosts[to];
                 host.backlog_bytes -= if waited { bytes + HEADER_BYTES } else { 0 };
-                host.heard.add(P::kind(&message), bytes);
+                host.received.add(P::kind(&message), bytes);
                 self.spend(to, bytes);
                 self.act(to, audience, |protocol, cx| protocol.hear(from, message, cx));
             }
@@ -514,9 +514,9 @@ mod tests {
     }
 
     #[derive(Default)]
-    struct Heard(Vec<(u64, usize, usize, u64)>);
+    struct Received(Vec<(u64, usize, usize, u64)>);
 
-    impl Audience for Heard {
+    impl Audience for Received {
         fn delivered(&mut self, at: u64, member: usize, sender: usize, sequence: u64) {
             self.0.push((at, member, sender, sequence));
         }
@@ -535,31 +535,31 @@ mod tests {
     #[test]
     fn a_simulated_processor_handles_inputs_one_at_a_time() {
         let costs = Costs { datagram: Duration::from_micros(100), ..Costs::default() };
-        let (mut stage, mut heard) = (stage(costs), Heard::default());
-        assert!(stage.publish(0, 100, &mut heard));
-        assert!(!stage.publish(0, 100, &mut heard), "its processor is at work");
-        assert!(stage.publish(1, 100, &mut heard));
-        stage.run(Duration::from_millis(1), &mut heard);
-        let at: Vec<u64> = heard.0.iter().filter(|it| it.1 == 2).map(|it| it.0).collect();
+        let (mut stage, mut received) = (stage(costs), Received::default());
+        assert!(stage.publish(0, 100, &mut received));
+        assert!(!stage.publish(0, 100, &mut received), "its processor is at work");
+        assert!(stage.publish(1, 100, &mut received));
+        stage.run(Duration::from_millis(1), &mut received);
+        let at: Vec<u64> = received.0.iter().filter(|it| it.1 == 2).map(|it| it.0).collect();
         assert_eq!(at, [150_000, 250_000]);
         assert_eq!((stage.sent(0).data, stage.received(2).data), (1, 2));
     }
 
     #[test]
     fn a_sleeping_member_gets_buffered_datagrams_and_due_timers_on_waking() {
-        let (mut stage, mut heard) = (stage(Costs::default()), Heard::default());
+        let (mut stage, mut received) = (stage(Costs::default()), Received::default());
         stage.set_sleep(2, 1_000_000);
         for _ in 0..100 {
-            stage.publish(0, 7_000, &mut heard);
+            stage.publish(0, 7_000, &mut received);
         }
-        stage.run(Duration::from_secs(2), &mut heard);
-        assert!(heard.0.iter().all(|it| it.1 != 2));
+        stage.run(Duration::from_secs(2), &mut received);
+        assert!(received.0.iter().all(|it| it.1 != 2));
         stage.set_sleep(2, 0);
-        stage.run(Duration::from_secs(1), &mut heard);
-        let late = heard.0.iter().filter(|it| it.1 == 2 && it.3 == 1).count();
+        stage.run(Duration::from_secs(1), &mut received);
+        let late = received.0.iter().filter(|it| it.1 == 2 && it.3 == 1).count();
         assert_eq!(late, SOCKET_BYTES_MAX / (7_000 + HEADER_BYTES));
         assert_eq!(stage.overflowed(), 100 - late as u64);
-        assert!(heard.0.iter().any(|it| it.1 == 2 && it.3 == 7), "its timer ran out meanwhile");
+        assert!(received.0.iter().any(|it| it.1 == 2 && it.3 == 7), "its timer ran out meanwhile");
     }
 
     #[test]

@@ -13,9 +13,9 @@ const MS: fn(u64) -> Duration = Duration::from_millis;
 
 /// Messages delivered at each member, in order.
 #[derive(Default)]
-struct Heard(BTreeMap<usize, Vec<u64>>);
+struct Received(BTreeMap<usize, Vec<u64>>);
 
-impl Audience for Heard {
+impl Audience for Received {
     fn delivered(&mut self, _: u64, member: usize, _: usize, sequence: u64) {
         self.0.entry(member).or_default().push(sequence);
     }
@@ -31,11 +31,11 @@ fn virtually_synchronous(members: usize, settings: Settings, seed: u64) -> Stage
 }
 
 /// Publishes `count` messages of 7 KB, 200 a second; returns the number accepted.
-fn stream(stage: &mut Stage<VirtualSynchrony>, count: u64, heard: &mut impl Audience) -> u64 {
+fn stream(stage: &mut Stage<VirtualSynchrony>, count: u64, received: &mut impl Audience) -> u64 {
     let mut taken = 0;
     for _ in 0..count {
-        taken += u64::from(stage.publish(0, 7_168, heard));
-        stage.run(MS(5), heard);
+        taken += u64::from(stage.publish(0, 7_168, received));
+        stage.run(MS(5), received);
     }
     taken
 }
@@ -45,12 +45,12 @@ fn virtual_synchrony_delivers_all_messages_in_order_under_loss() {
     for seed in 0..5 {
         let mut stage = virtually_synchronous(16, Settings::ensemble(), seed);
         stage.rewire(flat(50_000));
-        let mut heard = Heard::default();
-        let taken = stream(&mut stage, 600, &mut heard);
-        stage.run(MS(5_000), &mut heard);
+        let mut received = Received::default();
+        let taken = stream(&mut stage, 600, &mut received);
+        stage.run(MS(5_000), &mut received);
         assert!(taken > 150, "{taken}");
-        assert_eq!(heard.0.len(), 15);
-        assert!(heard.0.values().all(|it| it.iter().copied().eq(0..taken)), "seed {seed}");
+        assert_eq!(received.0.len(), 15);
+        assert!(received.0.values().all(|it| it.iter().copied().eq(0..taken)), "seed {seed}");
         assert_eq!(stage.member(3).views(), 0, "who loses a little is not suspected");
     }
 }
@@ -59,10 +59,14 @@ fn virtual_synchrony_delivers_all_messages_in_order_under_loss() {
 fn a_sender_blocks_when_one_member_leaves_its_window_unacknowledged() {
     let mut stage = virtually_synchronous(8, Settings::ensemble(), 1);
     stage.set_sleep(3, 1_000_000);
-    let mut heard = Heard::default();
-    stream(&mut stage, 400, &mut heard);
+    let mut received = Received::default();
+    stream(&mut stage, 400, &mut received);
     let window = Settings::ensemble().window_bytes / (7_168 + Settings::ensemble().overhead_bytes);
-    assert_eq!(heard.0[&5].len(), window, "no more than the window, though all others are there");
+    assert_eq!(
+        received.0[&5].len(),
+        window,
+        "no more than the window, though all others are there"
+    );
     assert!(stage.member(0).buffered() >= window);
 }
 
@@ -70,25 +74,25 @@ fn a_sender_blocks_when_one_member_leaves_its_window_unacknowledged() {
 fn a_silent_member_is_removed_from_the_view_and_rejoins() {
     for seed in 0..5 {
         let mut stage = virtually_synchronous(8, Settings::ensemble(), seed);
-        let mut heard = Heard::default();
-        stream(&mut stage, 100, &mut heard);
+        let mut received = Received::default();
+        stream(&mut stage, 100, &mut received);
         stage.set_sleep(3, 1_000_000);
-        stream(&mut stage, 200 * 20, &mut heard);
+        stream(&mut stage, 200 * 20, &mut received);
         assert!(!stage.member(5).view().members.contains(&3), "after 15 s of silence");
-        let before = heard.0[&5].len();
-        stream(&mut stage, 200, &mut heard);
-        assert!(heard.0[&5].len() >= before + 195, "the others go on");
+        let before = received.0[&5].len();
+        stream(&mut stage, 200, &mut received);
+        assert!(received.0[&5].len() >= before + 195, "the others go on");
         stage.set_sleep(3, 0);
-        stream(&mut stage, 600, &mut heard);
+        stream(&mut stage, 600, &mut received);
         for member in 0..8 {
             assert_eq!(stage.member(member).view().members.len(), 8, "seed {seed}: {member}");
         }
-        stage.run(MS(3_000), &mut heard);
-        let all: Vec<u64> = (0..heard.0[&5].last().copied().unwrap_or(0) + 1).collect();
+        stage.run(MS(3_000), &mut received);
+        let all: Vec<u64> = (0..received.0[&5].last().copied().unwrap_or(0) + 1).collect();
         for member in [1, 2, 4, 5, 6, 7] {
-            assert_eq!(heard.0[&member], all, "seed {seed}: all who stayed have all of it");
+            assert_eq!(received.0[&member], all, "seed {seed}: all who stayed have all of it");
         }
-        assert!(heard.0[&3].windows(2).all(|pair| pair[0] < pair[1]), "in order, with a gap");
+        assert!(received.0[&3].windows(2).all(|pair| pair[0] < pair[1]), "in order, with a gap");
     }
 }
 
@@ -98,8 +102,8 @@ fn a_short_suspicion_timeout_causes_view_changes_and_lowers_throughput() {
         let settings = Settings { suspect_after, ping_every, ..Settings::ensemble() };
         let mut stage = virtually_synchronous(16, settings, 2);
         (1..16).for_each(|member| stage.set_sleep(member, 50_000));
-        let mut heard = Heard::default();
-        let taken = stream(&mut stage, 200 * 30, &mut heard);
+        let mut received = Received::default();
+        let taken = stream(&mut stage, 200 * 30, &mut received);
         (stage.member(0).views(), taken)
     };
     let (patient, much) = views(15, MS(1_000));
@@ -117,10 +121,10 @@ fn srm(members: usize, timers: Timers, loss_ppm: u32, seed: u64) -> (Stage<Srm>,
 }
 
 /// Publishes `count` messages of 210 bytes, 100 a second.
-fn send(stage: &mut Stage<Srm>, count: u64, heard: &mut impl Audience) {
+fn send(stage: &mut Stage<Srm>, count: u64, received: &mut impl Audience) {
     for _ in 0..count {
-        stage.publish(0, 210, heard);
-        stage.run(MS(10), heard);
+        stage.publish(0, 210, received);
+        stage.run(MS(10), received);
     }
 }
 
@@ -129,11 +133,11 @@ fn srm_repairs_everything_by_multicast() {
     for timers in [Timers::Plain, Timers::Adaptive] {
         for seed in 0..3 {
             let (mut stage, _) = srm(30, timers, 5_000, seed);
-            let mut heard = Heard::default();
-            send(&mut stage, 1_000, &mut heard);
-            stage.run(MS(60_000), &mut heard);
+            let mut received = Received::default();
+            send(&mut stage, 1_000, &mut received);
+            stage.run(MS(60_000), &mut received);
             assert!((1..30).all(|member| stage.member(member).delivered() == 1_000), "{timers:?}");
-            assert!(heard.0.values().all(|it| it.iter().copied().eq(0..1_000)));
+            assert!(received.0.values().all(|it| it.iter().copied().eq(0..1_000)));
             assert!(stage.received(7).requests > 0 && stage.received(7).repairs > 0);
         }
     }

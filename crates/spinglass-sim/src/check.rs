@@ -47,12 +47,12 @@ fn headers(index: u64) -> Row {
 
 /// A payload that encodes the message's origin.
 #[must_use]
-pub fn payload(member: usize, life: u64, index: u64, bytes: usize) -> Bytes {
+pub fn payload(member: usize, incarnation: u64, index: u64, bytes: usize) -> Bytes {
     let mut payload = Vec::with_capacity(bytes.max(PAYLOAD_BYTES_MIN));
     payload.extend_from_slice(&u32::try_from(member).unwrap_or(u32::MAX).to_le_bytes());
-    payload.extend_from_slice(&life.to_le_bytes());
+    payload.extend_from_slice(&incarnation.to_le_bytes());
     payload.extend_from_slice(&index.to_le_bytes());
-    let filler = mix(life ^ index, &member.to_le_bytes()).to_le_bytes();
+    let filler = mix(incarnation ^ index, &member.to_le_bytes()).to_le_bytes();
     let rest = bytes.saturating_sub(PAYLOAD_BYTES_MIN);
     payload.extend_from_slice(&filler.repeat(rest.div_ceil(filler.len()))[..rest]);
     payload.into()
@@ -63,11 +63,15 @@ pub fn payload(member: usize, life: u64, index: u64, bytes: usize) -> Bytes {
 #[must_use]
 pub fn read_payload(bytes: &Bytes) -> Option<(usize, u64, u64)> {
     let (member, rest) = bytes.split_first_chunk::<4>()?;
-    let (life, rest) = rest.split_first_chunk::<8>()?;
+    let (incarnation, rest) = rest.split_first_chunk::<8>()?;
     let (index, _) = rest.split_first_chunk::<8>()?;
     let member = u32::from_le_bytes(*member) as usize;
-    let (life, index) = (u64::from_le_bytes(*life), u64::from_le_bytes(*index));
-    (payload(member, life, index, bytes.len()) == bytes).then_some((member, life, index))
+    let (incarnation, index) = (u64::from_le_bytes(*incarnation), u64::from_le_bytes(*index));
+    (payload(member, incarnation, index, bytes.len()) == bytes).then_some((
+        member,
+        incarnation,
+        index,
+    ))
 }
 
 /// A violated invariant.
@@ -96,7 +100,7 @@ impl fmt::Display for Violation {
 pub struct Checker {
     /// Number of published messages, by (member, incarnation).
     published: BTreeMap<(usize, u64), u64>,
-    heard: BTreeMap<(usize, u64, StreamId), Heard>,
+    progress: BTreeMap<(usize, u64, StreamId), Progress>,
     /// Number of delivered messages, by (receiver, receiver's incarnation, sender, sender's
     /// incarnation).
     pub delivered: BTreeMap<(usize, u64, usize, u64), u64>,
@@ -130,7 +134,7 @@ struct Served {
 type Repaired = (SocketAddr, StreamId, u64);
 
 #[derive(Debug, Default)]
-struct Heard {
+struct Progress {
     index: Option<u64>,
     /// The sequence number below which all packets of the stream were delivered or reported as
     /// lost.
@@ -154,24 +158,24 @@ impl Checker {
     }
 
     /// Makes the next message of a member's current incarnation.
-    pub fn publish(&mut self, member: usize, life: u64, bytes: usize) -> Draft {
-        let count = self.published.entry((member, life)).or_default();
+    pub fn publish(&mut self, member: usize, incarnation: u64, bytes: usize) -> Draft {
+        let count = self.published.entry((member, incarnation)).or_default();
         let index = *count;
         *count += 1;
-        Draft { headers: headers(index), payload: payload(member, life, index, bytes) }
+        Draft { headers: headers(index), payload: payload(member, incarnation, index, bytes) }
     }
 
     /// Undoes the count of the last `publish`, because the protocol core refused that message.
-    pub fn refuse(&mut self, member: usize, life: u64) {
-        if let Some(count) = self.published.get_mut(&(member, life)) {
+    pub fn refuse(&mut self, member: usize, incarnation: u64) {
+        if let Some(count) = self.published.get_mut(&(member, incarnation)) {
             *count -= 1;
         }
     }
 
     /// How many messages a member has published in an incarnation.
     #[must_use]
-    pub fn published(&self, member: usize, life: u64) -> u64 {
-        self.published.get(&(member, life)).copied().unwrap_or(0)
+    pub fn published(&self, member: usize, incarnation: u64) -> u64 {
+        self.published.get(&(member, incarnation)).copied().unwrap_or(0)
     }
 
     fn violate(&mut self, invariant: &'static str, member: usize, at: Instant, what: String) {
@@ -185,7 +189,7 @@ impl Checker {
         self.violate("liveness", 0, world.now().monotonic, what);
     }
 
-    fn on_message(&mut self, at: Instant, member: usize, life: u64, message: &Message) {
+    fn on_message(&mut self, at: Instant, member: usize, incarnation: u64, message: &Message) {
         self.messages += 1;
         let Some((sender, sender_incarnation, index)) = read_payload(&message.payload) else {
             let what = format!("{message:?} was never published");
@@ -200,12 +204,12 @@ impl Checker {
                 format!("message {index} of {sender}/{sender_incarnation} is not published yet");
             self.violate("BM-1", member, at, what);
         }
-        *self.delivered.entry((member, life, sender, sender_incarnation)).or_default() += 1;
-        let heard = self.heard.entry((member, life, message.stream)).or_default();
-        let (last, covered, gap) = (heard.index, heard.covered, heard.gap);
-        heard.index = Some(index);
-        heard.covered = covered.max(message.last.0);
-        heard.gap = false;
+        *self.delivered.entry((member, incarnation, sender, sender_incarnation)).or_default() += 1;
+        let progress = self.progress.entry((member, incarnation, message.stream)).or_default();
+        let (last, covered, gap) = (progress.index, progress.covered, progress.gap);
+        progress.index = Some(index);
+        progress.covered = covered.max(message.last.0);
+        progress.gap = false;
         if last.is_some_and(|last| index <= last) {
             let what = format!("message {index} after {last:?} of {:?}", message.stream);
             self.violate("BM-2/BM-3", member, at, what);
@@ -219,12 +223,12 @@ impl Checker {
         }
     }
 
-    fn on_gap(&mut self, at: Instant, member: usize, life: u64, gap: &Gap) {
+    fn on_gap(&mut self, at: Instant, member: usize, incarnation: u64, gap: &Gap) {
         self.gaps += 1;
-        let heard = self.heard.entry((member, life, gap.stream)).or_default();
-        let covered = heard.covered;
-        heard.gap = true;
-        heard.covered = covered.max(gap.from.0 + gap.packets);
+        let progress = self.progress.entry((member, incarnation, gap.stream)).or_default();
+        let covered = progress.covered;
+        progress.gap = true;
+        progress.covered = covered.max(gap.from.0 + gap.packets);
         if gap.packets == 0 || gap.from.0 < covered {
             self.violate("BM-4", member, at, format!("{gap:?} while {covered} is behind"));
         }
@@ -336,10 +340,10 @@ impl Checker {
 }
 
 impl Observer for Checker {
-    fn event(&mut self, at: Instant, member: usize, life: u64, event: &Event) {
+    fn event(&mut self, at: Instant, member: usize, incarnation: u64, event: &Event) {
         match event {
-            Event::Message(message) => self.on_message(at, member, life, message),
-            Event::Gap(gap) => self.on_gap(at, member, life, gap),
+            Event::Message(message) => self.on_message(at, member, incarnation, message),
+            Event::Gap(gap) => self.on_gap(at, member, incarnation, gap),
             _ => (),
         }
     }

@@ -112,8 +112,8 @@ impl SimCrypto {
     /// Gives the member a random group key of its own for the first epoch, instead of the shared
     /// one. The key differs in each incarnation.
     #[must_use]
-    pub fn keyless(mut self, life: u64) -> Self {
-        let key = mix(self.rng.next_u64(), &life.to_le_bytes());
+    pub fn keyless(mut self, incarnation: u64) -> Self {
+        let key = mix(self.rng.next_u64(), &incarnation.to_le_bytes());
         self.keep_epoch(Epoch(0), key);
         self
     }

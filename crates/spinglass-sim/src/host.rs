@@ -86,8 +86,8 @@ pub(crate) fn member_at(address: SocketAddr) -> usize {
 
 /// Adds the statistics of a member's later incarnation to `sum`. Counters are summed, and gauges
 /// take the later value.
-pub(crate) fn add(sum: &mut Stats, life: &Stats) {
-    let earlier = std::mem::replace(sum, life.clone());
+pub(crate) fn add(sum: &mut Stats, later: &Stats) {
+    let earlier = std::mem::replace(sum, later.clone());
     sum.inputs += earlier.inputs;
     sum.rounds += earlier.rounds;
     sum.digests_sent += earlier.digests_sent;

@@ -223,10 +223,10 @@ fn say(world: &mut World, checker: &mut Checker, (member, topic): (usize, TopicI
     if world.node(member).is_none() {
         return;
     }
-    let life = world.incarnation(member);
-    let payload = checker.publish(member, life, bytes);
+    let incarnation = world.incarnation(member);
+    let payload = checker.publish(member, incarnation, bytes);
     if world.publish(member, topic, payload, checker).is_err() {
-        checker.refuse(member, life);
+        checker.refuse(member, incarnation);
     }
 }
 

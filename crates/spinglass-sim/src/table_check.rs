@@ -81,7 +81,7 @@ pub struct TableChecker {
 /// The contents of a member's table when its invariants were last checked.
 #[derive(Debug, Default)]
 struct Seen {
-    life: u64,
+    incarnation: u64,
     revision: u64,
     lines: BTreeMap<RowKey, Line>,
 }
@@ -112,7 +112,7 @@ struct Sent {
 struct Site {
     at: Now,
     member: usize,
-    life: u64,
+    incarnation: u64,
 }
 
 impl TableChecker {
@@ -142,8 +142,8 @@ impl TableChecker {
         let own = node.own_record().public_key;
         self.regions.entry(own).or_insert_with(|| node.table().region().clone());
         let mut seen = self.seen.remove(&site.member).unwrap_or_default();
-        if seen.life != site.life {
-            seen = Seen { life: site.life, ..Seen::default() };
+        if seen.incarnation != site.incarnation {
+            seen = Seen { incarnation: site.incarnation, ..Seen::default() };
         }
         seen.revision = node.table().revision();
         if let Some(row) = node.table().own_row() {
@@ -226,8 +226,8 @@ impl TableChecker {
     /// Checks that a member holds no row from an incarnation of an agent that it has already
     /// removed.
     fn check_incarnation(&mut self, site: Site, row: &TableRow) {
-        let condemned = self.condemned.get(&(site.member, site.life, row.key()));
-        if condemned.is_some_and(|life| row.version().incarnation <= *life) {
+        let condemned = self.condemned.get(&(site.member, site.incarnation, row.key()));
+        if condemned.is_some_and(|removed| row.version().incarnation <= *removed) {
             let what = format!("{} is of a life in which the agent was removed", shown(row));
             self.violate("MB-3", site.member, site.at.monotonic, what);
         }
@@ -263,7 +263,7 @@ impl TableChecker {
 
     /// Adds bytes to those that a member sent in this round, and checks its budget.
     fn spend(&mut self, site: Site, node: &Node, bytes: usize, pages: usize) {
-        let round = (site.life, node.table().round());
+        let round = (site.incarnation, node.table().round());
         let sent = self.sent.entry(site.member).or_default();
         if sent.round != round {
             (sent.round, sent.bytes, sent.pages) = (round, 0, 0);
@@ -297,8 +297,8 @@ impl TableChecker {
                     self.spend(site, node, bytes.len() + FRAME_HEADER_BYTES, 0);
                 }
                 Frame::Accusations(verdict) if verdict.accusations.len() > 1 => {
-                    let life = (site.member, site.life, verdict.subject);
-                    let last = self.condemned.entry(life).or_insert(verdict.incarnation);
+                    let key = (site.member, site.incarnation, verdict.subject);
+                    let last = self.condemned.entry(key).or_insert(verdict.incarnation);
                     *last = (*last).max(verdict.incarnation);
                 }
                 _ => (),
@@ -312,12 +312,12 @@ fn shown(row: &TableRow) -> String {
 }
 
 impl Observer for TableChecker {
-    fn event(&mut self, _at: Instant, _member: usize, _life: u64, _event: &Event) {}
+    fn event(&mut self, _at: Instant, _member: usize, _incarnation: u64, _event: &Event) {}
 
-    fn handled(&mut self, at: Now, member: usize, life: u64, node: &Node) {
-        let seen = self.seen.get(&member).map(|seen| (seen.life, seen.revision));
-        if seen != Some((life, node.table().revision())) {
-            self.check_node(Site { at, member, life }, node);
+    fn handled(&mut self, at: Now, member: usize, incarnation: u64, node: &Node) {
+        let seen = self.seen.get(&member).map(|seen| (seen.incarnation, seen.revision));
+        if seen != Some((incarnation, node.table().revision())) {
+            self.check_node(Site { at, member, incarnation }, node);
         }
     }
 
@@ -332,9 +332,9 @@ impl Observer for TableChecker {
         if !self.inspect || self.tampered.contains(&member) {
             return;
         }
-        let life = self.seen.get(&member).map_or(0, |seen| seen.life);
+        let incarnation = self.seen.get(&member).map_or(0, |seen| seen.incarnation);
         // Only the monotonic time is known here; no issue times are checked.
-        let site = Site { at: Now { monotonic: at, wall_ms: 0 }, member, life };
+        let site = Site { at: Now { monotonic: at, wall_ms: 0 }, member, incarnation };
         for datagram in segments.chunks(transmit.segment_bytes.max(1)) {
             self.inspect_at(site, node, datagram);
         }

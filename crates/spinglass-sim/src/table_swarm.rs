@@ -298,17 +298,17 @@ impl Swarm {
     fn change_topics(&mut self) {
         let (agent, topic) = (self.any(), TopicId([self.rng.below(4) as u8; 8]));
         let share = [0, 10_000, 200_000, 1_000_000].get(self.rng.index(4)).copied();
-        let rating = share.and_then(|share| Rating::from_millionths(share).ok());
-        let rating = rating.unwrap_or_default();
+        let fraction = share.and_then(|share| Rating::from_millionths(share).ok());
+        let fraction = fraction.unwrap_or_default();
         if self.rng.chance_ppm(500_000) {
             let text = PATTERNS.get(self.rng.index(PATTERNS.len())).copied().unwrap_or("#");
             let pattern = Pattern::new(text).expect("a valid pattern");
             // These few patterns stay below the limit.
-            let _ok = self.world.subscribe_pattern(agent, &pattern, Start::Live, rating);
+            let _ok = self.world.subscribe_pattern(agent, &pattern, Start::Live, fraction);
             return;
         }
         self.world.subscribe(agent, topic, Start::Live);
-        self.world.rate(agent, topic, rating);
+        self.world.rate(agent, topic, fraction);
     }
 
     /// Whether an agent's region has enough agents, running or to be restarted, to notice its loss.

@@ -58,10 +58,10 @@ pub(crate) fn name(index: usize) -> String {
 /// datagrams that they send.
 pub trait Observer {
     /// Called for each event that a member delivers to its application, such as a message or a gap.
-    fn event(&mut self, at: Instant, member: usize, life: u64, event: &Event);
+    fn event(&mut self, at: Instant, member: usize, incarnation: u64, event: &Event);
 
     /// Called after a member has processed an input, and before its outputs are sent.
-    fn handled(&mut self, _at: Now, _member: usize, _life: u64, _node: &Node) {}
+    fn handled(&mut self, _at: Now, _member: usize, _incarnation: u64, _node: &Node) {}
 
     /// Called when a member sees a message that was sampled for tracing.
     fn sighted(&mut self, _member: usize, _sighting: &Sighting) {}
@@ -83,7 +83,7 @@ pub trait Observer {
 pub struct Blind;
 
 impl Observer for Blind {
-    fn event(&mut self, _at: Instant, _member: usize, _life: u64, _event: &Event) {}
+    fn event(&mut self, _at: Instant, _member: usize, _incarnation: u64, _event: &Event) {}
 }
 
 /// A simulated member's protocol driver, with the timer, clock and injected faults of its host.
@@ -92,7 +92,7 @@ struct Member {
     driver: Option<Driver>,
     /// The virtual time, in nanoseconds, at which the member's next timer is due.
     timer: u64,
-    life: u64,
+    starts: u64,
     /// The fraction of 100 ms slots during which the member is paused, in parts per million.
     sleep_ppm: u32,
     /// The simulated time, in nanoseconds, that the member takes to process one input, such as a
@@ -193,7 +193,7 @@ impl World {
         let member = || Member {
             driver: None,
             timer: u64::MAX,
-            life: 0,
+            starts: 0,
             sleep_ppm: 0,
             service: 0,
             busy_until: 0,
@@ -252,18 +252,18 @@ impl World {
         Box::new(self.trusting(index, crypto))
     }
 
-    /// Starts a member's next incarnation, with the number `life`. By default the incarnation is
+    /// Starts a member's next incarnation, with the given `number`. By default the incarnation is
     /// later than all earlier ones.
-    fn begin_incarnation(&mut self, index: usize, life: Option<u64>) {
+    fn begin_incarnation(&mut self, index: usize, number: Option<u64>) {
         let (config, crypto) = (self.config_of(index), self.crypto(index));
         let now = self.local_now(index);
         let Some(member) = self.members.get_mut(index) else { return };
-        member.life += 1;
+        member.starts += 1;
         // As on real hosts: greater than all before, and by at least the time that has passed,
         // since a core may have begun incarnations of its own.
-        let incarnation = 1_000 + member.life + self.now / SECOND_NANOS;
-        let incarnation = life.unwrap_or(incarnation);
-        let salt = mix(self.setup.seed ^ member.life, &index.to_le_bytes());
+        let incarnation = 1_000 + member.starts + self.now / SECOND_NANOS;
+        let incarnation = number.unwrap_or(incarnation);
+        let salt = mix(self.setup.seed ^ member.starts, &index.to_le_bytes());
         let region = self.setup.region(index);
         let identity = Identity {
             incarnation: Incarnation(incarnation),
@@ -272,7 +272,7 @@ impl World {
             region,
             name: if self.setup.papers.is_some() { String::new() } else { name(index) },
         };
-        let seed = mix(self.setup.seed, &(index as u64 ^ member.life << 32).to_le_bytes());
+        let seed = mix(self.setup.seed, &(index as u64 ^ member.starts << 32).to_le_bytes());
         let seeds = self.setup.seed_of(index).map(address).into_iter().collect();
         let node = Node::new(config, identity, crypto, seed, seeds, now);
         let mut node = node.expect("the settings are valid");
@@ -345,7 +345,7 @@ impl World {
     /// The number of a member's current incarnation, from 1.
     #[must_use]
     pub fn incarnation(&self, index: usize) -> u64 {
-        self.members.get(index).map_or(0, |member| member.life)
+        self.members.get(index).map_or(0, |member| member.starts)
     }
 
     #[doc(hidden)]
@@ -361,10 +361,10 @@ impl World {
     }
 
     /// Sets the fraction of a topic's messages that member `index` asks to receive.
-    pub fn rate(&mut self, index: usize, topic: TopicId, rating: Rating) {
+    pub fn rate(&mut self, index: usize, topic: TopicId, share: Rating) {
         let now = self.local_now(index);
         if let Some(driver) = self.driver(index) {
-            driver.rate(now, topic, rating);
+            driver.rate(now, topic, share);
         }
     }
 
@@ -377,7 +377,7 @@ impl World {
         self.topic(text)
     }
 
-    /// Subscribes member `index` to the fraction `rating` of the messages of all topics that match
+    /// Subscribes member `index` to the fraction `share` of the messages of all topics that match
     /// `pattern`.
     ///
     /// # Errors
@@ -387,10 +387,10 @@ impl World {
         index: usize,
         pattern: &Pattern,
         start: Start,
-        rating: Rating,
+        share: Rating,
     ) -> Result<(), PatternError> {
         let now = self.local_now(index);
-        self.driver(index).map_or(Ok(()), |it| it.subscribe_pattern(now, pattern, start, rating))
+        self.driver(index).map_or(Ok(()), |it| it.subscribe_pattern(now, pattern, start, share))
     }
 
     /// Sets which of its own messages on `topic` member `index` retains for later subscribers.
@@ -612,14 +612,14 @@ impl World {
         let mut outside = std::mem::take(&mut self.outside);
         outside.refuses = self.blocked_until(index).is_some();
         let Some(member) = self.members.get_mut(index) else { return };
-        let life = member.life;
+        let incarnation = member.starts;
         let mut due = None;
         if let Some(driver) = &mut member.driver {
             // All members share the memory for their datagrams.
             driver.exchange_buffer(&mut outside.segments);
             due = driver.drain(now, &mut outside);
             driver.exchange_buffer(&mut outside.segments);
-            observer.handled(driver.node().date(now), index, life, driver.node());
+            observer.handled(driver.node().date(now), index, incarnation, driver.node());
             for (transmit, bytes) in &outside.sent {
                 observer.sent(now.monotonic, index, driver.node(), transmit, bytes);
             }
@@ -642,7 +642,7 @@ impl World {
         }
         for event in outside.events.drain(..) {
             self.trace = mix(self.trace, &[index as u8, 7]);
-            observer.event(now.monotonic, index, life, &event);
+            observer.event(now.monotonic, index, incarnation, &event);
         }
         self.outside = outside;
     }

@@ -25,7 +25,7 @@ fn send(swarm: &mut Swarm, topic: &str, payload: &[u8]) {
 
 /// Returns the events delivered to the last node as strings: each message's payload, or each gap's
 /// range of lost packets.
-fn heard(swarm: &Swarm) -> Vec<String> {
+fn received(swarm: &Swarm) -> Vec<String> {
     let text = |(_, event): &(f64, Event)| match event {
         Event::Message(it) => String::from_utf8_lossy(&it.payload).into(),
         Event::Gap(it) => format!("{:?}", it.packets),
@@ -44,7 +44,7 @@ fn messages_cross_a_chain_of_lossy_radio_links_intact_and_in_order() {
         sent.iter().for_each(|text| send(&mut swarm, "t", text.as_bytes()));
         send(&mut swarm, "other", b"x");
         swarm.run(SECOND * 200);
-        assert!(heard(&swarm) == sent, "seed {seed}: {} events", heard(&swarm).len());
+        assert!(received(&swarm) == sent, "seed {seed}: {} events", received(&swarm).len());
         assert_eq!(swarm.stations[2].node.kept().0 > 0, config.carries);
     }
 }
@@ -92,7 +92,7 @@ fn messages_that_are_no_longer_buffered_are_reported_as_a_gap_in_order() {
         send(&mut swarm, "t", text.as_bytes());
         swarm.run(SECOND * seconds);
     }
-    assert_eq!(heard(&swarm), ["a", "1..3", "d", "e"]);
+    assert_eq!(received(&swarm), ["a", "1..3", "d", "e"]);
     swarm.run(SECOND * 30);
     assert!(swarm.stations.iter().all(|it| it.node.kept() == (0, 0)));
 }
@@ -107,9 +107,9 @@ fn a_busy_publisher_evicts_only_its_own_messages_from_full_buffers() {
     swarm.stations[2].is_off = false;
     swarm.run(SECOND * 30);
     assert!(swarm.stations.iter().all(|it| it.node.kept().1 <= config.keep_bytes));
-    let heard = heard(&swarm);
-    assert!(heard.contains(&"early".into()) && heard.iter().any(|it| it.starts_with("0..")));
-    assert_eq!(heard.last().unwrap().trim(), "999");
+    let received = received(&swarm);
+    assert!(received.contains(&"early".into()) && received.iter().any(|it| it.starts_with("0..")));
+    assert_eq!(received.last().unwrap().trim(), "999");
 }
 
 #[test]
@@ -122,9 +122,9 @@ fn a_restarted_radio_node_recovers_the_messages_that_a_neighbour_still_buffers()
     }
     swarm.subscribe(2, "t");
     swarm.run(SECOND * 5);
-    let mut heard = heard(&swarm);
-    heard.sort();
-    assert_eq!(heard, ["after", "before"]);
+    let mut received = received(&swarm);
+    received.sort();
+    assert_eq!(received, ["after", "before"]);
 }
 
 #[test]

@@ -15,9 +15,9 @@ const REGION: usize = 8;
 
 /// Reports of false summaries: the reporting member, the zone and the issuer.
 #[derive(Default)]
-struct Told(Vec<(usize, String, MemberId)>);
+struct Reports(Vec<(usize, String, MemberId)>);
 
-impl Observer for Told {
+impl Observer for Reports {
     fn event(&mut self, _: Instant, member: usize, _: u64, event: &Event) {
         if let Event::FalseSummary { zone, issuer } = event {
             self.0.push((member, zone.clone(), *issuer));
@@ -47,26 +47,26 @@ fn an_agent_that_publishes_a_false_zone_summary_is_reported_within_a_few_rounds(
         let liar = 3;
         world.corrupt(liar, [Way::Mislead]);
         let (id, region) = (world.node(liar).unwrap().id(), world.setup().region(liar));
-        let mut told = Told::default();
+        let mut reports = Reports::default();
         let mut rounds = 0;
-        while told.0.is_empty() && rounds < 60 {
-            world.run(ROUND, &mut told);
+        while reports.0.is_empty() && rounds < 60 {
+            world.run(ROUND, &mut reports);
             rounds += 1;
         }
         // Rounds have their phases: a round's summary is checked three times in four. With loss,
         // some rounds are not quiet, because an agent missed a row.
         let allowed = if loss_ppm == 0 { 5 } else { 8 };
         assert!(rounds <= allowed, "seed {seed}: after {rounds} rounds");
-        world.run(60 * ROUND, &mut told);
+        world.run(60 * ROUND, &mut reports);
         let is_it = |(_, zone, issuer): &(usize, String, MemberId)| {
             zone == region.as_str() && *issuer == id
         };
-        assert!(told.0.iter().all(is_it), "seed {seed}: {:?}", told.0);
+        assert!(reports.0.iter().all(is_it), "seed {seed}: {:?}", reports.0);
         let near = (0..REGION).filter(|member| *member != liar);
-        let many = near.filter(|member| told.0.iter().any(|(who, ..)| who == member)).count();
-        assert!(many >= REGION / 2, "seed {seed}: {many} were told");
+        let many = near.filter(|member| reports.0.iter().any(|(who, ..)| who == member)).count();
+        assert!(many >= REGION / 2, "seed {seed}: {many} reported it");
         // Each agent reports at most once a minute.
-        assert!(told.0.len() <= 2 * REGION, "seed {seed}: told {} times", told.0.len());
+        assert!(reports.0.len() <= 2 * REGION, "seed {seed}: reported {} times", reports.0.len());
         (0..24).for_each(|member| world.node(member).unwrap().check_invariants());
     }
 }
@@ -78,7 +78,7 @@ fn the_audit_of_zone_summaries_reports_no_honest_member_despite_faults() {
     for seed in 0..9 {
         let loss_ppm = [0, 20_000, 50_000][usize::try_from(seed % 3).unwrap()];
         let mut world = world(24, seed, Network { loss_ppm, ..Network::default() });
-        let mut told = Told::default();
+        let mut reports = Reports::default();
         for turn in 0..24_usize {
             let member = (turn * 7 + 1) % 24;
             match turn % 6 {
@@ -89,14 +89,14 @@ fn the_audit_of_zone_summaries_reports_no_honest_member_despite_faults() {
                     world.network.parts = (0..24).map(|member| u8::from(member < cut)).collect();
                 }
                 3 => world.network.parts.clear(),
-                4 => world.leave(member, &mut told),
+                4 => world.leave(member, &mut reports),
                 _ => (0..24).step_by(3).for_each(|member| {
                     let load = i64::try_from(turn * member).unwrap();
                     let _ = world.set_attribute(member, "nload", Value::Int(load));
                 }),
             }
-            world.run((5 + 7 * (turn as u32 % 3)) * ROUND, &mut told);
+            world.run((5 + 7 * (turn as u32 % 3)) * ROUND, &mut reports);
         }
-        assert_eq!(told.0, [], "seed {seed}");
+        assert_eq!(reports.0, [], "seed {seed}");
     }
 }

@@ -27,7 +27,7 @@ struct Got {
 }
 
 impl Observer for Got {
-    fn event(&mut self, at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, at: Instant, member: usize, _incarnation: u64, event: &Event) {
         match event {
             Event::Message(_) if member == SLEEPER => {
                 self.messages[member] += 1;

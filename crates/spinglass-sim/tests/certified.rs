@@ -44,9 +44,9 @@ fn rule(effect: Effect, who: &str, what: &[&str]) -> Rule {
 
 /// Pairs of receiver and sender between which a message arrived.
 #[derive(Default)]
-struct Heard(BTreeSet<(usize, usize)>);
+struct Received(BTreeSet<(usize, usize)>);
 
-impl Observer for Heard {
+impl Observer for Received {
     fn event(&mut self, _: Instant, member: usize, _: u64, event: &Event) {
         if let Event::Message(message) = event {
             self.0.insert((member, usize::from(message.payload[0])));
@@ -58,16 +58,16 @@ impl Observer for Heard {
 ///
 /// A single message may be lost to a whole region: it is sent once, and no later message shows that
 /// it is missing.
-fn talk(world: &mut World, topic: TopicId) -> Heard {
-    let mut heard = Heard::default();
+fn talk(world: &mut World, topic: TopicId) -> Received {
+    let mut received = Received::default();
     for _ in 0..5 {
         for sender in 0..AGENTS {
             let payload = Bytes::from(vec![u8::try_from(sender).unwrap(); 100]);
-            let _ = world.publish(sender, topic, payload, &mut heard);
+            let _ = world.publish(sender, topic, payload, &mut received);
         }
-        world.run(Duration::from_secs(4), &mut heard);
+        world.run(Duration::from_secs(4), &mut received);
     }
-    heard
+    received
 }
 
 fn count(world: &World, agent: usize) -> usize {
@@ -82,8 +82,8 @@ fn members_with_certificates_discover_each_other_and_exchange_messages() {
         let topic = world.topic("news");
         (0..AGENTS).for_each(|agent| world.subscribe(agent, topic, Start::Live));
         world.run(Duration::from_secs(40), &mut Blind);
-        let heard = talk(&mut world, topic);
-        assert_eq!(heard.0.len(), AGENTS * (AGENTS - 1), "seed {seed}: everybody hears everybody");
+        let received = talk(&mut world, topic);
+        assert_eq!(received.0.len(), AGENTS * (AGENTS - 1), "seed {seed}: all receive from all");
         for agent in 0..AGENTS {
             assert_eq!(count(&world, agent), AGENTS, "seed {seed}");
             world.node(agent).unwrap().check_invariants();
@@ -132,12 +132,16 @@ fn messages_and_rows_of_members_without_a_valid_certificate_are_rejected() {
             world.subscribe(agent, topic, Start::Live);
         }
         world.run(Duration::from_secs(40), &mut Blind);
-        let heard = talk(&mut world, topic);
+        let received = talk(&mut world, topic);
         let good: Vec<_> = (0..AGENTS).filter(|agent| !is_odd(*agent)).collect();
         for receiver in &good {
             for sender in (0..AGENTS).filter(|sender| sender != receiver) {
-                let hears = heard.0.contains(&(*receiver, sender));
-                assert_eq!(hears, !is_odd(sender), "seed {seed}: {receiver} hears {sender}");
+                let receives = received.0.contains(&(*receiver, sender));
+                assert_eq!(
+                    receives,
+                    !is_odd(sender),
+                    "seed {seed}: {receiver} receives from {sender}"
+                );
             }
             assert_eq!(count(&world, *receiver), good.len(), "seed {seed}: in the table");
             let node = world.node(*receiver).unwrap();
@@ -164,12 +168,12 @@ fn a_member_is_accepted_only_until_its_certificate_expires() {
         world.run(Duration::from_secs(20), &mut Blind);
         world.set_summary(4, &root, "early", Some(sql)).unwrap();
         world.run(Duration::from_secs(10), &mut Blind);
-        let heard = talk(&mut world, topic);
-        assert!((0..AGENTS).all(|agent| agent == 4 || heard.0.contains(&(agent, 4))), "{seed}");
+        let received = talk(&mut world, topic);
+        assert!((0..AGENTS).all(|agent| agent == 4 || received.0.contains(&(agent, 4))), "{seed}");
         // A minute for clock differences, and some rounds to notice that the certificate expired.
         world.run(Duration::from_secs(60), &mut Blind);
-        let heard = talk(&mut world, topic);
-        assert!(!heard.0.iter().any(|(_, sender)| *sender == 4), "{seed}");
+        let received = talk(&mut world, topic);
+        assert!(!received.0.iter().any(|(_, sender)| *sender == 4), "{seed}");
         let others = (0..AGENTS).filter(|agent| *agent != 4);
         others.for_each(|agent| assert_eq!(count(&world, agent), AGENTS - 1, "{seed}: {agent}"));
         assert!(world.stats(0).rejected(Reject::Expired) > 0);
@@ -210,11 +214,11 @@ fn access_rules_are_enforced_by_the_sender_and_by_every_receiver() {
         world.run(Duration::from_secs(40), &mut Blind);
         let denied = world.publish(1, other, Bytes::from_static(b"x"), &mut Blind);
         assert!(matches!(denied, Err(PublishError::Denied(denied)) if denied.rule.is_none()));
-        let heard = talk(&mut world, news);
+        let received = talk(&mut world, news);
         for receiver in (0..AGENTS).filter(|agent| *agent != 5) {
             for sender in (0..AGENTS).filter(|sender| *sender != receiver) {
-                let hears = heard.0.contains(&(receiver, sender));
-                assert_eq!(hears, sender != 5, "seed {seed}: {receiver} hears {sender}");
+                let receives = received.0.contains(&(receiver, sender));
+                assert_eq!(receives, sender != 5, "seed {seed}: {receiver} receives from {sender}");
             }
         }
         let (root, sql) = (ZonePath::root(), Some("SELECT MAX(load) AS load FROM zone"));
@@ -261,15 +265,15 @@ fn a_wildcard_subscription_delivers_no_topic_that_the_access_rules_deny() {
         let everything = Pattern::new("#").unwrap();
         world.subscribe_pattern(7, &everything, Start::Buffered, Rating::ALL).unwrap();
         world.run(Duration::from_secs(40), &mut Blind);
-        let mut heard = Topics::default();
+        let mut received = Topics::default();
         let [news, secret] = ["news/a", "secret/a"].map(|text| world.name_topic(16, text));
         for _ in 0..20 {
             for topic in [news, news.for_all(), secret, secret.for_all()] {
-                world.publish(16, topic, "text", &mut heard).unwrap();
+                world.publish(16, topic, "text", &mut received).unwrap();
             }
-            world.run(Duration::from_secs(1), &mut heard);
+            world.run(Duration::from_secs(1), &mut received);
         }
-        assert_eq!(heard.0, BTreeSet::from([news, news.for_all()]), "seed {seed}");
+        assert_eq!(received.0, BTreeSet::from([news, news.for_all()]), "seed {seed}");
     }
 }
 

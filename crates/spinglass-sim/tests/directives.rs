@@ -61,12 +61,12 @@ fn listening(seed: u64, loss_ppm: u32) -> (World, TopicId) {
 
 /// Counts of delivered messages by receiver and sender, and of lost packets by receiver.
 #[derive(Default)]
-struct Heard {
+struct Received {
     messages: BTreeMap<(usize, u8), u64>,
     gaps: BTreeMap<usize, u64>,
 }
 
-impl Observer for Heard {
+impl Observer for Received {
     fn event(&mut self, _: Instant, member: usize, _: u64, event: &Event) {
         match event {
             Event::Message(message) => {
@@ -78,7 +78,7 @@ impl Observer for Heard {
     }
 }
 
-impl Heard {
+impl Received {
     fn count(&self, receiver: usize, sender: usize) -> u64 {
         let sender = u8::try_from(sender).unwrap();
         self.messages.get(&(receiver, sender)).copied().unwrap_or(0)
@@ -86,13 +86,19 @@ impl Heard {
 }
 
 /// Runs the simulation for `seconds` while each of `senders` publishes ten messages a second.
-fn talk(world: &mut World, topic: TopicId, senders: &[usize], seconds: u64, heard: &mut Heard) {
+fn talk(
+    world: &mut World,
+    topic: TopicId,
+    senders: &[usize],
+    seconds: u64,
+    received: &mut Received,
+) {
     for _ in 0..seconds * 10 {
         for sender in senders {
             let payload = Bytes::from(vec![u8::try_from(*sender).unwrap(); 100]);
-            world.publish(*sender, topic, payload, heard).unwrap();
+            world.publish(*sender, topic, payload, received).unwrap();
         }
-        world.run(Duration::from_millis(100), heard);
+        world.run(Duration::from_millis(100), received);
     }
 }
 
@@ -104,20 +110,24 @@ fn epochs(world: &World) -> Vec<u32> {
 fn rotating_the_group_key_under_traffic_loses_no_message() {
     for seed in 0..6 {
         let (mut world, topic) = listening(seed, [0, 100_000][usize::try_from(seed % 2).unwrap()]);
-        let mut heard = Heard::default();
+        let mut received = Received::default();
         let senders = [0, 7, 13];
-        talk(&mut world, topic, &senders, 3, &mut heard);
+        talk(&mut world, topic, &senders, 3, &mut received);
         for epoch in 1..=3 {
-            world.give_directive(epoch as usize, NewDirective::Rotate, &mut heard).unwrap();
-            talk(&mut world, topic, &senders, 10, &mut heard);
+            world.give_directive(epoch as usize, NewDirective::Rotate, &mut received).unwrap();
+            talk(&mut world, topic, &senders, 10, &mut received);
             assert_eq!(epochs(&world), vec![epoch; AGENTS], "seed {seed}");
         }
-        talk(&mut world, topic, &senders, 1, &mut heard);
-        world.run(Duration::from_secs(10), &mut heard);
-        assert_eq!(heard.gaps, BTreeMap::new(), "seed {seed}");
+        talk(&mut world, topic, &senders, 1, &mut received);
+        world.run(Duration::from_secs(10), &mut received);
+        assert_eq!(received.gaps, BTreeMap::new(), "seed {seed}");
         for receiver in 0..AGENTS {
             for sender in senders.into_iter().filter(|sender| *sender != receiver) {
-                assert_eq!(heard.count(receiver, sender), 340, "seed {seed}: {receiver} {sender}");
+                assert_eq!(
+                    received.count(receiver, sender),
+                    340,
+                    "seed {seed}: {receiver} {sender}"
+                );
             }
             world.node(receiver).unwrap().check_invariants();
         }
@@ -136,22 +146,22 @@ fn is_held(world: &World, agent: usize) -> bool {
 fn a_revoked_member_is_ignored_and_cannot_decrypt_after_the_next_key_rotation() {
     for seed in 0..6 {
         let (mut world, topic) = listening(seed, [0, 100_000][usize::try_from(seed % 2).unwrap()]);
-        let mut heard = Heard::default();
-        talk(&mut world, topic, &[0, 4], 3, &mut heard);
-        world.run(Duration::from_secs(3), &mut heard);
-        assert!((0..AGENTS).all(|agent| agent == 4 || heard.count(agent, 4) == 30), "{seed}");
+        let mut received = Received::default();
+        talk(&mut world, topic, &[0, 4], 3, &mut received);
+        world.run(Duration::from_secs(3), &mut received);
+        assert!((0..AGENTS).all(|agent| agent == 4 || received.count(agent, 4) == 30), "{seed}");
         let list = world.revocations(&[4]);
-        world.give_directive(0, NewDirective::Revoke(list), &mut heard).unwrap();
+        world.give_directive(0, NewDirective::Revoke(list), &mut received).unwrap();
         // The directive reaches all members within some seconds.
-        world.run(Duration::from_secs(5), &mut heard);
+        world.run(Duration::from_secs(5), &mut received);
         assert!(!is_held(&world, 4), "seed {seed}: its row is gone");
-        world.give_directive(0, NewDirective::Rotate, &mut heard).unwrap();
-        talk(&mut world, topic, &[0, 4], 5, &mut heard);
-        let mut late = Heard::default();
+        world.give_directive(0, NewDirective::Rotate, &mut received).unwrap();
+        talk(&mut world, topic, &[0, 4], 5, &mut received);
+        let mut late = Received::default();
         talk(&mut world, topic, &[0, 4], 10, &mut late);
         world.run(Duration::from_secs(5), &mut late);
         for agent in (0..AGENTS).filter(|agent| *agent != 4) {
-            assert_eq!(heard.count(agent, 4), 30, "seed {seed}: {agent} hears it no longer");
+            assert_eq!(received.count(agent, 4), 30, "seed {seed}: {agent} receives no more");
             assert_eq!(late.count(agent, 4), 0, "seed {seed}: {agent}");
             assert!(agent == 0 || late.count(agent, 0) == 100, "seed {seed}: {agent}");
             assert_eq!(world.node(agent).unwrap().epoch(), 1, "seed {seed}: {agent}");
@@ -167,25 +177,25 @@ fn a_quarantined_member_is_ignored_until_it_is_released_or_the_quarantine_expire
     for seed in 0..4 {
         let (mut world, topic) = listening(seed, 50_000);
         let who = || NamePattern::parse("spiffe://sim.example/*/*/n0000004").unwrap();
-        let lasts = (seed % 2 == 1).then_some(Duration::from_secs(20));
-        let directive = NewDirective::Quarantine { who: who(), lasts };
+        let duration = (seed % 2 == 1).then_some(Duration::from_secs(20));
+        let directive = NewDirective::Quarantine { who: who(), lasts: duration };
         world.give_directive(9, directive, &mut Blind).unwrap();
         world.run(Duration::from_secs(5), &mut Blind);
         assert!(!is_held(&world, 4), "seed {seed}");
-        let mut heard = Heard::default();
-        talk(&mut world, topic, &[4], 5, &mut heard);
-        assert_eq!(heard.messages, BTreeMap::new(), "seed {seed}");
-        if lasts.is_none() {
+        let mut received = Received::default();
+        talk(&mut world, topic, &[4], 5, &mut received);
+        assert_eq!(received.messages, BTreeMap::new(), "seed {seed}");
+        if duration.is_none() {
             world.give_directive(9, NewDirective::Release(who()), &mut Blind).unwrap();
         }
         world.run(Duration::from_secs(40), &mut Blind);
-        talk(&mut world, topic, &[4], 5, &mut heard);
-        world.run(Duration::from_secs(5), &mut heard);
+        talk(&mut world, topic, &[4], 5, &mut received);
+        world.run(Duration::from_secs(5), &mut received);
         let all = (0..AGENTS).filter(|agent| *agent != 4);
-        all.for_each(|agent| assert_eq!(heard.count(agent, 4), 50, "seed {seed}: {agent}"));
+        all.for_each(|agent| assert_eq!(received.count(agent, 4), 50, "seed {seed}: {agent}"));
         assert_eq!(
             world.give_directive(9, NewDirective::Release(who()), &mut Blind).is_ok(),
-            lasts.is_some(),
+            duration.is_some(),
             "what was lifted is lifted once"
         );
     }
@@ -283,11 +293,11 @@ fn access_rules_set_by_a_directive_apply_to_all_members_until_withdrawn() {
         // They deny agent 0 the right to issue rules, but do not apply to rules themselves.
         world.give_directive(0, NewDirective::Rules(None), &mut Blind).unwrap();
         world.run(Duration::from_secs(10), &mut Blind);
-        let mut heard = Heard::default();
-        talk(&mut world, topic, &[4], 5, &mut heard);
-        world.run(Duration::from_secs(5), &mut heard);
+        let mut received = Received::default();
+        talk(&mut world, topic, &[4], 5, &mut received);
+        world.run(Duration::from_secs(5), &mut received);
         let all = (0..AGENTS).filter(|agent| *agent != 4);
-        all.for_each(|agent| assert_eq!(heard.count(agent, 4), 50, "seed {seed}: {agent}"));
+        all.for_each(|agent| assert_eq!(received.count(agent, 4), 50, "seed {seed}: {agent}"));
     }
 }
 
@@ -302,17 +312,17 @@ fn receivers_drop_messages_that_violate_access_rules_set_by_a_directive() {
         let mut world = World::new(setup, Network::default());
         let topic = news(&mut world);
         world.run(Duration::from_secs(20), &mut Blind);
-        let mut heard = Heard::default();
-        talk(&mut world, topic, &[4], 2, &mut heard);
-        world.run(Duration::from_secs(5), &mut heard);
-        assert_eq!(heard.count(0, 4), 20, "seed {seed}");
+        let mut received = Received::default();
+        talk(&mut world, topic, &[4], 2, &mut received);
+        world.run(Duration::from_secs(5), &mut received);
+        assert_eq!(received.count(0, 4), 20, "seed {seed}");
         let rules = NewDirective::Rules(Some(against_four(false)));
         world.give_directive(0, rules, &mut Blind).unwrap();
         world.run(Duration::from_secs(10), &mut Blind);
-        let mut heard = Heard::default();
-        talk(&mut world, topic, &[4], 2, &mut heard);
-        world.run(Duration::from_secs(5), &mut heard);
-        assert_eq!(heard.messages, BTreeMap::new(), "seed {seed}");
+        let mut received = Received::default();
+        talk(&mut world, topic, &[4], 2, &mut received);
+        world.run(Duration::from_secs(5), &mut received);
+        assert_eq!(received.messages, BTreeMap::new(), "seed {seed}");
     }
 }
 
@@ -377,22 +387,26 @@ fn a_member_that_missed_key_rotations_rejoins_with_its_certificate_alone() {
         // One member is cut off for a while; another one crashes, and forgets everything.
         world.block(4, Duration::from_secs(45));
         world.crash(11);
-        let mut heard = Heard::default();
+        let mut received = Received::default();
         for rotator in [0, 8, 17] {
-            world.give_directive(rotator, NewDirective::Rotate, &mut heard).unwrap();
-            talk(&mut world, topic, &[0], 15, &mut heard);
+            world.give_directive(rotator, NewDirective::Rotate, &mut received).unwrap();
+            talk(&mut world, topic, &[0], 15, &mut received);
         }
         world.restart(11);
         world.subscribe(11, topic, Start::Live);
         // A member that was silent for long returns only after as long a time again.
         world.run(Duration::from_secs(90), &mut Blind);
         assert_eq!(epochs(&world), vec![3; AGENTS], "seed {seed}");
-        let mut heard = Heard::default();
-        talk(&mut world, topic, &[0, 4, 11], 5, &mut heard);
-        world.run(Duration::from_secs(5), &mut heard);
+        let mut received = Received::default();
+        talk(&mut world, topic, &[0, 4, 11], 5, &mut received);
+        world.run(Duration::from_secs(5), &mut received);
         for receiver in 0..AGENTS {
             for sender in [0, 4, 11].into_iter().filter(|sender| *sender != receiver) {
-                assert_eq!(heard.count(receiver, sender), 50, "seed {seed}: {receiver} {sender}");
+                assert_eq!(
+                    received.count(receiver, sender),
+                    50,
+                    "seed {seed}: {receiver} {sender}"
+                );
             }
             assert_eq!(world.node(receiver).unwrap().member_count(), AGENTS, "seed {seed}");
         }
@@ -495,11 +509,11 @@ fn a_member_that_renews_its_certificate_before_expiry_loses_no_message() {
         (0..AGENTS).for_each(|agent| world.subscribe(agent, topic, Start::Live));
         world.run(Duration::from_secs(30), &mut Blind);
         world.renew(4, 3600, &mut Blind).unwrap();
-        let mut heard = Heard::default();
-        talk(&mut world, topic, &[4], 120, &mut heard);
-        world.run(Duration::from_secs(10), &mut heard);
+        let mut received = Received::default();
+        talk(&mut world, topic, &[4], 120, &mut received);
+        world.run(Duration::from_secs(10), &mut received);
         for agent in (0..AGENTS).filter(|agent| *agent != 4) {
-            assert_eq!(heard.count(agent, 4), 1200, "seed {seed}: {agent}");
+            assert_eq!(received.count(agent, 4), 1200, "seed {seed}: {agent}");
             assert_eq!(world.stats(agent).rejected(Reject::Expired), 0, "seed {seed}: {agent}");
         }
     }

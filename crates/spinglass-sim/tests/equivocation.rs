@@ -19,27 +19,27 @@ const ROUND: Duration = Duration::from_millis(100);
 /// Records deliveries by member, incarnation, stream and packet number, and the equivocating
 /// senders reported to each member.
 #[derive(Default)]
-struct Heard {
+struct Received {
     payloads: BTreeMap<(usize, u64, StreamId, u64), Bytes>,
     twice: usize,
-    told: Vec<(usize, MemberId, Offence)>,
+    reports: Vec<(usize, MemberId, Offence)>,
     /// The number of messages delivered from a sender that the receiver had already quarantined.
     late: usize,
 }
 
-impl Observer for Heard {
-    fn event(&mut self, _: Instant, member: usize, life: u64, event: &Event) {
+impl Observer for Received {
+    fn event(&mut self, _: Instant, member: usize, incarnation: u64, event: &Event) {
         match event {
             Event::Message(message) => {
-                let key = (member, life, message.stream, message.first.0);
+                let key = (member, incarnation, message.stream, message.first.0);
                 let before = self.payloads.insert(key, message.payload.clone());
                 self.twice += usize::from(before.is_some());
                 let is_its = |(to, liar, _): &&(usize, MemberId, Offence)| {
                     *to == member && *liar == message.stream.sender
                 };
-                self.late += usize::from(self.told.iter().any(|told| is_its(&told)));
+                self.late += usize::from(self.reports.iter().any(|report| is_its(&report)));
             }
-            Event::Quarantined { id, offence } => self.told.push((member, *id, *offence)),
+            Event::Quarantined { id, offence } => self.reports.push((member, *id, *offence)),
             _ => (),
         }
     }
@@ -58,9 +58,9 @@ fn world(members: usize, seed: u64, is_certified: bool, loss_ppm: u32) -> World 
     world
 }
 
-fn say(world: &mut World, member: usize, text: &str, heard: &mut Heard) {
+fn say(world: &mut World, member: usize, text: &str, received: &mut Received) {
     let topic = world.topic("news");
-    let _ = world.publish(member, topic, Bytes::copy_from_slice(text.as_bytes()), heard);
+    let _ = world.publish(member, topic, Bytes::copy_from_slice(text.as_bytes()), received);
 }
 
 fn id(world: &World, member: usize) -> MemberId {
@@ -80,10 +80,10 @@ fn convinced(world: &World, liar: usize) -> usize {
 
 /// Runs until all honest members have quarantined the equivocating member `liar`, and returns the
 /// number of rounds, at most 200.
-fn rounds_until_all_know(world: &mut World, liar: usize, heard: &mut Heard) -> u32 {
+fn rounds_until_all_know(world: &mut World, liar: usize, received: &mut Received) -> u32 {
     let mut rounds = 0;
     while convinced(world, liar) < world.len() - 1 && rounds < 200 {
-        world.run(ROUND, heard);
+        world.run(ROUND, received);
         rounds += 1;
     }
     rounds
@@ -96,35 +96,36 @@ fn a_sender_that_signs_two_packets_with_one_sequence_number_is_quarantined() {
         let members = if is_certified { 32 } else { 64 };
         let loss_ppm = [0, 0, 50_000][usize::try_from(seed % 3).unwrap()];
         let mut world = world(members, seed, is_certified, loss_ppm);
-        let mut heard = Heard::default();
+        let mut received = Received::default();
         // Others receive its messages before it lies.
-        say(&mut world, LIAR, "the truth", &mut heard);
-        world.run(Duration::from_secs(2), &mut heard);
+        say(&mut world, LIAR, "the truth", &mut received);
+        world.run(Duration::from_secs(2), &mut received);
         let all = world.len() - 1;
-        assert_eq!(heard.payloads.len(), all, "seed {seed}");
+        assert_eq!(received.payloads.len(), all, "seed {seed}");
         world.corrupt(LIAR, [Way::TwoPackets]);
-        say(&mut world, LIAR, "a lie", &mut heard);
-        let rounds = rounds_until_all_know(&mut world, LIAR, &mut heard);
+        say(&mut world, LIAR, "a lie", &mut received);
+        let rounds = rounds_until_all_know(&mut world, LIAR, &mut received);
         let bound = 2 * members.ilog2();
         assert!(rounds <= bound, "seed {seed}: {rounds} rounds, not {bound}");
-        let texts: Vec<_> = heard.payloads.values().filter(|text| *text != "the truth").collect();
-        assert!(texts.iter().any(|text| *text == "a lie"), "seed {seed}: one half heard this");
+        let texts: Vec<_> =
+            received.payloads.values().filter(|text| *text != "the truth").collect();
+        assert!(texts.iter().any(|text| *text == "a lie"), "seed {seed}: one half received this");
         assert!(texts.iter().any(|text| *text != "a lie"), "seed {seed}: the other that");
-        assert_eq!(heard.twice, 0, "seed {seed}: nobody delivers two payloads of one number");
+        assert_eq!(received.twice, 0, "seed {seed}: nobody delivers two payloads of one number");
         let liar = id(&world, LIAR);
         let proven = (liar, Offence::TwoPackets);
-        assert!(heard.told.iter().all(|(_, id, offence)| (*id, *offence) == proven));
+        assert!(received.reports.iter().all(|(_, id, offence)| (*id, *offence) == proven));
         // Each member reports the liar once; the liar does, too, if it still receives anything.
-        let told = heard.told.iter().filter(|(member, ..)| *member != LIAR).count();
-        assert_eq!(told, all, "seed {seed}");
-        let messages = heard.payloads.len();
-        say(&mut world, LIAR, "whatever", &mut heard);
-        say(&mut world, 0, "honest", &mut heard);
-        world.run(Duration::from_secs(5), &mut heard);
+        let informed = received.reports.iter().filter(|(member, ..)| *member != LIAR).count();
+        assert_eq!(informed, all, "seed {seed}");
+        let messages = received.payloads.len();
+        say(&mut world, LIAR, "whatever", &mut received);
+        say(&mut world, 0, "honest", &mut received);
+        world.run(Duration::from_secs(5), &mut received);
         // All members but the liar, to which nobody forwards anything, receive from honest senders.
-        let hears = |(member, ..): &&(usize, u64, StreamId, u64)| *member != LIAR;
-        let after = heard.payloads.keys().filter(hears).count();
-        assert_eq!((after - messages, heard.late), (all - 1, 0), "seed {seed}");
+        let is_honest = |(member, ..): &&(usize, u64, StreamId, u64)| *member != LIAR;
+        let after = received.payloads.keys().filter(is_honest).count();
+        assert_eq!((after - messages, received.late), (all - 1, 0), "seed {seed}");
         let refused: u64 =
             (0..members).map(|member| world.stats(member).rejected(Reject::Quarantined)).sum();
         assert!(refused > 0, "seed {seed}");
@@ -142,15 +143,15 @@ fn a_member_that_signs_two_table_rows_with_one_version_is_quarantined() {
     for seed in 0..4 {
         let is_certified = seed % 2 == 1;
         let mut world = world(32, seed, is_certified, 0);
-        let mut heard = Heard::default();
+        let mut received = Received::default();
         // A member accepts a proof only about a member that it knows: so the liar publishes first.
-        say(&mut world, LIAR, "the truth", &mut heard);
-        world.run(Duration::from_secs(2), &mut heard);
+        say(&mut world, LIAR, "the truth", &mut received);
+        world.run(Duration::from_secs(2), &mut received);
         world.corrupt(LIAR, [Way::TwoRows]);
-        let rounds = rounds_until_all_know(&mut world, LIAR, &mut heard);
+        let rounds = rounds_until_all_know(&mut world, LIAR, &mut received);
         assert!(rounds <= 2 * 32_u32.ilog2(), "seed {seed}: {rounds} rounds");
         let proven = (id(&world, LIAR), Offence::TwoRows);
-        assert!(heard.told.iter().all(|(_, id, offence)| (*id, *offence) == proven));
+        assert!(received.reports.iter().all(|(_, id, offence)| (*id, *offence) == proven));
         for member in (0..32).filter(|member| *member != LIAR) {
             let node = world.node(member).unwrap();
             node.check_invariants();
@@ -163,19 +164,19 @@ fn a_member_that_signs_two_table_rows_with_one_version_is_quarantined() {
 fn new_members_receive_the_proof_of_an_equivocation() {
     for seed in 0..3 {
         let mut world = world(24, seed, seed % 2 == 1, 0);
-        let mut heard = Heard::default();
+        let mut received = Received::default();
         world.crash(9);
         world.corrupt(LIAR, [Way::TwoPackets]);
-        say(&mut world, LIAR, "a lie", &mut heard);
-        world.run(Duration::from_secs(5), &mut heard);
+        say(&mut world, LIAR, "a lie", &mut received);
+        world.run(Duration::from_secs(5), &mut received);
         assert_eq!(convinced(&world, LIAR), 22, "seed {seed}: all but the one that is gone");
         world.restart(9);
         let topic = world.topic("news");
         world.subscribe(9, topic, Start::Live);
         // The liar continues: a new member learns of the proof when the liar's packets arrive.
         for _ in 0..20 {
-            say(&mut world, LIAR, "another lie", &mut heard);
-            world.run(Duration::from_secs(1), &mut heard);
+            say(&mut world, LIAR, "another lie", &mut received);
+            world.run(Duration::from_secs(1), &mut received);
         }
         assert_eq!(convinced(&world, LIAR), 23, "seed {seed}");
     }
@@ -200,10 +201,10 @@ fn no_honest_member_is_ever_taken_for_an_equivocator() {
         let topic = world.topic("news");
         (0..24).for_each(|member| world.subscribe(member, topic, Start::Live));
         world.corrupt(3, [Way::Forge, Way::Accuse, Way::FarFuture]);
-        let mut heard = Heard::default();
+        let mut received = Received::default();
         for turn in 0..30_usize {
             for member in 0..24 {
-                say(&mut world, member, &format!("{member} in turn {turn}"), &mut heard);
+                say(&mut world, member, &format!("{member} in turn {turn}"), &mut received);
                 let load = i64::try_from(turn * member).unwrap();
                 let _ = world.set_attribute(member, "load", Value::Int(load));
             }
@@ -218,12 +219,12 @@ fn no_honest_member_is_ever_taken_for_an_equivocator() {
                 3 => world.network.parts.clear(),
                 _ => world.set_clock(victim, if turn % 2 == 0 { -50_000 } else { 50_000 }),
             }
-            world.run(Duration::from_secs(2), &mut heard);
+            world.run(Duration::from_secs(2), &mut received);
         }
         // The forger is quarantined: one of its forged rows has the version of its own row.
         let forger = id(&world, 3);
-        assert!(heard.told.iter().all(|(_, liar, _)| *liar == forger), "seed {seed}");
-        assert_eq!(heard.twice, 0, "seed {seed}");
+        assert!(received.reports.iter().all(|(_, liar, _)| *liar == forger), "seed {seed}");
+        assert_eq!(received.twice, 0, "seed {seed}");
         let shown: u64 = (0..24).map(|member| world.stats(member).exhibits_received).sum();
         assert!(shown > 0, "seed {seed}: the forger did show false proofs");
     }

@@ -24,7 +24,7 @@ struct Got {
 }
 
 impl Observer for Got {
-    fn event(&mut self, _at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, _at: Instant, member: usize, _incarnation: u64, event: &Event) {
         match event {
             Event::Message(message) => {
                 let number = message.payload.first_chunk().map(|bytes| u32::from_le_bytes(*bytes));
@@ -190,7 +190,7 @@ fn retained_messages_are_delivered_again_on_a_repeated_request() {
         fleet.send(50, bytes);
         fleet.run(10);
         let mut then = fleet.got.numbers[9].split_off(once_more.len());
-        assert!(!then.is_sorted(), "some are told once more, {what}");
+        assert!(!then.is_sorted(), "some are delivered again, {what}");
         then.sort_unstable();
         then.dedup();
         assert!(then.into_iter().filter(|number| *number >= 100).eq(100..200), "{what}");
@@ -368,16 +368,16 @@ fn retained_messages_that_were_sent_during_an_outage_arrive_after_it() {
 /// The indices of two subscribers: one in the sender's region, and one in another zone.
 const ESTABLISHED: [usize; 2] = [SENDER - 1, 9];
 
-/// Starts a stream of 20 messages a second. The first `unheard` messages reach no member.
-fn start_unheard(config: Config, unheard: u32, seed: u64) -> Fleet {
+/// Starts a stream of 20 messages a second. The first `lost` messages reach no member.
+fn start_with_loss(config: Config, lost: u32, seed: u64) -> Fleet {
     let mut fleet = Fleet::new(config, 0, seed);
     for member in ESTABLISHED {
         fleet.subscribe(member, Start::Live);
     }
     fleet.run(11);
     fleet.world.network.blocked.extend((0..SENDER).map(|other| (SENDER, other)));
-    for number in 0..unheard + 20 {
-        if number == unheard {
+    for number in 0..lost + 20 {
+        if number == lost {
             fleet.world.network.blocked.clear();
         }
         fleet.send(1, 40);
@@ -391,8 +391,8 @@ fn start_unheard(config: Config, unheard: u32, seed: u64) -> Fleet {
 /// until they have accepted its new incarnation.
 #[test]
 fn subscribers_recover_the_first_messages_of_a_stream_that_reached_no_member() {
-    for (seed, unheard) in (0..).zip([13, 15, 18, 22, 26, 30]) {
-        let fleet = start_unheard(Config::lan(), unheard, seed);
+    for (seed, lost) in (0..).zip([13, 15, 18, 22, 26, 30]) {
+        let fleet = start_with_loss(Config::lan(), lost, seed);
         assert_eq!(fleet.got.gaps, [0; MEMBERS], "seed {seed}");
         for member in ESTABLISHED {
             assert_eq!(fleet.got.numbers[member], Vec::from_iter(0..fleet.sent), "seed {seed}");
@@ -406,7 +406,7 @@ fn lost_first_messages_are_reported_as_a_gap_once_the_sender_has_discarded_them(
     for (seed, rounds) in (0..3).flat_map(|seed| [(seed, 20), (seed, 100)]) {
         let mut config = Config::lan();
         config.multicast.give_up_rounds_max = rounds;
-        let fleet = start_unheard(config, 50, seed);
+        let fleet = start_with_loss(config, 50, seed);
         for member in ESTABLISHED {
             let missing = fleet.missing_at(member) as u64;
             assert!(missing > 0 || rounds > 20, "seed {seed}");

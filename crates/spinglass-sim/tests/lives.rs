@@ -12,10 +12,10 @@ const BACK: usize = 3;
 
 /// Counts the messages that each member has received from the restarted member.
 #[derive(Default)]
-struct Heard(BTreeMap<usize, usize>);
+struct Received(BTreeMap<usize, usize>);
 
-impl Observer for Heard {
-    fn event(&mut self, _at: Instant, member: usize, _life: u64, event: &Event) {
+impl Observer for Received {
+    fn event(&mut self, _at: Instant, member: usize, _incarnation: u64, event: &Event) {
         if let Event::Message(message) = event
             && &message.payload[..] == b"I am back"
         {
@@ -28,7 +28,7 @@ fn run(world: &mut World, seconds: u64, observer: &mut impl Observer) {
     world.run(Duration::from_secs(seconds), observer);
 }
 
-fn lives(world: &World) -> u64 {
+fn incarnation(world: &World) -> u64 {
     world.node(BACK).expect("the node is up").incarnation().0
 }
 
@@ -40,20 +40,20 @@ fn a_member_restarted_with_a_stale_incarnation_rejoins_and_its_message_arrives_o
         let topic = world.topic("news");
         (0..AGENTS).for_each(|agent| world.subscribe(agent, topic, Start::Live));
         run(&mut world, 20, &mut Blind);
-        let former = lives(&world);
+        let former = incarnation(&world);
         world.crash(BACK);
         run(&mut world, down, &mut Blind);
         world.restart_earlier(BACK);
-        let mut heard = Heard::default();
+        let mut received = Received::default();
         // Published at once, while the others still refuse the member.
-        world.publish(BACK, topic, "I am back", &mut heard).unwrap();
-        run(&mut world, 40, &mut heard);
-        assert!(lives(&world) > former, "seed {seed}, down for {down} s");
+        world.publish(BACK, topic, "I am back", &mut received).unwrap();
+        run(&mut world, 40, &mut received);
+        assert!(incarnation(&world) > former, "seed {seed}, down for {down} s");
         let counts: Vec<usize> =
             (0..AGENTS).map(|it| world.node(it).unwrap().member_count()).collect();
         assert_eq!(counts, [AGENTS; AGENTS], "seed {seed}, down for {down} s");
         let others: BTreeMap<usize, usize> =
             (0..AGENTS).filter(|it| *it != BACK).map(|it| (it, 1)).collect();
-        assert_eq!(heard.0, others, "seed {seed}, down for {down} s");
+        assert_eq!(received.0, others, "seed {seed}, down for {down} s");
     }
 }

@@ -18,7 +18,7 @@ struct Received {
 }
 
 impl Observer for Received {
-    fn event(&mut self, _at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, _at: Instant, member: usize, _incarnation: u64, event: &Event) {
         self.messages[member] += usize::from(matches!(event, Event::Message(_)));
         self.gaps += usize::from(matches!(event, Event::Gap(_)));
     }

@@ -72,7 +72,7 @@ struct Traffic {
 }
 
 impl Observer for Traffic {
-    fn event(&mut self, at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, at: Instant, member: usize, _incarnation: u64, event: &Event) {
         let [bulk, light] = &mut self.received[member];
         match event {
             Event::Message(message) => {

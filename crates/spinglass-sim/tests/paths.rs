@@ -106,11 +106,11 @@ fn reachability_probes_cannot_be_used_for_traffic_amplification() {
 }
 
 /// The number of the next message that each member expects from the only sender.
-struct Heard {
+struct Received {
     next: Vec<u32>,
 }
 
-impl Observer for Heard {
+impl Observer for Received {
     fn event(&mut self, _: Instant, member: usize, _: u64, event: &Event) {
         match event {
             Event::Message(message) => {
@@ -130,23 +130,23 @@ fn no_message_is_lost_when_a_member_changes_its_advertised_address() {
     for seed in 0..10 {
         let mut world = world(seed, LetsIn::Everybody);
         let topic = world.topic("news");
-        let mut heard = Heard { next: vec![0; 8] };
+        let mut received = Received { next: vec![0; 8] };
         (0..8).for_each(|member| world.subscribe(member, topic, Start::Live));
-        world.run(Duration::from_secs(1), &mut heard);
+        world.run(Duration::from_secs(1), &mut received);
         for number in 0..200_u32 {
             // The member that moves is the sender in every other seed.
             let sender = if seed % 2 == 0 { INSIDE } else { 0 };
             let payload = Bytes::copy_from_slice(&number.to_le_bytes());
-            world.publish(sender, topic, payload, &mut heard).expect("the message fits");
-            heard.next[sender] += 1;
+            world.publish(sender, topic, payload, &mut received).expect("the message fits");
+            received.next[sender] += 1;
             if number % 50 == 25 {
                 let port = if number % 100 == 25 { SEEN } else { RELAY };
                 world.set_address(INSIDE, at(&world, INSIDE, port));
             }
-            world.run(Duration::from_millis(20), &mut heard);
+            world.run(Duration::from_millis(20), &mut received);
         }
-        world.run(Duration::from_secs(10), &mut heard);
-        assert_eq!(heard.next, [200; 8], "seed {seed}");
+        world.run(Duration::from_secs(10), &mut received);
+        assert_eq!(received.next, [200; 8], "seed {seed}");
         let address = at(&world, INSIDE, RELAY);
         for member in 0..8 {
             let members = world.node(member).expect("the node is up").members();

@@ -31,7 +31,7 @@ struct Got {
 }
 
 impl Observer for Got {
-    fn event(&mut self, _at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, _at: Instant, member: usize, _incarnation: u64, event: &Event) {
         match event {
             Event::Message(message) if message.stream.topic.is_for_all() => {
                 self.for_all[member] += 1;
@@ -74,8 +74,8 @@ impl Fleet {
     }
 
     fn take(&mut self, member: usize, pattern: &str, start: Start, share: f64) {
-        let (pattern, rating) = (Pattern::new(pattern).unwrap(), Rating::new(share).unwrap());
-        self.world.subscribe_pattern(member, &pattern, start, rating).unwrap();
+        let (pattern, fraction) = (Pattern::new(pattern).unwrap(), Rating::new(share).unwrap());
+        self.world.subscribe_pattern(member, &pattern, start, fraction).unwrap();
     }
 
     /// Publishes `messages` messages from each sender on each test topic.

@@ -21,7 +21,7 @@ struct Got {
 }
 
 impl Observer for Got {
-    fn event(&mut self, _at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, _at: Instant, member: usize, _incarnation: u64, event: &Event) {
         match event {
             Event::Message(message) => {
                 let number = message.payload.first_chunk().map(|bytes| u32::from_le_bytes(*bytes));
@@ -50,7 +50,7 @@ impl Group {
         let mut world = World::new(Setup::new(MEMBERS, config, seed), network);
         let topic = world.topic("readings");
         for member in 0..MEMBERS {
-            world.rate(member, topic, rating(SHARES[member % SHARES.len()]));
+            world.rate(member, topic, fraction(SHARES[member % SHARES.len()]));
             world.subscribe(member, topic, Start::Live);
         }
         let got = Got { numbers: vec![Vec::new(); MEMBERS], lost: 0 };
@@ -80,7 +80,7 @@ impl Group {
     }
 }
 
-fn rating(share: f64) -> Rating {
+fn fraction(share: f64) -> Rating {
     Rating::new(share).unwrap()
 }
 
@@ -265,7 +265,7 @@ fn a_subscriber_can_change_its_sampling_rate_during_a_stream() {
     let (member, sent) = (7, 500);
     let mut got = Vec::new();
     for share in [0.01, 1.0, 0.2, 0.0] {
-        group.world.rate(member, group.topic, rating(share));
+        group.world.rate(member, group.topic, fraction(share));
         let before = group.got.numbers[member].len();
         group.send(sent, |_| 40);
         group.settle();
@@ -367,7 +367,7 @@ fn a_subscriber_sampling_one_percent_recovers_lost_packets_far_behind_the_newest
     config.multicast.tail_wait = Duration::ZERO;
     let mut few = Few::new(Setup::new(6, config, 7), &[0, 1, 2, 3], 0);
     let little = 4;
-    few.world.rate(little, few.topic, rating(0.01));
+    few.world.rate(little, few.topic, fraction(0.01));
     few.world.subscribe(little, few.topic, Start::Live);
     few.world.run(Duration::from_secs(2), &mut few.got);
     few.send(0..200);

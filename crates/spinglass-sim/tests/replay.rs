@@ -14,9 +14,9 @@ use spinglass_sim::replay::{ReplayError, replay};
 async fn use_table(recorded: &Node, other: &Node) -> Result<(), Box<dyn Error>> {
     let (table, others) = (recorded.table(), other.table());
     table.set("load", 0.5).await?;
-    let lasts = Some(Duration::from_secs(3600));
+    let ttl = Some(Duration::from_secs(3600));
     let long = format!("SELECT MAX(load) AS load FROM zone{}", " ".repeat(3000));
-    let function = NewFunction { sql: &long, lasts };
+    let function = NewFunction { sql: &long, lasts: ttl };
     table.install(&ZonePath::root(), "load", function).await?;
     table.put_object("mine", vec![1; 5000]).await?;
     let theirs = others.put_object("theirs", vec![2; 50_000]).await?;
@@ -36,7 +36,7 @@ async fn record(path: PathBuf) -> Result<(), Box<dyn Error>> {
     let other = node("/eu").start().await?;
     let seed = format!("localhost:{}", other.local_addr().port());
     let recorded = node("/usa").seed_names([seed.as_str()]).record(&path).start().await?;
-    let mut heard = recorded.group("news").subscribe();
+    let mut subscription = recorded.group("news").subscribe();
     recorded.wait_for_members(2).await?;
     other.wait_for_members(2).await?;
     for number in 0..300_u32 {
@@ -46,7 +46,7 @@ async fn record(path: PathBuf) -> Result<(), Box<dyn Error>> {
     use_table(&recorded, &other).await?;
     let mut messages = 0;
     while messages < 300 {
-        let event = heard.next().await.expect("the node is alive");
+        let event = subscription.next().await.expect("the node is alive");
         messages += u32::from(matches!(event, Event::Message(_)));
     }
     question(&recorded).await?;
@@ -163,14 +163,14 @@ async fn record_certified(folder: PathBuf, path: PathBuf) -> Result<(), Box<dyn 
     };
     let other = member("n1")?.start().await?;
     let recorded = member("n2")?.seeds([other.local_addr()]).record(&path).start().await?;
-    let mut heard = recorded.group("news/x").subscribe();
+    let mut subscription = recorded.group("news/x").subscribe();
     recorded.wait_for_members(2).await?;
     other.wait_for_members(2).await?;
     assert!(other.group("olds").publish("x").await.is_err());
     recorded.group("news/y").publish("y").await?;
     loop {
         other.group("news/x").publish("x").await?;
-        let next = tokio::time::timeout(Duration::from_millis(50), heard.next()).await;
+        let next = tokio::time::timeout(Duration::from_millis(50), subscription.next()).await;
         if let Ok(Some(Event::Message(_))) = next {
             break;
         }

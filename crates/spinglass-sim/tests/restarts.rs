@@ -19,14 +19,14 @@ const AGE_MAX: Duration = Duration::from_millis(600);
 /// Records each member's start time, the number of messages delivered to it since, and violations:
 /// gaps, and delivered messages that were sent long before it started.
 #[derive(Default)]
-struct Heard {
+struct Received {
     started: [Duration; MEMBERS],
     messages: [usize; MEMBERS],
     faults: Vec<String>,
 }
 
-impl Observer for Heard {
-    fn event(&mut self, at: Instant, member: usize, _life: u64, event: &Event) {
+impl Observer for Received {
+    fn event(&mut self, at: Instant, member: usize, _incarnation: u64, event: &Event) {
         match event {
             Event::Message(message) => {
                 self.messages[member] += 1;
@@ -44,15 +44,15 @@ impl Observer for Heard {
 
 /// Runs the simulation for `time`, while every running member publishes a timestamp each
 /// `INTERVAL`.
-fn send(world: &mut World, topic: TopicId, time: Duration, heard: &mut Heard) {
+fn send(world: &mut World, topic: TopicId, time: Duration, received: &mut Received) {
     for _ in 0..time.as_millis() / INTERVAL.as_millis() {
         let sent = world.now().monotonic.as_nanos().to_le_bytes();
         for member in 0..MEMBERS {
             if world.node(member).is_some() {
-                world.publish(member, topic, sent.to_vec(), heard).unwrap();
+                world.publish(member, topic, sent.to_vec(), received).unwrap();
             }
         }
-        world.run(INTERVAL, heard);
+        world.run(INTERVAL, received);
     }
 }
 
@@ -66,23 +66,27 @@ fn a_restarted_subscriber_joins_streams_at_their_current_position_without_a_gap(
         let mut world = World::new(setup, Network::default());
         let topic = world.topic("traffic");
         (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
-        let mut heard = Heard::default();
-        send(&mut world, topic, Duration::from_secs(3), &mut heard);
+        let mut received = Received::default();
+        send(&mut world, topic, Duration::from_secs(3), &mut received);
         for member in [0, 2, 1, 3] {
-            world.leave(member, &mut heard);
+            world.leave(member, &mut received);
             world.crash(member);
-            send(&mut world, topic, Duration::from_millis(300), &mut heard);
+            send(&mut world, topic, Duration::from_millis(300), &mut received);
             world.restart(member);
             world.subscribe(member, topic, Start::Live);
-            heard.messages[member] = 0;
-            heard.started[member] = Duration::from_nanos(world.now().monotonic.as_nanos());
+            received.messages[member] = 0;
+            received.started[member] = Duration::from_nanos(world.now().monotonic.as_nanos());
             // Until the next one restarts, a little more than two seconds pass.
-            send(&mut world, topic, Duration::from_millis(1500 + 100 * (seed % 5)), &mut heard);
+            send(&mut world, topic, Duration::from_millis(1500 + 100 * (seed % 5)), &mut received);
         }
-        send(&mut world, topic, Duration::from_secs(7), &mut heard);
-        assert!(heard.faults.is_empty(), "seed {seed}: {:?}", heard.faults);
+        send(&mut world, topic, Duration::from_secs(7), &mut received);
+        assert!(received.faults.is_empty(), "seed {seed}: {:?}", received.faults);
         // All others send 20 messages a second.
-        assert!(heard.messages.iter().all(|it| *it > 300), "seed {seed}: {:?}", heard.messages);
+        assert!(
+            received.messages.iter().all(|it| *it > 300),
+            "seed {seed}: {:?}",
+            received.messages
+        );
     }
 }
 

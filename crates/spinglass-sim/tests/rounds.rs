@@ -23,7 +23,7 @@ fn packet_loss_adds_at_most_50_percent_to_the_gossip_rounds_that_an_update_needs
         let clean = measured(0.0, seed);
         for loss in [0.05, 0.15] {
             let lossy = measured(loss, seed);
-            assert_eq!(lossy.never, 0, "seed {seed}, loss {loss}: everybody hears");
+            assert_eq!(lossy.never, 0, "seed {seed}, loss {loss}: all receive the update");
             let times = lossy.last_rounds / clean.last_rounds;
             assert!(times <= 1.5, "seed {seed}, loss {loss}: {times:.2} times the clean rounds");
         }

@@ -16,7 +16,7 @@ use spinglass_sim::{Network, Observer, Setup, World};
 struct Received(BTreeMap<(usize, StreamId), (Vec<u32>, u64)>);
 
 impl Observer for Received {
-    fn event(&mut self, _at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, _at: Instant, member: usize, _incarnation: u64, event: &Event) {
         match event {
             Event::Message(message) => {
                 let (numbers, _) = self.0.entry((member, message.stream)).or_default();

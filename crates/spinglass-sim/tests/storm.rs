@@ -10,13 +10,13 @@ use spinglass_sim::{Blind, Network, Setup, World};
 
 /// Simulates a traffic surge in one region: each member receives about 10 KB/s normally, and 180
 /// KB/s during the surge.
-fn storm(caps: Vec<u64>, ratings: Vec<f64>, loss: f64, seed: u64) -> Report {
+fn storm(caps: Vec<u64>, shares: Vec<f64>, loss: f64, seed: u64) -> Report {
     let parameters = Parameters {
         members: 48,
         region_members: 0,
         topics: 12,
         each: 3,
-        ratings,
+        ratings: shares,
         caps,
         rate: 2.0,
         times: 50.0,
@@ -39,7 +39,7 @@ fn a_traffic_surge_exceeds_no_receive_cap_and_members_below_their_cap_lose_nothi
         assert!(report.worst_over_cap <= 1.0, "seed {seed}: {capped:?}");
         assert!((0.2..0.95).contains(&capped.storm_share), "seed {seed}: {capped:?}");
         assert!(capped.variation < 0.6, "thinned evenly: {capped:?}");
-        assert_eq!(report.untold, 0, "all that is left out is told: {capped:?}");
+        assert_eq!(report.untold, 0, "every skipped packet is reported: {capped:?}");
         for of in [free, roomy] {
             assert_eq!((of.storm_share, of.lost), (1.0, 0), "{of:?}");
         }

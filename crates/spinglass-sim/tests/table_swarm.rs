@@ -10,8 +10,8 @@ const SEEDS: u64 = 100;
 
 fn assert_clean(report: &TableSwarmReport) {
     let TableSwarmReport { seed, knobs, violations, replay, .. } = report;
-    let told: Vec<String> = violations.iter().map(ToString::to_string).collect();
-    assert!(told.is_empty(), "seed {seed}: {told:#?}\n{knobs}\nagain with: {replay}");
+    let failures: Vec<String> = violations.iter().map(ToString::to_string).collect();
+    assert!(failures.is_empty(), "seed {seed}: {failures:#?}\n{knobs}\nagain with: {replay}");
 }
 
 #[test]

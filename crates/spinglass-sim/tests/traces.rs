@@ -34,12 +34,12 @@ struct Stay {
 struct Seers {
     made: BTreeMap<(StreamId, Sequence), (Instant, Duration)>,
     stays: BTreeMap<(StreamId, Sequence), BTreeMap<usize, Stay>>,
-    heard: u64,
+    messages: u64,
 }
 
 impl Observer for Seers {
     fn event(&mut self, _: Instant, _: usize, _: u64, event: &Event) {
-        self.heard += u64::from(matches!(event, Event::Message(_)));
+        self.messages += u64::from(matches!(event, Event::Message(_)));
     }
 
     fn sighted(&mut self, member: usize, sighting: &Sighting) {
@@ -108,7 +108,7 @@ fn a_message_trace_leads_from_each_receiver_back_to_the_sender() {
         let way = [Dissemination::Trees, Dissemination::Both][(seed % 2) as usize];
         let loss_ppm = if seed < 2 { 0 } else { 150_000 };
         let (world, seers) = run(way, loss_ppm, 1, seed);
-        assert_eq!(seers.heard, (MEMBERS - 1) as u64 * 2 * MESSAGES as u64, "seed {seed}");
+        assert_eq!(seers.messages, (MEMBERS - 1) as u64 * 2 * MESSAGES as u64, "seed {seed}");
         assert!(seers.made.len() >= 2 * MESSAGES / 2, "{} packets made", seers.made.len());
         for packet in seers.made.keys() {
             let stays = &seers.stays[packet];
@@ -127,7 +127,7 @@ fn a_message_trace_leads_from_each_receiver_back_to_the_sender() {
         }
         let delivered: usize =
             seers.stays.values().flatten().map(|(_, stay)| stay.delivered.len()).sum();
-        assert_eq!(delivered as u64, seers.heard, "each message is in the path of one packet");
+        assert_eq!(delivered as u64, seers.messages, "each message is in the path of one packet");
     }
     assert!(repaired > 1000 && farthest >= 3, "{repaired} repaired, at most {farthest} hops");
 }

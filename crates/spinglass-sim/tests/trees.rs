@@ -15,9 +15,9 @@ const REGION: usize = 8;
 const MEMBERS: usize = 3 * REGION;
 
 #[derive(Default)]
-struct Heard(BTreeSet<usize>);
+struct Received(BTreeSet<usize>);
 
-impl Observer for Heard {
+impl Observer for Received {
     fn event(&mut self, _: Instant, member: usize, _: u64, event: &Event) {
         if matches!(event, Event::Message(_)) {
             self.0.insert(member);
@@ -37,14 +37,14 @@ fn waiting(dead: usize, spares: bool) -> Vec<usize> {
     let mut world = World::new(setup, Network::default());
     let topic = world.topic("trees");
     (0..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));
-    let mut heard = Heard::default();
-    world.run(Duration::from_secs(1), &mut heard);
+    let mut received = Received::default();
+    world.run(Duration::from_secs(1), &mut received);
     world.crash(dead);
-    world.publish(0, topic, b"at once".to_vec(), &mut heard).unwrap();
-    world.run(Duration::from_secs(1), &mut heard);
-    assert_eq!(heard.0.range(..REGION).count(), REGION - 1, "the sender's own region");
+    world.publish(0, topic, b"at once".to_vec(), &mut received).unwrap();
+    world.run(Duration::from_secs(1), &mut received);
+    assert_eq!(received.0.range(..REGION).count(), REGION - 1, "the sender's own region");
     let alive = (REGION..2 * REGION).filter(|member| *member != dead);
-    alive.filter(|member| !heard.0.contains(member)).collect()
+    alive.filter(|member| !received.0.contains(member)).collect()
 }
 
 #[test]
@@ -66,13 +66,13 @@ fn ip_multicast_over_a_simulated_topology_does_not_cross_a_network_partition() {
     let mut world = World::new(Setup::new(REGION, config, 7), network);
     let topic = world.topic("parts");
     (0..REGION).for_each(|member| world.subscribe(member, topic, Start::Live));
-    let mut heard = Heard::default();
-    world.run(Duration::from_secs(1), &mut heard);
+    let mut received = Received::default();
+    world.run(Duration::from_secs(1), &mut received);
     world.network.parts = (0..REGION).map(|member| u8::from(member >= 4)).collect();
-    world.publish(0, topic, b"here".to_vec(), &mut heard).unwrap();
-    world.run(Duration::from_millis(150), &mut heard);
-    assert!(heard.0.iter().eq(&[1, 2, 3]), "{:?}", heard.0);
+    world.publish(0, topic, b"here".to_vec(), &mut received).unwrap();
+    world.run(Duration::from_millis(150), &mut received);
+    assert!(received.0.iter().eq(&[1, 2, 3]), "{:?}", received.0);
     world.network.parts.clear();
-    world.run(Duration::from_secs(10), &mut heard);
-    assert_eq!(heard.0.len(), REGION - 1, "once they are one again");
+    world.run(Duration::from_secs(10), &mut received);
+    assert_eq!(received.0.len(), REGION - 1, "once they are one again");
 }

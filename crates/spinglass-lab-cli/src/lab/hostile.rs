@@ -134,7 +134,7 @@ fn real_traffic(seed: u64) -> Result<(Driver, Vec<Vec<u8>>, Now)> {
     let mut sender = member(0, vec![], seed)?;
     let mut victim = member(1, vec![address(0)], seed)?;
     let topic = victim.node_mut().topic("real");
-    let (mut out, mut heard) = (Outside::default(), Outside::default());
+    let (mut out, mut victim_out) = (Outside::default(), Outside::default());
     let mut originals = Vec::new();
     let mut at = Duration::ZERO;
     victim.subscribe(now(at), topic, Start::Live)?;
@@ -142,16 +142,16 @@ fn real_traffic(seed: u64) -> Result<(Driver, Vec<Vec<u8>>, Now)> {
         at += MESSAGE_INTERVAL;
         let payload = vec![(number % 251) as u8; 64 + number * 3];
         sender.publish(now(at), topic, payload.into()).context("cannot publish")?;
-        for driver in [(&mut sender, &mut out), (&mut victim, &mut heard)] {
+        for driver in [(&mut sender, &mut out), (&mut victim, &mut victim_out)] {
             driver.0.handle_timeout(now(at));
             driver.0.drain(now(at), driver.1);
         }
         give(&mut victim, &mut out.sent, 0, at, &mut originals);
-        give(&mut sender, &mut heard.sent, 1, at, &mut Vec::new());
+        give(&mut sender, &mut victim_out.sent, 1, at, &mut Vec::new());
     }
     victim.handle_timeout(now(at));
-    victim.drain(now(at), &mut heard);
-    let delivered = heard.events.iter().any(|event| matches!(event, Event::Message(_)));
+    victim.drain(now(at), &mut victim_out);
+    let delivered = victim_out.events.iter().any(|event| matches!(event, Event::Message(_)));
     anyhow::ensure!(delivered, "the two members did not exchange anything");
     Ok((victim, originals, now(at)))
 }

@@ -69,7 +69,7 @@ pub(super) fn storm(options: &Storm, format: Format) -> Result<Verdict> {
         region_members: options.region,
         topics: options.topics as usize,
         each: options.each,
-        ratings: options.ratings.iter().map(|rating| rating.share()).collect(),
+        ratings: options.ratings.iter().map(|fraction| fraction.share()).collect(),
         caps: options.caps.clone(),
         rate: options.rate,
         times: options.times,

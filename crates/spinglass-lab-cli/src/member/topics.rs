@@ -17,7 +17,7 @@ use super::{Orders, builder, send_report};
 /// One subscription of this member: the requested fraction of the topic's messages, and counts of
 /// what arrived.
 struct Taken {
-    rating: Rating,
+    fraction: Rating,
     came: Arc<Came>,
 }
 
@@ -78,17 +78,17 @@ fn take(node: &Node, setup: &Setup, topics: Topics) -> Result<Vec<Taken>> {
     while taken.len() < topics.each && !others.is_empty() {
         let group = node.group(&name(others.swap_remove(rng.index(others.len()))));
         let share = setup.ratings.get(taken.len() % setup.ratings.len().max(1));
-        let rating = Rating::new(share.copied().unwrap_or(1.0))?;
-        group.set_share(rating);
+        let fraction = Rating::new(share.copied().unwrap_or(1.0))?;
+        group.set_share(fraction);
         let came = Arc::<Came>::default();
         tokio::spawn(count(group.subscribe(), Arc::clone(&came)));
-        taken.push(Taken { rating, came });
+        taken.push(Taken { fraction, came });
     }
     Ok(taken)
 }
 
-async fn count(mut heard: Subscription, came: Arc<Came>) {
-    while let Some(event) = heard.next().await {
+async fn count(mut subscription: Subscription, came: Arc<Came>) {
+    while let Some(event) = subscription.next().await {
         match event {
             Event::Message(message) if Header::split(&message.payload).is_some() => {
                 came.messages.fetch_add(1, Ordering::Relaxed);
@@ -105,12 +105,12 @@ async fn count(mut heard: Subscription, came: Arc<Came>) {
 /// fraction, given `of_each` messages published per topic.
 fn tally(taken: &[Taken], of_each: u64) -> Tally {
     let mut tally = Tally::default();
-    for Taken { rating, came } in taken {
+    for Taken { fraction, came } in taken {
         let messages = came.messages.load(Ordering::Relaxed);
         let share = messages as f64 / of_each.max(1) as f64;
         tally.messages += messages;
         tally.gaps += came.gaps.load(Ordering::Relaxed);
-        tally.worst_off = tally.worst_off.max((share - rating.share()).abs());
+        tally.worst_off = tally.worst_off.max((share - fraction.share()).abs());
     }
     tally
 }

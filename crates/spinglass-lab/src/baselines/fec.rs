@@ -74,7 +74,7 @@ struct Open {
     is_waiting: bool,
     /// The most missing packets that another receiver has reported since the request timer was set.
     /// This member asks only if it lacks more.
-    heard_lack: u64,
+    most_missing: u64,
 }
 
 /// One group member running the forward error correction baseline. Member 0 is the sender.
@@ -170,7 +170,7 @@ impl Fec {
             && !open.is_waiting
         {
             open.is_waiting = true;
-            open.heard_lack = 0;
+            open.most_missing = 0;
             let more = Duration::from_nanos(cx.rng.below(ASK_WITHIN.as_nanos() as u64));
             cx.set_timer(ASK_AFTER + more, Timer::Ask(block));
         }
@@ -215,7 +215,7 @@ impl Protocol for Fec {
             }
             Message::Lacks { block, parts } => {
                 if let Some(open) = self.open.get_mut(&block) {
-                    open.heard_lack = open.heard_lack.max(parts);
+                    open.most_missing = open.most_missing.max(parts);
                 }
             }
         }
@@ -226,10 +226,10 @@ impl Protocol for Fec {
             Timer::Ask(block) => {
                 let lacks = self.lacks(block);
                 let Some(open) = self.open.get_mut(&block) else { return };
-                if lacks > open.heard_lack {
+                if lacks > open.most_missing {
                     cx.multicast(CONTROL_BYTES, Message::Lacks { block, parts: lacks });
                 }
-                open.heard_lack = 0;
+                open.most_missing = 0;
                 cx.set_timer(ASK_AGAIN, Timer::Ask(block));
             }
             Timer::Answer(block) => {

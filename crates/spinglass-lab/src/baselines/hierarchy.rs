@@ -190,9 +190,9 @@ mod tests {
     const SHAPE: Shape = Shape { width: 3, levels: 3 };
 
     #[derive(Default)]
-    struct Heard(BTreeMap<usize, Vec<u64>>);
+    struct Received(BTreeMap<usize, Vec<u64>>);
 
-    impl Audience for Heard {
+    impl Audience for Received {
         fn delivered(&mut self, _at: u64, member: usize, _sender: usize, sequence: u64) {
             self.0.entry(member).or_default().push(sequence);
         }
@@ -213,16 +213,16 @@ mod tests {
         let wires = Wires::Flat { least, most, loss_ppm: 50_000 };
         let member = |own| Hierarchy::new(own, SHAPE, Settings::ensemble(), 1_000);
         let members = (0..SHAPE.members()).map(member).collect();
-        let (mut stage, mut heard) =
-            (Stage::new(members, wires, Costs::default(), 3), Heard::default());
+        let (mut stage, mut received) =
+            (Stage::new(members, wires, Costs::default(), 3), Received::default());
         let mut sent = 0;
         for _ in 0..500 {
-            sent += u64::from(stage.publish(0, 1_000, &mut heard));
-            stage.run(Duration::from_millis(10), &mut heard);
+            sent += u64::from(stage.publish(0, 1_000, &mut received));
+            stage.run(Duration::from_millis(10), &mut received);
         }
-        stage.run(Duration::from_secs(20), &mut heard);
+        stage.run(Duration::from_secs(20), &mut received);
         assert!(sent > 450, "{sent}");
-        assert_eq!(heard.0.len(), SHAPE.members() - 1);
-        assert!(heard.0.values().all(|it| it.iter().copied().eq(0..sent)));
+        assert_eq!(received.0.len(), SHAPE.members() - 1);
+        assert!(received.0.values().all(|it| it.iter().copied().eq(0..sent)));
     }
 }

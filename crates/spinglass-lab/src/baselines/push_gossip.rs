@@ -16,9 +16,9 @@ pub struct PushGossip {
     members: usize,
     fanout: usize,
     /// The sequence number below which all messages have been received. Later ones are recorded in
-    /// `heard`.
+    /// `received`.
     before: u64,
-    heard: BTreeSet<u64>,
+    received: BTreeSet<u64>,
     sent: u64,
 }
 
@@ -26,7 +26,7 @@ impl PushGossip {
     /// Makes a member of a group of `members` that sends each message to `fanout` others.
     #[must_use]
     pub const fn new(members: usize, fanout: usize) -> Self {
-        Self { members, fanout, before: 0, heard: BTreeSet::new(), sent: 0 }
+        Self { members, fanout, before: 0, received: BTreeSet::new(), sent: 0 }
     }
 
     /// The fanout at which a message reaches all members with probability e^(-e^-c) at any group
@@ -39,7 +39,7 @@ impl PushGossip {
     /// Number of messages received.
     #[must_use]
     pub fn delivered(&self) -> u64 {
-        self.before + self.heard.len() as u64
+        self.before + self.received.len() as u64
     }
 
     fn spread(&self, sequence: u64, bytes: usize, cx: &mut Cx<'_, Self>) {
@@ -54,8 +54,8 @@ impl PushGossip {
 
     /// Records a message; returns whether it was new.
     fn note(&mut self, sequence: u64) -> bool {
-        let is_new = sequence >= self.before && self.heard.insert(sequence);
-        while self.heard.remove(&self.before) {
+        let is_new = sequence >= self.before && self.received.insert(sequence);
+        while self.received.remove(&self.before) {
             self.before += 1;
         }
         is_new
@@ -115,8 +115,8 @@ mod tests {
         // The share not reached is the solution of s = e^(-f (1 - s)): 6 % at 3, 2 % at 4.
         for (fanout, left) in [(3, 0.0595), (4, 0.0198)] {
             let (members, messages) = (1_000, 100);
-            let heard: u64 = reached(members, fanout, messages).iter().sum();
-            let missed = 1.0 - heard as f64 / (members as u64 * messages) as f64;
+            let received: u64 = reached(members, fanout, messages).iter().sum();
+            let missed = 1.0 - received as f64 / (members as u64 * messages) as f64;
             assert!((missed - left).abs() < 0.01, "{fanout}: {missed}");
         }
     }
@@ -126,9 +126,9 @@ mod tests {
         let (members, c) = (200, 1.0_f64);
         let fanout = PushGossip::fanout(members, c, 0.0);
         let all = 200;
-        let heard = reached(members, fanout, all);
+        let received = reached(members, fanout, all);
         // The expected number of messages that miss a member; rounding the fan-out up lowers it.
-        let missed: u64 = heard.iter().map(|it| all - it).sum();
+        let missed: u64 = received.iter().map(|it| all - it).sum();
         let expected = all as f64 * (1.0 - (-(-c).exp()).exp());
         assert!((missed as f64) < expected * 1.5, "{missed} of {expected}");
     }

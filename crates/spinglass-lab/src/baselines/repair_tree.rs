@@ -254,9 +254,9 @@ mod tests {
         let mut stage = stage(0);
         publish(&mut stage, 200);
         // Six statuses per 100 ms, for a second, and the sender's announcements.
-        let heard = stage.received(1);
-        assert!((66..=72).contains(&heard.control), "{heard:?}");
-        assert_eq!((heard.requests, heard.repairs), (0, 0));
+        let counts = stage.received(1);
+        assert!((66..=72).contains(&counts.control), "{counts:?}");
+        assert_eq!((counts.requests, counts.repairs), (0, 0));
     }
 
     #[test]

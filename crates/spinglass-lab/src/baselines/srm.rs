@@ -111,7 +111,7 @@ struct Wanted {
     ignore_until: u64,
     asked: bool,
     /// The number of requests for this message received from other members.
-    heard: u32,
+    received: u32,
 }
 
 /// The repair timer and suppression state for one message that another member has requested.
@@ -124,7 +124,7 @@ struct Answer {
     hold_until: u64,
     answered: bool,
     /// The number of retransmissions of this message received from other members.
-    heard: u32,
+    received: u32,
 }
 
 impl Srm {
@@ -191,7 +191,7 @@ impl Srm {
             return;
         }
         if !wanted.asked {
-            self.requests.note(wanted.heard, wanted.since, distance, cx.now);
+            self.requests.note(wanted.received, wanted.since, distance, cx.now);
         }
         wanted.asked = true;
         wanted.backoff += 1;
@@ -216,9 +216,9 @@ impl Srm {
         if wanted.asked && theirs > own.mul_f64(AFAR) {
             self.requests.repeated_from_afar();
         }
-        wanted.heard += 1;
+        wanted.received += 1;
         if cx.now >= wanted.ignore_until {
-            self.requests.note(wanted.heard - 1, wanted.since, own, cx.now);
+            self.requests.note(wanted.received - 1, wanted.since, own, cx.now);
             wanted.backoff += 1;
             self.set_request(sequence, cx);
         }
@@ -234,7 +234,8 @@ impl Srm {
         self.repairs.begin();
         let delay = self.repairs.draw(self.distance(from), cx);
         let (since, stamp) = (cx.now, Some(cx.now));
-        let answer = Answer { since, asker: from, stamp, hold_until: 0, answered: false, heard: 0 };
+        let answer =
+            Answer { since, asker: from, stamp, hold_until: 0, answered: false, received: 0 };
         self.answers.insert(sequence, answer);
         cx.set_timer(delay, Timer::Repair(sequence, since));
     }
@@ -247,7 +248,7 @@ impl Srm {
         let distance = self.topology.delay(self.own, answer.asker);
         (answer.stamp, answer.answered) = (None, true);
         answer.hold_until = cx.now + nanos(distance) * 3;
-        self.repairs.note(answer.heard, answer.since, distance, cx.now);
+        self.repairs.note(answer.received, answer.since, distance, cx.now);
         self.repairs.sent();
         let bytes = self.held.get(&sequence).copied().unwrap_or(0);
         let repair = Some(distance);
@@ -263,9 +264,9 @@ impl Srm {
         if answer.answered && theirs > distance.mul_f64(AFAR) {
             self.repairs.repeated_from_afar();
         }
-        answer.heard += 1;
-        if answer.stamp.take().is_some() || answer.heard > 1 {
-            self.repairs.note(answer.heard - 1, answer.since, distance, cx.now);
+        answer.received += 1;
+        if answer.stamp.take().is_some() || answer.received > 1 {
+            self.repairs.note(answer.received - 1, answer.since, distance, cx.now);
         }
         answer.hold_until = cx.now + nanos(distance) * 3;
     }

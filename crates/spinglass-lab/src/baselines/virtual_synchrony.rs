@@ -175,7 +175,7 @@ pub struct VirtualSynchrony {
     /// received.
     newer_since: Option<u64>,
     views: u64,
-    heard: BTreeMap<usize, u64>,
+    last_seen: BTreeMap<usize, u64>,
     suspected: BTreeSet<usize>,
     joiners: BTreeSet<usize>,
     /// Whether sending is stopped until the view changes.
@@ -217,7 +217,7 @@ impl VirtualSynchrony {
             is_outside: false,
             newer_since: None,
             views: 0,
-            heard: BTreeMap::new(),
+            last_seen: BTreeMap::new(),
             suspected: BTreeSet::new(),
             joiners: BTreeSet::new(),
             is_blocked: false,
@@ -234,7 +234,7 @@ impl VirtualSynchrony {
             acks: BTreeMap::new(),
             stable: BTreeMap::new(),
         };
-        member.heard = members.iter().map(|member| (*member, 0)).collect();
+        member.last_seen = members.iter().map(|member| (*member, 0)).collect();
         member
     }
 
@@ -362,7 +362,9 @@ impl VirtualSynchrony {
         cx.multicast(CONTROL_BYTES, Message::Ping { view: self.view.number });
         let patience = nanos(self.settings.ping_every) * u64::from(self.settings.suspect_after);
         let is_silent = |member: &usize| {
-            self.heard.get(member).is_none_or(|heard| cx.now.saturating_sub(*heard) > patience)
+            self.last_seen
+                .get(member)
+                .is_none_or(|last_seen| cx.now.saturating_sub(*last_seen) > patience)
         };
         let silent: Vec<usize> = self.others().filter(is_silent).collect();
         let is_news = silent.iter().any(|member| !self.suspected.contains(member));
@@ -438,7 +440,7 @@ impl VirtualSynchrony {
         self.views += 1;
         (self.is_outside, self.is_blocked, self.flushed) = (false, false, None);
         self.newer_since = None;
-        self.heard = self.view.members.iter().map(|member| (*member, cx.now)).collect();
+        self.last_seen = self.view.members.iter().map(|member| (*member, cx.now)).collect();
         self.suspected.clear();
         self.joiners.clear();
         self.acks.clear();
@@ -505,7 +507,7 @@ impl Protocol for VirtualSynchrony {
     }
 
     fn hear(&mut self, from: usize, message: Message, cx: &mut Cx<'_, Self>) {
-        self.heard.entry(from).and_modify(|heard| *heard = cx.now);
+        self.last_seen.entry(from).and_modify(|last_seen| *last_seen = cx.now);
         match message {
             Message::Data { view, sequence, bytes, again } => {
                 if self.is_of_view(view, cx) || again && self.coming.is_some() {

@@ -88,12 +88,12 @@ pub(super) struct Seen {
 /// Counts the messages delivered to one member.
 struct Listener {
     member: usize,
-    heard: u64,
+    received: u64,
 }
 
 impl Audience for Listener {
     fn delivered(&mut self, _at: u64, member: usize, _sender: usize, _sequence: u64) {
-        self.heard += u64::from(member == self.member);
+        self.received += u64::from(member == self.member);
     }
 }
 
@@ -114,14 +114,14 @@ impl Classic {
     /// up after being blocked.
     pub(super) fn run(&self) -> Seen {
         let mut stage = self.stage();
-        let mut listener = Listener { member: self.members - 1, heard: 0 };
+        let mut listener = Listener { member: self.members - 1, received: 0 };
         let gap = Duration::from_nanos(1_000_000_000 / self.rate);
         let arrears_max = (ARREARS_MAX.as_nanos() / gap.as_nanos()) as u64;
         let per_sample = SAMPLE.as_nanos() / gap.as_nanos();
         let warm_up = (WARM_UP.as_nanos() / SAMPLE.as_nanos()) as usize;
         let (mut samples, mut arrears, mut outside, mut views) = (Vec::new(), 0, 0, 0);
         for sample in 0..warm_up + self.samples {
-            listener.heard = 0;
+            listener.received = 0;
             for _ in 0..per_sample {
                 arrears = (arrears + 1).min(arrears_max);
                 // The application retries while it lags, like a blocked writer that is woken.
@@ -136,7 +136,7 @@ impl Classic {
                 views = stage.member(0).views();
                 continue;
             }
-            samples.push(listener.heard as f64 / SAMPLE.as_secs_f64());
+            samples.push(listener.received as f64 / SAMPLE.as_secs_f64());
             outside += (0..self.members).filter(|at| stage.member(*at).is_outside()).count();
         }
         Seen {

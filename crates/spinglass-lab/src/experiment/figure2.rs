@@ -82,7 +82,7 @@ impl Audience for Watch {
 }
 
 impl Observer for Watch {
-    fn event(&mut self, at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, at: Instant, member: usize, _incarnation: u64, event: &Event) {
         if matches!(event, Event::Message(_)) {
             self.gaps[member].add(at.as_nanos());
         }

@@ -78,7 +78,7 @@ impl Figure3 {
         let after = stream(Duration::from_secs(self.seconds));
         let per_second = |get: fn(&Counts) -> u64| {
             let total = |seen: &[(Counts, Counts)]| {
-                seen.iter().map(|(heard, sent)| get(heard) + get(sent)).sum::<u64>()
+                seen.iter().map(|(received, sent)| get(received) + get(sent)).sum::<u64>()
             };
             self.per_member(job, total(&after) - total(&before))
         };

@@ -74,7 +74,7 @@ struct Got {
 }
 
 impl Observer for Got {
-    fn event(&mut self, _at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, _at: Instant, member: usize, _incarnation: u64, event: &Event) {
         match event {
             Event::Message(message) => {
                 self.messages[member] += 1;

@@ -92,8 +92,8 @@ impl Scaling {
         let gap = Duration::from_nanos(1_000_000_000 / self.rate);
         let handled = |stage: &Stage<P>| -> Vec<(u64, u64)> {
             let of = |member| {
-                let (heard, sent) = (stage.received(member), stage.sent(member));
-                (heard.bytes + sent.bytes, heard.messages() + sent.messages())
+                let (received, sent) = (stage.received(member), stage.sent(member));
+                (received.bytes + sent.bytes, received.messages() + sent.messages())
             };
             (0..count).map(of).collect()
         };

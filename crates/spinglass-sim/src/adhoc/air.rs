@@ -31,7 +31,7 @@ struct Radio {
 }
 
 /// A completely transmitted frame, and the radios that received it without a collision.
-pub(super) type Heard = (Vec<u8>, Vec<usize>);
+pub(super) type Reception = (Vec<u8>, Vec<usize>);
 
 #[derive(Debug)]
 pub(super) struct Air {
@@ -65,11 +65,11 @@ impl Air {
         now: u64,
         at: usize,
         in_range: &[usize],
-    ) -> (Option<u64>, Option<Heard>) {
+    ) -> (Option<u64>, Option<Reception>) {
         if let Some(mut reached) = self.radios[at].reaches.take() {
             reached.retain(|it| self.radios[*it].receives.take_if(|from| *from == at).is_some());
-            let heard = self.radios[at].queue.pop_front().map(|frame| (frame, reached));
-            return ((!self.radios[at].queue.is_empty()).then(|| self.back_off(now)), heard);
+            let reception = self.radios[at].queue.pop_front().map(|frame| (frame, reached));
+            return ((!self.radios[at].queue.is_empty()).then(|| self.back_off(now)), reception);
         }
         let (since, until) = self.radios[at].busy;
         // It takes a slot to sense a frame.

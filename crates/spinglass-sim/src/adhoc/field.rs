@@ -70,8 +70,8 @@ impl Field {
     #[must_use]
     pub fn links(&self, time: f64) -> Vec<Vec<usize>> {
         let (places, all) = (self.places(time), 0..self.ways.len());
-        let hears = |a: usize, b: usize| a != b && distance(places[a], places[b]) <= self.range;
-        all.clone().map(|a| all.clone().filter(|b| hears(a, *b)).collect()).collect()
+        let in_range = |a: usize, b: usize| a != b && distance(places[a], places[b]) <= self.range;
+        all.clone().map(|a| all.clone().filter(|b| in_range(a, *b)).collect()).collect()
     }
 
     /// The movements from time 0 on as a trace of ns-2, which ns-3 reads.

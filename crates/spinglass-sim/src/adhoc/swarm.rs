@@ -191,15 +191,15 @@ impl Swarm {
     }
 
     fn on_radio(&mut self, at: usize) {
-        let (next, heard) = self.air.step(self.now, at, &self.links[at]);
+        let (next, reception) = self.air.step(self.now, at, &self.links[at]);
         self.due.extend(next.map(|next| Reverse((next, Due::Radio(at)))));
-        let Some((frame, receivers)) = heard else { return };
+        let Some((frame, receivers)) = reception else { return };
         for receiver in receivers {
             let station = &mut self.stations[receiver];
             if !station.is_off && !self.rng.chance_ppm((self.loss * 1e6) as u32) {
-                let heard =
+                let result =
                     station.node.handle_datagram(Instant::from_nanos(self.now), &mut frame.clone());
-                assert_eq!(heard, Ok(()), "an honest node's datagram is refused");
+                assert_eq!(result, Ok(()), "an honest node's datagram is refused");
                 self.drain(receiver);
             }
         }

@@ -73,15 +73,15 @@ const ROUND: Duration = Duration::from_millis(100);
 
 #[derive(Default)]
 struct Watch {
-    heard: BTreeMap<usize, u64>,
+    received: BTreeMap<usize, u64>,
 }
 
 impl Observer for Watch {
-    fn event(&mut self, _at: Instant, _member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, _at: Instant, _member: usize, _incarnation: u64, event: &Event) {
         if let Event::Message(message) = event
             && let Some((sender, _, _)) = read_payload(&message.payload)
         {
-            *self.heard.entry(sender).or_default() += 1;
+            *self.received.entry(sender).or_default() += 1;
         }
     }
 }
@@ -149,8 +149,8 @@ fn follow(parameters: &Parameters, seed: u64, shares: &mut [Vec<f64>]) {
         // Past the beginning of the round and all its consequences.
         world.run(ROUND, &mut watch);
         for sender in 0..MESSAGES {
-            let heard = watch.heard.get(&sender).copied().unwrap_or(0);
-            shares.push(1.0 - heard as f64 / (members - 1) as f64);
+            let received = watch.received.get(&sender).copied().unwrap_or(0);
+            shares.push(1.0 - received as f64 / (members - 1) as f64);
         }
     }
 }

@@ -79,18 +79,20 @@ struct Watch {
 const FIRST: u64 = u64::MAX;
 
 impl Observer for Watch {
-    fn event(&mut self, _at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, _at: Instant, member: usize, _incarnation: u64, event: &Event) {
         if member >= self.members {
             return;
         }
         match event {
             Event::Message(message) => {
-                let Some((sender, life, number)) = read_payload(&message.payload) else { return };
+                let Some((sender, incarnation, number)) = read_payload(&message.payload) else {
+                    return;
+                };
                 if let Some(reached) = self.reached.get_mut(number as usize) {
                     *reached += 1;
                 }
                 let before = self.previous.get(number as usize).copied().unwrap_or(FIRST);
-                let last = self.last.insert((member, sender, life), number);
+                let last = self.last.insert((member, sender, incarnation), number);
                 let reported = self.gap.get_mut(member).is_some_and(std::mem::take);
                 self.silent += u64::from(last.is_some_and(|last| last != before) && !reported);
             }
@@ -128,8 +130,8 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let (mut sender, mut crashes) = (members, 0);
     let mut latest = BTreeMap::new();
     for number in 0..messages {
-        let life = (sender, world.incarnation(sender));
-        watch.previous.push(latest.insert(life, number).unwrap_or(FIRST));
+        let key = (sender, world.incarnation(sender));
+        watch.previous.push(latest.insert(key, number).unwrap_or(FIRST));
         let crash = rng.below(1_000_000) < (parameters.crash * 1e6) as u64;
         if crash {
             crash_while_sending((&mut world, topic), sender, number, &mut rng, &mut watch);

@@ -69,7 +69,7 @@ struct Running {
 }
 
 impl Observer for Running {
-    fn event(&mut self, _at: Instant, _member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, _at: Instant, _member: usize, _incarnation: u64, event: &Event) {
         if let Event::MemberDown { id, reason: DownReason::Silent, .. } = event {
             self.false_removals += usize::from(self.agents.contains_key(id));
         }
@@ -139,7 +139,7 @@ impl Run {
                 self.world.run(Duration::from_secs(1) / POLLS as u32, &mut self.running);
                 waited += u64::from(!waiting.is_empty());
                 waiting.retain(|it| {
-                    !rounds::has_heard(&self.world, *it, &region, &name, self.updates)
+                    !rounds::has_received(&self.world, *it, &region, &name, self.updates)
                 });
             }
         }

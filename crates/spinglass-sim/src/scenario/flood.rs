@@ -160,7 +160,7 @@ struct Watch {
 }
 
 impl Observer for Watch {
-    fn event(&mut self, at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, at: Instant, member: usize, _incarnation: u64, event: &Event) {
         let Event::Message(message) = event else { return };
         let Some((_, _, index)) = read_payload(&message.payload) else { return };
         let sent = self.sent.get(index as usize).copied().unwrap_or(0);

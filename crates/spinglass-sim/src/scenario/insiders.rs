@@ -108,14 +108,14 @@ struct Watch {
     ids: Vec<MemberId>,
     /// Publishing time of each message, by (sender, index).
     sent: BTreeMap<(usize, u64), u64>,
-    heard: BTreeMap<(usize, u64), usize>,
+    received: BTreeMap<(usize, u64), usize>,
     delays: Vec<f64>,
     last: BTreeMap<(usize, StreamId), u64>,
     forged: usize,
 }
 
 impl Observer for Watch {
-    fn event(&mut self, at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, at: Instant, member: usize, _incarnation: u64, event: &Event) {
         let is_honest = |member: usize| self.honest.get(member).is_some_and(|honest| *honest);
         let Event::Message(message) = event else { return };
         if !is_honest(member) {
@@ -134,7 +134,7 @@ impl Observer for Watch {
         match sent.filter(|_| !is_again) {
             None => self.forged += 1,
             Some((said, sent)) => {
-                *self.heard.entry(said).or_default() += 1;
+                *self.received.entry(said).or_default() += 1;
                 self.delays.push((at.as_nanos() - sent) as f64 / 1e6);
             }
         }
@@ -153,7 +153,7 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
         ids: (0..members).map(id).collect(),
         honest,
         sent: BTreeMap::new(),
-        heard: BTreeMap::new(),
+        received: BTreeMap::new(),
         delays: Vec::new(),
         last: BTreeMap::new(),
         forged: 0,
@@ -241,7 +241,7 @@ fn report(
     bytes_per_second: f64,
 ) -> Report {
     let receivers = good.len() - 1;
-    let incomplete = watch.sent.keys().filter(|said| watch.heard.get(said) != Some(&receivers));
+    let incomplete = watch.sent.keys().filter(|said| watch.received.get(said) != Some(&receivers));
     let incomplete = incomplete.count();
     let honest: BTreeSet<MemberId> = ids(world, good);
     let mut accused: BTreeSet<MemberId> = BTreeSet::new();
@@ -256,13 +256,13 @@ fn report(
     let liars = ids(world, equivocators);
     let known = liars.iter().filter(|liar| known.get(liar) == Some(&good.len())).count();
     let (forged_messages, forged_rows) = (watch.forged, forged_rows(world, good));
-    let (expected, heard) = (watch.sent.len() * receivers, watch.heard.values().sum());
+    let (expected, received) = (watch.sent.len() * receivers, watch.received.values().sum());
     Report {
         parameters: parameters.clone(),
         hostile: world.len() - good.len(),
         expected,
-        heard,
-        heard_percent: 100.0 * heard as f64 / expected.max(1) as f64,
+        heard: received,
+        heard_percent: 100.0 * received as f64 / expected.max(1) as f64,
         incomplete,
         p50_ms: quantile(&mut watch.delays, 0.5),
         p99_ms: quantile(&mut watch.delays, 0.99),

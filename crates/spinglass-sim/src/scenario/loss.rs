@@ -63,7 +63,7 @@ struct Watch {
 }
 
 impl Observer for Watch {
-    fn event(&mut self, at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, at: Instant, member: usize, _incarnation: u64, event: &Event) {
         let (Some(last), Some(gap)) = (self.last.get_mut(member), self.gap.get_mut(member)) else {
             return;
         };

@@ -76,14 +76,14 @@ pub const WARM_UP: Duration = Duration::from_secs(2);
 struct Watch {
     healthy: usize,
     sleepers: usize,
-    heard: u64,
+    received: u64,
     gaps: u64,
 }
 
 impl Observer for Watch {
-    fn event(&mut self, _at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, _at: Instant, member: usize, _incarnation: u64, event: &Event) {
         match event {
-            Event::Message(_) if member == self.healthy => self.heard += 1,
+            Event::Message(_) if member == self.healthy => self.received += 1,
             Event::Gap(_) if member == 0 || member > self.sleepers => self.gaps += 1,
             _ => (),
         }
@@ -114,13 +114,13 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     for member in sleepers + 1..members - 1 {
         world.set_sleep(member, (others_asleep * 1e6) as u32);
     }
-    let mut watch = Watch { healthy: members - 1, sleepers, heard: 0, gaps: 0 };
+    let mut watch = Watch { healthy: members - 1, sleepers, received: 0, gaps: 0 };
     let gap = Duration::from_nanos(1_000_000_000 / rate);
     let per_sample = SAMPLE.as_nanos() / gap.as_nanos();
     let warm_up = WARM_UP.as_nanos() / SAMPLE.as_nanos();
     let (mut samples, mut index) = (Vec::new(), 0);
     for sample in 0..warm_up as usize + parameters.samples {
-        watch.heard = 0;
+        watch.received = 0;
         for _ in 0..per_sample {
             // The queue never fills: the pace is far above the rate.
             let message = payload(0, 1, index, bytes);
@@ -130,7 +130,7 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
             world.run(gap, &mut watch);
         }
         if sample >= warm_up as usize {
-            samples.push(watch.heard as f64 / SAMPLE.as_secs_f64());
+            samples.push(watch.received as f64 / SAMPLE.as_secs_f64());
             progress((sample + 1 - warm_up as usize) as f64 / parameters.samples as f64);
         }
     }

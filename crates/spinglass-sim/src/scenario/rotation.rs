@@ -74,9 +74,9 @@ const COOL_DOWN: Duration = Duration::from_secs(15);
 const RETURN_SECONDS: u64 = 60;
 
 /// Counts the messages delivered to each member.
-struct Heard(Vec<u64>);
+struct Received(Vec<u64>);
 
-impl Observer for Heard {
+impl Observer for Received {
     fn event(&mut self, _: Instant, member: usize, _: u64, event: &Event) {
         if let (Event::Message(_), Some(count)) = (event, self.0.get_mut(member)) {
             *count += 1;
@@ -88,7 +88,7 @@ struct Run {
     world: World,
     topic: TopicId,
     parameters: Parameters,
-    heard: Heard,
+    received: Received,
     away: usize,
     evicted: usize,
     published: u64,
@@ -119,7 +119,7 @@ pub fn run(parameters: &Parameters) -> Report {
         world,
         topic,
         parameters: parameters.clone(),
-        heard: Heard(vec![0; members]),
+        received: Received(vec![0; members]),
         away,
         evicted,
         published: 0,
@@ -146,20 +146,20 @@ impl Run {
                 let own = if member < SENDERS { run.published / SENDERS as u64 } else { 0 };
                 run.published - own
             };
-            all.map(|member| expected(member).saturating_sub(run.heard.0[member])).sum()
+            all.map(|member| expected(member).saturating_sub(run.received.0[member])).sum()
         };
-        self.world.run(Duration::from_secs(RETURN_SECONDS), &mut self.heard);
+        self.world.run(Duration::from_secs(RETURN_SECONDS), &mut self.received);
         let lost = missing(self, &[self.away]);
         let published = self.published;
         // The second part: the absent member is back, and another one is evicted.
-        (self.published, self.heard.0) = (0, vec![0; members]);
+        (self.published, self.received.0) = (0, vec![0; members]);
         let list = self.world.revocations(&[self.evicted]);
-        let revoked = self.world.give_directive(0, NewDirective::Revoke(list), &mut self.heard);
+        let revoked = self.world.give_directive(0, NewDirective::Revoke(list), &mut self.received);
         debug_assert!(revoked.is_ok());
         self.talk(every_seconds);
         let announced = self.world.now().monotonic;
         let last = self.rotate(rotations, every_seconds);
-        self.world.run(COOL_DOWN, &mut self.heard);
+        self.world.run(COOL_DOWN, &mut self.received);
         let evicted = self.evicted;
         let honest = (0..members).filter(|member| *member != evicted);
         let behind =
@@ -186,7 +186,7 @@ impl Run {
     fn say(&mut self) {
         for sender in 0..SENDERS {
             let payload = Bytes::from(vec![1; 100]);
-            let said = self.world.publish(sender, self.topic, payload, &mut self.heard);
+            let said = self.world.publish(sender, self.topic, payload, &mut self.received);
             self.published += u64::from(said.is_ok());
         }
         self.poll();
@@ -195,7 +195,7 @@ impl Run {
     /// Advances the simulation by `POLL_INTERVAL`, and records whether the evicted member decrypted
     /// another packet.
     fn poll(&mut self) {
-        self.world.run(POLL_INTERVAL, &mut self.heard);
+        self.world.run(POLL_INTERVAL, &mut self.received);
         let opened = self.world.stats(self.evicted).packets_received;
         if opened > self.read.0 {
             self.read = (opened, self.world.now().monotonic);
@@ -206,7 +206,7 @@ impl Run {
     /// all members but the disconnected and the evicted one had the new key.
     fn rotate(&mut self, epoch: u32, seconds: u64) -> Duration {
         let announced = self.world.now().monotonic;
-        let given = self.world.give_directive(0, NewDirective::Rotate, &mut self.heard);
+        let given = self.world.give_directive(0, NewDirective::Rotate, &mut self.received);
         debug_assert!(given.is_ok());
         let mut had = None;
         for _ in 0..seconds * RATE {

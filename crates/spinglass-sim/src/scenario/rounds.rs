@@ -119,7 +119,7 @@ pub fn measure(
     let mut rng = Prng::new(seed).fork("rounds");
     let dead_held = lose(world, crash, &mut rng);
     world.network.loss_ppm = (loss * 1e6) as u32;
-    let (mut last, mut sum, mut heard, mut never) = (0, 0, 0, 0);
+    let (mut last, mut sum, mut received, mut never) = (0, 0, 0, 0);
     let before = totals(world);
     let mut rounds = 0;
     for update in 0..updates {
@@ -127,7 +127,7 @@ pub fn measure(
         let wave = spread(world, source.unwrap_or(0), update as i64 + 1);
         last += wave.last;
         sum += wave.sum;
-        heard += wave.heard;
+        received += wave.received;
         never += wave.never;
         rounds += wave.last.div_ceil(POLLS_PER_ROUND.into());
         progress((f64::from(WARM_UP_ROUNDS) + (update + 1) as f64 * UPDATE_ROUNDS) / steps);
@@ -139,7 +139,7 @@ pub fn measure(
     let (rows, row_bytes) = held(world);
     Report {
         last_rounds: last as f64 * poll / updates as f64,
-        mean_rounds: sum as f64 * poll / heard.max(1) as f64,
+        mean_rounds: sum as f64 * poll / received.max(1) as f64,
         model_rounds: (agents <= branching).then(|| flat_model(agents, MODEL_RUNS, seed)),
         dead_held,
         never,
@@ -229,7 +229,7 @@ fn functions(representatives: usize) -> [(&'static str, String); 2] {
 struct Wave {
     last: u64,
     sum: u64,
-    heard: u64,
+    received: u64,
     never: usize,
 }
 
@@ -243,14 +243,15 @@ fn spread(world: &mut World, source: usize, news: i64) -> Wave {
     let name = name.expect("an agent holds its own row");
     let mut waiting: Vec<usize> =
         (0..world.len()).filter(|agent| world.node(*agent).is_some()).collect();
-    let mut wave = Wave { last: 0, sum: 0, heard: 0, never: 0 };
+    let mut wave = Wave { last: 0, sum: 0, received: 0, never: 0 };
     for poll in 1..=u64::from(ROUNDS_MAX * POLLS_PER_ROUND) {
         world.run(ROUND / POLLS_PER_ROUND, &mut Blind);
         let before = waiting.len();
-        waiting.retain(|agent| !has_heard(world, *agent, &path, &name, news));
+        waiting.retain(|agent| !has_received(world, *agent, &path, &name, news));
         let now = (before - waiting.len()) as u64;
         if now > 0 {
-            (wave.last, wave.sum, wave.heard) = (poll, wave.sum + poll * now, wave.heard + now);
+            (wave.last, wave.sum, wave.received) =
+                (poll, wave.sum + poll * now, wave.received + now);
         }
         if waiting.is_empty() {
             break;
@@ -266,7 +267,7 @@ fn name_of(row: &Arc<TableRow>) -> String {
 
 /// Whether an attribute update has reached `agent`, judging by its table for the deepest zone that
 /// also contains the update's source.
-pub(super) fn has_heard(
+pub(super) fn has_received(
     world: &World,
     agent: usize,
     path: &ZonePath,

@@ -126,7 +126,7 @@ struct Watch {
 }
 
 impl Observer for Watch {
-    fn event(&mut self, at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, at: Instant, member: usize, _incarnation: u64, event: &Event) {
         match event {
             Event::Message(message) => {
                 let topic = message.stream.topic;
@@ -231,21 +231,21 @@ fn subscribe(
         names.iter().take(1).for_each(|topic| world.rate(member, *topic, Rating::NONE));
         // A sender does not receive its own topic.
         let is_sender = |topic: usize| topic % parameters.members == member;
-        let heard = (0..names.len()).filter(|topic| !is_sender(*topic)).count();
-        let most = parameters.most_topics.min(heard);
+        let eligible = (0..names.len()).filter(|topic| !is_sender(*topic)).count();
+        let most = parameters.most_topics.min(eligible);
         let count = if parameters.all_as_many { most } else { rng.index(most + 1) };
         let mut drawn = 0;
         while drawn < count {
             let topic = rng.index(names.len());
             let share = parameters.ratings.get(rng.index(parameters.ratings.len()));
-            let rating = share.and_then(|share| Rating::new(*share).ok()).unwrap_or_default();
+            let fraction = share.and_then(|share| Rating::new(*share).ok()).unwrap_or_default();
             let Some(name) = names.get(topic).copied() else { continue };
             if is_sender(topic) || taken.contains_key(&(member, name)) {
                 continue;
             }
-            taken.insert((member, name), rating);
+            taken.insert((member, name), fraction);
             drawn += 1;
-            world.rate(member, name, rating);
+            world.rate(member, name, fraction);
             world.subscribe(member, name, Start::Live);
         }
     }
@@ -260,14 +260,14 @@ fn report(
     (watch, untaken): (Watch, u64),
 ) -> Report {
     let long = (0..messages).filter(|number| is_long(*number)).count() as u64;
-    let mut by_rating: BTreeMap<Rating, OfRating> = BTreeMap::new();
+    let mut by_fraction: BTreeMap<Rating, OfRating> = BTreeMap::new();
     let mut delays: BTreeMap<Rating, Vec<f64>> = BTreeMap::new();
     let mut worst_size_bias = 0.0_f64;
-    for (key, rating) in taken {
+    for (key, fraction) in taken {
         let Some(got) = watch.got.get(key) else { continue };
         let share = got.numbers.len() as f64 / messages as f64;
-        let of = by_rating.entry(*rating).or_insert_with(|| OfRating {
-            rating: rating.share(),
+        let of = by_fraction.entry(*fraction).or_insert_with(|| OfRating {
+            rating: fraction.share(),
             subscriptions: 0,
             share: 0.0,
             worst_off: 0.0,
@@ -275,34 +275,34 @@ fn report(
             p50_ms: 0.0,
             p99_ms: 0.0,
         });
-        delays.entry(*rating).or_default().extend(&got.delays);
+        delays.entry(*fraction).or_default().extend(&got.delays);
         of.subscriptions += 1;
         of.share += share;
-        of.worst_off = of.worst_off.max((share - rating.share()).abs());
+        of.worst_off = of.worst_off.max((share - fraction.share()).abs());
         of.worst_variation = of.worst_variation.max(variation(&got.numbers));
         let short = got.numbers.len() as u64 - got.long;
         let [short, long] =
             [(short, messages - long), (got.long, long)].map(|(got, of)| got as f64 / of as f64);
         worst_size_bias = worst_size_bias.max((short - long).abs());
     }
-    let ratings: Vec<OfRating> = by_rating
+    let results: Vec<OfRating> = by_fraction
         .into_iter()
-        .map(|(rating, of)| {
-            let delays = delays.entry(rating).or_default();
+        .map(|(fraction, of)| {
+            let delays = delays.entry(fraction).or_default();
             let (p50_ms, p99_ms) = (quantile(delays, 0.5), quantile(delays, 0.99));
             OfRating { share: of.share / of.subscriptions as f64, p50_ms, p99_ms, ..of }
         })
         .collect();
     let mut sums = vec![0.0; parameters.members];
-    for ((member, _), rating) in taken {
-        sums.iter_mut().skip(*member).take(1).for_each(|sum| *sum += rating.share());
+    for ((member, _), fraction) in taken {
+        sums.iter_mut().skip(*member).take(1).for_each(|sum| *sum += fraction.share());
     }
     let senders = parameters.topics.min(parameters.members);
     let mean = |paid: &[f64]| paid.iter().sum::<f64>() / paid.len().max(1) as f64;
     Report {
         published: messages * parameters.topics as u64,
-        worst_off: ratings.iter().map(|of| of.worst_off).fold(0.0, f64::max),
-        ratings,
+        worst_off: results.iter().map(|of| of.worst_off).fold(0.0, f64::max),
+        ratings: results,
         worst_size_bias,
         load: load(sums.iter().copied().zip(paid.iter().copied()).skip(senders)),
         bytes_per_second: mean(paid),

@@ -116,7 +116,7 @@ struct OfSubscription {
     /// The coefficient of variation of the distances between sequence numbers received in the
     /// storm. `None` unless the subscription is for the whole topic.
     variation: Option<f64>,
-    untold: u64,
+    unreported: u64,
 }
 
 struct Watch {
@@ -124,7 +124,7 @@ struct Watch {
 }
 
 impl Observer for Watch {
-    fn event(&mut self, _at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, _at: Instant, member: usize, _incarnation: u64, event: &Event) {
         match event {
             Event::Message(message) => {
                 let got = self.got.entry((member, message.stream.topic)).or_default();
@@ -229,10 +229,10 @@ impl Run<'_> {
                     continue;
                 }
                 let share = parameters.ratings.get(rng.index(parameters.ratings.len()));
-                let rating = share.and_then(|share| Rating::new(*share).ok()).unwrap_or_default();
-                taken.insert((member, topic), rating);
+                let fraction = share.and_then(|share| Rating::new(*share).ok()).unwrap_or_default();
+                taken.insert((member, topic), fraction);
                 drawn += 1;
-                self.world.rate(member, name, rating);
+                self.world.rate(member, name, fraction);
                 self.world.subscribe(member, name, Start::Live);
             }
         }
@@ -292,8 +292,8 @@ impl Run<'_> {
         let own = |member: &usize| member % turns == turn;
         let members: Vec<usize> = (0..self.parameters.members).filter(own).collect();
         let subscriptions = taken.iter().filter(|((member, _), _)| own(member));
-        let seen = subscriptions.map(|((member, topic), rating)| {
-            self.of_subscription(*member, *topic, *rating, storm[*topic].clone())
+        let seen = subscriptions.map(|((member, topic), fraction)| {
+            self.of_subscription(*member, *topic, *fraction, storm[*topic].clone())
         });
         let seen: Vec<OfSubscription> = seen.collect();
         let mean = |of: &[f64]| Summary::of(of).mean;
@@ -311,7 +311,7 @@ impl Run<'_> {
             storm_share: mean(&shares),
             worst_calm_share: seen.iter().map(|of| of.calm_share).fold(1.0, f64::min),
             variation: mean(&variations),
-            untold: seen.iter().map(|of| of.untold).sum(),
+            untold: seen.iter().map(|of| of.unreported).sum(),
             lost: lost.sum(),
         }
     }
@@ -320,7 +320,7 @@ impl Run<'_> {
         &self,
         member: usize,
         topic: usize,
-        rating: Rating,
+        fraction: Rating,
         storm: Range<u64>,
     ) -> OfSubscription {
         let nothing = Got::default();
@@ -329,14 +329,14 @@ impl Run<'_> {
         let in_storm = got.numbers.iter().copied().filter(|number| storm.contains(number));
         let in_storm: Vec<u64> = in_storm.collect();
         let in_calm = got.numbers.len() - in_storm.len();
-        let share = |got: usize, of: u64| got as f64 / (of as f64 * rating.share()).max(1.0);
-        let is_whole = rating == Rating::ALL;
-        let heard = got.numbers.len() as u64 + got.reported;
+        let share = |got: usize, of: u64| got as f64 / (of as f64 * fraction.share()).max(1.0);
+        let is_whole = fraction == Rating::ALL;
+        let accounted = got.numbers.len() as u64 + got.reported;
         OfSubscription {
             storm_share: share(in_storm.len(), of_storm),
             calm_share: share(in_calm, sent - of_storm),
             variation: is_whole.then(|| variation(&in_storm)),
-            untold: if is_whole { sent.saturating_sub(heard) } else { 0 },
+            unreported: if is_whole { sent.saturating_sub(accounted) } else { 0 },
         }
     }
 }

@@ -50,15 +50,15 @@ pub struct Report {
 
 struct Watch {
     sleeper: Vec<bool>,
-    heard: usize,
+    received: usize,
     last: u64,
 }
 
 impl Observer for Watch {
-    fn event(&mut self, at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, at: Instant, member: usize, _incarnation: u64, event: &Event) {
         let awake = self.sleeper.get(member).is_some_and(|sleeper| !sleeper);
         if awake && matches!(event, Event::Message(_)) {
-            self.heard += 1;
+            self.received += 1;
             self.last = at.as_nanos();
         }
     }
@@ -86,7 +86,7 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
         world.set_sleep(member, if *asleep { 500_000 } else { 0 });
     }
     let awake: Vec<usize> = (0..members).filter(|member| !asleep(*member)).collect();
-    let mut watch = Watch { sleeper, heard: 0, last: 0 };
+    let mut watch = Watch { sleeper, received: 0, last: 0 };
     world.run(Duration::from_secs(2), &mut watch);
     let sum = |world: &World, get: fn(&spinglass_core::Stats) -> u64| -> u64 {
         (0..members).map(|member| get(&world.stats(member))).sum()
@@ -96,12 +96,12 @@ pub fn run(parameters: &Parameters, progress: &mut dyn FnMut(f64)) -> Report {
     let (mut last, mut incomplete) = (Vec::new(), 0);
     for message in 0..messages {
         let sender = awake.get(message * 131 % awake.len().max(1)).copied().unwrap_or(0);
-        (watch.heard, watch.last) = (0, 0);
+        (watch.received, watch.last) = (0, 0);
         let sent = world.now().monotonic.as_nanos();
         let text = payload(sender, 1, message as u64, bytes);
         world.publish(sender, topic, text, &mut watch).expect("one message fits the queue");
         world.run(BETWEEN, &mut watch);
-        incomplete += usize::from(watch.heard != awake.len() - 1);
+        incomplete += usize::from(watch.received != awake.len() - 1);
         last.push(watch.last.saturating_sub(sent) as f64 / 1e6);
         progress((message + 1) as f64 / messages as f64);
     }

@@ -39,8 +39,13 @@ pub(super) struct Done {
 /// Stress-tests the agent's SQL and HTTP servers for the given duration: first with endless
 /// queries, slow readers and malformed messages, then with enough idle connections to lock out
 /// other clients.
-pub(super) async fn abuse(sql: SocketAddr, http: SocketAddr, seed: u64, lasts: Duration) -> Done {
-    let until = Instant::now() + lasts;
+pub(super) async fn abuse(
+    sql: SocketAddr,
+    http: SocketAddr,
+    seed: u64,
+    duration: Duration,
+) -> Done {
+    let until = Instant::now() + duration;
     let mut slow = JoinSet::new();
     for _ in 0..SLOW_READERS {
         slow.spawn(read_nothing(sql, until));
@@ -49,7 +54,7 @@ pub(super) async fn abuse(sql: SocketAddr, http: SocketAddr, seed: u64, lasts: D
     for _ in 0..GREEDY {
         greedy.spawn(ask_endlessly(sql, until));
     }
-    let malformed = send_nonsense([sql, http], seed, lasts / 2).await;
+    let malformed = send_nonsense([sql, http], seed, duration / 2).await;
     let half_open = say_nothing([sql, http], until).await;
     let slow = slow.join_all().await.into_iter().filter(|came_in| *came_in).count();
     let endless = greedy.join_all().await.into_iter().sum();
@@ -78,9 +83,9 @@ async fn ask_endlessly(sql: SocketAddr, until: Instant) -> usize {
     stopped
 }
 
-async fn send_nonsense(doors: [SocketAddr; 2], seed: u64, lasts: Duration) -> usize {
+async fn send_nonsense(doors: [SocketAddr; 2], seed: u64, duration: Duration) -> usize {
     let mut rng = Prng::new(seed).fork("malformed");
-    let until = Instant::now() + lasts;
+    let until = Instant::now() + duration;
     let mut sent = 0;
     for turn in 0..MALFORMED {
         let bytes: Vec<u8> = (0..rng.index(400)).map(|_| rng.below(256) as u8).collect();
@@ -95,7 +100,7 @@ async fn send_nonsense(doors: [SocketAddr; 2], seed: u64, lasts: Duration) -> us
             let _refused = stream.write_all(&[hello, &bytes].concat()).await;
             sent += 1;
         }
-        let next = until - lasts * (MALFORMED - turn - 1) as u32 / MALFORMED as u32;
+        let next = until - duration * (MALFORMED - turn - 1) as u32 / MALFORMED as u32;
         tokio::time::sleep_until(next.into()).await;
     }
     sent

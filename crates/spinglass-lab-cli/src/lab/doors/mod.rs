@@ -145,7 +145,7 @@ struct Abused {
 pub(super) async fn run(options: &Doors, format: Format) -> Result<Verdict> {
     let agents = usize::try_from(options.agents)?;
     allow_files(u64::from(options.agents) + 4000).context("so many need more open files")?;
-    let lasts = Duration::from_secs_f64(options.seconds.clamp(1.0, 600.0));
+    let duration = Duration::from_secs_f64(options.seconds.clamp(1.0, 600.0));
     let begin = Instant::now();
     format.say(&format!("starting {} agents in this process, and one of its own", agents - 1));
     let key = spinglass_crypto::random();
@@ -155,18 +155,18 @@ pub(super) async fn run(options: &Doors, format: Format) -> Result<Verdict> {
     wait_for_all(&mut client, agents).await?;
     let join_seconds = begin.elapsed().as_secs_f64();
     format.say(&format!("one system after {join_seconds:.0} s; asking"));
-    let answers = answers(&agent, client, lasts).await?;
+    let answers = answers(&agent, client, duration).await?;
     format.say("leaving it alone");
-    let alone = alone(&agent, lasts).await?;
+    let alone = alone(&agent, duration).await?;
     format.say("abusing its doors");
-    let abused = abused(&agent, options.seed, lasts).await?;
+    let abused = abused(&agent, options.seed, duration).await?;
     agent.process.kill().await?;
     let report = Report { agents, join_seconds, answers, alone, abused, seed: options.seed };
     format.print(&report, text)?;
     Ok(Verdict::Good)
 }
 
-async fn answers(agent: &Agent, mut client: Client, lasts: Duration) -> Result<Answers> {
+async fn answers(agent: &Agent, mut client: Client, duration: Duration) -> Result<Answers> {
     let mut taken = Vec::new();
     let mut hosts = 0;
     for _ in 0..QUERIES {
@@ -178,7 +178,7 @@ async fn answers(agent: &Agent, mut client: Client, lasts: Duration) -> Result<A
         taken.push(asked.elapsed().as_secs_f64() * 1e3);
     }
     taken.sort_by(f64::total_cmp);
-    let (local_per_second, local_per_core_second) = local(agent, &mut client, lasts).await?;
+    let (local_per_second, local_per_core_second) = local(agent, &mut client, duration).await?;
     Ok(Answers {
         hosts,
         hosts_p50_ms: taken.get(taken.len() / 2).copied().unwrap_or(f64::NAN),
@@ -188,7 +188,7 @@ async fn answers(agent: &Agent, mut client: Client, lasts: Duration) -> Result<A
     })
 }
 
-async fn alone(agent: &Agent, lasts: Duration) -> Result<Alone> {
+async fn alone(agent: &Agent, duration: Duration) -> Result<Alone> {
     let before = agent.resident()?.bytes;
     let mut idle = Vec::new();
     for _ in 0..IDLE_CONNECTIONS {
@@ -197,11 +197,11 @@ async fn alone(agent: &Agent, lasts: Duration) -> Result<Alone> {
     let connections_bytes = agent.resident()?.bytes.saturating_sub(before);
     drop(idle);
     let (used, begin) = (agent.processor_seconds()?, Instant::now());
-    tokio::time::sleep(lasts).await;
+    tokio::time::sleep(duration).await;
     let seconds = begin.elapsed().as_secs_f64();
     let processor_percent = (agent.processor_seconds()? - used) / seconds * 100.0;
     let resident = agent.resident()?;
-    let (quiet, ()) = late(&agent.socket, tokio::time::sleep(lasts)).await?;
+    let (quiet, ()) = late(&agent.socket, tokio::time::sleep(duration)).await?;
     Ok(Alone {
         connections: IDLE_CONNECTIONS,
         connections_bytes,
@@ -212,7 +212,7 @@ async fn alone(agent: &Agent, lasts: Duration) -> Result<Alone> {
     })
 }
 
-async fn abused(agent: &Agent, seed: u64, lasts: Duration) -> Result<Abused> {
+async fn abused(agent: &Agent, seed: u64, duration: Duration) -> Result<Abused> {
     let mut most = 0;
     let during = async {
         let watch = async {
@@ -222,7 +222,7 @@ async fn abused(agent: &Agent, seed: u64, lasts: Duration) -> Result<Abused> {
             }
         };
         tokio::select! {
-            done = abuse::abuse(agent.sql, agent.http, seed, lasts) => done,
+            done = abuse::abuse(agent.sql, agent.http, seed, duration) => done,
             () = watch => abuse::Done::default(),
         }
     };
@@ -281,11 +281,11 @@ async fn wait_for_all(client: &mut Client, agents: usize) -> Result<()> {
 }
 
 /// Measures queries of the agent's own region, which it answers from memory.
-async fn local(agent: &Agent, client: &mut Client, lasts: Duration) -> Result<(f64, f64)> {
+async fn local(agent: &Agent, client: &mut Client, duration: Duration) -> Result<(f64, f64)> {
     let sql = "SELECT name, load FROM \"/here/region\" WHERE load > 3";
     let (used, begin) = (agent.processor_seconds()?, Instant::now());
     let mut asked = 0_u32;
-    while begin.elapsed() < lasts {
+    while begin.elapsed() < duration {
         client.ask(sql).await?;
         asked += 1;
     }

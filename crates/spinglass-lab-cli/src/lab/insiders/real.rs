@@ -93,7 +93,7 @@ fn report(experiment: &Experiment, count: u64, receivers: &[Tally]) -> Report {
         ages.merge(&crate::statistics::Histogram::from_buckets(&tally.ages));
     }
     let expected = count * receivers.len() as u64;
-    let heard = sum(|tally| tally.messages);
+    let received = sum(|tally| tally.messages);
     let Experiment { members, badboys, seconds, bytes } = *experiment;
     Report {
         members,
@@ -102,8 +102,8 @@ fn report(experiment: &Experiment, count: u64, receivers: &[Tally]) -> Report {
         size: bytes,
         seconds,
         expected,
-        heard,
-        heard_percent: 100.0 * heard as f64 / expected.max(1) as f64,
+        heard: received,
+        heard_percent: 100.0 * received as f64 / expected.max(1) as f64,
         forged: sum(|tally| tally.disordered),
         gaps: sum(|tally| tally.gaps),
         p50_ms: ages.quantile_ms(0.5),

@@ -160,7 +160,7 @@ impl Shares {
             members: self.members.unwrap_or(SIMULATED),
             region_members: self.region,
             topics: self.topics(),
-            ratings: self.ratings.iter().map(|rating| rating.share()).collect(),
+            ratings: self.ratings.iter().map(|fraction| fraction.share()).collect(),
             most_topics: self.each.unwrap_or(self.most),
             all_as_many: self.each.is_some(),
             rate: self.rate,

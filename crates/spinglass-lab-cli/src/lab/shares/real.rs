@@ -19,7 +19,7 @@ const RATE_MAX: f64 = 200.0;
 
 /// The results of the members that requested the same fraction of the topic's messages.
 #[derive(Debug, Clone, Serialize)]
-struct OfRating {
+struct OfFraction {
     rating: f64,
     members: usize,
     share: f64,
@@ -31,7 +31,7 @@ struct OfRating {
 struct Run {
     loss: f64,
     published: u64,
-    ratings: Vec<OfRating>,
+    ratings: Vec<OfFraction>,
     worst_off: f64,
     gaps: u64,
     disordered: u64,
@@ -58,7 +58,7 @@ struct Report {
 pub(super) async fn run(options: &Shares, format: Format) -> Result<Verdict> {
     let members = options.members.unwrap_or(PROCESSES);
     let spread = Spread::choose(Mode::Auto)?;
-    let ratings: Vec<f64> = options.ratings.iter().map(|rating| rating.share()).collect();
+    let fractions: Vec<f64> = options.ratings.iter().map(|fraction| fraction.share()).collect();
     let rate = RATE_MAX.min(options.rate);
     let mut runs = Vec::new();
     for loss in &options.loss {
@@ -70,14 +70,14 @@ pub(super) async fn run(options: &Shares, format: Format) -> Result<Verdict> {
             loss * 100.0
         ));
         let setup =
-            Setup { drop_probability: *loss, ratings: ratings.clone(), ..spread.setup(None) };
+            Setup { drop_probability: *loss, ratings: fractions.clone(), ..spread.setup(None) };
         let mut processes = Processes::start(members, &setup).await?;
         let load = Load::for_seconds(options.seconds, options.bytes, rate);
         // Not all members take the last message, so this always waits for the whole time.
         let all: Vec<usize> = (1..members).collect();
         let measured = measure::run(&mut processes, load, BIN, SETTLE_TIME, &all).await?;
         processes.end().await;
-        runs.push(conclude(*loss, &ratings, &measured));
+        runs.push(conclude(*loss, &fractions, &measured));
     }
     let worst_off = runs.iter().map(|run| run.worst_off).fold(0.0, f64::max);
     let gaps = runs.iter().map(|run| run.gaps).sum();
@@ -87,31 +87,31 @@ pub(super) async fn run(options: &Shares, format: Format) -> Result<Verdict> {
     Ok((report.worst_off <= OFF_MAX && report.gaps == 0).into())
 }
 
-fn conclude(loss: f64, ratings: &[f64], measured: &measure::Measured) -> Run {
+fn conclude(loss: f64, fractions: &[f64], measured: &measure::Measured) -> Run {
     let published = measured.load.count;
     // The first member sends, so the receivers' numbers begin with 1.
     let got = measured.receivers.iter().enumerate().map(|(place, tally)| {
-        let turn = (place + 1) % ratings.len().max(1);
+        let turn = (place + 1) % fractions.len().max(1);
         (turn, tally.messages as f64 / published as f64)
     });
     let got: Vec<(usize, f64)> = got.collect();
-    let of_rating = |(turn, rating): (usize, &f64)| {
+    let of_fraction = |(turn, fraction): (usize, &f64)| {
         let shares = got.iter().filter(|(own, _)| *own == turn).map(|(_, share)| *share);
         let shares: Vec<f64> = shares.collect();
-        let off = shares.iter().map(|share| (share - rating).abs());
-        OfRating {
-            rating: *rating,
+        let off = shares.iter().map(|share| (share - fraction).abs());
+        OfFraction {
+            rating: *fraction,
             members: shares.len(),
             share: shares.iter().sum::<f64>() / shares.len().max(1) as f64,
             worst_off: off.fold(0.0, f64::max),
         }
     };
-    let ratings: Vec<OfRating> = ratings.iter().enumerate().map(of_rating).collect();
+    let results: Vec<OfFraction> = fractions.iter().enumerate().map(of_fraction).collect();
     Run {
         loss,
         published,
-        worst_off: ratings.iter().map(|of| of.worst_off).fold(0.0, f64::max),
-        ratings,
+        worst_off: results.iter().map(|of| of.worst_off).fold(0.0, f64::max),
+        ratings: results,
         gaps: measured.receivers.iter().map(|tally| tally.gaps).sum(),
         disordered: measured.receivers.iter().map(|tally| tally.disordered).sum(),
     }

@@ -84,11 +84,15 @@ pub(super) async fn run(options: &Shares, each: usize, format: Format) -> Result
 }
 
 async fn one(options: &Shares, topics: Topics, loss: f64) -> Result<Run> {
-    let ratings = options.ratings.iter().map(|rating| rating.share()).collect();
+    let fractions = options.ratings.iter().map(|fraction| fraction.share()).collect();
     // By IP multicast each packet would reach every member.
     let spread = Spread::choose(Mode::Trees)?;
-    let setup =
-        Setup { drop_probability: loss, ratings, topics: Some(topics), ..spread.setup(None) };
+    let setup = Setup {
+        drop_probability: loss,
+        ratings: fractions,
+        topics: Some(topics),
+        ..spread.setup(None)
+    };
     let mut processes = Processes::start(topics.members, &setup).await?;
     sleep(SUBSCRIBE_TIME).await;
     let before: u64 = processes.tallies().await?.iter().map(|tally| tally.stats.untaken).sum();

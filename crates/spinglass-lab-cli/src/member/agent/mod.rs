@@ -195,16 +195,16 @@ impl Client for AgentClient<'_> {
 
     async fn join(&mut self, members: usize, _: &[SocketAddr]) -> Result<Outlet> {
         self.await_members(members).await?;
-        let mut unheard: BTreeSet<usize> =
+        let mut awaited: BTreeSet<usize> =
             (0..if self.options.all_send { members } else { 1 }).collect();
-        let sends = unheard.remove(&self.index);
+        let sends = awaited.remove(&self.index);
         let outlet = if sends { self.outlet().await? } else { Outlet::default() };
-        if !unheard.is_empty() {
+        if !awaited.is_empty() {
             self.subscribe().await?;
         }
         // A probe from each sender shows that the whole path works.
-        while !unheard.is_empty() {
-            self.hear(|probe| unheard.retain(|index| Some(*index) != sender(probe))).await?;
+        while !awaited.is_empty() {
+            self.hear(|probe| awaited.retain(|index| Some(*index) != sender(probe))).await?;
         }
         Ok(outlet)
     }

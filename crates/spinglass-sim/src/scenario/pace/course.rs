@@ -17,7 +17,7 @@ pub(super) struct Course {
     pub(super) late: f64,
     pub(super) early_loss: f64,
     pub(super) gaps: u64,
-    pub(super) untold: u64,
+    pub(super) unreported: u64,
     pub(super) stall_seconds: f64,
     pub(super) brakes: u64,
     pub(super) violations: Vec<String>,

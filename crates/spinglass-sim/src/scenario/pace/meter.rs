@@ -50,7 +50,7 @@ pub(super) struct Receiver {
 }
 
 impl Observer for Meter {
-    fn event(&mut self, at: Instant, member: usize, _life: u64, event: &Event) {
+    fn event(&mut self, at: Instant, member: usize, _incarnation: u64, event: &Event) {
         let Some(Some(receiver)) = self.receivers.get_mut(member) else { return };
         match event {
             Event::Message(message) => {

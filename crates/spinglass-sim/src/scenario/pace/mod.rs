@@ -301,7 +301,7 @@ impl Parameters {
             share: is_known.then_some(rate / reach),
             early_loss: course.early_loss,
             gaps: course.gaps,
-            untold: course.untold,
+            untold: course.unreported,
             stall_seconds: course.stall_seconds,
             fairness: course.fairness((last_start * 10.0) as usize + EARLY),
             below_seconds: below.map(|at| (at - from) as f64 / 10.0),

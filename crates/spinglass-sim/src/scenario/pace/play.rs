@@ -303,7 +303,7 @@ impl<'a> Run<'a> {
             deliveries += sent(member);
             members += 1;
             course.gaps += receiver.gaps;
-            course.untold += if receiver.gaps == 0 { missing } else { 0 };
+            course.unreported += if receiver.gaps == 0 { missing } else { 0 };
             if receiver.is_disordered {
                 course.violations.push(format!("PC-4: member {member} got messages out of order"));
             }
