@@ -67,7 +67,7 @@ pub use id::{Incarnation, MemberId, Sequence, StreamId, TopicId};
 pub use interest::demand::{Demand, DemandKind};
 pub use interest::load::Load;
 pub use interest::pattern::{PATTERNS_MAX, Pattern, PatternError};
-pub use interest::rating::{NoShare, Rating, Share, Sieve};
+pub use interest::share::{NoShare, Rating, Share, Sieve};
 pub use members::discovery::SEEDS_MAX;
 pub use members::{detector, path};
 pub use multicast::draft::{BadHeader, Draft, HEADERS_BYTES_MAX, TooLarge};

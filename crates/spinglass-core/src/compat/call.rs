@@ -17,7 +17,7 @@ use spinglass_summary::{Name, Value};
 use crate::config::{Keep, Security, Start};
 use crate::event::{Event, Transmit};
 use crate::id::{MemberId, TopicId};
-use crate::interest::rating::Rating;
+use crate::interest::share::Rating;
 use crate::members::path::PathQuestion;
 use crate::multicast::draft::Draft;
 use crate::node::Node;

@@ -5,7 +5,7 @@ use alloc::collections::BTreeSet;
 use spinglass_summary::Row;
 
 use super::pattern::{Matching, Tag};
-use super::rating::Rating;
+use super::share::Rating;
 use super::{Filter, Interest, Said, SaidTopics, Topics, bits, said, tag};
 use crate::id::TopicId;
 

@@ -6,7 +6,7 @@
 //! both which of them take the packet: of a stream at twice its ceiling, a member takes an even
 //! half of its share ([`Share::under`]).
 //!
-//! [`Share::under`]: crate::interest::rating::Share::under
+//! [`Share::under`]: crate::interest::share::Share::under
 
 use core::time::Duration;
 

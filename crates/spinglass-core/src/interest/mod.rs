@@ -19,7 +19,7 @@
 pub(crate) mod demand;
 pub(crate) mod load;
 pub(crate) mod pattern;
-pub(crate) mod rating;
+pub(crate) mod share;
 
 use alloc::boxed::Box;
 use alloc::collections::BTreeMap;
@@ -32,7 +32,7 @@ use spinglass_summary::{Row, Value};
 use crate::id::TopicId;
 use crate::interest::load::Load;
 use crate::interest::pattern::{Matching, Pattern, Tag};
-use crate::interest::rating::{Rating, Share};
+use crate::interest::share::{Rating, Share};
 use crate::rng::mix;
 use crate::wire::{Put, Reader};
 

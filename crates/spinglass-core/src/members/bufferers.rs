@@ -6,7 +6,7 @@ use smallvec::SmallVec;
 
 use super::Members;
 use crate::interest::load::Load;
-use crate::interest::rating::{PacketKey, Rating, too_small};
+use crate::interest::share::{PacketKey, Rating, too_small};
 use crate::rng::mix;
 
 /// Maximum number of members chosen to buffer one packet for late repairs: more than any useful

@@ -6,7 +6,7 @@ use core::net::SocketAddr;
 use super::Members;
 use super::tree::Heap;
 use crate::config::TreeShape;
-use crate::interest::rating::PacketKey;
+use crate::interest::share::PacketKey;
 use crate::rng::Prng;
 use crate::table::TableRow;
 

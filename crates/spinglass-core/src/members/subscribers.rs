@@ -11,7 +11,7 @@ use crate::id::TopicId;
 use crate::interest;
 use crate::interest::load::Load;
 use crate::interest::pattern::Matching;
-use crate::interest::rating::{PacketKey, Rating, Share, too_small};
+use crate::interest::share::{PacketKey, Rating, Share, too_small};
 use crate::rng::mix;
 
 /// Consecutive packets that use the same tree before the forwarding role rotates, so that they

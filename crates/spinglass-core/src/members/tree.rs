@@ -19,7 +19,7 @@ use super::view::View;
 use super::{MemberRecord, Members};
 use crate::config::TreeShape;
 use crate::event::DESTINATIONS_MAX;
-use crate::interest::rating::PacketKey;
+use crate::interest::share::PacketKey;
 use crate::table::TableRow;
 
 /// The inputs that select a multicast tree: the sender's record and, unless all members receive
@@ -339,7 +339,7 @@ mod tests {
     use super::*;
     use crate::id::StreamId;
     use crate::interest::load::Load;
-    use crate::interest::rating::{PacketKey, Rating};
+    use crate::interest::share::{PacketKey, Rating};
     use crate::members::subscribers::TURN_PACKETS;
 
     /// The routing classes of `packets` successive tree rotations, when `members` agents of a

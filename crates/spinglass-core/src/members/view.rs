@@ -19,7 +19,7 @@ use crate::id::{MemberId, TopicId};
 use crate::interest;
 use crate::interest::load::Load;
 use crate::interest::pattern::Matching;
-use crate::interest::rating::{PacketKey, Rating, Share, too_small};
+use crate::interest::share::{PacketKey, Rating, Share, too_small};
 use crate::rng::{Prng, mix};
 use crate::table::{RowKey, Table, TableRow, ZonePath};
 

@@ -21,7 +21,7 @@ use super::stream::Stream;
 use super::{Cx, Multicast};
 use crate::config::{Dissemination, GIVE_UP_ROUNDS_MAX};
 use crate::id::{MemberId, Sequence, StreamId, TopicId};
-use crate::interest::rating::{PacketKey, Rating};
+use crate::interest::share::{PacketKey, Rating};
 use crate::time::Instant;
 use crate::transport::{Delay, Run, Subtree, WINDOW_INITIAL, cost};
 use crate::wire::frame::PacketKind;

@@ -15,7 +15,7 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use super::{Cx, Multicast};
-use crate::interest::rating::PacketKey;
+use crate::interest::share::PacketKey;
 use crate::wire::frame::Role;
 use crate::wire::outbox::Way;
 

@@ -6,7 +6,7 @@ use super::tally::TopicTally;
 use super::{Cx, Multicast};
 use crate::event::{Event, Gap, Message};
 use crate::id::{Sequence, StreamId};
-use crate::interest::rating::{Rating, Sieve};
+use crate::interest::share::{Rating, Sieve};
 use crate::multicast::delivery::Consumer;
 use crate::multicast::draft::Draft;
 use crate::timer::Timer;

@@ -23,7 +23,7 @@ use core::ops::Range;
 
 use crate::id::{MemberId, StreamId};
 use crate::interest::load::Load;
-use crate::interest::rating::{Rating, Share, Sieve};
+use crate::interest::share::{Rating, Share, Sieve};
 use crate::security::crypto::{Crypto, Domain};
 use crate::wire::{Malformed, Put, Reader};
 

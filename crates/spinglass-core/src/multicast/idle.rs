@@ -27,7 +27,7 @@ use crate::config::{STREAMS_MAX, Start};
 use crate::event::{Event, Gap, Reject};
 use crate::id::{Incarnation, MemberId, Sequence, StreamId, TopicId};
 use crate::interest::pattern::INNER;
-use crate::interest::rating::{Rating, Share};
+use crate::interest::share::{Rating, Share};
 use crate::members::Members;
 use crate::stats::LimitStats;
 

@@ -16,7 +16,7 @@ use super::streams::Class;
 use super::{Cx, Multicast, PLAN_ROUNDS};
 use crate::config::{Keep, Start};
 use crate::id::{Sequence, StreamId, TopicId};
-use crate::interest::rating::Rating;
+use crate::interest::share::Rating;
 use crate::rng::{FNV_BASIS, fnv1a};
 
 /// The maximum number of packets per stream retained for later subscribers: as many 1,200-byte

@@ -14,7 +14,7 @@ use alloc::vec::Vec;
 
 use crate::id::{Incarnation, MemberId, Sequence, StreamId, TopicId};
 use crate::interest::load::Load;
-use crate::interest::rating::PacketKey;
+use crate::interest::share::PacketKey;
 use crate::wire::{Malformed, Put, Reader};
 
 /// The size of a packet's header, in bytes.

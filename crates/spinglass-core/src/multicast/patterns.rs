@@ -11,7 +11,7 @@ use crate::config::Start;
 use crate::event::Gap;
 use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::{PATTERNS_MAX, Pattern, PatternError};
-use crate::interest::rating::Rating;
+use crate::interest::share::Rating;
 use crate::members::Members;
 
 /// The start position and sampling fraction of a wildcard subscription.

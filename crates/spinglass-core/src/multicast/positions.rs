@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 use core::ops::Bound;
 
 use crate::id::{Incarnation, MemberId, StreamId, TopicId};
-use crate::interest::rating::Rating;
+use crate::interest::share::Rating;
 
 /// An eviction drops `1 / EVICTED_ONE_IN` of the saved stream positions at once, so that a pass
 /// over all of them is rare.

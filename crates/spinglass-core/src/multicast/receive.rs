@@ -23,7 +23,7 @@ use super::{Cx, Multicast};
 use crate::config::Dissemination;
 use crate::event::Reject;
 use crate::id::{MemberId, Sequence, StreamId};
-use crate::interest::rating::{PacketKey, Rating};
+use crate::interest::share::{PacketKey, Rating};
 use crate::security::crypto::{Crypto, Hash, PublicKey};
 use crate::trace::Seen;
 use crate::wire::frame::Role;

@@ -20,7 +20,7 @@ use crate::config::Dissemination;
 use crate::event::Reject;
 use crate::id::StreamId;
 use crate::interest::load::Load;
-use crate::interest::rating::{PacketKey, Rating, Share};
+use crate::interest::share::{PacketKey, Rating, Share};
 use crate::members::Members;
 use crate::node::origin::Peer;
 use crate::security::crypto::Crypto;

@@ -13,7 +13,7 @@ use super::slot::Hole;
 use super::stream::Stream;
 use super::{Cx, Multicast};
 use crate::id::{MemberId, StreamId};
-use crate::interest::rating::too_small;
+use crate::interest::share::too_small;
 use crate::time::Instant;
 use crate::timer::Timer;
 use crate::wire::frame::ReplyPort;

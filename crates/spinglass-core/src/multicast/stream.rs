@@ -26,16 +26,16 @@ use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, Newest, TAIL_ROUNDS};
 use super::packet::PacketHeader;
 use super::pool::Pool;
 use super::positions::Position;
-use super::rating_change::ShareChange;
 use super::replay::Suspended;
 use super::request_backoff::RequestCredit;
+use super::share_change::ShareChange;
 use super::slot::{Accepted, Holding, Hole, Next, Released, Slot};
 use super::streams::Class;
 use super::tails::Tail;
 use super::tally::TopicTally;
 use crate::id::StreamId;
 use crate::interest::load::Load;
-use crate::interest::rating::{PacketKey, Rating, Share, Sieve};
+use crate::interest::share::{PacketKey, Rating, Share, Sieve};
 use crate::time::Instant;
 
 /// Packets that one stream tracks at once, missing or held. If its sender gets farther ahead, the

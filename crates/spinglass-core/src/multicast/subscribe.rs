@@ -13,7 +13,7 @@ use crate::config::Start;
 use crate::id::{StreamId, TopicId};
 use crate::interest::Interest;
 use crate::interest::load::Load;
-use crate::interest::rating::{Rating, Share, Sieve};
+use crate::interest::share::{Rating, Share, Sieve};
 use crate::multicast::delivery::{Consumer, Layer};
 use crate::timer::Timer;
 

@@ -24,7 +24,7 @@ use super::stream::Stream;
 use super::{Cx, Multicast, PLAN_ROUNDS};
 use crate::config::Dissemination;
 use crate::id::StreamId;
-use crate::interest::rating::Rating;
+use crate::interest::share::Rating;
 use crate::time::Instant;
 use crate::timer::Timer;
 use crate::wire::outbox::Content;

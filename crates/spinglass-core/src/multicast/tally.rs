@@ -7,7 +7,7 @@ use alloc::vec::Vec;
 
 use super::Multicast;
 use crate::id::TopicId;
-use crate::interest::rating::Rating;
+use crate::interest::share::Rating;
 
 /// Maximum number of topics for which the counters of ended streams are kept.
 const TOPICS_MAX: usize = 1024;

@@ -17,7 +17,7 @@ use crate::error::{NodeError, PublishError};
 use crate::event::{Datagram, Event, Gap, Transmit};
 use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::{Pattern, PatternError};
-use crate::interest::rating::Rating;
+use crate::interest::share::Rating;
 use crate::members::path::PathQuestion;
 use crate::multicast::draft::Draft;
 use crate::multicast::{MatchChange, MessageBatch};

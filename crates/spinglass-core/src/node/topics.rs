@@ -10,7 +10,7 @@ use crate::event::{Event, Gap};
 use crate::id::{MemberId, Sequence, StreamId, TopicId};
 use crate::interest::demand::Demand;
 use crate::interest::pattern::{Pattern, PatternError, TEXT_BYTES_MAX};
-use crate::interest::rating::Rating;
+use crate::interest::share::Rating;
 use crate::multicast::{Cx, MatchChange, OwnReader};
 use crate::node::origin::Peer;
 use crate::security::trust::Denied;

@@ -13,7 +13,7 @@ use crate::config::Dissemination;
 use crate::event::{DESTINATIONS_MAX, Destinations, Transmit};
 use crate::id::{MemberId, StreamId};
 use crate::interest::pattern::TEXT_BYTES_MAX;
-use crate::interest::rating::PacketKey;
+use crate::interest::share::PacketKey;
 use crate::members::Introductions;
 use crate::multicast::{Cx, HeldRef, INTRODUCED_PACKETS, Multicast};
 use crate::time::Instant;

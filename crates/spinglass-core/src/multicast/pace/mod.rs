@@ -46,7 +46,7 @@ use self::overload::{Overload, SHORT, UNREAD, UNSENT};
 use super::{BACKLOG_BURST_BYTES, BURST_PACKETS_MAX, Cx, Multicast};
 use crate::config::Dissemination;
 use crate::id::MemberId;
-use crate::interest::rating::PacketKey;
+use crate::interest::share::PacketKey;
 use crate::members::sampling::Feeder;
 use crate::node::origin::Peer;
 use crate::rng::Prng;

@@ -33,7 +33,7 @@ use super::{Cx, Multicast, PacketHeader};
 use crate::event::Event;
 use crate::id::{MemberId, Sequence, StreamId, TopicId};
 use crate::interest::pattern::Pattern;
-use crate::interest::rating::{Rating, Sieve};
+use crate::interest::share::{Rating, Sieve};
 use crate::node::origin::Peer;
 use crate::time::Instant;
 use crate::timer::Timer;

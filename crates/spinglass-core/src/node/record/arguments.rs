@@ -12,7 +12,7 @@ use spinglass_summary::{Name, Row, Value};
 
 use crate::config::{Keep, Start};
 use crate::id::{MemberId, TopicId};
-use crate::interest::rating::Rating;
+use crate::interest::share::Rating;
 use crate::members::path::PathQuestion;
 use crate::multicast::draft::Draft;
 use crate::node::NAME_BYTES_MAX;

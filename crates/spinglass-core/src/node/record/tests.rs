@@ -12,7 +12,7 @@ use super::{Entry, is_cut_off};
 use crate::config::{Keep, Start};
 use crate::event::{Destinations, Event, Gap, Message, Transmit};
 use crate::id::{Incarnation, Sequence, StreamId, TopicId};
-use crate::interest::rating::Rating;
+use crate::interest::share::Rating;
 use crate::members::path::{PathQuestion, Task};
 use crate::multicast::draft::Draft;
 use crate::security::crypto::Hash;

@@ -1,6 +1,6 @@
 //! A stream's share was raised: of earlier packets, only those in the old share can be missing.
 
-use crate::interest::rating::{Rating, Sieve};
+use crate::interest::share::{Rating, Sieve};
 
 /// Rounds after which other members are assumed to know a subscriber's new sampling fraction.
 const PROPAGATION_ROUNDS: u32 = 20;
