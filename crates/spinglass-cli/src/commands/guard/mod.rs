@@ -173,7 +173,7 @@ async fn run_guard(config: Config, client: &Client) -> Result<Infallible> {
     match Control::open(client).await {
         Ok(control) => drop(tasks.spawn(control.serve(Arc::clone(&config), pardon_sender))),
         Err(error) => {
-            tracing::warn!("`guard pardon` will work only while the agent runs: {error:#}")
+            tracing::warn!("`guard pardon` will work only while the agent runs: {error:#}");
         }
     }
     let reconnect = || {
