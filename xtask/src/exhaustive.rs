@@ -15,11 +15,13 @@ use crate::tidy::Source;
 /// The path of the list of public types that were released without `#[non_exhaustive]`, one `CRATE
 /// TYPE` per line.
 const RELEASED: &str = "tests/released/be049dba/exhaustive.txt";
+/// The current names of exhaustive types that a release had under another name.
+const RENAMED: [&str; 2] = ["spinglass_order MemberIncarnation", "spinglass_order MemberIndex"];
 
 /// Returns an error message for each new public type that lacks `#[non_exhaustive]`.
 pub(crate) fn faults(files: &[Source]) -> Result<Vec<String>> {
     let released = fs::read_to_string(root().join(RELEASED))?;
-    let released: BTreeSet<&str> = released.lines().collect();
+    let released: BTreeSet<&str> = released.lines().chain(RENAMED).collect();
     let mut faults = Vec::new();
     for file in files {
         let parts: Vec<&str> = file.path.iter().filter_map(|part| part.to_str()).collect();

@@ -103,10 +103,18 @@ const FORBIDDEN: [&str; 5] = [
 const RIDDLES: [&str; 8] =
     ["What", "Who", "Whom", "Whose", "Whoever", "Whatever", "Somebody", "Nobody"];
 
-/// Words banned from the sources, except in API names that are already published. Use "send",
-/// "report" or `*Info` instead.
-const RETIRED: [&str; 2] = ["tell", "told"];
-const RETIRED_MAX: usize = 130;
+/// Words dropped from the project's vocabulary: each word, the term to use, and how often it may
+/// occur in the crates' sources, where the names of earlier releases keep it.
+const RETIRED: [(&str, &str, usize); 8] = [
+    ("hear", "receive", 30),
+    ("heard", "received or last seen", 80),
+    ("lasts", "TTL", 110),
+    ("life", "incarnation", 90),
+    ("rating", "share", 450),
+    ("seat", "member index", 70),
+    ("tell", "send or report", 30),
+    ("told", "sent or reported", 40),
+];
 
 /// Vague words that source file names must not contain.
 const FORBIDDEN_IN_FILE_NAMES: [&str; 3] = ["util", "helper", "manager"];
@@ -261,10 +269,25 @@ fn riddles(source: &Source) -> Vec<String> {
 
 fn retired_words(files: &[Source]) -> Vec<String> {
     let product = files.iter().filter(|it| it.path.iter().nth(2).is_some_and(|it| it == "src"));
-    let texts = product.map(|source| source.text.to_lowercase());
-    let count: usize = texts.flat_map(|text| RETIRED.map(|word| text.matches(word).count())).sum();
-    let fault = format!("{RETIRED:?} occur {count} times in crates/*/src: use send or report");
-    (count > RETIRED_MAX).then_some(fault).into_iter().collect()
+    let texts: Vec<&str> = product.map(|source| source.text.as_str()).collect();
+    let faults = RETIRED.into_iter().filter_map(|(word, term, allowed)| {
+        let count: usize = texts.iter().map(|text| count_word(text, word)).sum();
+        (count > allowed)
+            .then(|| format!("{word:?} occurs {count} times in crates/*/src: use {term}"))
+    });
+    faults.collect()
+}
+
+/// Counts a word in any case, also as a part of an identifier, but not inside a longer word.
+fn count_word(text: &str, word: &str) -> usize {
+    let is_boundary = |at: usize| match text.as_bytes().get(at.wrapping_sub(1)..=at) {
+        Some([left, right]) if left.is_ascii_alphabetic() && right.is_ascii_alphabetic() => {
+            left.is_ascii_lowercase() && right.is_ascii_uppercase()
+        }
+        _ => true,
+    };
+    let is_whole = |(at, _): &(usize, &str)| is_boundary(*at) && is_boundary(at + word.len());
+    text.to_ascii_lowercase().match_indices(word).filter(is_whole).count()
 }
 
 /// The names of a crate's integration test binaries. Tests that count allocations have a binary of
@@ -468,8 +491,10 @@ mod tests {
     #[test]
     fn deprecated_vocabulary_is_flagged_only_above_the_allowed_count() {
         let file = |count| sample("crates/a/src/lib.rs", &"RowTold ".repeat(count));
-        assert!(retired_words(&[file(RETIRED_MAX)]).is_empty());
-        assert_eq!(retired_words(&[file(RETIRED_MAX), file(1)]).len(), 1);
+        let [.., (_, _, allowed)] = RETIRED;
+        assert_eq!(count_word("hear heartbeat on_hear CanHear shear HEAR", "hear"), 4);
+        assert!(retired_words(&[file(allowed)]).is_empty());
+        assert_eq!(retired_words(&[file(allowed), file(1)]).len(), 1);
     }
 
     #[test]
