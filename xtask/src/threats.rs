@@ -185,7 +185,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass-core",
             "",
-            "members::detector::rings::tests::a_failure_report_from_a_single_observer_removes_no_member",
+            "members::detector::rings::tests::a_single_failure_report_removes_no_member",
         ),
     },
     Threat {
@@ -251,7 +251,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         test: test(
             "spinglass-core",
             "",
-            "members::detector::rings::tests::a_failure_report_from_a_single_observer_removes_no_member",
+            "members::detector::rings::tests::a_single_failure_report_removes_no_member",
         ),
     },
     Threat {

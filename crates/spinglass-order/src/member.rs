@@ -30,7 +30,9 @@ const JOIN_DELAY_MAX: u32 = 16;
 ///
 /// ```
 /// use core::time::Duration;
-/// use spinglass_order::{Delivery, Incarnation, Input, MemberIncarnation, Member, MemberId, Settings};
+/// use spinglass_order::{
+///     Delivery, Incarnation, Input, Member, MemberId, MemberIncarnation, Settings,
+/// };
 /// use spinglass_order::message::Join;
 ///
 /// // A group of one: its only founder orders its own packets.

@@ -196,7 +196,9 @@ proptest! {
     }
 
     #[test]
-    fn arbitrary_bytes_are_rejected_as_consensus_messages_or_round_trip(bytes in vec(any::<u8>(), 0..200)) {
+    fn arbitrary_bytes_are_rejected_as_consensus_messages_or_round_trip(
+        bytes in vec(any::<u8>(), 0..200),
+    ) {
         if let Ok((from, message)) = parse(MemberId([1; 16]), &bytes) {
             prop_assert_eq!(encode(from, &message), bytes);
         }

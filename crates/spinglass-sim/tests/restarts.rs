@@ -135,7 +135,7 @@ fn messages_stay_in_order_if_their_sender_restarts_around_a_subscribers_outage()
     }
 }
 
-/// The first packet of each gap that the last member has reported.
+/// The first packet of each delivery gap that the highest-numbered member has reported.
 #[derive(Default)]
 struct GapStarts(Vec<u64>);
 

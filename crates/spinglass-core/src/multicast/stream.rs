@@ -103,7 +103,8 @@ pub(super) struct Stream {
     pub(super) subscribers: Option<u64>,
     /// Selects the packets that this member receives, for the application or to relay to others.
     sieve: Sieve,
-    /// The sampling fraction before its last increase, which still applies to earlier packets.
+    /// The fraction of the stream's packets that this member subscribed to before it last raised
+    /// its share. Packets sent before that are still selected by the old fraction.
     share_change: Option<ShareChange>,
     /// The filter that selects the messages to deliver, from the sequence number `deliver_from` on.
     /// That number is [`NOTHING`] while all received packets are too old to deliver.

@@ -230,7 +230,9 @@ mod tests {
 
     proptest! {
         #[test]
-        fn parsed_transport_frames_encode_to_the_same_bytes(body in prop::collection::vec(0_u8..2, 0..100)) {
+        fn parsed_transport_frames_encode_to_the_same_bytes(
+            body in prop::collection::vec(0_u8..2, 0..100),
+        ) {
             let (mut request, mut ack) = (Vec::new(), Vec::new());
             AckRequest::parse(&body).iter().for_each(|it| it.encode(&mut request));
             Ack::parse(&body).iter().for_each(|it| it.encode(&mut ack));

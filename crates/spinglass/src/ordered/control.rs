@@ -52,8 +52,8 @@ pub(crate) enum ControlMessage {
     ReadResponse(u64, ReadStatus),
     /// Flow-control credit from a snapshot's receiver, which allows more chunks to be sent.
     Credit(Credit),
-    /// Announces a large response with these payloads and the milliseconds that it may take, so
-    /// that the requester does not retry.
+    /// Announces that the requested messages (sender and range) will follow, and how many
+    /// milliseconds that may take, so that the requester does not retry.
     Wait(MemberIncarnation, Packets, u32),
 }
 

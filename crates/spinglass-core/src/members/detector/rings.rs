@@ -117,7 +117,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failure_report_from_a_single_observer_removes_no_member() {
+    fn a_single_failure_report_removes_no_member() {
         for count in 1..30 {
             let agents = agents(count);
             let subject = agents[0];

@@ -163,7 +163,7 @@ fn admin_directives_round_trip_through_a_replay_recording() {
 }
 
 #[test]
-fn oversized_call_arguments_leave_the_recording_readable() {
+fn oversized_api_arguments_leave_the_replay_recording_readable() {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 6 };
     let mut bytes = Vec::new();
     let huge = Bytes::from(alloc::vec![0; 18 << 20]);
