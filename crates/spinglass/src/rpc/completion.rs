@@ -73,7 +73,9 @@ impl Group {
         let mut is_over = || {
             let state = self.shared().rpc.lock();
             let client = &state.endpoint.client;
-            last = last.or_else(|| state.parked.0.is_empty().then_some(client.last_call));
+            let is_queued = state.parked.0.is_empty()
+                && !state.startup.as_ref().is_some_and(|log| log.awaits_group(self.name()));
+            last = last.or_else(|| is_queued.then_some(client.last_call));
             let is_over = last.is_some_and(|last| !client.has_open_jobs(self.name(), last));
             if state.is_closed { Err(Closed) } else { Ok(is_over) }
         };

@@ -97,6 +97,12 @@ impl Discovery {
         !self.has_regions || self.far_at.is_some_and(|at| now < at + FAR_TRUSTED)
     }
 
+    /// Whether a starting node should still ask other regions for their queue groups.
+    pub(super) fn lacks_far_queues(&self, now: Instant) -> bool {
+        let may_retry = self.is_partial && now.since(Instant::START) < JOIN_TIME;
+        self.has_far_queues && (self.far_at.is_none() || may_retry)
+    }
+
     pub(super) fn is_complete(&self, now: Instant) -> bool {
         self.is_joined && self.revision.is_some() && self.knows_far(now)
     }

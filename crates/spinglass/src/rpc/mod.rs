@@ -31,6 +31,7 @@ mod server;
 mod service;
 #[cfg(test)]
 mod simulation;
+mod startup;
 mod wire;
 mod worker;
 

@@ -23,6 +23,11 @@ pub(super) struct Published {
 }
 
 impl Published {
+    /// The size that the message counts for in a backlog, which is at least one byte.
+    pub(super) fn bytes(&self) -> usize {
+        self.draft.bytes().max(1)
+    }
+
     pub(super) fn enqueue(&self, client: &mut Client, group: GroupId, now: Instant) {
         let other = self.for_transient.as_ref().filter(|_| group.policy == QueuePolicy::Transient);
         client.publish(&self.topic, group, other.unwrap_or(&self.draft).clone(), now);
@@ -39,8 +44,8 @@ pub(crate) struct Permit<'a> {
 }
 
 impl Service {
-    /// A lock-free precheck of whether `topic` could have queue groups. Always `false` in a fleet
-    /// that has none.
+    /// A lock-free precheck of whether `topic` could have queue groups. In a fleet that has none,
+    /// it is `false` once this node has joined.
     pub(crate) fn may_have_queue_groups(&self, topic: &str) -> bool {
         self.has_queues.load(Ordering::Acquire)
             && !topic.starts_with('&')
@@ -50,8 +55,10 @@ impl Service {
     /// Whether a queue group may want the messages of a topic.
     pub(crate) fn may_queue(&self, topic: &str) -> bool {
         self.has_queues.load(Ordering::Acquire) && {
-            let State { discovery, endpoint, .. } = &*self.lock();
-            discovery.has_far_queues || !endpoint.client.directory.queue_groups(topic).is_empty()
+            let State { discovery, endpoint, startup, .. } = &*self.lock();
+            startup.is_some()
+                || discovery.has_far_queues
+                || !endpoint.client.directory.queue_groups(topic).is_empty()
         }
     }
 
@@ -96,17 +103,27 @@ impl Permit<'_> {
         let (now, is_far) = (service.clock.monotonic(), state.discovery.has_far_queues);
         let message = Published { topic: Arc::clone(topic), draft, for_transient };
         if is_far && !(state.endpoint.client.is_complete && state.parked.0.is_empty()) {
-            state.parked.1 += message.draft.bytes().max(1);
+            state.parked.1 += message.bytes();
             state.parked.0.push(message);
-        } else if groups.is_empty() {
-            state.endpoint.client.wants_far |= is_far;
-            return;
         } else {
-            for group in groups {
-                message.enqueue(&mut state.endpoint.client, group, now);
+            let has_groups = !groups.is_empty();
+            state.enqueue(message, groups, now);
+            if !has_groups {
+                state.endpoint.client.wants_far |= is_far;
+                return;
             }
         }
         drop(state);
         service.change(|state, _| state.endpoint.client.wants_far |= is_far);
+    }
+}
+
+impl State {
+    /// Queues a message for one worker of each of these queue groups.
+    pub(super) fn enqueue(&mut self, message: Published, groups: BTreeSet<GroupId>, now: Instant) {
+        groups.iter().for_each(|group| message.enqueue(&mut self.endpoint.client, *group, now));
+        if let Some(log) = &mut self.startup {
+            log.record(message, groups);
+        }
     }
 }

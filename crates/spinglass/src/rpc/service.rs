@@ -15,6 +15,7 @@ use super::discovery::{self, Discovery};
 use super::endpoint::{Cx, Endpoint};
 use super::queueing::Published;
 use super::server::WorkerId;
+use super::startup::StartupLog;
 use super::{Reply, RpcError, RpcStats};
 use crate::node::{NodeStatus, Shared};
 use crate::runtime::clock::Clock;
@@ -27,6 +28,9 @@ const LOSS_ALARM_TIME: Duration = Duration::from_secs(60);
 /// then has `DETACH_TIME` to permit workers to start the remaining jobs on their own.
 const BALANCE_TIME: Duration = Duration::from_millis(250);
 const DETACH_TIME: Duration = Duration::from_secs(2);
+/// How long after a restart the workers on this machine may take to register again. The commands
+/// try to reconnect four times a second.
+const REREGISTER_TIME: Duration = Duration::from_secs(2);
 /// The polling interval for infrequent waits, such as for worker discovery or for jobs to drain at
 /// shutdown.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -43,6 +47,8 @@ pub(super) struct State {
     /// Published messages held until the workers in other regions have been discovered, and their
     /// total size in bytes.
     pub(super) parked: (Vec<Published>, usize),
+    /// The messages published so far; `None` once this node has learned the fleet's queue groups.
+    pub(super) startup: Option<StartupLog>,
     pub(super) is_publisher_waiting: bool,
     /// The count of lost queue group messages when the loss alarm was last raised, and the time at
     /// which to clear the alarm.
@@ -60,7 +66,7 @@ pub(super) struct State {
 #[derive(Debug)]
 pub(crate) struct Service {
     state: Mutex<State>,
-    /// Whether the fleet has any queue groups. It lets publishers skip the lock when there are
+    /// Whether the fleet may have queue groups. It lets publishers skip the lock when there are
     /// none.
     pub(super) has_queues: AtomicBool,
     pub(super) clock: Clock,
@@ -77,6 +83,7 @@ impl Service {
             is_serving: false,
             is_closed: false,
             parked: (Vec::new(), 0),
+            startup: Some(StartupLog::default()),
             is_publisher_waiting: false,
             reported: (0, None),
             is_changed: false,
@@ -84,7 +91,7 @@ impl Service {
             due: None,
             task: None,
         };
-        Self { state: Mutex::new(state), has_queues: AtomicBool::new(false), clock }
+        Self { state: Mutex::new(state), has_queues: AtomicBool::new(true), clock }
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, State> {
@@ -178,23 +185,27 @@ impl Service {
         if directory.as_ref().is_some_and(|it| !it.vanished.is_empty()) {
             state.endpoint.server.worker_vanished_at = Some(now);
         }
-        if client.directory.expire(now)
+        let is_changed = client.directory.expire(now)
             || directory.is_some()
-            || had_far_queues != state.discovery.has_far_queues
-        {
+            || had_far_queues != state.discovery.has_far_queues;
+        if is_changed {
             directory.into_iter().for_each(|directory| client.set_directory(directory, now));
-            let has_queues = state.discovery.has_far_queues || client.directory.has_queue_groups();
-            shared.rpc.has_queues.store(has_queues, Ordering::Release);
+            state.startup.iter_mut().for_each(|log| log.replay(client, now));
             state.is_changed = true;
         }
         client.is_complete = state.discovery.is_complete(now);
         if state.discovery.knows_far(now) {
             for message in std::mem::take(&mut state.parked).0 {
-                for group in client.directory.queue_groups(&message.topic) {
-                    message.enqueue(client, group, now);
-                }
+                let groups = state.endpoint.client.directory.queue_groups(&message.topic);
+                state.enqueue(message, groups, now);
                 state.is_changed = true;
             }
+        }
+        if state.end_startup(shared.remembered > 0, now) || is_changed {
+            let has_queues = state.startup.is_some()
+                || state.discovery.has_far_queues
+                || state.endpoint.client.directory.has_queue_groups();
+            shared.rpc.has_queues.store(has_queues, Ordering::Release);
         }
     }
 
@@ -283,6 +294,16 @@ impl Layer for RpcLayer {
 }
 
 impl State {
+    /// Drops the messages kept since the start once all queue groups are known, and until then asks
+    /// other regions for theirs. Returns whether it has dropped them now.
+    fn end_startup(&mut self, is_restart: bool, now: Instant) -> bool {
+        let Some(log) = &self.startup else { return false };
+        let awaits_far = !log.is_empty() && self.discovery.lacks_far_queues(now);
+        let awaits_local = is_restart && now.since(Instant::START) < REREGISTER_TIME;
+        self.endpoint.client.wants_far |= awaits_far;
+        self.discovery.is_joined && !awaits_far && !awaits_local && self.startup.take().is_some()
+    }
+
     /// Delivers finished requests to their callers, wakes workers and blocked publishers, and
     /// updates the alarm for lost queue group messages.
     fn notify(&mut self, shared: &Shared, now: Instant) {

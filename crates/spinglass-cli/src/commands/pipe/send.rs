@@ -161,6 +161,11 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
         let end = match reached {
             Connected::Agent(agent) => {
                 outage.end();
+                if sending.agent.is_some() {
+                    // Subscribers and workers on this machine have lost the agent too. They would
+                    // miss what is sent before they have reconnected.
+                    sleep(2 * RECONNECT_INTERVAL).await;
+                }
                 sending.via_agent_and_wait(agent).await?
             }
             Connected::NoAgent if seeks_agent && sending.awaits_agent(&mut outage)? => {

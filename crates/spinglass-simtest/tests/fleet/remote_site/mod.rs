@@ -4,6 +4,7 @@ mod connections;
 mod handover;
 mod idle_traffic;
 mod items;
+mod jobs;
 mod keepers;
 mod leader_crash;
 mod link_alarm;
