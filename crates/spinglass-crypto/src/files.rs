@@ -53,8 +53,8 @@ pub fn write_file(path: &Path, bytes: &[u8], mode: u32, former: Former) -> io::R
     }
 }
 
-/// Atomically replaces the content of a file that other programs may read. Its owner, group and
-/// mode stay, and so do symbolic links to it. A new file gets `mode`, less the umask.
+/// Atomically replaces the content of a file that other programs may read. Its owner, group, mode
+/// and ACL stay, and so do symbolic links to it. A new file gets `mode`, less the umask.
 ///
 /// # Errors
 /// The file cannot be written, or its owner cannot be kept; it is unchanged then.
@@ -69,7 +69,10 @@ pub fn replace_content(path: &Path, content: &[u8], mode: u32) -> io::Result<()>
     let temporary = path.with_file_name(format!(".spinglass-{random:016x}"));
     let mode = if old.is_some() { 0o600 } else { mode };
     write_and_rename(&path, &temporary, content, mode, Former::IsReplaced, |file| {
-        old.map_or(Ok(()), |old| copy_owner_and_mode(&old, file))
+        let Some(old) = old else { return Ok(()) };
+        #[cfg(target_os = "linux")]
+        copy_acl(&path, file)?;
+        copy_owner_and_mode(&old, file)
     })
 }
 
@@ -121,6 +124,23 @@ fn write_and_rename(
         .and_then(|()| install(temporary, path, former))
         .inspect_err(|_| remove(temporary))?;
     sync_folder(path)
+}
+
+/// Copies a file's access control list, if it has one. The group bits of its mode are then only the
+/// list's mask: copied alone, they would give the owning group the rights of the listed users.
+#[cfg(target_os = "linux")]
+fn copy_acl(from: &Path, to: &File) -> io::Result<()> {
+    use rustix::fs::{XattrFlags, fsetxattr, getxattr};
+    use rustix::io::Errno;
+
+    const ACL: &str = "system.posix_acl_access";
+    const XATTR_SIZE_MAX: usize = 64 << 10;
+    let mut acl = vec![0; XATTR_SIZE_MAX];
+    match getxattr(from, ACL, acl.as_mut_slice()) {
+        Err(Errno::NODATA | Errno::NOTSUP) => return Ok(()),
+        length => acl.truncate(length?),
+    }
+    Ok(fsetxattr(to, ACL, &acl, XattrFlags::empty())?)
 }
 
 fn copy_owner_and_mode(from: &Metadata, to: &File) -> io::Result<()> {

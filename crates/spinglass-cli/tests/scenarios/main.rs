@@ -101,6 +101,7 @@ scenarios! {
         all_front_ends_report_a_lost_quorum_as_unavailable
         send_fails_for_lines_from_before_an_agent_with_a_key
         failures_have_codes_and_a_frozen_agent_is_reported
+        keygen_refuses_to_overwrite_its_own_input_or_output
         an_appended_setting_gets_a_warning
         process_1_reaps_orphans_and_stops_cleanly
         an_adhoc_link_that_drops_large_frames_raises_an_alarm
@@ -145,6 +146,8 @@ scenarios! {
         a_template_indexes_instances_and_reads_keys
         an_edited_template_applies_unless_it_is_invalid
         owner_mode_and_links_stay
+        the_access_control_list_stays
+        a_pipe_is_refused_as_the_output
         a_reload_is_limited_and_retried
         a_slow_first_check_after_a_restart_empties_no_list
     }

@@ -19,6 +19,14 @@ test_machines_have_names_and_services_are_seen_everywhere() {
     matches "is down.*$(hostname)" cat a.log
 }
 
+test_keygen_refuses_to_overwrite_its_own_input_or_output() {
+    spinglass keygen --group key
+    cp key copy
+    matches 'given twice' spinglass keygen --relay ./key --of key --force
+    cmp key copy
+    matches 'given twice' spinglass keygen --identity me --public me --force
+}
+
 test_an_appended_setting_gets_a_warning() {
     spinglass agent --print-config >agent.toml
     echo 'region = "/eu"' >>agent.toml

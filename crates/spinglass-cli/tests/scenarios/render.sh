@@ -29,6 +29,24 @@ test_owner_mode_and_links_stay() {
     prints file ls -A real
 }
 
+test_the_access_control_list_stays() {
+    agent a
+    echo new >template
+    touch out
+    # The owner may write, user 33 may read, and the group has no rights.
+    local acl=0200000001000600ffffffff020004002100000004000000ffffffff10000400ffffffff20000000ffffffff
+    python3 -c "import os; os.setxattr('out', 'system.posix_acl_access', bytes.fromhex('$acl'))"
+    spinglass service render template out --once
+    prints $acl python3 -c "import os; print(os.getxattr('out', 'system.posix_acl_access').hex())"
+}
+
+test_a_pipe_is_refused_as_the_output() {
+    agent a
+    echo new >template
+    mkfifo out
+    matches 'not a regular file' timeout -s KILL 20 spinglass service render template out --once
+}
+
 test_a_reload_is_limited_and_retried() {
     agent a
     echo new >template

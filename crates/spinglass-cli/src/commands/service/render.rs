@@ -140,6 +140,12 @@ impl Render {
     /// it did.
     fn replace(&self, text: &str, format: Format) -> Result<bool> {
         let context = || format!("cannot write {}", self.file.display());
+        // Reading a pipe would block.
+        ensure!(
+            fs::metadata(&self.file).map_or(true, |found| found.is_file()),
+            "{}: it is not a regular file; use - to print",
+            context()
+        );
         match fs::read(&self.file) {
             Ok(old) if old == text.as_bytes() => return Ok(false),
             Err(error) if error.kind() != ErrorKind::NotFound => {
