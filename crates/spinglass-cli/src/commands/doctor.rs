@@ -12,6 +12,7 @@ use quinn_udp::UdpSocketState;
 use rustix::process::{Resource, getrlimit};
 use serde::Serialize;
 use serde_json::Value as Json;
+use spinglass::Availability;
 use spinglass::{DATAGRAM_BYTES_PATH, PORT};
 use spinglass_agent::broker::BrokerStats;
 use spinglass_agent::escape::plain;
@@ -457,8 +458,12 @@ async fn store(client: &Client) -> Option<Finding> {
         return store_of_older_agent(client).await;
     };
     let facts = format!("kept {}; tolerates {}", status.storage(), status.tolerance());
+    // In the other states without service, the store is usually still being set up.
+    let is_down = [Availability::NoQuorum, Availability::Unreachable, Availability::Stopped]
+        .iter()
+        .any(|state| state.name() == status.availability);
     let finding = match status.reason.clone() {
-        // A lost quorum also raises an alarm, which decides the exit code.
+        Some(reason) if is_down => Finding::bad(WHAT, "it is unavailable", reason),
         Some(reason) if status.is_failing() => Finding::weak(WHAT, "it is unavailable", reason),
         Some(reason) => Finding::good(WHAT, reason),
         None if status.keepers == 0 => Finding::good(WHAT, "it is available"),

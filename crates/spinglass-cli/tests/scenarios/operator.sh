@@ -134,6 +134,7 @@ test_all_front_ends_report_a_lost_quorum_as_unavailable() {
     matches '"code":"unavailable"' spinglass lock l --try --json -- true
     matches 57P03 psql -h 127.0.0.1 -p 7754 -v VERBOSITY=verbose -c 'SELECT * FROM kv'
     matches '"status":503' curl -s 'http://127.0.0.1:7780/v1/sql?sql=SELECT+*+FROM+kv'
+    matches 'BAD +store +it is unavailable' spinglass doctor
 }
 
 test_send_fails_for_lines_from_before_an_agent_with_a_key() {
