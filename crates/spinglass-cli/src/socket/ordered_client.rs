@@ -1,6 +1,6 @@
 //! The client side of ordered topics.
 
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail};
 use spinglass_agent::ordered::OrderedEventInfo;
 use tokio::io::{AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
@@ -8,6 +8,9 @@ use tokio::net::UnixStream;
 use super::client::{Client, next};
 use super::endpoint::unexpected;
 use super::protocol::{Answer, Request};
+
+const UNCONFIRMED: &str =
+    "the agent has closed the connection: the last messages may not be committed";
 
 /// A stream of a totally ordered topic's events, received over the agent's socket.
 #[derive(Debug)]
@@ -53,8 +56,8 @@ impl Writer {
     /// # Errors
     /// The agent has ended.
     pub(crate) async fn send(&mut self, message: &[u8]) -> Result<()> {
-        self.0.get_mut().write_u32(u32::try_from(message.len())?).await?;
-        Ok(self.0.get_mut().write_all(message).await?)
+        self.0.get_mut().write_u32(u32::try_from(message.len())?).await.context(UNCONFIRMED)?;
+        self.0.get_mut().write_all(message).await.context(UNCONFIRMED)
     }
 
     /// Waits until all messages are committed. Returns the position of the last one.
@@ -67,7 +70,7 @@ impl Writer {
             Some(Answer::Revision(position)) => Ok(position),
             Some(Answer::Error(error)) => bail!(error),
             Some(_) => Err(unexpected()),
-            None => bail!("the agent has ended: some messages may have no place"),
+            None => bail!(UNCONFIRMED),
         }
     }
 }
