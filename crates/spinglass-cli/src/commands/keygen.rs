@@ -10,7 +10,6 @@ use spinglass_crypto::{GroupKeys, SigningKey};
 use spinglass_doors::mqtt;
 
 use super::ca;
-use crate::error::Code;
 use crate::output::{Format, Verdict};
 
 /// Command-line options of `spinglass keygen`, which generates keys and password hashes.
@@ -123,7 +122,7 @@ pub(crate) fn run(options: &Keygen, format: Format) -> Result<Verdict> {
     }
     let paths = [&options.group, &options.identity, &options.public, &options.relay];
     let paths: Vec<&Path> = paths.into_iter().filter_map(Option::as_deref).collect();
-    check_distinct(paths.iter().copied().chain(options.of.as_deref()))?;
+    ca::check_distinct(paths.iter().copied().chain(options.of.as_deref()))?;
     ca::check_new(&paths, options.force)?;
     if let Some(path) = &options.group {
         GroupKeys::generate().store(path, options.force)?;
@@ -164,22 +163,6 @@ pub(crate) fn run(options: &Keygen, format: Format) -> Result<Verdict> {
         text
     })?;
     Ok(Verdict::Good)
-}
-
-/// Fails if two of a command's inputs and outputs are the same file, so that one would overwrite
-/// the other. Devices and pipes, such as `/dev/null`, may repeat.
-fn check_distinct<'a>(paths: impl Iterator<Item = &'a Path>) -> Result<()> {
-    let mut seen: Vec<PathBuf> = Vec::new();
-    for path in paths.filter(|path| path.is_file() || !path.exists()) {
-        let resolved = path.canonicalize().or_else(|_| std::path::absolute(path))?;
-        let advice = "is given twice, and would be overwritten: choose another name";
-        ensure!(
-            !seen.contains(&resolved),
-            Code::Invalid.with(format!("{} {advice}", path.display()))
-        );
-        seen.push(resolved);
-    }
-    Ok(())
 }
 
 /// A user name and password hash, for the file of SQL or MQTT users.

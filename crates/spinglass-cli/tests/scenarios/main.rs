@@ -102,6 +102,9 @@ scenarios! {
         send_fails_for_lines_from_before_an_agent_with_a_key
         failures_have_codes_and_a_frozen_agent_is_reported
         keygen_refuses_to_overwrite_its_own_input_or_output
+        concurrent_revocations_are_all_on_the_list
+        an_authority_never_overwrites_its_own_key
+        a_failed_reissue_keeps_the_former_key_and_certificate
         an_appended_setting_gets_a_warning
         process_1_reaps_orphans_and_stops_cleanly
         an_adhoc_link_that_drops_large_frames_raises_an_alarm

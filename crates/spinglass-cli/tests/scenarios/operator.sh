@@ -22,9 +22,35 @@ test_machines_have_names_and_services_are_seen_everywhere() {
 test_keygen_refuses_to_overwrite_its_own_input_or_output() {
     spinglass keygen --group key
     cp key copy
-    matches 'given twice' spinglass keygen --relay ./key --of key --force
+    matches 'input or output' spinglass keygen --relay ./key --of key --force
     cmp key copy
-    matches 'given twice' spinglass keygen --identity me --public me --force
+    matches 'input or output' spinglass keygen --identity me --public me --force
+}
+
+test_concurrent_revocations_are_all_on_the_list() {
+    spinglass ca init example.org --dir ca
+    seq 10 49 | xargs -P 20 -n 1 spinglass ca revoke --ca ca --serial
+    matches '41 in all' spinglass ca revoke --ca ca --serial 50
+}
+
+test_an_authority_never_overwrites_its_own_key() {
+    spinglass ca init example.org --dir ca
+    cp -r ca copy
+    fails spinglass ca certify-zone /z --ca ca --dir ca --force
+    fails spinglass ca issue /n --ca ca --out ca/ca --force
+    diff -r ca copy
+}
+
+test_a_failed_reissue_keeps_the_former_key_and_certificate() {
+    spinglass ca init example.org --dir ca
+    spinglass ca issue /n --ca ca --out n
+    cat n.crt n.key >before
+    for file in n.crt n.key; do
+        mount --bind -o ro $file $file
+        fails spinglass ca issue /n --ca ca --out n --force
+        umount $file
+        cat n.crt n.key | cmp - before
+    done
 }
 
 test_an_appended_setting_gets_a_warning() {

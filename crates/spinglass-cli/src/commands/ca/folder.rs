@@ -1,12 +1,19 @@
 //! An authority's directory, and the creation of files.
 
-use std::fs;
+use std::fs::{self, File, TryLockError};
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use spinglass_crypto::certificates::{Authority, Revocations, load_chain, load_revocations};
 use spinglass_crypto::{Former, SigningKey, write_file};
+
+use crate::error::Code;
+
+/// How long a command waits for others that change the same certificate authority.
+const LOCK_TIMEOUT: Duration = Duration::from_secs(30);
+const LOCK_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A certificate authority's directory, with `ca.crt`, `ca.key` and, once a certificate is revoked,
 /// `revoked.crl`.
@@ -45,6 +52,31 @@ impl Folder {
         Authority::new(chain, key).with_context(advice)
     }
 
+    /// Locks the directory against other commands, until the returned file is dropped.
+    pub(super) fn lock(&self) -> Result<File> {
+        let context = || format!("cannot lock {}", self.0.display());
+        let (directory, started) = (File::open(&self.0).with_context(context)?, Instant::now());
+        loop {
+            match directory.try_lock() {
+                Ok(()) => return Ok(directory),
+                Err(TryLockError::Error(error)) => return Err(error).with_context(context),
+                Err(TryLockError::WouldBlock) => std::thread::sleep(LOCK_POLL_INTERVAL),
+            }
+            ensure!(
+                started.elapsed() < LOCK_TIMEOUT,
+                Code::Conflict.with(format!("{}: another command uses it; try again", context()))
+            );
+        }
+    }
+
+    /// Fails if one of `outputs` is this authority's key or certificate, or exists without `force`.
+    pub(super) fn check_outputs(&self, outputs: &[&Path], force: bool) -> Result<()> {
+        for own in [self.certificate(), self.key()] {
+            check_distinct(outputs.iter().copied().chain([own.as_path()]))?;
+        }
+        check_new(outputs, force)
+    }
+
     /// Loads the revocation list, if there is one.
     pub(super) fn load_revocations(&self) -> Result<Option<Revocations>> {
         let path = self.revoked();
@@ -70,6 +102,41 @@ pub(crate) fn check_new(paths: &[&Path], force: bool) -> Result<()> {
         );
     }
     Ok(())
+}
+
+/// Fails if two of a command's inputs and outputs are the same file, so that one would overwrite
+/// the other. Devices and pipes, such as `/dev/null`, may repeat.
+pub(crate) fn check_distinct<'a>(paths: impl Iterator<Item = &'a Path>) -> Result<()> {
+    let mut seen: Vec<PathBuf> = Vec::new();
+    for path in paths.filter(|path| path.is_file() || !path.exists()) {
+        let resolved = path.canonicalize().or_else(|_| std::path::absolute(path))?;
+        let advice = "is already an input or output of this command: choose another name";
+        ensure!(
+            !seen.contains(&resolved),
+            Code::Invalid.with(format!("{} {advice}", path.display()))
+        );
+        seen.push(resolved);
+    }
+    Ok(())
+}
+
+/// Writes a certificate and its private key, if that is new. After an error, the former ones still
+/// match: the key, which could not be recovered, is replaced last.
+pub(super) fn write_pair(
+    (path, pem): (&Path, &str),
+    key: Option<(&Path, &SigningKey)>,
+    force: bool,
+) -> Result<()> {
+    let Some((key_path, key)) = key else { return write(path, pem, force) };
+    let (existed, former) = (path.exists(), path.is_file().then(|| fs::read(path).ok()).flatten());
+    write(path, pem, force)?;
+    let Err(error) = key.store_pem(key_path, force) else { return Ok(()) };
+    let restored = match former {
+        Some(former) => write_file(path, &former, 0o666, Former::IsReplaced).is_ok(),
+        None => !existed && fs::remove_file(path).is_ok(),
+    };
+    ensure!(restored, "{error}; {} has no matching key now: issue it again", path.display());
+    Err(error.into())
 }
 
 /// Writes a file that everybody may read.

@@ -142,8 +142,8 @@ pub(super) fn init(options: &Init, format: Format) -> Result<Verdict> {
     let lifetime = options.validity.lifetime(ROOT_DAYS);
     let root = Authority::root(&domain, SigningKey::generate(), lifetime)?;
     folder.create()?;
-    root.key().store_pem(&key, options.force)?;
-    folder::write(&certificate, &root.certificate().pem(), options.force)?;
+    let pem = root.certificate().pem();
+    folder::write_pair((&certificate, &pem), Some((&key, root.key())), options.force)?;
     let scope = Scope { domain, zone: ZonePath::root() };
     let made = Created::new(scope, root.certificate(), (certificate, Some(key)));
     format.print(&made, |made| {
@@ -179,7 +179,8 @@ fn whole(text: &str, form: &str, authority: &Authority) -> Result<String> {
 
 /// Makes a zone's intermediate CA.
 pub(super) fn certify_zone(options: &CertifyZone, format: Format) -> Result<Verdict> {
-    let authority = Folder::new(&options.from.ca).load()?;
+    let issuer = Folder::new(&options.from.ca);
+    let authority = issuer.load()?;
     let text = whole(&options.zone, "/ZONE", &authority)?;
     let scope = Scope::parse(&text).with_context(|| format!("invalid zone {text}"))?;
     let folder = Folder::new(&options.dir);
@@ -187,12 +188,12 @@ pub(super) fn certify_zone(options: &CertifyZone, format: Format) -> Result<Verd
     let (public_key, signing) = choose_key(options.public_key.as_deref())?;
     let key = signing.as_ref().map(|_| key);
     let paths: Vec<&Path> = core::iter::once(certificate.as_path()).chain(key.as_deref()).collect();
-    folder::check_new(&paths, options.force)?;
+    issuer.check_outputs(&paths, options.force)?;
     let lifetime = options.validity.lifetime(CERTIFIER_DAYS);
     let issued = authority.certify_zone(&scope, &public_key, lifetime)?;
     folder.create()?;
-    store_key(signing.as_ref(), key.as_deref(), options.force)?;
-    folder::write(&certificate, &authority.chain_pem(&issued), options.force)?;
+    let pem = authority.chain_pem(&issued);
+    folder::write_pair((&certificate, &pem), key.as_deref().zip(signing.as_ref()), options.force)?;
     let made = Created::new(scope, &issued, (certificate, key));
     format.print(&made, |made| {
         made.text(&format!(
@@ -215,13 +216,6 @@ fn choose_key(public: Option<&Path>) -> Result<(PublicKey, Option<SigningKey>)> 
     Ok((key.public_key(), Some(key)))
 }
 
-fn store_key(key: Option<&SigningKey>, path: Option<&Path>, force: bool) -> Result<()> {
-    if let (Some(key), Some(path)) = (key, path) {
-        key.store_pem(path, force)?;
-    }
-    Ok(())
-}
-
 /// Returns `path` with a suffix such as `.crt` appended to its file name.
 fn with(path: &Path, ending: &str) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
@@ -231,7 +225,8 @@ fn with(path: &Path, ending: &str) -> PathBuf {
 
 /// Issues a member's certificate.
 pub(super) fn issue(options: &Issue, format: Format) -> Result<Verdict> {
-    let authority = Folder::new(&options.from.ca).load()?;
+    let issuer = Folder::new(&options.from.ca);
+    let authority = issuer.load()?;
     let text = whole(&options.name, "/ZONE/NODE", &authority)?;
     let name = SpiffeId::parse(&text).with_context(|| format!("invalid member name {text}"))?;
     let (certificate, key) = (with(&options.out, ".crt"), with(&options.out, ".key"));
@@ -241,10 +236,10 @@ pub(super) fn issue(options: &Issue, format: Format) -> Result<Verdict> {
     };
     let key = signing.as_ref().map(|_| key);
     let paths: Vec<&Path> = core::iter::once(certificate.as_path()).chain(key.as_deref()).collect();
-    folder::check_new(&paths, options.force)?;
+    issuer.check_outputs(&paths, options.force)?;
     let issued = authority.issue(&name, &public_key, options.validity.lifetime(MEMBER_DAYS))?;
-    store_key(signing.as_ref(), key.as_deref(), options.force)?;
-    folder::write(&certificate, &authority.chain_pem(&issued), options.force)?;
+    let pem = authority.chain_pem(&issued);
+    folder::write_pair((&certificate, &pem), key.as_deref().zip(signing.as_ref()), options.force)?;
     let made = Created::new(name, &issued, (certificate, key));
     format.print(&made, |made| {
         made.text(&format!(
@@ -285,6 +280,7 @@ pub(super) fn revoke(options: &Revoke, format: Format) -> Result<Verdict> {
     for serial in &options.serial {
         serials.push(parse_serial(serial)?);
     }
+    let _lock = folder.lock()?;
     let before = folder.load_revocations()?;
     let borrowed: Vec<&[u8]> = serials.iter().map(Vec::as_slice).collect();
     let list = authority.revoke(before.as_ref(), &borrowed, now_s())?;

@@ -13,7 +13,7 @@ use spinglass_crypto::certificates::Lifetime;
 
 use crate::output::{Format, Verdict};
 
-pub(crate) use folder::{check_new, write};
+pub(crate) use folder::{check_distinct, check_new, write};
 
 /// The subcommands of `spinglass ca`, which manage a certificate authority.
 #[derive(Debug, Subcommand)]
