@@ -103,6 +103,7 @@ scenarios! {
         failures_have_codes_and_a_frozen_agent_is_reported
         keygen_refuses_to_overwrite_its_own_input_or_output
         concurrent_revocations_are_all_on_the_list
+        revoking_a_renewal_also_revokes_the_earlier_certificates
         an_authority_never_overwrites_its_own_key
         a_failed_reissue_keeps_the_former_key_and_certificate
         an_appended_setting_gets_a_warning

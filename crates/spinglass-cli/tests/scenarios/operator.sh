@@ -33,6 +33,16 @@ test_concurrent_revocations_are_all_on_the_list() {
     matches '41 in all' spinglass ca revoke --ca ca --serial 50
 }
 
+test_revoking_a_renewal_also_revokes_the_earlier_certificates() {
+    spinglass ca init example.org --dir ca
+    spinglass ca issue /n --ca ca --out first
+    spinglass ca issue /other --ca ca --out other
+    for out in second third; do spinglass ca issue /n --ca ca --identity first.key --out $out; done
+    spinglass ca revoke second.crt --ca ca
+    fails spinglass ca verify first.crt --root ca/ca.crt --revoked ca/revoked.crl
+    for valid in other third; do spinglass ca verify $valid.crt --root ca/ca.crt --revoked ca/revoked.crl; done
+}
+
 test_an_authority_never_overwrites_its_own_key() {
     spinglass ca init example.org --dir ca
     cp -r ca copy

@@ -15,7 +15,7 @@ use crate::error::Code;
 const LOCK_TIMEOUT: Duration = Duration::from_secs(30);
 const LOCK_POLL_INTERVAL: Duration = Duration::from_millis(10);
 
-/// A certificate authority's directory, with `ca.crt`, `ca.key` and, once a certificate is revoked,
+/// A certificate authority's directory, with `ca.crt` and `ca.key`, and later `issued.txt` and
 /// `revoked.crl`.
 #[derive(Debug)]
 pub(super) struct Folder(PathBuf);
@@ -31,6 +31,10 @@ impl Folder {
 
     pub(super) fn key(&self) -> PathBuf {
         self.0.join("ca.key")
+    }
+
+    pub(super) fn index(&self) -> PathBuf {
+        self.0.join("issued.txt")
     }
 
     pub(super) fn revoked(&self) -> PathBuf {

@@ -15,7 +15,7 @@ use spinglass_crypto::certificates::{Authority, Certificate, date, load_chain, r
 
 use super::folder::{self, Folder};
 use super::inspect::parse_serial;
-use super::{From, Validity, now_s};
+use super::{From, Validity, index, now_s};
 use crate::output::{Format, Verdict};
 
 /// The default lifetime of a root CA certificate, in days. It is long because roots are replaced
@@ -192,6 +192,7 @@ pub(super) fn certify_zone(options: &CertifyZone, format: Format) -> Result<Verd
     let lifetime = options.validity.lifetime(CERTIFIER_DAYS);
     let issued = authority.certify_zone(&scope, &public_key, lifetime)?;
     folder.create()?;
+    record(&issuer, &issued);
     let pem = authority.chain_pem(&issued);
     folder::write_pair((&certificate, &pem), key.as_deref().zip(signing.as_ref()), options.force)?;
     let made = Created::new(scope, &issued, (certificate, key));
@@ -216,6 +217,17 @@ fn choose_key(public: Option<&Path>) -> Result<(PublicKey, Option<SigningKey>)> 
     Ok((key.public_key(), Some(key)))
 }
 
+/// Adds a certificate to its issuer's index. An authority in a read-only directory still works.
+fn record(issuer: &Folder, certificate: &Certificate) {
+    if let Err(error) = index::record(&issuer.index(), certificate) {
+        eprintln!(
+            "spinglass: cannot write {} ({error}): note the serial number, since revoking a \
+             renewal will not revoke this certificate",
+            issuer.index().display()
+        );
+    }
+}
+
 /// Returns `path` with a suffix such as `.crt` appended to its file name.
 fn with(path: &Path, ending: &str) -> PathBuf {
     let mut name = path.as_os_str().to_owned();
@@ -238,6 +250,7 @@ pub(super) fn issue(options: &Issue, format: Format) -> Result<Verdict> {
     let paths: Vec<&Path> = core::iter::once(certificate.as_path()).chain(key.as_deref()).collect();
     issuer.check_outputs(&paths, options.force)?;
     let issued = authority.issue(&name, &public_key, options.validity.lifetime(MEMBER_DAYS))?;
+    record(&issuer, &issued);
     let pem = authority.chain_pem(&issued);
     folder::write_pair((&certificate, &pem), key.as_deref().zip(signing.as_ref()), options.force)?;
     let made = Created::new(name, &issued, (certificate, key));
@@ -281,6 +294,8 @@ pub(super) fn revoke(options: &Revoke, format: Format) -> Result<Verdict> {
         serials.push(parse_serial(serial)?);
     }
     let _lock = folder.lock()?;
+    let earlier = index::predecessors(&folder.index(), &serials, now_s());
+    serials.extend(earlier.with_context(|| format!("cannot read {}", folder.index().display()))?);
     let before = folder.load_revocations()?;
     let borrowed: Vec<&[u8]> = serials.iter().map(Vec::as_slice).collect();
     let list = authority.revoke(before.as_ref(), &borrowed, now_s())?;

@@ -1,6 +1,7 @@
 //! `spinglass ca`: a small certificate authority, and tools to show and verify certificates.
 
 mod folder;
+mod index;
 mod inspect;
 mod issue;
 
