@@ -123,7 +123,7 @@ impl State {
     pub(super) fn enqueue(&mut self, message: Published, groups: BTreeSet<GroupId>, now: Instant) {
         groups.iter().for_each(|group| message.enqueue(&mut self.endpoint.client, *group, now));
         if let Some(log) = &mut self.startup {
-            log.record(message, groups);
+            log.record(Published { for_transient: None, ..message }, groups);
         }
     }
 }

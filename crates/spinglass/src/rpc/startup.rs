@@ -8,22 +8,26 @@ use std::collections::BTreeSet;
 
 use spinglass_core::Instant;
 
-use super::client::{BACKLOG_BYTES_MAX, BACKLOG_MAX, Client};
+use super::client::{BACKLOG_MAX, Client};
 use super::directory::{GroupId, QueuePolicy};
 use super::queueing::Published;
+
+/// The size at which the startup log is full. It is far below a backlog's, since a node whose seeds
+/// are down fills it even in a fleet without queue groups.
+const BYTES_MAX: usize = 8 << 20;
 
 /// The messages published since the node started, each with the queue groups that have got it.
 #[derive(Debug, Default)]
 pub(super) struct StartupLog {
     messages: Vec<(Published, BTreeSet<GroupId>)>,
     bytes: usize,
-    /// How many messages exceeded the limits of a backlog, and have not been reported yet.
+    /// How many messages did not fit into the startup log, and have not been reported yet.
     dropped: u64,
 }
 
 impl StartupLog {
     pub(super) fn record(&mut self, message: Published, groups: BTreeSet<GroupId>) {
-        if self.messages.len() < BACKLOG_MAX && self.bytes < BACKLOG_BYTES_MAX {
+        if self.messages.len() < BACKLOG_MAX && self.bytes < BYTES_MAX {
             self.bytes += message.bytes();
             self.messages.push((message, groups));
         } else {
