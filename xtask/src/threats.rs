@@ -114,7 +114,7 @@ pub(crate) const THREATS: [Threat; 26] = [
     Threat {
         id: "T-07",
         attacker: "on the path: cutting a member off from a few",
-        defence: "a member that others hear is not removed",
+        defence: "a member that others reach is not removed",
         bug: "one_accuser",
         test: test(
             "spinglass-sim",
@@ -301,7 +301,7 @@ pub(crate) const THREATS: [Threat; 26] = [
     Threat {
         id: "T-24",
         attacker: "clock that was set back",
-        defence: "the number of the last life is also on disk, and rises",
+        defence: "the number of the last incarnation is also on disk, and rises",
         bug: "life_by_clock",
         test: test(
             "spinglass",
