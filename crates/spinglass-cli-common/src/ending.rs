@@ -33,7 +33,7 @@ pub async fn interruption(or_hang_up: bool) -> io::Result<()> {
     Ok(())
 }
 
-/// Sends heartbeats to the shutdown watchdog started by [`insist`], for as long as this future is
+/// Sends heartbeats to the shutdown watchdog started by `insist`, for as long as this future is
 /// polled.
 pub async fn keep_postponing() -> Infallible {
     loop {
