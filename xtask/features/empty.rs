@@ -1,0 +1,1 @@
+//! Cargo requires a target. See `Cargo.toml`.
