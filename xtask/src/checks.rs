@@ -1,12 +1,12 @@
-//! `cargo xtask check`: tidiness, lints, the released API, documentation, macOS and packages.
+//! `cargo xtask check`: tidiness, formatting, lints and the released API.
 
 use std::process::Command;
 
 use anyhow::Result;
 
-use crate::count::{Count, announce, announce_words, timed};
+use crate::count::{Count, announce, announce_words};
 use crate::shell::{cargo, root, run_shown};
-use crate::{clients, console, macos, python, release, tidy};
+use crate::{clients, console, python, tidy};
 
 const LINTED_PYTHON: &[&str] = &[
     "crates/spinglass-cli/tests/clients/with_libreoffice.py",
@@ -23,37 +23,26 @@ const LINTED_PYTHON: &[&str] = &[
     "tests/testbed",
 ];
 
-/// Runs every check and prints `N passed, N failed, N skipped`.
-pub(crate) fn all() -> Result<bool> {
-    let mut count = Count::default();
-    check_rust(&mut count)?;
-    timed("console", || console::check_sources(&mut count))?;
-    check_scripts(&mut count)?;
-    timed("Python package", || check_python(&mut count))?;
-    Ok(count.conclude())
-}
+/// Clippy's arguments. `--all-targets` would omit `api`, the test target that uses the released API
+/// and has nothing to run. Unit tests are among `--benches`.
+const CLIPPY: &str =
+    "clippy --workspace --keep-going --lib --bins --examples --benches --test * -- -D warnings";
 
-fn check_rust(count: &mut Count) -> Result<()> {
-    tidy_into(count)?;
-    let steps: [(&str, &[&str]); 4] = [
-        ("formatting", &["fmt", "--all", "--check"]),
-        ("lints", &["clippy", "--workspace", "--all-targets", "--", "-D", "warnings"]),
-        ("released API", &["clippy", "--workspace", "--test", "api", "--", "-D", "warnings"]),
-        ("documentation", &["doc", "--workspace", "--no-deps"]),
-    ];
-    for (name, arguments) in steps {
-        let mut command = cargo(arguments);
-        command.env("RUSTDOCFLAGS", "-D warnings");
+/// Runs every check and prints `N passed, N failed, N skipped`.
+pub(crate) fn all() -> bool {
+    let mut count = Count::default();
+    count.stage("tidiness", tidy_into);
+    for (name, words) in [("formatting", "fmt --all --check"), ("lints and released API", CLIPPY)] {
+        let mut command = cargo(&Vec::from_iter(words.split(' ')));
         announce(name, &command);
-        count.one(name, timed(name, || run_shown(&mut command))?.success);
+        count.check(name, || Ok(run_shown(&mut command)?.success));
     }
-    match timed("macOS", macos::check)? {
-        Some(compiles) => count.one("the library compiles for macOS", compiles),
-        None => count.requirement("macOS: rustup target add aarch64-apple-darwin", false),
-    }
-    announce_words("packages", "cargo xtask release --check --quick");
-    count.one("packages", timed("packages", || release::release(&["--check", "--quick"]))?);
-    Ok(())
+    count.stage("sources of the console", console::check_sources);
+    count.stage("Python scripts", check_scripts);
+    count.stage("Python package", |count| {
+        python::prepare(count)?.map_or(Ok(()), |tools| check_python(&tools, count))
+    });
+    count.conclude()
 }
 
 /// Lints the Python scripts of tests and benchmarks.
@@ -69,8 +58,7 @@ fn check_scripts(count: &mut Count) -> Result<()> {
 }
 
 /// Checks the lints, format and types of the Python package.
-pub(crate) fn check_python(count: &mut Count) -> Result<()> {
-    let Some(tools) = python::prepare(count)? else { return Ok(()) };
+pub(crate) fn check_python(tools: &python::Tools, count: &mut Count) -> Result<()> {
     for (name, arguments) in python::CHECKS {
         count.one(name, run_shown(&mut tools.module(arguments))?.success);
     }

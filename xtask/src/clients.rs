@@ -13,7 +13,7 @@ use crate::shell::{is_there, root, run_shown};
 /// The external programs that tests need, each with an argument for probing whether it is
 /// installed, and its Debian packages.
 const PROGRAMS: [(&str, &str, &[&str]); 21] = [
-    ("chromium", "--version", &["chromium"]),
+    ("chromium-headless-shell", "--version", &["chromium-headless-shell"]),
     ("openssl", "version", &["openssl"]),
     ("psql", "--version", &["postgresql-client"]),
     ("isql", "--version", &["unixodbc", "odbc-postgresql"]),

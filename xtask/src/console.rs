@@ -11,9 +11,9 @@ use std::thread;
 
 use anyhow::{Context as _, Result, bail, ensure};
 
-use crate::clients;
 use crate::count::Count;
-use crate::shell::{Finished, is_there, root, run_quietly, run_shown};
+use crate::shell::{Finished, is_there, root, run_beside, run_shown};
+use crate::{clients, times};
 
 /// The npm scripts that check the web console's sources, fastest first.
 const CHECKS: [(&str, &[&str]); 2] = [
@@ -81,7 +81,8 @@ pub(crate) fn check_sources(count: &mut Count) -> Result<()> {
 pub(crate) fn test(clients: &Path, count: &mut Count) -> Result<()> {
     prepare()?;
     count.one("the console's units", npm(&["test"])?);
-    let has_browser = is_there("chromium", "--version");
+    let has_browser = std::env::var_os("CHROMIUM").is_some()
+        || ["chromium-headless-shell", "chromium"].iter().any(|name| is_there(name, "--version"));
     count.requirement("chromium, for the console's tests in a browser", has_browser);
     if has_browser {
         count.one("the console in a browser", test_at_once(clients)?);
@@ -106,20 +107,16 @@ fn test_at_once(clients: &Path) -> Result<bool> {
     let work = || -> Result<bool> {
         let mut good = true;
         while let Some(file) = files.get(next.fetch_add(1, Ordering::Relaxed)) {
-            let ran = run_quietly(&mut browser_tests(clients, file))?;
-            let lines = ran.stdout.iter().chain(&ran.stderr);
-            lines.for_each(|line| println!("{line}"));
-            good &= ran.success;
+            good &= run_beside(&format!("console: {file}"), browser_tests(clients, file))?.success;
         }
         Ok(good)
     };
     thread::scope(|scope| {
-        let runs: Vec<_> = (0..2).map(|_| scope.spawn(work)).collect();
-        let ended = runs
-            .into_iter()
-            .map(|run| run.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)));
-        let ended = ended.collect::<Result<Vec<bool>>>()?;
-        Ok(ended.into_iter().all(|good| good))
+        let other = scope.spawn(|| (work(), times::spent()));
+        let here = work();
+        let (there, spent) = other.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
+        times::add(spent);
+        Ok(here? & there?)
     })
 }
 
@@ -154,7 +151,7 @@ fn npm(words: &[&str]) -> Result<bool> {
 
 /// Installs Node.js and the npm packages in the web console's lock file, unless they are already
 /// installed.
-fn prepare() -> Result<()> {
+pub(crate) fn prepare() -> Result<()> {
     let missing = clients::install_only(&["npm"])?;
     ensure!(missing.is_empty(), "Node.js is missing: apt-get install {}", missing.join(" "));
     let locked = fs::read(folder().join("package-lock.json"))?;

@@ -7,7 +7,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result};
 use serde_json::Value;
 
-use crate::shell::{at_low_priority, cargo, is_there, root, run_quietly, run_shown};
+use crate::shell::{cargo, is_there, root, run_quietly, run_shown};
 use crate::upgrade::programs::target;
 
 const TARGET: &str = "aarch64-apple-darwin";
@@ -35,7 +35,7 @@ pub(crate) fn check() -> Result<Option<bool>> {
         command.arg("--config").arg(setting);
     }
     command.arg("--target-dir").arg(folder);
-    Ok(Some(run_shown(&mut at_low_priority(&command))?.success))
+    Ok(Some(run_shown(&mut command)?.success))
 }
 
 /// Cargo settings that replace the build scripts of [`NATIVE`], by each package's `links` key.

@@ -12,16 +12,21 @@ mod count;
 mod deb;
 mod exhaustive;
 mod macos;
+mod nightly;
 mod pages;
 mod patches;
+mod profile;
 mod python;
 mod release;
+mod runner;
+mod selection;
 mod shell;
 mod skips;
 mod supply;
 mod testing;
 mod threats;
 mod tidy;
+mod times;
 mod upgrade;
 
 use std::process::ExitCode;
@@ -29,9 +34,16 @@ use std::process::ExitCode;
 const USAGE: &str = "\
 usage: cargo xtask test              every test of Rust, Python and the console; installs the
                                      programs that they need, or without root skips them
-       cargo xtask test CRATE        the tests of one crate; installs nothing
-       cargo xtask check             formatting, lints, documentation, tidiness, the released
-                                     API, macOS and the packages
+       cargo xtask test CRATE [--lib] [--nocapture] [FILTER ...]
+                                     the tests of one crate, or those with a FILTER in their
+                                     name; installs nothing; --lib: only the unit tests;
+                                     --nocapture: one at a time, with their output
+       cargo xtask check             tidiness, formatting, lints and the released API
+       cargo xtask ci                test, and beside it check and the quick bars
+       cargo xtask nightly [seeds] [rustdoc] [macos] [packages] [upgrades] [threats]
+                                     the checks that take long; by default all of them
+       cargo xtask nightly seeds [CRATE] [--lib] [--nocapture] [FILTER ...]
+                                     optimised tests with all their seeds, or those in SEEDS
        cargo xtask tidy              the tidiness checks alone
        cargo xtask python [PYTEST-ARGUMENT ...]
                                      lints, types and tests of the Python package
@@ -69,9 +81,11 @@ fn main() -> ExitCode {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let outcome = match words.as_slice() {
-        ["test"] => testing::all(),
-        ["test", name] => testing::one_crate(name),
-        ["check"] => checks::all(),
+        ["test"] => Ok(testing::all(&[])),
+        ["test", rest @ ..] => testing::one_crate(rest),
+        ["check"] => Ok(checks::all()),
+        ["ci"] => Ok(testing::all(&testing::CI_TASKS)),
+        ["nightly", rest @ ..] => nightly::nightly(rest),
         ["tidy"] => checks::tidy_alone(),
         ["python", rest @ ..] => testing::python_alone(rest),
         ["reference"] => testing::update_reference(),

@@ -15,7 +15,7 @@ use std::process::Command;
 
 use anyhow::{Context as _, Result, bail};
 
-use crate::shell::{cargo, root, run_quietly};
+use crate::shell::{root, run_quietly};
 use crate::upgrade::programs::target;
 
 /// The folder with the patches that inject deliberate bugs.
@@ -112,9 +112,8 @@ impl Tree {
         Ok(Self { folder, target: home.join("build"), lock: Some(lock) })
     }
 
-    /// Builds a cargo command that runs in this source tree.
-    pub(crate) fn cargo(&self, words: &[&str]) -> Command {
-        let mut command = cargo(words);
+    /// Makes a cargo command run in this source tree.
+    pub(crate) fn enter(&self, mut command: Command) -> Command {
         command.current_dir(&self.folder);
         if self.lock.is_some() {
             command.env("CARGO_TARGET_DIR", &self.target);

@@ -9,7 +9,8 @@ use anyhow::{Context as _, Result};
 
 use crate::clients::make_environment;
 use crate::count::Count;
-use crate::shell::{build_tool, cargo, is_there, root, run_shown};
+use crate::profile::Profile;
+use crate::shell::{build_tool, is_there, root, run_shown};
 use crate::upgrade::programs::target;
 
 /// The lint, format and type checks of Python code, as arguments of `python -m`.
@@ -63,27 +64,31 @@ impl Tools {
 /// Installs the Python tools and builds the native module. If either fails, records that in `count`
 /// and returns `None`.
 pub(crate) fn prepare(count: &mut Count) -> Result<Option<Tools>> {
-    let tools = Tools::install()?;
-    count.requirement("Python 3.11 or later, with the package's tools", tools.is_some());
-    let Some(tools) = tools else { return Ok(None) };
+    let Some(tools) = require_tools(count)? else { return Ok(None) };
     let is_built = build_in_place()?;
     count.one("build of the Python module", is_built);
     Ok(is_built.then_some(tools))
 }
 
+/// Installs the Python tools, and records in `count` whether that succeeded.
+pub(crate) fn require_tools(count: &mut Count) -> Result<Option<Tools>> {
+    let tools = Tools::install()?;
+    count.requirement("Python 3.11 or later, with the package's tools", tools.is_some());
+    Ok(tools)
+}
+
 /// Builds the agent and the native module, and puts that beside the Python sources. Returns whether
 /// they compile.
 pub(crate) fn build_in_place() -> Result<bool> {
-    // With an example among the targets, cargo selects the same features as for the tests, and
-    // reuses their build. Maturin would select fewer, and build most dependencies again.
-    let build = ["build", "--workspace", "--lib", "--bin", "spinglass", "--example", "hello"];
-    if !run_shown(&mut cargo(&build))?.success {
+    // Maturin would select fewer features than the tests, and build most dependencies again.
+    if !run_shown(&mut Profile::Dev.programs())?.success {
         return Ok(false);
     }
     let built = target()?.join(format!("debug/{DLL_PREFIX}spinglass_python{DLL_SUFFIX}"));
     let module = folder().join("python/spinglass/_native.abi3.so");
-    // Overwriting it would crash an interpreter that has it loaded.
-    fs::remove_file(&module).ok();
-    fs::copy(&built, module).with_context(|| format!("cannot copy {}", built.display()))?;
+    // Tests may be running: an interpreter must find the module, and crashes if it is overwritten.
+    let copy = module.with_extension("new.so");
+    fs::copy(&built, &copy).with_context(|| format!("cannot copy {}", built.display()))?;
+    fs::rename(copy, module)?;
     Ok(true)
 }

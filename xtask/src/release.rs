@@ -122,8 +122,7 @@ impl Release {
         if self.unoptimised { "debug" } else { "dist" }
     }
 
-    /// Builds a cargo command for the release check's smoke-test builds. It compiles dependencies
-    /// with the same settings as the tests, so that cargo can reuse them.
+    /// Builds a cargo command for the release check's smoke-test builds.
     fn cargo(&self, arguments: &[&str], folder: &Path) -> Result<Command> {
         let settings = self.scratch.0.join("profile.toml");
         if !settings.exists() {

@@ -1,13 +1,15 @@
 //! Runs other programs from the workspace's root.
 
 use std::ffi::OsStr;
-use std::io::{BufRead as _, BufReader, Read};
+use std::io::{self, BufRead as _, BufReader, Read};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
+
+use crate::times;
 
 /// The workspace's root.
 pub(crate) fn root() -> PathBuf {
@@ -38,23 +40,6 @@ pub(crate) fn build_tool(program: impl AsRef<OsStr>) -> Command {
     command
 }
 
-/// A copy of `command` that runs at low priority, with its environment and its folder.
-pub(crate) fn at_low_priority(command: &Command) -> Command {
-    let mut nice = Command::new("nice");
-    nice.args(["-n", "15"]).arg(command.get_program()).args(command.get_args());
-    for (name, value) in command.get_envs() {
-        match value {
-            Some(value) => nice.env(name, value),
-            None => nice.env_remove(name),
-        };
-    }
-    if let Some(folder) = command.get_current_dir() {
-        nice.current_dir(folder);
-    }
-    nice.stdin(Stdio::null());
-    nice
-}
-
 /// Whether a program is installed, tested by running it with the harmless argument `question`, such
 /// as `--version`.
 pub(crate) fn is_there(program: &str, question: &str) -> bool {
@@ -77,36 +62,52 @@ pub(crate) struct Finished {
 
 /// Runs a program to completion, printing its output as it arrives.
 pub(crate) fn run_shown(command: &mut Command) -> Result<Finished> {
-    let mut child = command
-        .stdout(Stdio::piped())
-        .stderr(Stdio::piped())
-        .spawn()
-        .with_context(|| format!("cannot run {}", command.get_program().display()))?;
-    let errors = child.stderr.take().context("the child's standard error is piped")?;
-    let output = child.stdout.take().context("the child's standard output is piped")?;
-    let errors = thread::spawn(move || show_lines(errors, |line| eprintln!("{line}")));
-    let stdout = show_lines(output, |line| println!("{line}"));
-    let stderr = errors.join().unwrap_or_default();
-    Ok(Finished { stdout, stderr, success: child.wait()?.success() })
-}
-
-fn show_lines(from: impl Read, show: impl Fn(&str)) -> Vec<String> {
-    let lines = BufReader::new(from).lines().map_while(Result::ok);
-    lines.inspect(|line| show(line)).collect()
+    run(command, |line| println!("{line}"), |line| eprintln!("{line}"))
 }
 
 /// Runs a program to completion, capturing its output without printing it.
 pub(crate) fn run_quietly(command: &mut Command) -> Result<Finished> {
-    let output = command
-        .stdin(Stdio::null())
-        .output()
-        .with_context(|| format!("cannot run {}", command.get_program().display()))?;
-    let lines = |bytes: &[u8]| String::from_utf8_lossy(bytes).lines().map(str::to_owned).collect();
-    Ok(Finished {
-        stdout: lines(&output.stdout),
-        stderr: lines(&output.stderr),
-        success: output.status.success(),
-    })
+    run(command.stdin(Stdio::null()), |_| (), |_| ())
+}
+
+/// Runs a program that prints data on its standard output. Only its standard error is printed.
+pub(crate) fn run_for_data(command: &mut Command) -> Result<Finished> {
+    run(command, |_| (), |line| eprintln!("{line}"))
+}
+
+/// Runs a program beside others. All its output is printed in one block when it ends, and is
+/// returned as its standard output.
+pub(crate) fn run_beside(name: &str, mut command: Command) -> Result<Finished> {
+    let (output, input) = io::pipe()?;
+    let mut child = spawn(command.stdout(input.try_clone()?).stderr(input))?;
+    // The command keeps the pipe open.
+    drop(command);
+    let stdout = show_lines(output, |_| ());
+    let success = times::wait(&mut child)?.success();
+    let _others_wait = (io::stdout().lock(), io::stderr().lock());
+    println!("xtask: {name}: its output follows");
+    stdout.iter().for_each(|line| println!("    {line}"));
+    Ok(Finished { stdout, stderr: Vec::new(), success })
+}
+
+fn run(command: &mut Command, show_output: fn(&str), show_error: fn(&str)) -> Result<Finished> {
+    let mut child = spawn(command.stdout(Stdio::piped()).stderr(Stdio::piped()))?;
+    let errors = child.stderr.take().context("the child's standard error is piped")?;
+    let output = child.stdout.take().context("the child's standard output is piped")?;
+    let errors = thread::spawn(move || show_lines(errors, show_error));
+    let stdout = show_lines(output, show_output);
+    let stderr = errors.join().unwrap_or_default();
+    Ok(Finished { stdout, stderr, success: times::wait(&mut child)?.success() })
+}
+
+fn spawn(command: &mut Command) -> Result<Child> {
+    command.spawn().with_context(|| format!("cannot run {}", command.get_program().display()))
+}
+
+fn show_lines(from: impl Read, show: fn(&str)) -> Vec<String> {
+    let lines = BufReader::new(from).split(b'\n').map_while(Result::ok);
+    let lines = lines.map(|line| String::from_utf8_lossy(&line).trim_end_matches('\r').to_owned());
+    lines.inspect(|line| show(line)).collect()
 }
 
 /// Runs a program that might hang, and captures its output. After `time` it is killed, which is an

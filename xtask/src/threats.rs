@@ -10,6 +10,7 @@ use std::fmt;
 use anyhow::{Result, bail};
 
 use crate::patches::Tree;
+use crate::profile::{FULL_SWEEP, Profile};
 #[cfg(test)]
 use crate::shell::root;
 use crate::shell::run_quietly;
@@ -412,7 +413,7 @@ impl Test {
             _ => words.extend(["--test", "all"]),
         }
         let build: Vec<&str> = words.iter().copied().chain(["--no-run"]).collect();
-        let built = run_quietly(&mut tree.cargo(&build))?;
+        let built = run_quietly(&mut tree.enter(Profile::Dev.cargo(&build)))?;
         if !built.success {
             bail!("the tests do not build:\n{}", built.stderr.join("\n"));
         }
@@ -421,7 +422,7 @@ impl Test {
             file => format!("{file}::{}", self.name),
         };
         words.extend(["--", "--exact", &name]);
-        let run = run_quietly(&mut tree.cargo(&words))?;
+        let run = run_quietly(tree.enter(Profile::Dev.cargo(&words)).envs([FULL_SWEEP]))?;
         let is_there = run.stdout.iter().any(|line| line.trim() == "running 1 test");
         if !is_there {
             bail!("{} has no test {}", self.place(), self.name);

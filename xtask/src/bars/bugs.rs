@@ -8,6 +8,7 @@ use anyhow::{Result, bail};
 
 use super::figure::Line;
 use crate::patches::{Bug, Tree};
+use crate::profile::Profile;
 use crate::shell::{is_there, run_quietly};
 use crate::threats::THREATS;
 
@@ -94,7 +95,7 @@ fn finder(name: &str) -> Result<Option<&'static str>> {
 /// an error.
 fn passes(tests: &[&str], tree: &Tree) -> Result<bool> {
     let build: Vec<&str> = tests.iter().copied().chain(["--quiet", "--no-run"]).collect();
-    let built = run_quietly(&mut tree.cargo(&build))?;
+    let built = run_quietly(&mut tree.enter(Profile::Sweep.cargo(&build)))?;
     if !built.success {
         bail!("the tests do not build:\n{}", built.stderr.join("\n"));
     }
@@ -107,7 +108,7 @@ fn passes(tests: &[&str], tree: &Tree) -> Result<bool> {
         tests.iter().copied().chain(["--quiet"]).collect()
     };
     let seeds = (tests == ORDERED || tests == STORE_SEEDS).then_some(("SEEDS", "0..1000"));
-    Ok(run_quietly(tree.cargo(&run).envs(seeds))?.success)
+    Ok(run_quietly(tree.enter(Profile::Sweep.cargo(&run)).envs(seeds))?.success)
 }
 
 /// Returns the names of the deliberate bug patches that change `CRATES`, excluding those for the

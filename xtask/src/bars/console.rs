@@ -10,7 +10,8 @@ use anyhow::Result;
 use super::Build;
 use super::figure::Line;
 use crate::console::{install_clients, test_in_browser};
-use crate::shell::{Finished, cargo, root, run_quietly};
+use crate::profile::Profile;
+use crate::shell::{Finished, root, run_quietly};
 
 /// The name of a measurement that a test prints, and its maximum allowed value.
 type Most = (&'static str, f64);
@@ -43,7 +44,7 @@ const SIMULATED_MOST: [Most; 8] = [
 pub(super) fn run_agents(bar: &str) -> Result<bool> {
     let environment = install_clients()?;
     let words = ["test", "--quiet", "--package", "spinglass-cli", "--test", "all", AGENTS, "--"];
-    let mut command = cargo(&words);
+    let mut command = Profile::Dev.cargo(&words);
     command.args(["--exact", "--nocapture"]).env("SPINGLASS_CLIENTS", environment);
     Ok(report(bar, &run_quietly(&mut command)?, &AGENTS_MOST))
 }

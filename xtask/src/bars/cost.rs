@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::figure::Line;
 use crate::patches::Tree;
-use crate::shell::{root, run_quietly};
+use crate::shell::{cargo, root, run_quietly};
 
 /// The name of the patch that disables signatures, to measure their cost.
 pub(super) const BUG: &str = "unsigned";
@@ -64,7 +64,7 @@ pub(crate) fn run(bar: &str) -> Result<bool> {
 /// Builds the `spinglass-cli` binaries from the given source tree with the `dist` profile.
 fn build(tree: &Tree) -> Result<()> {
     let words = ["build", "--profile", "dist", "--quiet", "--package", "spinglass-cli", "--bins"];
-    let built = run_quietly(&mut tree.cargo(&words))?;
+    let built = run_quietly(&mut tree.enter(cargo(&words)))?;
     if !built.success {
         bail!("the program does not build:\n{}", built.stderr.join("\n"));
     }

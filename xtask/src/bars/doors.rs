@@ -12,6 +12,7 @@ use super::figure::Line;
 use super::table::{at_least, at_most, report};
 use super::{Bar, Run};
 use crate::clients;
+use crate::profile::Profile;
 use crate::shell::{cargo, root, run_quietly};
 
 /// The number of bytes in a megabyte.
@@ -64,7 +65,7 @@ fn test(name: &str) -> Result<bool> {
     let environment = clients::python()?.context("Python's clients can't be had")?;
     let name = format!("clients::{name}");
     let words = ["test", "--quiet", "--package", "spinglass-cli", "--test", "all", &name, "--"];
-    let mut command = cargo(&words);
+    let mut command = Profile::Dev.cargo(&words);
     command.arg("--exact").env("SPINGLASS_CLIENTS", environment);
     Ok(run_quietly(&mut command)?.success)
 }

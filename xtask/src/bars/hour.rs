@@ -8,6 +8,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value;
 
 use super::figure::Line;
+use crate::profile::Profile;
 use crate::shell::{Finished, cargo, root, run_quietly};
 use crate::{clients, release};
 
@@ -27,7 +28,7 @@ const FUZZ_TARGETS: [&str; 2] = ["door_sql", "door_statement"];
 fn tests(module: &str) -> Result<Finished> {
     let environment = clients::python()?.context("Python's clients can't be had")?;
     let words = ["test", "--package", "spinglass-cli", "--test", "all", module, "--"];
-    let mut command = cargo(&words);
+    let mut command = Profile::Dev.cargo(&words);
     command.arg("--nocapture");
     run_quietly(command.env("SPINGLASS_CLIENTS", environment))
 }

@@ -28,6 +28,7 @@ use std::process::Command;
 use anyhow::{Context as _, Result, bail};
 use serde_json::Value;
 
+use crate::profile::Profile;
 use crate::shell::{cargo, root, run_quietly, run_shown};
 use crate::threats::THREATS;
 use figure::Figure;
@@ -97,11 +98,11 @@ impl Build {
 
     /// Builds `spinglass`, and `spinglass-lab`, which it starts for experiments.
     fn make(self) -> Result<()> {
-        let words: &[&str] = match self {
-            Self::Release => &["build", "--profile", "dist", "--quiet", "--bins"],
-            Self::Tests => &["test", "--quiet", "--workspace", "--tests", "--no-run"],
+        let mut command = match self {
+            Self::Release => cargo(&["build", "--profile", "dist", "--bins"]),
+            Self::Tests => Profile::Dev.programs(),
         };
-        if !run_shown(&mut cargo(words))?.success {
+        if !run_shown(command.arg("--quiet"))?.success {
             bail!("the programs do not build");
         }
         Ok(())
@@ -163,12 +164,7 @@ impl Program {
                 command
             }
             Self::Test { package, name, setting: (variable, value) } => {
-                let mut command = cargo(&["test", "--quiet"]);
-                match build {
-                    Build::Release => command.args(["--package", package]),
-                    // One package alone has other features, so its dependencies are built again.
-                    Build::Tests => command.arg("--workspace"),
-                };
+                let mut command = Profile::Dev.cargo(&["test", "--quiet", "--package", package]);
                 command.args(["--test", "all", name, "--", "--include-ignored", "--nocapture"]);
                 // A bar must not pass because its test was skipped.
                 command.env(variable, value).env("TESTS_REQUIRE_ALL", "1");
@@ -489,10 +485,11 @@ mod tests {
         let test = Program::Test { package: "a", name: "b", setting: ("C", "1") };
         assert_eq!(test.to_string(), "C=1 cargo test -p a --test all b -- --include-ignored");
         let command = test.command(Build::Release);
-        let settings: Vec<_> = command.get_envs().filter(|(_, value)| value.is_some()).collect();
+        let mut settings = Vec::from_iter(command.get_envs().filter(|(_, value)| value.is_some()));
+        settings.retain(|(name, _)| !name.to_string_lossy().ends_with("RUSTC_WRAPPER"));
         let one = Some("1".as_ref());
         assert_eq!(settings, [("C".as_ref(), one), ("TESTS_REQUIRE_ALL".as_ref(), one)]);
-        assert!(test.command(Build::Tests).get_args().any(|word| word == "--workspace"));
+        assert!(test.command(Build::Tests).get_args().any(|word| word == crate::profile::FEATURES));
     }
 
     #[test]

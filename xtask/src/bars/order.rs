@@ -10,7 +10,8 @@ use super::figure::Line;
 use super::table::{at_least, at_most, report};
 use super::{Bar, Build, Run};
 use crate::count::Count;
-use crate::shell::{cargo, is_there, root, run_quietly, run_shown};
+use crate::profile::Profile;
+use crate::shell::{is_there, root, run_quietly, run_shown};
 
 /// The name of the benchmark that compares with Corosync, and so needs it and its client library
 /// and headers.
@@ -182,13 +183,13 @@ fn number(report: &Value, pointer: &str) -> Result<f64> {
 
 /// Runs the ordering protocol's simulation for 10,000 random seeds, with all kinds of faults.
 pub(super) fn run_seeds(bar: &str) -> Result<bool> {
-    test(bar, "spinglass-order", "faults", ("SEEDS", "0..10000"))
+    test(bar, Profile::Sweep, "spinglass-order", "faults", ("SEEDS", "0..10000"))
 }
 
 /// Runs the chaos test, in which five machines fail at random for ten minutes while clients use the
 /// store.
 pub(super) fn run_chaos(bar: &str) -> Result<bool> {
-    test(bar, "spinglass-cli", "chaos", ("CHAOS_SECONDS", "600"))
+    test(bar, Profile::Dev, "spinglass-cli", "chaos", ("CHAOS_SECONDS", "600"))
 }
 
 /// Measures how long the store pauses after each of 100 leader crashes, and 100 crashes of other
@@ -223,7 +224,7 @@ pub(super) fn run_join(bar: &str) -> Result<bool> {
 /// returns its measurements.
 fn pauses(name: &str, settings: &[(&str, &str)]) -> Result<Value> {
     Build::Release.make()?;
-    let mut test = test_command("--workspace", name);
+    let mut test = test_command(Profile::Dev, "spinglass-cli", name);
     test.env("MEASURED_PROGRAM", root().join("target").join(Build::Release.program()));
     let tested = run_shown(test.envs(settings.iter().copied()))?;
     let report = tested.stdout.iter().find_map(|line| line.split_once("PAUSES "));
@@ -231,12 +232,28 @@ fn pauses(name: &str, settings: &[(&str, &str)]) -> Result<Value> {
 }
 
 /// Builds the `cargo test` command that runs the named test without capturing its output.
-fn test_command(packages: &str, name: &str) -> Command {
-    cargo(&["test", "--quiet", packages, "--test", "all", name, "--", "--nocapture"])
+fn test_command(profile: Profile, package: &str, name: &str) -> Command {
+    profile.cargo(&[
+        "test",
+        "--quiet",
+        "--package",
+        package,
+        "--test",
+        "all",
+        name,
+        "--",
+        "--nocapture",
+    ])
 }
 
-fn test(bar: &str, package: &str, name: &str, (variable, value): (&str, &str)) -> Result<bool> {
-    let mut command = test_command(&format!("--package={package}"), name);
+fn test(
+    bar: &str,
+    profile: Profile,
+    package: &str,
+    name: &str,
+    (variable, value): (&str, &str),
+) -> Result<bool> {
+    let mut command = test_command(profile, package, name);
     let (finished, mut count) = (run_shown(command.env(variable, value))?, Count::default());
     count.add_run(name, &finished);
     ensure!(!finished.success || count.passed > 0, "no test of {package} matches {name:?}");

@@ -33,17 +33,16 @@ fn published() -> Result<Vec<Value>> {
     Ok(packages.into_iter().filter(is_public).collect())
 }
 
-/// Returns the cargo profile for smoke-test builds: the workspace's profile, with the project's own
-/// crates unoptimised.
+/// Returns the cargo profile for smoke-test builds: without debug information, and with the
+/// project's own crates unoptimised.
 ///
 /// # Errors
 /// A call of cargo fails.
 pub(super) fn profile() -> Result<String> {
-    let others = "[profile.dev.package.\"*\"]\nopt-level = 2\ndebug = false\n";
     let own = published()?
         .into_iter()
         .map(|package| format!("[profile.dev.package.{}]\nopt-level = 0\n", package["name"]));
-    Ok(format!("[profile.dev]\nopt-level = 0\n{others}{}", own.collect::<String>()))
+    Ok(format!("[profile.dev]\ndebug = false\n{}", own.collect::<String>()))
 }
 
 /// Checks that each package has the metadata that the registry requires or shows.
