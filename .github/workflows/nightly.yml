@@ -11,7 +11,7 @@ permissions:
   contents: read
 
 jobs:
-  xtask:
+  checks:
     runs-on: ubuntu-latest
     timeout-minutes: 180
     container:
@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        task: [upgrade, threats]
+        parts: [rustdoc macos packages, upgrades, threats]
     steps:
       # The upgrades build the released commits.
       - uses: actions/checkout@v4
@@ -28,25 +28,27 @@ jobs:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: apt-get update -qq && apt-get install -y -qq iproute2 nftables mosquitto-clients
-      - run: cargo xtask ${{ matrix.task }}
+      - run: rustup target add aarch64-apple-darwin
+      - run: cargo xtask nightly ${{ matrix.parts }}
+        env:
+          TESTS_REQUIRE_ALL: "1"
 
   seeds:
     runs-on: ubuntu-latest
-    timeout-minutes: 300
+    timeout-minutes: 360
     container: rust:1.95-bookworm
     strategy:
       fail-fast: false
       matrix:
-        include:
-          - { seeds: "0..2500", tests: "-p spinglass-simtest every_promise_holds_outside" }
-          - { seeds: "2500..5000", tests: "-p spinglass-simtest every_promise_holds_outside" }
-          - { seeds: "0..10000", tests: "-p spinglass --lib store::simulation::random" }
-          - { seeds: "0..10000", tests: "-p spinglass-agent --lib broker::state::simulation" }
+        # Every seeded test with all its seeds, and two models with many more.
+        command:
+          - cargo xtask nightly seeds
+          - SEEDS=0..10000 cargo xtask nightly seeds spinglass --lib store::simulation::random
+          - SEEDS=0..10000 cargo xtask nightly seeds spinglass-agent --lib broker::state::simulation
     steps:
       - uses: actions/checkout@v4
-      - run: cargo test --release --locked ${{ matrix.tests }}
-        env:
-          SEEDS: ${{ matrix.seeds }}
+      - uses: taiki-e/install-action@nextest
+      - run: ${{ matrix.command }}
 
   fuzz:
     runs-on: ubuntu-latest
