@@ -34,9 +34,10 @@ fn build(profile: Profile, selection: &Selection<'_>) -> Result<()> {
     let words = [&["test"][..], &selection.targets(), &["--", "--list"]].concat();
     let listed = run_for_data(&mut profile.cargo(&words))?;
     ensure!(listed.success, "the tests do not build");
+    let names = || listed.stdout.iter().filter_map(|line| line.strip_suffix(": test"));
+    ensure!(names().next().is_some(), "there are no such tests");
     for filter in &selection.filters {
-        let mut names = listed.stdout.iter().filter_map(|line| line.strip_suffix(": test"));
-        ensure!(names.any(|name| name.contains(filter)), "no test has {filter:?} in its name");
+        ensure!(names().any(|name| name.contains(filter)), "no test has {filter:?} in its name");
     }
     Ok(())
 }

@@ -143,7 +143,8 @@ mod tests {
     #[test]
     fn a_stage_includes_the_processor_time_of_grandchildren_but_not_that_of_other_threads() {
         // The inner shell computes until it has used ten ticks.
-        let busy = "until set -- $(cat /proc/$$/stat); [ $((${14} + ${15})) -ge 10 ]; do :; done";
+        let busy = "until read -r s </proc/$$/stat; set -- $s; [ $((${14} + ${15})) -ge 10 ]
+            do :; done";
         let run = || run_quietly(Command::new("sh").args(["-c", "sh -c \"$0\"; true", busy]));
         let (_, here) = Stage::measure("here", || run().unwrap());
         let (_, there) = Stage::measure("there", || thread::spawn(run).join().unwrap().unwrap());
