@@ -2,13 +2,13 @@
 
 use std::io::{self, IsTerminal as _};
 
-use ratatui::text::Span;
 use spinglass_agent::escape::plain;
+use unicode_width::UnicodeWidthStr as _;
 
 /// The terminal columns that a text takes: two for many East Asian letters, none for combining
 /// accents.
 pub fn width(text: &str) -> usize {
-    Span::raw(text).width()
+    text.width()
 }
 
 /// Truncates `text` to `most` terminal columns, ending with an ellipsis if anything was removed.
