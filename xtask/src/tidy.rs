@@ -1,11 +1,11 @@
 //! Checks that the compiler does not make: dependencies between crates, and the form of the
 //! sources.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
 use crate::shell::{cargo, root};
@@ -34,6 +34,7 @@ const EDGES: &[(&str, &[&str])] = &[
             "spinglass-core",
             "spinglass-crypto",
             "spinglass-cli-common",
+            "spinglass-demo",
             "spinglass-lab-cli",
             "spinglass-guard",
             "spinglass-relay",
@@ -58,8 +59,10 @@ const EDGES: &[(&str, &[&str])] = &[
             "spinglass-sim",
         ],
     ),
+    ("spinglass-demo", &["spinglass", "spinglass-cli-common", "spinglass-crypto"]),
     ("spinglass-guard", &["spinglass", "spinglass-agent"]),
     ("spinglass-simtest", &[]),
+    ("spinglass-features", &[]),
     ("xtask", &[TESTBED]),
     (TESTBED, &[]),
 ];
@@ -84,7 +87,13 @@ const TEST_EDGES: &[(&str, &str)] = &[
     ("spinglass-simtest", "spinglass"),
     ("spinglass-simtest", "spinglass-agent"),
     ("spinglass-simtest", "spinglass-core"),
+    ("spinglass-features", "spinglass"),
+    ("spinglass-features", "spinglass-cli"),
 ];
+
+/// The most packages that `cargo demo` may compile. Unlike its build time, their number does not
+/// depend on the machine's load.
+const DEMO_PACKAGES_MAX: usize = 170;
 
 /// Maximum width of a line of source code, in columns.
 const COLUMNS_MAX: usize = 100;
@@ -161,6 +170,7 @@ pub(crate) fn all() -> Result<Vec<Checked>> {
     let files = source_files()?;
     Ok(vec![
         ("crates use only what they may", edges()?),
+        ("the demo has few dependencies", demo_size(&demo_tree()?)),
         ("every module says what it is", each(&files, opens_with_docs)),
         ("no line is too wide", each(&files, wide_lines)),
         ("no unfinished business", each(&files, forbidden_words)),
@@ -450,6 +460,28 @@ fn edges() -> Result<Vec<String>> {
     Ok(faults)
 }
 
+/// Lists the packages that `cargo demo` compiles, a line for each use.
+fn demo_tree() -> Result<String> {
+    let mut command = cargo(&["tree", "--package", "spinglass-demo", "--edges", "normal,build"]);
+    let output = command.args(["--prefix", "none"]).output().context("cannot run cargo tree")?;
+    ensure!(output.status.success(), "cargo tree: {}", String::from_utf8_lossy(&output.stderr));
+    Ok(String::from_utf8(output.stdout)?)
+}
+
+fn demo_size(tree: &str) -> Vec<String> {
+    // Remarks in parentheses follow a package's name and version.
+    let packages: BTreeSet<Vec<&str>> =
+        tree.lines().map(|line| line.split(' ').take(2).collect()).collect();
+    let count = packages.len();
+    if count <= DEMO_PACKAGES_MAX {
+        return Vec::new();
+    }
+    vec![format!(
+        "`cargo demo` compiles {count} packages, more than {DEMO_PACKAGES_MAX}: see `cargo tree -p \
+         spinglass-demo`"
+    )]
+}
+
 /// A source file for tests. The path is relative to the root.
 #[cfg(test)]
 fn sample(path: &str, text: &str) -> Source {
@@ -498,6 +530,14 @@ mod tests {
     }
 
     #[test]
+    fn each_version_of_a_package_counts_once_toward_the_demos_limit() {
+        let twice = |version| format!("a v{version}.0.0\na v{version}.0.0 (*)\n");
+        let tree = |count| (0..count).map(twice).collect::<String>();
+        assert!(demo_size(&tree(DEMO_PACKAGES_MAX)).is_empty());
+        assert_eq!(demo_size(&tree(DEMO_PACKAGES_MAX + 1)).len(), 1);
+    }
+
+    #[test]
     fn reading_the_system_clock_is_flagged_only_in_the_core_crate() {
         let text = "//! A.\n// Instant::now() is not for us.\nlet t = Instant::now();\n";
         assert_eq!(core_is_pure(&sample("crates/spinglass-core/src/a.rs", text)).len(), 1);
@@ -508,7 +548,7 @@ mod tests {
     fn importing_the_simulator_is_flagged_in_the_agent_binary_but_not_in_the_lab() {
         let text = "//! A.\nuse spinglass_sim::World;\n";
         let faults = |path| agent_is_without_laboratory(&sample(path, text)).len();
-        assert_eq!(faults("crates/spinglass-cli/src/demo/mod.rs"), 1);
+        assert_eq!(faults("crates/spinglass-cli/src/top/mod.rs"), 1);
         assert_eq!(faults("crates/spinglass-cli/src/bin/spinglass-lab.rs"), 0);
         assert_eq!(faults("crates/spinglass-lab/src/lib.rs"), 0);
     }

@@ -7,7 +7,7 @@
 
 mod commands;
 mod daemon;
-mod demo;
+mod demo_console;
 mod duration;
 mod help;
 mod init;
@@ -28,6 +28,7 @@ use spinglass_cli_common::{allocator, ending, error};
 pub use spinglass_cli_common::{
     clock, member, network, output, plan, processes, programs, running, shell, sleepers, statistics,
 };
+use spinglass_demo::internal as demo;
 
 use commands::{
     adhoc, ca, doctor, keygen, keys, kv, leave, lock, members, on, ordered, pipe, policy, query,
@@ -232,6 +233,7 @@ impl Cli {
 
 async fn perform(command: &Command, format: Format) -> Result<Verdict> {
     match command {
+        Command::Demo(options) if options.console => demo_console::run(options, format).await,
         Command::Demo(options) => demo::run(options, format).await,
         Command::Send(options) => pipe::send(options, format).await,
         Command::Recv(options) => pipe::recv(options, format).await,

@@ -28,7 +28,7 @@ fn scratch(name: &str) -> PathBuf {
 #[test]
 fn a_small_demo_delivers_the_whole_file_to_every_healthy_member() {
     let svg = scratch("demo.svg");
-    let text = concat!(env!("CARGO_MANIFEST_DIR"), "/src/demo/mod.rs");
+    let text = concat!(env!("CARGO_MANIFEST_DIR"), "/src/lib.rs");
     let arguments = ["demo", "--members", "5", "--seconds", "1", "--file", text, "--json"];
     let output = spinglass(&arguments).arg("--svg").arg(&svg).output().unwrap();
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();

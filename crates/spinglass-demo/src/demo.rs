@@ -1,16 +1,6 @@
 //! `spinglass demo`: streams a real file to dozens of processes, while some sleep and packets are
 //! lost. Meanwhile a table of three regions follows changes in one of them.
 
-mod console;
-mod continents;
-mod display;
-pub(crate) mod plot;
-mod report;
-mod sample;
-mod scale;
-mod table;
-mod temporary;
-
 use std::io::{self, BufRead as _, IsTerminal as _};
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -19,20 +9,22 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
+use spinglass_cli_common::member::protocol::{Order, Setup, Tally};
+use spinglass_cli_common::network::{Mode, Spread};
+use spinglass_cli_common::output::{Format, Verdict};
+use spinglass_cli_common::plan::share;
+use spinglass_cli_common::processes::Processes;
+use spinglass_cli_common::sleepers::Sleepers;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
-use crate::member::protocol::{Order, Setup, Tally};
-use crate::network::{Mode, Spread};
-use crate::output::{Format, Verdict};
-use crate::processes::Processes;
-use crate::sleepers::Sleepers;
-use continents::Continents;
-use display::Display;
-use report::Report;
-use sample::Sample;
-use scale::Capacity;
-use table::TablePart;
+use crate::continents::{self, Continents};
+use crate::display::Display;
+use crate::report::Report;
+use crate::sample::Sample;
+use crate::scale::Capacity;
+use crate::table::{self, TablePart};
+use crate::{plot, temporary};
 
 /// Command-line options of `spinglass demo`, which streams a file to many local processes.
 #[derive(Debug, Args)]
@@ -54,10 +46,10 @@ file, or a notice of every gap.
 
 Meanwhile the members are agents of three regions. A summary is installed, one machine's load
 changes, and the table's root must follow, as another region's member sees it.")]
-pub(crate) struct Demo {
+pub struct Demo {
     /// How many members, each a process [default: 8 to 32, as many as the machine can run]
     #[arg(long, value_parser = clap::value_parser!(u16).range(2..=256))]
-    members: Option<u16>,
+    pub members: Option<u16>,
     /// The file to stream [default: 2 MB of generated data]
     #[arg(long)]
     file: Option<PathBuf>,
@@ -65,26 +57,26 @@ pub(crate) struct Demo {
     #[arg(long, default_value_t = 12.0, value_parser = seconds)]
     seconds: f64,
     /// The share of packets that each member drops
-    #[arg(long, default_value_t = 0.05, value_parser = crate::plan::share)]
-    loss: f64,
+    #[arg(long, default_value_t = 0.05, value_parser = share)]
+    pub loss: f64,
     /// The share of members that are stopped and continued
-    #[arg(long, default_value_t = 0.25, value_parser = crate::plan::share)]
-    sleepers: f64,
+    #[arg(long, default_value_t = 0.25, value_parser = share)]
+    pub sleepers: f64,
     /// The share of slots in which a sleeper is stopped
-    #[arg(long, default_value_t = 0.5, value_parser = crate::plan::share)]
-    asleep: f64,
+    #[arg(long, default_value_t = 0.5, value_parser = share)]
+    pub asleep: f64,
     /// Stream without end, and serve a page with the results and sliders for sleepers and loss
     #[arg(long, conflicts_with_all = ["file", "seconds", "svg", "live_seconds"])]
-    console: bool,
+    pub console: bool,
     /// Put the three regions on emulated continents, with long links of 20 Mbit/s between them
     #[arg(long, conflicts_with_all = ["console", "mode"])]
     wan: bool,
     /// The page's address, on this machine [default: 127.0.0.1:7780, or any port if that is taken]
     #[arg(long, value_name = "ADDRESS:PORT", requires = "console")]
-    http: Option<SocketAddr>,
+    pub http: Option<SocketAddr>,
     /// How packets are spread
     #[arg(long, value_enum, default_value_t = Mode::Auto)]
-    mode: Mode,
+    pub mode: Mode,
     /// The file for the drawing [default: spinglass-demo.svg among the temporary files]
     #[arg(long)]
     svg: Option<PathBuf>,
@@ -93,7 +85,7 @@ pub(crate) struct Demo {
     live_seconds: f64,
     /// The random seed of the times at which members sleep
     #[arg(long, default_value_t = 1)]
-    seed: u64,
+    pub seed: u64,
 }
 
 fn seconds(text: &str) -> Result<f64, String> {
@@ -103,9 +95,9 @@ fn seconds(text: &str) -> Result<f64, String> {
 }
 
 /// The time span of one data point in the throughput plot, as in the Bimodal Multicast papers.
-const BIN: Duration = Duration::from_millis(500);
+pub const BIN: Duration = Duration::from_millis(500);
 /// How often members report progress, in milliseconds.
-const PROGRESS_MS: u64 = 200;
+pub const PROGRESS_MS: u64 = 200;
 /// The maximum size of one message of the streamed file: four times the 7 KB used in the Bimodal
 /// Multicast papers.
 const PIECE_BYTES_MAX: u64 = 28_672;
@@ -125,11 +117,11 @@ const SILENT_INPUT: Duration = Duration::from_secs(1);
 /// rate.
 #[derive(Debug)]
 pub(crate) struct Stream {
-    file: PathBuf,
-    file_bytes: u64,
+    pub(crate) file: PathBuf,
+    pub(crate) file_bytes: u64,
     piece_bytes: u64,
-    pieces: u64,
-    rate: f64,
+    pub(crate) pieces: u64,
+    pub(crate) rate: f64,
 }
 
 impl Stream {
@@ -146,14 +138,11 @@ impl Stream {
 }
 
 /// Runs `spinglass demo`: streams a file to many local processes under packet loss and pauses, and
-/// reports what each received.
+/// reports what each received. The caller handles `--console`.
 ///
 /// # Errors
 /// The demo can't be run. If members missed something, the verdict is bad, but there is no error.
-pub(crate) async fn run(options: &Demo, format: Format) -> Result<Verdict> {
-    if options.console {
-        return console::run(options, options.http, format).await;
-    }
+pub async fn run(options: &Demo, format: Format) -> Result<Verdict> {
     let started = Instant::now();
     let sample = if options.file.is_none() { Some(Sample::make()?) } else { None };
     let file = options.file.clone().or_else(|| sample.as_ref().map(|sample| sample.path().into()));
@@ -174,7 +163,7 @@ pub(crate) async fn run(options: &Demo, format: Format) -> Result<Verdict> {
     ));
     let setup =
         Setup { drop_probability: options.loss, progress_ms: PROGRESS_MS, ..spread.setup(None) };
-    let setup = Setup { round_ms: ROUND_MS, finds_pace: true, ..table::setup(setup) };
+    let setup = Setup { round_ms: ROUND_MS, finds_pace: true, ..table::with_regions(setup) };
     let (continents, mut processes) = if options.wan {
         format.say(&Continents::sentence());
         Continents::start(count, &setup).await.map(|(links, processes)| (Some(links), processes))?
@@ -220,7 +209,7 @@ pub(crate) async fn run(options: &Demo, format: Format) -> Result<Verdict> {
 
 /// Returns the indices of the members to pause periodically: the last `share` of them, but never
 /// the first, which is the sender.
-fn sleepers_of(processes: &Processes, share: f64) -> Vec<usize> {
+pub fn sleepers_of(processes: &Processes, share: f64) -> Vec<usize> {
     let count = processes.count();
     // In range: a share of the count. One receiver stays awake, so that there is one to verify.
     let sleepers = ((count as f64 * share).round() as usize).min(count.saturating_sub(2));

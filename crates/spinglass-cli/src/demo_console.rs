@@ -3,21 +3,19 @@
 //! itself, so the console's other pages show the group, too.
 
 use std::collections::VecDeque;
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use serde::Serialize;
 use spinglass::Node;
+use spinglass_demo::internal::{BIN, Demo, MEMBERS_MAX, PROGRESS_MS, sleepers_of, with_regions};
 use spinglass_doors::http;
 use spinglass_doors::http::experiment::{Experiment, Knobs, Moment, Status as State};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::scale::Scale;
-use super::{BIN, Demo, PROGRESS_MS, table};
 use crate::member::protocol::{Order, Progress, Setup};
 use crate::member::{self, HEADER_BYTES};
 use crate::network::Spread;
@@ -53,16 +51,12 @@ struct Begun {
 ///
 /// # Errors
 /// The members can't be run, a member ends, or the listener can't be opened.
-pub(super) async fn run(
-    options: &Demo,
-    address: Option<SocketAddr>,
-    format: Format,
-) -> Result<Verdict> {
+pub(crate) async fn run(options: &Demo, format: Format) -> Result<Verdict> {
     let knobs = Knobs { sleepers: options.sleepers, asleep: options.asleep, loss: options.loss };
     let knobs = knobs.check().map_err(anyhow::Error::msg)?;
     let spread = Spread::choose(options.mode)?;
-    let count = usize::from(options.members.unwrap_or(Scale::largest().members));
-    let listener = ports::HTTP.open(address, false, false).await?;
+    let count = usize::from(options.members.unwrap_or(MEMBERS_MAX));
+    let listener = ports::HTTP.open(options.http, false, false).await?;
     let listener = listener.context("no port is free for the console")?;
     let at = format!("http://{}/#/experiment", listener.local_addr()?);
     format.say(&format!(
@@ -73,7 +67,7 @@ pub(super) async fn run(
         drop_probability: options.loss,
         progress_ms: PROGRESS_MS,
         finds_pace: true,
-        ..table::setup(spread.setup(None))
+        ..with_regions(spread.setup(None))
     };
     let mut processes = Processes::start(count, &setup).await?;
     let node = Arc::new(join(&processes, &setup).await?);
@@ -147,7 +141,7 @@ impl Lab {
         let count = u64::MAX;
         let emit = Order::Emit { count, bytes: MESSAGE_BYTES, rate: RATE, tick_us: 0 };
         processes.order(0, &emit).await?;
-        let sleeping = super::sleepers_of(processes, knobs.sleepers);
+        let sleeping = sleepers_of(processes, knobs.sleepers);
         Ok(Self {
             begun: Instant::now(),
             knobs,
@@ -165,7 +159,7 @@ impl Lab {
             processes.order_all(&Order::Drop { share: knobs.loss }).await?;
         }
         if (knobs.sleepers, knobs.asleep) != (self.knobs.sleepers, self.knobs.asleep) {
-            self.sleeping = super::sleepers_of(processes, knobs.sleepers);
+            self.sleeping = sleepers_of(processes, knobs.sleepers);
             self.seed += 1;
             // Wakes the old sleepers first: the new ones start before the old ones are dropped.
             self.sleepers.wake();

@@ -23,9 +23,11 @@ const PER_DELIVERY: f64 = 30.0;
 /// The fraction of the machine's measured datagram throughput that the demo may use. The rest is
 /// headroom for bursts and other processes.
 const SHARE: f64 = 0.5;
+/// The members of the largest size, which is also used when the capacity is not measured.
+pub const MEMBERS_MAX: u16 = 32;
 /// The demo sizes (member and message counts) to choose from, largest first.
 const SCALES: [Scale; 4] = [
-    Scale { members: 32, pieces: 1000 },
+    Scale { members: MEMBERS_MAX, pieces: 1000 },
     Scale { members: 24, pieces: 600 },
     Scale { members: 16, pieces: 400 },
     Scale { members: 8, pieces: 240 },
@@ -33,19 +35,14 @@ const SCALES: [Scale; 4] = [
 
 /// The size of a demo run: its numbers of members and of messages.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Scale {
+pub(crate) struct Scale {
     /// The number of members, each of which runs as a separate process.
-    pub(super) members: u16,
+    pub(crate) members: u16,
     /// Minimum number of messages that the file is cut into, if it has that many bytes.
-    pub(super) pieces: u64,
+    pub(crate) pieces: u64,
 }
 
 impl Scale {
-    /// Returns the largest demo size, which is used when the machine's capacity is not measured.
-    pub(super) const fn largest() -> Self {
-        SCALES[0]
-    }
-
     /// Picks the largest demo size that a machine handling `datagrams` per second can sustain, or
     /// else the smallest, which then runs slowly but still delivers the whole file.
     fn carried_by(datagrams: f64, seconds: f64) -> Self {
@@ -62,7 +59,7 @@ impl Scale {
 
 /// The machine's measured loopback throughput and processor count, used to size the demo.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Capacity {
+pub(crate) struct Capacity {
     /// Loopback datagrams sent, received and hashed per second, summed over all processors.
     datagrams: f64,
     /// Processors that this process may use.
@@ -74,7 +71,7 @@ impl Capacity {
     ///
     /// # Errors
     /// Loopback can't be used, or no thread can be started.
-    pub(super) async fn measure() -> Result<Self> {
+    pub(crate) async fn measure() -> Result<Self> {
         let processors = thread::available_parallelism().map_or(1, usize::from);
         let measured = tokio::task::spawn_blocking(move || count(processors));
         let datagrams = measured.await?.context("cannot send datagrams on loopback")?;
@@ -82,12 +79,12 @@ impl Capacity {
     }
 
     /// The size of the demo that the machine can run.
-    pub(super) fn scale(self, seconds: f64) -> Scale {
+    pub(crate) fn scale(self, seconds: f64) -> Scale {
         Scale::carried_by(self.datagrams, seconds)
     }
 
     /// A sentence that describes the measured capacity and the chosen demo size.
-    pub(super) fn sentence(self, scale: Scale) -> String {
+    pub(crate) fn sentence(self, scale: Scale) -> String {
         let Self { datagrams, processors } = self;
         let processors =
             if processors == 1 { "1 processor".into() } else { format!("{processors} processors") };

@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use serde::Serialize;
+use spinglass_cli_common::member::protocol::{Order, Root, RootZone, Setup};
+use spinglass_cli_common::processes::Processes;
 use tokio::time::Instant;
-
-use crate::member::protocol::{Order, Root, RootZone, Setup};
-use crate::processes::Processes;
 
 /// The demo's regions, to which members are assigned round-robin.
 const REGIONS: [&str; 3] = ["/ithaca", "/paris", "/tokyo"];
@@ -62,13 +61,13 @@ pub(crate) struct TablePart {
 }
 
 /// Returns `setup` with the demo's regions and table gossip interval filled in.
-pub(crate) fn setup(setup: Setup) -> Setup {
+pub fn with_regions(setup: Setup) -> Setup {
     let regions = REGIONS.map(str::to_owned).to_vec();
     Setup { regions, table_round_ms: ROUND_MS, ..setup }
 }
 
 /// The region of a member.
-pub(super) const fn region(member: usize) -> &'static str {
+pub(crate) const fn region(member: usize) -> &'static str {
     REGIONS[member % REGIONS.len()]
 }
 

@@ -4,14 +4,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 
-use super::temporary;
+use crate::temporary;
 
 /// The size in bytes of the generated file that the demo streams by default.
 const BYTES: usize = 2_097_152;
 
 /// A temporary file, removed when this is dropped.
 #[derive(Debug)]
-pub(super) struct Sample(PathBuf);
+pub(crate) struct Sample(PathBuf);
 
 impl Sample {
     /// Writes a file of pseudo-random data, for the demo to stream, to the system's temporary
@@ -19,14 +19,14 @@ impl Sample {
     ///
     /// # Errors
     /// The file can't be written.
-    pub(super) fn make() -> Result<Self> {
+    pub(crate) fn make() -> Result<Self> {
         let mut content = vec![0; BYTES];
         blake3::Hasher::new().update(b"spinglass demo").finalize_xof().fill(&mut content);
         let written = temporary::write("spinglass-demo", "bin", &content);
         written.map(Self).context("cannot write a temporary file: name a file with --file")
     }
 
-    pub(super) fn path(&self) -> &Path {
+    pub(crate) fn path(&self) -> &Path {
         &self.0
     }
 }

@@ -6,7 +6,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
 
 /// Writes a new file whose name has a random part. Returns its path.
-pub(super) fn write(stem: &str, extension: &str, content: &[u8]) -> io::Result<PathBuf> {
+pub(crate) fn write(stem: &str, extension: &str, content: &[u8]) -> io::Result<PathBuf> {
     let unique = u64::from_le_bytes(spinglass_crypto::random());
     let path = std::env::temp_dir().join(format!("{stem}-{unique:016x}.{extension}"));
     let written = File::create_new(&path)?.write_all(content);
@@ -16,7 +16,7 @@ pub(super) fn write(stem: &str, extension: &str, content: &[u8]) -> io::Result<P
 
 /// Writes the temporary file `stem.extension`, or one with a random name if another user owns that
 /// path. Returns the path used.
-pub(super) fn write_named(stem: &str, extension: &str, content: &[u8]) -> io::Result<PathBuf> {
+pub(crate) fn write_named(stem: &str, extension: &str, content: &[u8]) -> io::Result<PathBuf> {
     let path = write(stem, extension, content)?;
     let usual = path.with_file_name(format!("{stem}.{extension}"));
     let user = rustix::process::geteuid().as_raw();

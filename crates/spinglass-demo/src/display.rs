@@ -3,9 +3,8 @@
 use std::time::{Duration, Instant};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-
-use crate::member::protocol::Progress;
-use crate::output::Format;
+use spinglass_cli_common::member::protocol::Progress;
+use spinglass_cli_common::output::Format;
 
 /// The interval between the demo's progress lines when the output is not a terminal.
 const PLAIN_INTERVAL: Duration = Duration::from_secs(3);

@@ -13,20 +13,20 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use serde::Serialize;
 use socket2::SockRef;
+use spinglass_cli_common::member::protocol::Setup;
+use spinglass_cli_common::processes::Processes;
 use tokio::net::UdpSocket;
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::mpsc;
 use tokio::time::{Instant, sleep_until};
 
-use super::table::region;
-use crate::member::protocol::Setup;
-use crate::processes::Processes;
+use crate::table::region;
 
 /// The emulated links: each pair of regions, and its round-trip time in milliseconds.
 const LINKS: [(&str, &str, u64); 3] =
     [("/ithaca", "/paris", 90), ("/ithaca", "/tokyo", 170), ("/paris", "/tokyo", 230)];
 /// The rate of each link in each direction: 20 Mbit/s.
-pub(super) const BYTES_PER_SECOND: u64 = 2_500_000;
+pub(crate) const BYTES_PER_SECOND: u64 = 2_500_000;
 /// The maximum queueing delay of an emulated link. Datagrams that would wait longer are dropped.
 const QUEUE_TIME: Duration = Duration::from_millis(100);
 /// The size of the IPv4 and UDP headers, counted against the link's bandwidth for each datagram.
@@ -38,7 +38,7 @@ const SOCKET_BUFFER_BYTES: usize = 4 << 20;
 
 /// The traffic of one link, in both directions.
 #[derive(Debug, Serialize)]
-pub(super) struct LinkReport {
+pub(crate) struct LinkReport {
     between: [&'static str; 2],
     round_trip_ms: u64,
     bytes: u64,
@@ -47,7 +47,7 @@ pub(super) struct LinkReport {
 }
 
 impl LinkReport {
-    pub(super) fn text(&self) -> String {
+    pub(crate) fn text(&self) -> String {
         let Self { between: [a, b], round_trip_ms, bytes, dropped } = self;
         let megabytes = *bytes as f64 / 1e6;
         format!(
@@ -82,7 +82,7 @@ impl Datagram {
 /// The running emulation of wide-area links between the demo's regions. It has its own thread, so
 /// that the display does not delay datagrams.
 #[derive(Debug)]
-pub(super) struct Continents {
+pub(crate) struct Continents {
     _stop: tokio::sync::oneshot::Sender<()>,
     counters: [Arc<Counters>; 3],
 }
@@ -90,7 +90,7 @@ pub(super) struct Continents {
 impl Continents {
     /// Returns a sentence for the demo's output that describes the emulated links' bandwidth and
     /// round-trip times.
-    pub(super) fn sentence() -> String {
+    pub(crate) fn sentence() -> String {
         let [a, b, c] = LINKS.map(|(.., round_trip_ms)| round_trip_ms);
         let megabits = BYTES_PER_SECOND / 125_000;
         format!(
@@ -101,7 +101,7 @@ impl Continents {
 
     /// Starts the emulated wide-area links and the demo's member processes, and waits until all
     /// members have discovered one another.
-    pub(super) async fn start(count: usize, setup: &Setup) -> Result<(Self, Processes)> {
+    pub(crate) async fn start(count: usize, setup: &Setup) -> Result<(Self, Processes)> {
         let (proxies, advertised) = bind(count)?;
         // A member reports only the address that it advertises, so its own port is chosen here.
         let (_, members) = bind(count)?;
@@ -120,7 +120,7 @@ impl Continents {
         Ok((Self { _stop: stop, counters }, processes))
     }
 
-    pub(super) fn report(&self) -> Vec<LinkReport> {
+    pub(crate) fn report(&self) -> Vec<LinkReport> {
         let report = |((a, b, round_trip_ms), counters): (_, &Arc<Counters>)| LinkReport {
             between: [a, b],
             round_trip_ms,

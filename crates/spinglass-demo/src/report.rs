@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use anyhow::Result;
 use serde::Serialize;
+use spinglass_cli_common::member::protocol::Tally;
+use spinglass_cli_common::network::Spread;
+use spinglass_cli_common::output::{Format, table};
+use spinglass_cli_common::statistics::{Histogram, coefficient_of_variation, mean};
 
-use super::continents::LinkReport;
-use super::plot::{Throughput, for_terminal};
-use super::table::TableReport;
-use super::{Demo, Stream};
-use crate::member::protocol::Tally;
-use crate::network::Spread;
-use crate::output::{Format, table};
-use crate::statistics::{Histogram, coefficient_of_variation, mean};
+use crate::continents::LinkReport;
+use crate::demo::{Demo, Stream};
+use crate::plot::{Throughput, for_terminal};
+use crate::table::TableReport;
 
 /// One receiver's results in the demo: messages delivered and missed, repairs and latency.
 #[derive(Debug, Serialize)]
@@ -159,7 +159,7 @@ impl Report {
         report
     }
 
-    pub(super) fn with_links(self, links: Vec<LinkReport>) -> Self {
+    pub(crate) fn with_links(self, links: Vec<LinkReport>) -> Self {
         Self { links, ..self }
     }
 
