@@ -34,12 +34,12 @@ use std::process::ExitCode;
 const USAGE: &str = "\
 usage: cargo xtask test              every test of Rust, Python and the console; installs the
                                      programs that they need, or without root skips them
+       cargo xtask test --check      also, while tests wait, `check` and the quick bars
        cargo xtask test CRATE [--lib] [--nocapture] [FILTER ...]
                                      the tests of one crate, or those with a FILTER in their
                                      name; installs nothing; --lib: only the unit tests;
                                      --nocapture: one at a time, with their output
        cargo xtask check             tidiness, formatting, lints and the released API
-       cargo xtask ci                test, and beside it check and the quick bars
        cargo xtask nightly [seeds] [rustdoc] [macos] [packages] [upgrades] [threats]
                                      the checks that take long; by default all of them
        cargo xtask nightly seeds [CRATE] [--lib] [--nocapture] [FILTER ...]
@@ -82,9 +82,9 @@ fn main() -> ExitCode {
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     let outcome = match words.as_slice() {
         ["test"] => Ok(testing::all(&[])),
+        ["test", "--check"] => Ok(testing::all(&testing::CI_TASKS)),
         ["test", rest @ ..] => testing::one_crate(rest),
         ["check"] => Ok(checks::all()),
-        ["ci"] => Ok(testing::all(&testing::CI_TASKS)),
         ["nightly", rest @ ..] => nightly::nightly(rest),
         ["tidy"] => checks::tidy_alone(),
         ["python", rest @ ..] => testing::python_alone(rest),
