@@ -5,6 +5,7 @@ import time
 from contextlib import suppress
 
 from fixtures import Namespace, Shape, connect
+from waiting import wait
 
 COUNT, BYTES = 100, 500
 
@@ -21,18 +22,21 @@ def transfer(shape: Shape) -> tuple[int, float]:
         with far.inside():
             receiver = socket.socket(type=socket.SOCK_DGRAM)
         receiver.bind(("192.0.2.2", 9))
-        receiver.settimeout(0.1)
+        receiver.setblocking(False)
         sender.connect(("192.0.2.2", 9))
-        start, received = time.monotonic(), 0
+        start, sizes = time.monotonic(), []
         for _ in range(COUNT):
             sender.send(bytes(BYTES))
-        for _ in range(600):
-            with suppress(TimeoutError):
-                while len(receiver.recv(BYTES)) == BYTES:
-                    received += 1
-                return received, time.monotonic() - start
+
+        def has_marker() -> bool:
             sender.send(b"end")
-    raise AssertionError("the link carries nothing")
+            with suppress(BlockingIOError):
+                while size := len(receiver.recv(BYTES)):
+                    sizes.append(size)
+            return len(b"end") in sizes
+
+        wait(has_marker)
+        return sizes.count(BYTES), time.monotonic() - start
 
 
 if __name__ == "__main__":

@@ -20,6 +20,8 @@ from dataclasses import astuple, dataclass
 from pathlib import Path
 from typing import Any, Self
 
+from waiting import LIMIT, Daemon
+
 TARGET = Path(__file__).resolve().parents[2] / os.environ.get("CARGO_TARGET_DIR", "target")
 EMULATOR = os.environ.get("LINK_EMULATOR", TARGET / "debug/link-emulator")
 LIBC = ctypes.CDLL(None)
@@ -31,7 +33,7 @@ def run(words: str, *more: str | Path, stdin: str = "") -> str:
     """Runs a command that must succeed, and returns its output. Only `words` is split."""
     command = [*words.split(), *more]
     done = subprocess.run(
-        command, input=stdin, capture_output=True, text=True, timeout=120, check=False
+        command, input=stdin, capture_output=True, text=True, timeout=LIMIT, check=False
     )
     assert done.returncode == 0, f"{command}: {done.stderr}"
     return done.stdout
@@ -88,12 +90,15 @@ class Namespace:
             finally:
                 assert LIBC.setns(old.fileno(), 0) == 0
 
-    def spawn(self, command: Words, log: Path | None = None, **options: Any) -> subprocess.Popen:
+    def spawn(
+        self, command: Words, log: Path | None = None, *, is_daemon: bool = False, **options: Any
+    ) -> subprocess.Popen:
         """Starts a program. Its output is appended to `log`, unless Popen's `options` differ."""
+        start = Daemon if is_daemon else subprocess.Popen
         with ExitStack() as stack:
             output = stack.enter_context(log.open("a")) if log else None
             defaults = {"stdin": subprocess.DEVNULL, "stdout": output, "stderr": output}
-            process = subprocess.Popen([*self.prefix.split(), *command], **defaults | options)
+            process = start([*self.prefix.split(), *command], **defaults | options)
         self.processes.append(process)
         return process
 
@@ -149,9 +154,10 @@ class Agent:
         self.program, self.socket = program, socket
         command = [*self.command("agent"), *options]
         if log:
-            self.process = namespace.spawn(command, log)
+            self.process = namespace.spawn(command, log, is_daemon=True)
         else:
-            self.process = namespace.spawn([*command, "--json"], stdout=subprocess.PIPE)
+            command.append("--json")
+            self.process = namespace.spawn(command, is_daemon=True, stdout=subprocess.PIPE)
             line = self.process.stdout.readline()
             assert line, f"the agent did not start: {command}"
             self.started = json.loads(line)
