@@ -7,10 +7,11 @@
 //   --token TEXT   writes require this token
 //   --experiment   there is an experiment, as in `spinglass demo --console`
 //   --built        the page as it is in the agent's sources, not one built from `src` at each reload
+//   --build-once   the page is built from `src` only at its first request
 //
 // Tests inject events by POST: /dev/fail/NAME, /dev/back/NAME, /dev/restart/NAME, /dev/join,
-// /dev/alarm, /dev/calm, /dev/still (freezes loads), and /dev/silent/SECONDS, after which
-// the agent does not answer for that time. /dev/store/AVAILABILITY sets the state of the store,
+// /dev/alarm, /dev/calm, /dev/still (freezes loads), and /dev/silent, after which the agent
+// does not answer until /dev/answer. /dev/store/AVAILABILITY sets the state of the store,
 // /dev/outage/SERVICE fails all instances of a service, and /dev/unnamed/HOST adds a machine
 // without a name.
 
@@ -29,6 +30,7 @@ const { values: options } = parseArgs({
     calm: { type: "boolean", default: false },
     experiment: { type: "boolean", default: false },
     built: { type: "boolean", default: false },
+    "build-once": { type: "boolean", default: false },
   },
 });
 const machines = Number(options.machines);
@@ -52,13 +54,13 @@ const agent = new SimulatedAgent({
   experiment: options.experiment,
 });
 let isCalm = options.calm;
-let silentUntil = 0;
+let isSilent = false;
 let page: Promise<Map<string, string>> | undefined;
 
 async function readAsset(name: string): Promise<string> {
   if (options.built) return readFileSync(join(OUT_DIR, name), "utf8");
   // A reload requests index.html first, so all three files come from the same build.
-  if (name === "index.html" || !page) page = buildPage();
+  if (!page || (name === "index.html" && !options["build-once"])) page = buildPage();
   return (await page).get(name) ?? "";
 }
 
@@ -92,9 +94,12 @@ function injectEvent(action: string, name: string): boolean {
       agent.fleet.isLoadFrozen = true;
       return true;
     case "silent":
-      silentUntil = Date.now() + 1000 * Number(name);
+      isSilent = true;
       // Send the response to this request first.
-      setTimeout(() => server.closeAllConnections(), 50);
+      setImmediate(() => server.closeAllConnections());
+      return true;
+    case "answer":
+      isSilent = false;
       return true;
     default:
       return false;
@@ -127,7 +132,7 @@ function send(response: ServerResponse, reply: MockResponse): void {
 }
 
 async function serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
-  if (Date.now() < silentUntil) {
+  if (isSilent && request.url !== "/dev/answer") {
     request.socket.destroy();
     return;
   }

@@ -1,24 +1,57 @@
 """Helpers for tests of the console in headless Chromium.
 
-They need the packages playwright and axe-playwright-python. CHROMIUM names the browser, by default the `chromium`
-on the PATH.
+They need the packages playwright and axe-playwright-python. `launch` says which browser they use.
 """
 
+import atexit
 import os
 import shutil
 import statistics
+import sys
 import unittest
 from collections.abc import Callable
+from functools import cache
+from pathlib import Path
 
-from axe_playwright_python.sync_playwright import Axe
-from playwright.sync_api import Browser, Page, Playwright, expect, sync_playwright
+from axe_playwright_python.base import AXE_SCRIPT
+from playwright.sync_api import Browser, Page, expect, sync_playwright
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests/testbed"))
+from waiting import LIMIT, Daemon, wait
 
 PHONE = {"width": 390, "height": 844}
 WIDTHS = (375, 390, 768, 1280, 2560)
 PAGES = ("overview", "machines", "topics", "services", "store", "sql", "summaries", "health")
 
-# Machines that run tests may be busy.
-expect.set_options(timeout=15_000)
+LIMIT_MS = 1000 * LIMIT
+expect.set_options(timeout=LIMIT_MS)
+
+# Stops the date, and the timers by which the page polls machines, alarms and charts. Events still update them.
+NO_POLLING = """{
+    const { Date: RealDate, EventSource: RealEventSource, setTimeout: realSetTimeout } = window;
+    const now = RealDate.now();
+    window.Date = class extends RealDate {
+        constructor(...parts) { super(...(parts.length ? parts : [now])); }
+        static now() { return now; }
+    };
+    window.setTimeout = (action, delay) => delay >= 10_000 ? 0 : realSetTimeout(action, delay);
+    window.EventSource = class extends RealEventSource {
+        constructor(url) {
+            super(url);
+            this.addEventListener("open", () => { window.hearsEvents = true; });
+        }
+    };
+}"""
+
+# Returns what axe finds, once the colours have their final values.
+VIOLATIONS = """async (options) => {
+    await Promise.allSettled(document.getAnimations().map((it) => it.finished));
+    const { violations } = await axe.run({ resultTypes: ["violations"], ...options });
+    return violations.flatMap((it) =>
+        it.nodes.slice(0, 3).map((node) => `${it.id} at ${node.target}: ${node.failureSummary}`));
+}"""
+# The dark theme changes only colours.
+AXE_OPTIONS = {"light": {}, "dark": {"runOnly": ["color-contrast", "link-in-text-block"]}}
 
 # Records the time of first content: the heading renders with the data.
 FIRST_CONTENT = """new MutationObserver((_, observer) => {
@@ -49,8 +82,9 @@ STEPS_MAX = 300
 
 # Computes the milliseconds from the agent's failure event until the heading shows it.
 WATCH = """() => {
+    const events = new EventSource("v1/events");
     const reported = new Promise((resolve) => {
-        new EventSource("v1/events").addEventListener("history", ({ data }) => {
+        events.addEventListener("history", ({ data }) => {
             if (JSON.parse(data).kind === "failed") resolve(performance.now());
         });
     });
@@ -62,13 +96,26 @@ WATCH = """() => {
         };
         new MutationObserver(check).observe(document.body, { childList: true, subtree: true, characterData: true });
     });
-    // Real agents detect a failure only after several silent rounds.
-    const timeout = new Promise((_, reject) => { setTimeout(reject, 60_000, new Error("no failure is shown")); });
-    window.shownAfter =
-        Promise.race([timeout, Promise.all([reported, shown])])
-            .then(([from, to]) => Math.max(0, to - from));
-    return new Promise((resolve) => { setTimeout(resolve, 500); });
+    events.onopen = () => { window.isWatching = true; };
+    Promise.all([reported, shown]).then((times) => { window.failureTimes = times; });
 }"""
+
+
+@cache
+def launch(*flags: str) -> Browser:
+    """The browser of this process: CHROMIUM, or else `chromium-headless-shell` or `chromium` on the PATH."""
+    program = os.environ.get("CHROMIUM") or shutil.which("chromium-headless-shell") or shutil.which("chromium")
+    assert program, "no browser: install chromium-headless-shell, or name one in CHROMIUM"
+    playwright = sync_playwright().start()
+    atexit.register(playwright.stop)
+    return playwright.chromium.launch(executable_path=program, args=flags, timeout=LIMIT_MS)
+
+
+def new_page(browser: Browser, **options: object) -> Page:
+    """A page with its own cache and storage."""
+    page = browser.new_page(**options)
+    page.context.set_default_timeout(LIMIT_MS)
+    return page
 
 
 class BrowserTest(unittest.TestCase):
@@ -76,29 +123,25 @@ class BrowserTest(unittest.TestCase):
 
     # The console's URL, with a trailing slash.
     site: str
-    playwright: Playwright
-    browser: Browser
 
-    @classmethod
-    def setUpClass(cls) -> None:
-        cls.playwright = sync_playwright().start()
-        cls.addClassCleanup(cls.playwright.stop)
-        cls.browser = cls.playwright.chromium.launch(
-            executable_path=os.environ.get("CHROMIUM", shutil.which("chromium")))
-        cls.addClassCleanup(cls.browser.close)
+    def open(self, address: str = "", site: str | None = None, *, polls: bool = True, **options: object) -> Page:
+        """Opens a page such as `#/machines`. The test fails if its script does.
 
-    def open(self, address: str = "", site: str | None = None, **options: object) -> Page:
-        """Opens a page such as `#/machines`. The test fails if its script does."""
-        page = self.browser.new_page(**options)
+        Unless it `polls`, the page changes only on input and on the agent's events, however long the test takes.
+        """
+        page = new_page(launch(), **options)
         self.addCleanup(page.close)
-        page.set_default_timeout(20_000)
         errors: list[str] = []
         page.on("pageerror", lambda error: errors.append(str(error)))
         page.on("console", lambda message: message.type == "error" and "ERR_" not in message.text
                 and "status of 4" not in message.text and errors.append(message.text))
         self.addCleanup(lambda: self.assertEqual(errors, []))
         page.add_init_script(FIRST_CONTENT)
+        if not polls:
+            page.add_init_script(NO_POLLING)
         page.goto((site or self.site) + address)
+        if not polls:
+            wait(lambda: page.evaluate("window.hearsEvents"))
         return page
 
     def show(self, page: Page, name: str) -> None:
@@ -109,23 +152,17 @@ class BrowserTest(unittest.TestCase):
 
     def assert_accessible(self, page: Page) -> None:
         """Fails if axe finds anything, in the light or the dark theme."""
-        for theme in ("light", "dark"):
+        if not page.evaluate("'axe' in window"):
+            page.evaluate(AXE_SCRIPT)
+        for theme, options in AXE_OPTIONS.items():
             page.emulate_media(color_scheme=theme)
-            page.wait_for_timeout(200)
-            found = Axe().run(page).response["violations"]
-            failures = [f"{it['id']} at {node['target']}: {node['failureSummary']}"
-                    for it in found for node in it["nodes"][:3]]
+            failures = page.evaluate(VIOLATIONS, options)
             self.assertFalse(failures, "\n".join([theme, *failures]))
 
     def assert_fits(self, page: Page) -> None:
         """Fails if the page scrolls sideways."""
-        for _ in range(10):
-            inner, scroll_width = page.evaluate("[innerWidth, document.documentElement.scrollWidth]")
-            if scroll_width <= inner:
-                return
-            # The map follows a new size in the next frames.
-            page.wait_for_timeout(100)
-        self.fail(f"the page is {scroll_width} pixels wide, the window {inner}")
+        # The map follows a new size in the next frames.
+        wait(lambda: page.evaluate("Math.max(0, document.documentElement.scrollWidth - innerWidth)"), 0)
 
     def assert_fits_everywhere(self, page: Page) -> None:
         """Fails if the page scrolls sideways on a phone, a tablet, a laptop or a wide screen."""
@@ -166,8 +203,10 @@ class BrowserTest(unittest.TestCase):
     def measure_failure(self, page: Page, fail: Callable[[], object]) -> None:
         """Fails a machine, and prints the milliseconds from the agent's event to the overview's update."""
         page.evaluate(WATCH)
+        wait(lambda: page.evaluate("window.isWatching"))
         fail()
-        self.measured("failure_shown_ms", page.evaluate("window.shownAfter"))
+        reported, shown = wait(lambda: page.evaluate("window.failureTimes"))
+        self.measured("failure_shown_ms", max(0, shown - reported))
 
 
-__all__ = ["PAGES", "PHONE", "BrowserTest", "Page", "expect"]
+__all__ = ["LIMIT", "PAGES", "PHONE", "BrowserTest", "Daemon", "Page", "expect", "launch", "new_page", "wait"]

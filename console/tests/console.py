@@ -3,11 +3,15 @@
 `python -m unittest discover -s tests` runs all of them, after `npm ci`. `browser.py` says what they need.
 """
 
+import json
 import subprocess
 import urllib.request
+from collections.abc import Callable
+from contextlib import ExitStack
+from datetime import datetime
 from pathlib import Path
 
-from browser import PAGES, PHONE, BrowserTest, Page, expect
+from browser import LIMIT, PAGES, PHONE, BrowserTest, Daemon, Page, expect, wait
 
 ROOT = Path(__file__).parent.parent
 
@@ -17,15 +21,15 @@ class ConsoleTest(BrowserTest):
 
     # Options of dev/server.ts.
     options: tuple[str, ...] = ("--machines", "1000", "--calm")
-    agent: subprocess.Popen[str]
+    agent: Daemon
 
     @classmethod
     def setUpClass(cls) -> None:
-        command = ["node", "tools/run.js", "dev/server.ts", "--port", "0", *cls.options]
-        cls.agent = subprocess.Popen(command, cwd=ROOT, stdout=subprocess.PIPE, text=True)
+        command = ["node", "tools/run.js", "dev/server.ts", "--port", "0", "--build-once", *cls.options]
+        cls.agent = Daemon(command, cwd=ROOT, stdout=subprocess.PIPE, text=True)
         cls.addClassCleanup(cls.stop_agent)
         cls.site = cls.agent.stdout.readline().strip()
-        super().setUpClass()
+        assert cls.site, "the simulated agent did not start"
 
     @classmethod
     def stop_agent(cls) -> None:
@@ -34,9 +38,30 @@ class ConsoleTest(BrowserTest):
         cls.agent.wait()
         cls.agent.stdout.close()
 
+    def request(self, method: str, path: str, body: object = None) -> bytes:
+        """Sends a request to the agent, with a body in JSON. Returns the response's body."""
+        data = None if body is None else json.dumps(body).encode()
+        request = urllib.request.Request(self.site + path, data, method=method)
+        with urllib.request.urlopen(request, timeout=LIMIT) as response:
+            return response.read()
+
     def inject(self, what: str) -> None:
         """Injects an event, such as `fail/fra-002`: see dev/server.ts."""
-        urllib.request.urlopen(urllib.request.Request(f"{self.site}dev/{what}", method="POST")).close()
+        self.request("POST", f"dev/{what}")
+
+    def inject_fault(self, what: str, undo: str) -> Callable[[], None]:
+        """Injects an event that later tests must not see. Returns a function that undoes it before the test ends."""
+        undoing = ExitStack()
+        self.addCleanup(undoing.close)
+        undoing.callback(self.inject, undo)
+        self.inject(what)
+        return undoing.close
+
+    def failed_at(self, name: str) -> datetime:
+        """The local time of a machine's failure."""
+        events = json.loads(self.request("GET", "v1/history"))["events"]
+        at = next(it["at"] for it in events if (it["kind"], it["name"]) == ("failed", name))
+        return datetime.fromisoformat(at).astimezone()
 
 
-__all__ = ["PAGES", "PHONE", "ROOT", "ConsoleTest", "Page", "expect"]
+__all__ = ["PAGES", "PHONE", "ROOT", "ConsoleTest", "Page", "expect", "wait"]

@@ -2,7 +2,6 @@
 
 import json
 import re
-import urllib.request
 
 from console import PHONE, ConsoleTest, expect
 
@@ -20,8 +19,8 @@ class Experiment(ConsoleTest):
         page.keyboard.press("End")
         expect(page.get_by_text("of which 40 sleep")).to_be_visible()
         expect(slider).to_have_value("1")
-        with urllib.request.urlopen(f"{self.site}v1/experiment") as response:
-            self.assertEqual(json.load(response)["knobs"], {"sleepers": 1, "asleep": 0.5, "loss": 0.05})
+        knobs = json.loads(self.request("GET", "v1/experiment"))["knobs"]
+        self.assertEqual(knobs, {"sleepers": 1, "asleep": 0.5, "loss": 0.05})
         self.assert_accessible(page)
         page.set_viewport_size(PHONE)
         self.assert_fits(page)

@@ -1,34 +1,25 @@
 """The agent's health: alarms, charts with a shared cursor, connections, and the event log."""
 
 import contextlib
-import json
 import re
-import urllib.request
-from datetime import datetime, timedelta
+from datetime import timedelta
 
 from playwright.sync_api import Error, Route
 
 from console import PHONE, ConsoleTest, expect
 
 
-def minutes_ago(minutes: float) -> str:
-    """A past local time, as HH:MM."""
-    return (datetime.now() - timedelta(minutes=minutes)).strftime("%H:%M")
-
-
 class Health(ConsoleTest):
-    def set_attributes(self, **attributes: object) -> None:
-        """Sets attributes of the agent's own row."""
-        body = json.dumps(attributes).encode()
-        urllib.request.urlopen(urllib.request.Request(f"{self.site}v1/self", body, method="PATCH")).close()
+    def before_the_failure(self, minutes: int = 0) -> str:
+        """The local time, as HH:MM, so long before fra-031 failed."""
+        return f"{self.failed_at('fra-031') - timedelta(minutes=minutes):%H:%M}"
 
     def test_alarms_have_remedies(self) -> None:
-        page = self.open("#/health")
+        page = self.open("#/health", polls=False)
         expect(page.get_by_role("heading", level=1)).to_have_text("1 alarm at fra-001")
         expect(page.get_by_role("region", name="Needs attention")).to_contain_text("timedatectl set-ntp true")
-        self.inject("alarm")
-        self.addCleanup(self.inject, "alarm")
-        expect(page.get_by_role("heading", level=1)).to_have_text("No alarms at fra-001", timeout=2000)
+        self.inject_fault("alarm", undo="alarm")
+        expect(page.get_by_role("heading", level=1)).to_have_text("No alarms at fra-001")
 
     def test_paths_to_other_regions_show_round_trip_loss_and_rate(self) -> None:
         paths = self.open("#/health").locator("#paths")
@@ -38,7 +29,7 @@ class Health(ConsoleTest):
     def test_searching_for_a_time_opens_the_log(self) -> None:
         page = self.open()
         expect(page.get_by_text("Live from fra-001")).to_be_visible()
-        failed = minutes_ago(12.01)
+        failed = self.before_the_failure()
         page.keyboard.press("/")
         page.keyboard.type(failed)
         expect(page.get_by_role("option").first).to_have_text(re.compile(f"What happened at {failed}"))
@@ -52,7 +43,7 @@ class Health(ConsoleTest):
         expect(page.locator("figcaption time")).to_have_text([failed] * 3)
         log.get_by_role("link", name="Earlier").click()
         expect(log).to_contain_text("5 machines in /eu/frankfurt restarted")
-        log.get_by_label("What happened at").fill(minutes_ago(29))
+        log.get_by_label("What happened at").fill(self.before_the_failure(17))
         expect(log).to_contain_text("Nothing happened from")
         log.get_by_role("link", name="Show all").click()
         expect(log).to_contain_text("4 machines joined /na")
@@ -65,7 +56,7 @@ class Health(ConsoleTest):
         expect(group).to_contain_text(re.compile("fra-00[0-9], fra-"))
 
     def test_a_click_on_a_chart_selects_its_time(self) -> None:
-        page = self.open("#/health")
+        page = self.open("#/health", polls=False)
         chart = page.get_by_role("img", name="Traffic over time")
         chart.hover(position={"x": 400, "y": 60})
         times = page.locator("figcaption time")
@@ -75,8 +66,8 @@ class Health(ConsoleTest):
         expect(page.get_by_label("What happened at")).to_have_value(shown)
 
     def test_connections_show_traffic_and_unresponsive_peers(self) -> None:
-        self.set_attributes(unheard=["fra-005"])
-        self.addCleanup(self.set_attributes, unheard=None)
+        self.addCleanup(self.request, "PATCH", "v1/self", {"unheard": None})
+        self.request("PATCH", "v1/self", {"unheard": ["fra-005"]})
         page = self.open("#/members")
         table = page.get_by_role("table", name="Connections")
         expect(table).to_be_in_viewport()
@@ -87,7 +78,7 @@ class Health(ConsoleTest):
         self.assert_accessible(page)
 
     def test_a_link_leads_to_the_log_on_a_phone(self) -> None:
-        page = self.open(f"#/health?at={minutes_ago(12.01)}", viewport=PHONE)
+        page = self.open(f"#/health?at={self.before_the_failure()}", viewport=PHONE)
         expect(page.get_by_text("fra-017 and fra-031 in /eu/frankfurt failed")).to_be_in_viewport()
         self.assert_fits(page)
 
@@ -95,7 +86,7 @@ class Health(ConsoleTest):
         page = self.open("#/topics", viewport=PHONE)
         held: list[Route] = []
         page.route(re.compile(r"/v1/(ordered|members)$"), lambda route: held.append(route))
-        page.evaluate("hash => { location.hash = hash }", f"#/health?at={minutes_ago(12.01)}")
+        page.evaluate("hash => { location.hash = hash }", f"#/health?at={self.before_the_failure()}")
         entry = page.get_by_text("fra-017 and fra-031 in /eu/frankfurt failed")
         expect(entry).to_be_in_viewport()
         page.unroute_all()

@@ -1,8 +1,9 @@
 """The machines: filter, columns, order and pages, and one of them in its panel."""
 
 import re
+from datetime import datetime, timedelta
 
-from console import PHONE, ConsoleTest, expect
+from console import PHONE, ConsoleTest, expect, wait
 
 
 class Machines(ConsoleTest):
@@ -48,7 +49,12 @@ class Machines(ConsoleTest):
         page = self.open("#/machines")
         page.get_by_role("link", name="fra-017").click()
         panel = page.get_by_role("region", name="fra-017")
-        expect(panel).to_contain_text(re.compile(r"Down since \d\d:\d\d, for 12.min"))
+        failed = self.failed_at("fra-017")
+        down = re.compile(rf"Down since {failed:%H:%M}, for (\d+).min")
+        expect(panel).to_contain_text(down)
+        # It had been down for 12 minutes when the agent started.
+        minutes = int(down.search(panel.text_content())[1])
+        self.assertIn(minutes, range(12, round((datetime.now().astimezone() - failed) / timedelta(minutes=1)) + 1))
         expect(panel).to_contain_text("fra-031 failed at the same time.")
         expect(panel.get_by_role("img", name=re.compile("^Load over time"))).to_be_visible()
         expect(panel.get_by_role("listitem")).to_contain_text("Went down")
@@ -86,7 +92,7 @@ class LargeFleet(ConsoleTest):
     options = ("--machines", "5000", "--calm")
 
     def test_scrolling_loads_further_pages(self) -> None:
-        page = self.open("#/machines")
+        page = self.open("#/machines", polls=False)
         requests: list[str] = []
         page.on("request", lambda it: "ORDER%20BY%20zone" in it.url and requests.append(it.url))
         expect(page.get_by_text(re.compile(r"^Showing [\d,]+ of 5,000 machines\.$"))).to_be_visible()
@@ -94,11 +100,7 @@ class LargeFleet(ConsoleTest):
         expect(page.get_by_role("row").filter(has_text="ohi-004")).to_contain_text("GiB")
         page.locator(".table .body a").first.focus()
         end = page.locator("[aria-rowindex='5001'] a")
-        for _ in range(50):
-            page.keyboard.press("End")
-            page.wait_for_timeout(100)
-            if end.count():
-                break
+        wait(lambda: page.keyboard.press("End") or end.count())
         expect(end).to_be_focused()
         expect(page.get_by_text("Showing")).to_be_hidden()
         self.assertLess(len(requests), 12)
@@ -108,10 +110,9 @@ class LargeFleet(ConsoleTest):
         self.inject("still")
         page = self.open("#/machines?sort=-load")
         expect(page.get_by_role("row").nth(1)).to_contain_text("/asia/tokyo")
-        page.locator(".table .body a").first.focus()
-        for _ in range(3):
-            page.keyboard.press("End")
-            page.wait_for_timeout(150)
+        row, note = page.locator(".table .body a").last, page.get_by_text("Showing")
+        # The agents send 200 rows at a time.
+        wait(lambda: row.press("End") or int(note.inner_text().split()[1].replace(",", "")) >= 600)
         # Values of the agent's own region are newer than the order.
         others = page.locator(".table .body [role=row]").filter(has_not_text="/eu/frankfurt")
         shares = [int(it.split()[0]) for it in others.locator("> :nth-child(3)").all_inner_texts()]
@@ -125,6 +126,6 @@ class Disconnected(ConsoleTest):
     def test_data_stays_visible_after_a_disconnect(self) -> None:
         page = self.open("#/machines/web-1")
         expect(page.get_by_role("region", name="web-1")).to_contain_text("Set at this agent")
-        self.inject("silent/3")
+        self.inject_fault("silent", undo="answer")
         expect(page.get_by_role("alert")).to_contain_text("does not answer")
         expect(page.get_by_role("link", name="web-2")).to_be_visible()

@@ -17,12 +17,12 @@ class Overview(ConsoleTest):
         expect(page.get_by_role("row")).to_have_count(3)
 
     def test_a_failure_is_shown_at_once(self) -> None:
-        page = self.open()
+        page = self.open(polls=False)
         expect(page.get_by_role("heading", level=1)).to_contain_text("2 machines")
-        self.inject("fail/fra-040")
-        expect(page.get_by_role("heading", level=1)).to_contain_text("3 machines are down, the last", timeout=2000)
-        self.inject("back/fra-040")
-        expect(page.get_by_role("heading", level=1)).to_contain_text("2 machines", timeout=2000)
+        recover = self.inject_fault("fail/fra-040", undo="back/fra-040")
+        expect(page.get_by_role("heading", level=1)).to_contain_text("3 machines are down, the last")
+        recover()
+        expect(page.get_by_role("heading", level=1)).to_contain_text("2 machines")
 
     def test_the_map_zooms_by_keyboard(self) -> None:
         page = self.open()

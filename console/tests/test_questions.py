@@ -67,5 +67,5 @@ class Questions(ConsoleTest):
         page.get_by_role("navigation").get_by_role("link", name="Topics").click()
         page.get_by_role("link", name="alarms").click()
         publishers = page.get_by_role("main").get_by_role("link", name=re.compile(r"^[a-z]{3}-\d{3}$"))
-        expect(publishers.first).to_be_visible(timeout=20_000)
+        expect(publishers.first).to_be_visible()
         self.end(page, "publishers")

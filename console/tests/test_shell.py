@@ -1,6 +1,7 @@
 """The app shell: navigation, search, keys, themes, the token, and a lost connection."""
 
 import re
+import time
 
 from console import PHONE, ConsoleTest, expect
 
@@ -12,9 +13,8 @@ class Shell(ConsoleTest):
         page = self.open()
         for name in PAGES:
             with self.subTest(name):
-                page.goto(f"{self.site}#/{name}")
+                self.show(page, name)
                 expect(page.locator(f"main.page-{name} > *").first).to_be_attached()
-                page.wait_for_timeout(400)
                 self.assert_accessible(page)
                 for width in (390, 768, 1280, 2560):
                     page.set_viewport_size({"width": width, "height": 900})
@@ -49,9 +49,12 @@ class Shell(ConsoleTest):
         page.keyboard.press("?")
         expect(page.get_by_role("dialog", name="Keys")).to_be_visible()
         page.keyboard.press("Escape")
+        browser = page.context.new_cdp_session(page)
         for key, name in (("m", "machines"), ("t", "topics"), ("h", "health"), ("o", "overview")):
-            page.keyboard.press("g")
-            page.keyboard.press(key)
+            # The second key must follow soon, so both get one timestamp.
+            now = time.time()
+            for pressed in ("g", key):
+                browser.send("Input.dispatchKeyEvent", {"type": "keyDown", "key": pressed, "timestamp": now})
             expect(page.locator(f"main.page-{name}")).to_be_visible()
 
     def test_the_theme_persists(self) -> None:
@@ -78,10 +81,11 @@ class Disconnected(ConsoleTest):
     def test_a_banner_appears_and_data_stays_visible(self) -> None:
         page = self.open()
         expect(page.get_by_text("All 3 machines are up")).to_be_visible()
-        self.inject("silent/4")
+        answer = self.inject_fault("silent", undo="answer")
         expect(page.get_by_role("alert")).to_contain_text("web-1 does not answer since")
         expect(page.get_by_text("All 3 machines are up")).to_be_visible()
-        expect(page.get_by_role("alert")).to_be_hidden(timeout=10_000)
+        answer()
+        expect(page.get_by_role("alert")).to_be_hidden()
 
 
 class Token(ConsoleTest):

@@ -28,13 +28,14 @@ class Speed(ConsoleTest):
     def test_time_to_show_a_failure(self) -> None:
         page = self.open()
         expect(page.get_by_role("heading", level=1)).to_contain_text("2 machines are down")
-        self.measure_failure(page, lambda: self.inject("fail/fra-040"))
+        self.measure_failure(page, lambda: self.inject_fault("fail/fra-040", undo="back/fra-040"))
 
 
 class LongTable(ConsoleTest):
     options = ("--machines", "5000", "--calm")
 
     def test_long_results_scroll_and_are_sorted(self) -> None:
+        self.inject("still")
         page = self.open("#/sql?q=SELECT id, load, zone FROM hosts LIMIT 5000")
         table = page.get_by_role("table")
         expect(table).to_have_attribute("aria-rowcount", re.compile(r"^4\d{3}$"))

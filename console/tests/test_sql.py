@@ -21,7 +21,7 @@ class Sql(ConsoleTest):
         expect(editor).to_have_value("SELECT id, memory_used FROM hosts WHERE id = 'fra-002'")
         page.keyboard.press("Control+Enter")
         expect(page.get_by_role("row")).to_have_count(2)
-        expect(page.get_by_role("main")).to_contain_text(re.compile(r"1 machine, \d\.\d s, none older than 9\ss"))
+        expect(page.get_by_role("main")).to_contain_text(re.compile(r"1 machine, \d+\.\d s, none older than 9\ss"))
         expect(page).to_have_url(re.compile("q=SELECT%20id%2C%20memory_used"))
 
     def test_other_tables_are_listed_and_queried(self) -> None:

@@ -38,29 +38,25 @@ class Store(ConsoleTest):
 class Outages(ConsoleTest):
     options = ("--machines", "3", "--calm")
 
-    def tearDown(self) -> None:
-        self.inject("store/available")
-        self.inject("outage")
-
     def test_viewing_does_not_create_a_store(self) -> None:
-        self.inject("store/unused")
+        self.inject_fault("store/unused", undo="store/available")
         page = self.open("#/store/config%2Fbanner")
         expect(page.get_by_role("main")).to_contain_text("has no store yet")
         self.show(page, "overview")
         self.assertEqual(page.request.get(f"{self.site}v1/store").json()["availability"], "unused")
 
     def test_a_paused_store_is_reported_until_it_is_back(self) -> None:
-        self.inject("store/no_quorum")
+        recover = self.inject_fault("store/no_quorum", undo="store/available")
         page = self.open()
         expect(page.get_by_role("heading", level=1)).to_have_text("The store is paused")
         page.get_by_role("region", name="Needs attention").get_by_role("link").click()
         expect(page.locator("main.page-store")).to_contain_text("spinglass kv recover")
         expect(page.get_by_role("table")).to_have_count(0)
-        self.inject("store/available")
+        recover()
         expect(page.get_by_role("table", name="Keys")).to_contain_text("config/banner")
 
     def test_a_service_without_a_working_instance_is_reported(self) -> None:
-        self.inject("outage/ledger")
+        self.inject_fault("outage/ledger", undo="outage")
         page = self.open()
         heading = page.get_by_role("heading", level=1)
         expect(heading).to_have_text("1 service has no working instance")

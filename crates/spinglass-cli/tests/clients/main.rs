@@ -92,7 +92,7 @@ fn run_python(script: &str, arguments: &[&str]) {
     }
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients");
     let mut command = Command::new(clients().expect("clients are installed").join("bin/python"));
-    command.arg(folder.join(script)).args(arguments).env("CHROMIUM", "/usr/bin/chromium");
+    command.arg(folder.join(script)).args(arguments);
     run(command);
 }
 

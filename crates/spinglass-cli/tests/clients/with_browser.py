@@ -13,7 +13,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[4] / "console/tests"))
 
-from browser import PAGES, BrowserTest, expect  # noqa: E402
+from browser import LIMIT, PAGES, BrowserTest, expect, wait  # noqa: E402
 
 OPEN, GUARDED = (f"http://127.0.0.1:{port}/" for port in sys.argv[1:3])
 TOKEN = Path(sys.argv[3]).read_text(encoding="ascii").strip()
@@ -22,13 +22,13 @@ FORMER = {"zones": "overview", "zones/usa/ithaca": "overview", "hosts": "machine
           "summaries/usa": "summaries"}
 # The page takes at most this many bytes, compressed, with its first data.
 BYTES_MAX = 150_000
-SOON_MS = 15_000
 
 
 def publish(topic: str, text: str) -> None:
     """Publishes a message at the second agent."""
     headers = {"Authorization": f"Bearer {TOKEN}"}
-    urllib.request.urlopen(urllib.request.Request(f"{GUARDED}v1/topics/{topic}", text.encode(), headers)).close()
+    request = urllib.request.Request(f"{GUARDED}v1/topics/{topic}", text.encode(), headers)
+    urllib.request.urlopen(request, timeout=LIMIT).close()
 
 
 class Agents(BrowserTest):
@@ -81,7 +81,7 @@ class Agents(BrowserTest):
         page = self.open("#/machines/web1?zone=/usa/ithaca")
         expect(page.get_by_role("heading", name="web1")).to_be_visible()
         page.request.patch(f"{OPEN}v1/self", data={"mood": "splendid"})
-        expect(page.get_by_role("region", name="web1").get_by_text("splendid")).to_be_visible(timeout=SOON_MS)
+        expect(page.get_by_role("region", name="web1").get_by_text("splendid")).to_be_visible()
 
     def test_a_summary_is_tried_while_it_is_written(self) -> None:
         page = self.open("#/summaries/usa")
@@ -95,13 +95,7 @@ class Agents(BrowserTest):
         page.get_by_role("button", name=re.compile("^Install")).click()
         expect(page.get_by_text("counted is installed")).to_be_visible()
         # Its value rises to the zone above.
-        usa = {}
-        for _ in range(SOON_MS // 200):
-            usa = page.request.get(f"{OPEN}v1/zones/").json()["rows"][0]["attributes"]
-            if "many" in usa:
-                break
-            page.wait_for_timeout(200)
-        self.assertEqual(usa.get("many"), 2)
+        wait(lambda: page.request.get(f"{OPEN}v1/zones/").json()["rows"][0]["attributes"].get("many"), 2)
         self.show(page, "summaries/usa")
         expect(main.get_by_text("counted", exact=True).first).to_be_visible()
 
@@ -109,11 +103,7 @@ class Agents(BrowserTest):
         page = self.open("#/topics/news")
         log = page.get_by_role("log")
         expect(log).to_be_visible()
-        for _ in range(50):
-            publish("news", "<b>hello</b>")
-            page.wait_for_timeout(200)
-            if log.get_by_text("<b>hello</b>").count():
-                break
+        wait(lambda: publish("news", "<b>hello</b>") or log.get_by_text("<b>hello</b>").count())
         expect(log.get_by_text("<b>hello</b>").first).to_be_visible()
         # The topic is in the list now, as one that this agent takes, and its name leads to it.
         taken = page.get_by_role("row").filter(has=page.get_by_role("link", name="news"))
@@ -131,7 +121,7 @@ class Agents(BrowserTest):
         self.show(page, "store")
         expect(main).to_contain_text("has no store yet")
         self.assertTrue(page.request.put(f"{OPEN}v1/kv/a/b%20c", data=b"\xff\x00").ok)
-        with urllib.request.urlopen(f"{OPEN}v1/locks/backup", b""):
+        with urllib.request.urlopen(f"{OPEN}v1/locks/backup", b"", LIMIT):
             page.get_by_role("link", name="a/b c").click()
             expect(page.get_by_role("group", name="Value")).to_have_text("ff 00")
             expect(page.get_by_role("table", name="Locks").get_by_role("link")).to_have_text("web1")
@@ -142,18 +132,11 @@ class Agents(BrowserTest):
         page = self.open()
         page.evaluate("""() => new Promise((resolve, reject) => {
             const socket = new WebSocket(`ws://${location.host}/v1/topics/sockets/ws`);
-            window.next = new Promise((heard) => { socket.onmessage = (event) => heard(event.data); });
+            socket.onmessage = (event) => { window.heard = event.data; };
             socket.onopen = resolve;
             socket.onerror = reject;
         })""")
-        got = None
-        for _ in range(50):
-            publish("sockets", "from there")
-            soon = "new Promise((done) => setTimeout(done, 200))"
-            got = page.evaluate(f"Promise.race([window.next, {soon}])")
-            if got:
-                break
-        self.assertEqual(got, "from there")
+        wait(lambda: publish("sockets", "from there") or page.evaluate("window.heard"), "from there")
 
     def test_a_token_that_no_longer_holds_is_asked_for(self) -> None:
         page = self.open("#/machines/web2?zone=/usa/ithaca", GUARDED)
@@ -165,7 +148,7 @@ class Agents(BrowserTest):
         page.get_by_label("Token", exact=True).fill(TOKEN)
         page.get_by_role("button", name="Use it").click()
         expect(page.get_by_text("mood is set")).to_be_visible()
-        expect(page.get_by_role("region", name="web2").get_by_text("sober")).to_be_visible(timeout=SOON_MS)
+        expect(page.get_by_role("region", name="web2").get_by_text("sober")).to_be_visible()
 
 
 if __name__ == "__main__":

@@ -9,20 +9,17 @@ import os
 import signal
 import subprocess
 import sys
-import time
 import unittest
 import urllib.error
 import urllib.request
-from collections.abc import Callable
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[4] / "console/tests"))
 
-from browser import PHONE, BrowserTest, expect  # noqa: E402
+from browser import LIMIT, PHONE, BrowserTest, Daemon, expect, wait  # noqa: E402
 
 MEMBERS = 6
 DEMO = [sys.argv[1], "demo", "--console", "--http", "127.0.0.1:0", "--members", str(MEMBERS), "--json"]
-WITHIN_S = 30
 
 
 def children(process: int) -> list[int]:
@@ -34,7 +31,7 @@ def children(process: int) -> list[int]:
 class Demo(BrowserTest):
     def told(self) -> dict:
         """The experiment, as the agent tells it."""
-        with urllib.request.urlopen(f"{self.site}v1/experiment") as answer:
+        with urllib.request.urlopen(f"{self.site}v1/experiment", timeout=LIMIT) as answer:
             return json.load(answer)
 
     def refused(self, knobs: dict[str, float]) -> str:
@@ -42,19 +39,12 @@ class Demo(BrowserTest):
         request = urllib.request.Request(f"{self.site}v1/experiment", json.dumps(knobs).encode(),
                                          {"Content-Type": "application/json"}, method="PATCH")
         with self.assertRaises(urllib.error.HTTPError) as refusal:
-            urllib.request.urlopen(request)
+            urllib.request.urlopen(request, timeout=LIMIT)
         with refusal.exception as answer:
             return json.load(answer)["detail"]
 
-    def wait_until(self, holds: Callable[[], bool], what: str) -> None:
-        """Fails if it does not come true in time."""
-        end = time.monotonic() + WITHIN_S
-        while not holds():
-            self.assertLess(time.monotonic(), end, what)
-            time.sleep(0.25)
-
     def test_sliders_reach_the_members(self) -> None:
-        with subprocess.Popen(DEMO, stdout=subprocess.PIPE, text=True) as demo:
+        with Daemon(DEMO, stdout=subprocess.PIPE, text=True) as demo:
             try:
                 begun = json.loads(demo.stdout.readline())
                 members = children(demo.pid)
@@ -63,9 +53,9 @@ class Demo(BrowserTest):
                 self.look(f"#{address}")
             finally:
                 demo.send_signal(signal.SIGINT)
-            self.assertEqual(demo.wait(20), 130)
+            self.assertEqual(demo.wait(), 130)
         # The kernel needs some time to end stopped processes.
-        self.wait_until(lambda: not any(os.path.exists(f"/proc/{member}") for member in members), "members end")
+        wait(lambda: [member for member in members if os.path.exists(f"/proc/{member}")], [])
 
     def look(self, address: str) -> None:
         """Turns the sliders on a phone, and looks at the other pages."""
@@ -80,7 +70,7 @@ class Demo(BrowserTest):
             for slider, pressed in keys.items():
                 for key in pressed:
                     page.get_by_role("slider", name=slider).press(key)
-            self.wait_until(lambda: self.told()["knobs"] == knobs, f"the knobs are {knobs}")
+            wait(lambda: self.told()["knobs"], knobs)
 
         sliders = ("Members that sleep", "Of the time, they sleep", "Packets lost")
         turn({slider: ["Home"] for slider in sliders}, {"sleepers": 0, "asleep": 0, "loss": 0})
@@ -96,7 +86,7 @@ class Demo(BrowserTest):
             is_steady = now["healthy"] > 0.9 * now["offered"] and (now["sleeping"] or 0) > 0
             return is_steady and now["repairs"] > 0 and told["sleepers"] == MEMBERS / 2
 
-        self.wait_until(goes_on, "healthy members get everything")
+        wait(goes_on)
         self.assert_fits(page)
         self.assert_accessible(page)
         self.assertIn("loss lies between", self.refused({"sleepers": 0, "asleep": 0, "loss": 0.9}))

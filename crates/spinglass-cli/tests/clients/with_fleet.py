@@ -17,20 +17,19 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[4] / "console/tests"))
 
-from browser import PAGES, BrowserTest, expect  # noqa: E402
+from browser import PAGES, BrowserTest, Daemon, expect  # noqa: E402
 
 PROGRAM, AGENTS, SECONDS = sys.argv[1], int(sys.argv[2]), float(sys.argv[3])
 REGIONS = ("/eu/paris", "/eu/lyon", "/na/ohio")
 IN_A_REGION = 14
-FORMED_MS = 120_000
 
 
-def start(number: int, seed: str, folder: str) -> tuple[subprocess.Popen[str], dict[str, str]]:
+def start(number: int, seed: str, folder: str) -> tuple[Daemon, dict[str, str]]:
     """Starts an agent. Returns it, and where it listens."""
     command = [PROGRAM, "agent", "--json", "--bind", "127.0.0.1:0", "--name", f"m{number}", "--no-sql",
                "--region", REGIONS[number // IN_A_REGION % len(REGIONS)], "--socket", f"{folder}/{number}",
                "--http", "127.0.0.1:0", "--log-level", "error", *([f"--seeds={seed}"] if seed else [])]
-    agent = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
+    agent = Daemon(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
     return agent, json.loads(agent.stdout.readline())
 
 
@@ -41,7 +40,7 @@ def processor_seconds(process: int) -> float:
 
 
 class Fleet(BrowserTest):
-    agents: list[subprocess.Popen[str]]
+    agents: list[Daemon]
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -55,10 +54,9 @@ class Fleet(BrowserTest):
             cls.agents.append(agent)
             if not seed:
                 seed, cls.site = told["address"], f"http://{told['http']}/"
-        super().setUpClass()
 
     @staticmethod
-    def end(agent: subprocess.Popen[str]) -> None:
+    def end(agent: Daemon) -> None:
         """Ends an agent."""
         agent.kill()
         agent.wait()
@@ -73,7 +71,7 @@ class Fleet(BrowserTest):
     def test_deaths_are_shown(self) -> None:
         page = self.open()
         heading = page.get_by_role("heading", level=1)
-        expect(heading).to_have_text(re.compile(rf"{AGENTS} machines are up"), timeout=FORMED_MS)
+        expect(heading).to_have_text(re.compile(rf"{AGENTS} machines are up"))
         self.measure_first_content()
         for name in PAGES:
             with self.subTest(name):

@@ -112,12 +112,12 @@ fn the_console_is_shown_behind_nginx_under_a_path() {
 
 /// Tests the console behind nginx in Chromium, by running `with_nginx.py`.
 fn in_a_browser(fleet: &Fleet) {
-    if !require(&[Need::Clients, Need::Program("chromium")]) {
+    if !require(&[Need::Clients]) {
         return;
     }
     let python = clients().expect("clients are installed").join("bin/python");
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/deploy/with_nginx.py");
     let mut browser = fleet.run_at(1, &python.display().to_string());
-    browser.args([script, SITE, TOKEN]).env("CHROMIUM", "/usr/bin/chromium");
+    browser.args([script, SITE, TOKEN]);
     print!("{}", run(&mut browser));
 }
