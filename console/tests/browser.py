@@ -17,14 +17,14 @@ from axe_playwright_python.base import AXE_SCRIPT
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests/testbed"))
-from waiting import LIMIT, Daemon, wait
+from waiting import HANG_LIMIT, Daemon, wait
 
 PHONE = {"width": 390, "height": 844}
 WIDTHS = (375, 390, 768, 1280, 2560)
 PAGES = ("overview", "machines", "topics", "services", "store", "sql", "summaries", "health")
 
-LIMIT_MS = 1000 * LIMIT
-expect.set_options(timeout=LIMIT_MS)
+HANG_LIMIT_MS = 1000 * HANG_LIMIT
+expect.set_options(timeout=HANG_LIMIT_MS)
 
 # Stops the date, and the timers by which the page polls machines, alarms and charts. Events still update them.
 NO_POLLING = """{
@@ -108,13 +108,13 @@ def launch(*flags: str) -> Browser:
     assert program, "no browser: install chromium-headless-shell, or name one in CHROMIUM"
     playwright = sync_playwright().start()
     atexit.register(playwright.stop)
-    return playwright.chromium.launch(executable_path=program, args=flags, timeout=LIMIT_MS)
+    return playwright.chromium.launch(executable_path=program, args=flags, timeout=HANG_LIMIT_MS)
 
 
 def new_page(browser: Browser, **options: object) -> Page:
     """A page with its own cache and storage."""
     page = browser.new_page(**options)
-    page.context.set_default_timeout(LIMIT_MS)
+    page.context.set_default_timeout(HANG_LIMIT_MS)
     return page
 
 
@@ -209,4 +209,4 @@ class BrowserTest(unittest.TestCase):
         self.measured("failure_shown_ms", max(0, shown - reported))
 
 
-__all__ = ["LIMIT", "PAGES", "PHONE", "BrowserTest", "Daemon", "Page", "expect", "launch", "new_page", "wait"]
+__all__ = ["HANG_LIMIT", "PAGES", "PHONE", "BrowserTest", "Daemon", "Page", "expect", "launch", "new_page", "wait"]

@@ -11,7 +11,7 @@ from contextlib import ExitStack
 from datetime import datetime
 from pathlib import Path
 
-from browser import LIMIT, PAGES, PHONE, BrowserTest, Daemon, Page, expect, wait
+from browser import HANG_LIMIT, PAGES, PHONE, BrowserTest, Daemon, Page, expect, wait
 
 ROOT = Path(__file__).parent.parent
 
@@ -42,7 +42,7 @@ class ConsoleTest(BrowserTest):
         """Sends a request to the agent, with a body in JSON. Returns the response's body."""
         data = None if body is None else json.dumps(body).encode()
         request = urllib.request.Request(self.site + path, data, method=method)
-        with urllib.request.urlopen(request, timeout=LIMIT) as response:
+        with urllib.request.urlopen(request, timeout=HANG_LIMIT) as response:
             return response.read()
 
     def inject(self, what: str) -> None:

@@ -20,7 +20,7 @@ from dataclasses import astuple, dataclass
 from pathlib import Path
 from typing import Any, Self
 
-from waiting import LIMIT, Daemon
+from waiting import HANG_LIMIT, Daemon
 
 TARGET = Path(__file__).resolve().parents[2] / os.environ.get("CARGO_TARGET_DIR", "target")
 EMULATOR = os.environ.get("LINK_EMULATOR", TARGET / "debug/link-emulator")
@@ -33,7 +33,7 @@ def run(words: str, *more: str | Path, stdin: str = "") -> str:
     """Runs a command that must succeed, and returns its output. Only `words` is split."""
     command = [*words.split(), *more]
     done = subprocess.run(
-        command, input=stdin, capture_output=True, text=True, timeout=LIMIT, check=False
+        command, input=stdin, capture_output=True, text=True, timeout=HANG_LIMIT, check=False
     )
     assert done.returncode == 0, f"{command}: {done.stderr}"
     return done.stdout

@@ -11,7 +11,7 @@ from typing import Any, TypeVar
 T = TypeVar("T")
 
 # The seconds that any wait, command or socket may take. A lower limit shows a failure sooner.
-LIMIT = float(os.environ.get("TESTS_WAIT_LIMIT", "300"))
+HANG_LIMIT = float(os.environ.get("TESTS_HANG_LIMIT", "300"))
 ANY_TRUE_VALUE = object()
 
 _watched: set["Daemon"] = set()
@@ -29,14 +29,14 @@ class Daemon(subprocess.Popen[Any]):
             _watched.discard(self)
         super().send_signal(sig)
 
-    def wait(self, timeout: float | None = LIMIT) -> int:
+    def wait(self, timeout: float | None = HANG_LIMIT) -> int:
         _watched.discard(self)
         return super().wait(timeout)
 
 
 def wait(observe: Callable[[], T], expected: object = ANY_TRUE_VALUE, *, pause: float = 0.1) -> T:
     """Calls `observe` until it returns the expected value, and returns that."""
-    end = time.monotonic() + LIMIT
+    end = time.monotonic() + HANG_LIMIT
     while True:
         found = observe()
         if found if expected is ANY_TRUE_VALUE else found == expected:
@@ -48,7 +48,7 @@ def wait(observe: Callable[[], T], expected: object = ANY_TRUE_VALUE, *, pause: 
             if it.poll() is not None and it in _watched:
                 raise AssertionError(f"{it.args!r} exited with status {it.returncode}; {seen}")
         if time.monotonic() > end:
-            raise AssertionError(f"waited for {LIMIT:.0f} s; {seen}")
+            raise AssertionError(f"waited for {HANG_LIMIT:.0f} s; {seen}")
         time.sleep(pause)
 
 
@@ -59,6 +59,6 @@ async def wait_async(
     loop = asyncio.get_running_loop()
 
     def result() -> T:
-        return asyncio.run_coroutine_threadsafe(observe(), loop).result(LIMIT)
+        return asyncio.run_coroutine_threadsafe(observe(), loop).result(HANG_LIMIT)
 
     return await asyncio.to_thread(wait, result, expected)
