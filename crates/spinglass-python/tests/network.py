@@ -7,10 +7,7 @@ from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from support import Process, process
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "tests/testbed"))
-from fixtures import Namespace, connect
+from support import Namespace, Process, connect, process
 
 
 @dataclass

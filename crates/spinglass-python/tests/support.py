@@ -1,48 +1,42 @@
 """Nodes, child processes and waits for the tests."""
 
 import os
+import select
 import subprocess
 import sys
-import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
-T = TypeVar("T")
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "tests/testbed"))
+from fixtures import Namespace, connect
+from waiting import HANG_LIMIT, Daemon, wait
+
+__all__ = ["HANG_LIMIT", "Namespace", "connect", "wait"]
 
 PACKAGE = Path(__file__).resolve().parent.parent
 SCRIPTS = PACKAGE / "tests/scripts"
 TARGET = PACKAGE / "../.." / os.environ.get("CARGO_TARGET_DIR", "target")
 PROGRAM = TARGET.resolve() / "debug/spinglass"
-# A limit that only a hang reaches.
-PATIENCE = 60.0
 
 
 def isolated(*seeds: str) -> dict[str, Any]:
     """Return options for a node that meets only these seeds, and not the machine's agent."""
-    return {"seeds": seeds, "region": "/", "timeout": PATIENCE}
+    return {"seeds": seeds, "region": "/", "timeout": HANG_LIMIT}
 
 
-def eventually(probe: Callable[[], T | None]) -> T:
-    """Return the first true result."""
-    deadline = time.monotonic() + PATIENCE
-    while not (result := probe()):
-        assert time.monotonic() < deadline, "the condition never held"
-        time.sleep(0.02)
-    return result
-
-
-class Process(subprocess.Popen[str]):
+class Process(Daemon):
     def line(self) -> str:
         """Read a line of output. It reads no further, so that `finish` gets the rest."""
+        assert select.select([self.stdout], [], [], HANG_LIMIT)[0], f"{self.args} prints nothing"
         line = self.stdout.buffer.raw.readline().decode()
         assert line, self.stderr.read()
         return line.strip()
 
     def finish(self) -> str:
         """Wait for a clean exit, and return the output."""
-        output, errors = self.communicate(timeout=PATIENCE)
+        output, errors = self.communicate(timeout=HANG_LIMIT)
         assert (self.returncode, errors) == (0, ""), errors
         return output
 

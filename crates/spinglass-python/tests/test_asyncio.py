@@ -5,7 +5,7 @@ import asyncio
 import pytest
 
 import spinglass
-from support import PATIENCE, isolated
+from support import HANG_LIMIT, isolated
 
 
 def test_cancelled_reads_lose_nothing() -> None:
@@ -19,7 +19,9 @@ def test_cancelled_reads_lose_nothing() -> None:
                 await asyncio.sleep(number % 3 / 1000)
                 cancelled += read.cancel()
                 await asyncio.wait([read])
-                message = await messages.next(timeout=PATIENCE) if read.cancelled() else await read
+                message = (
+                    await messages.next(timeout=HANG_LIMIT) if read.cancelled() else await read
+                )
                 received.append(message.json())
             assert received == list(range(500))
             assert cancelled
@@ -60,7 +62,7 @@ def test_a_node_outlives_its_event_loop() -> None:
     with pytest.raises(spinglass.Timeout):
         asyncio.run(messages.next(timeout=0.01))
     asyncio.run(node.topic("t").publish("later"))
-    assert asyncio.run(messages.next(timeout=PATIENCE)).text() == "later"
+    assert asyncio.run(messages.next(timeout=HANG_LIMIT)).text() == "later"
     with pytest.raises(TypeError, match="async for"):
         list(messages)
     asyncio.run(node.close())

@@ -11,11 +11,14 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from network import Machine
-from support import PACKAGE, PATIENCE, PROGRAM, Process, eventually
+from support import HANG_LIMIT, PACKAGE, PROGRAM, Process, wait
 
 Machines = tuple[Machine, Machine]
 
-OPEN = "import spinglass.sync as s; node = s.open(seeds=['10.0.0.1'], group_key='group.key', {}); "
+OPEN = (
+    "import spinglass.sync as s; "
+    f"node = s.open(seeds=['10.0.0.1'], group_key='group.key', timeout={HANG_LIMIT}, {{}}); "
+)
 CERTIFIED = "--identity agent.key --certificate agent.crt --trust ca/ca.crt"
 APPS = re.findall(
     r"```python\n(# app.py[^\0]*?)```", (PACKAGE / "../../docs/start/python.md").read_text()
@@ -24,7 +27,12 @@ APPS = re.findall(
 
 def command(machine: Machine, words: str) -> str:
     with machine.run(PROGRAM, *words.split()) as process:
-        return process.communicate(timeout=PATIENCE)[0]
+        return process.communicate(timeout=HANG_LIMIT)[0]
+
+
+def udp_sockets(machine: Machine) -> int:
+    with machine.run("ss", "--udp", "--all", "--no-header") as ss:
+        return len(ss.finish().splitlines())
 
 
 def store_status(machine: Machine) -> dict:
@@ -73,9 +81,10 @@ def test_only_programs_with_state_vote(machines: Machines, options: str, keepers
             command(second, f"keygen --identity {name}.key")
             code = OPEN.format(options.replace("{}", name)) + "print(node.store.set('a', 'b')); "
             programs.enter_context(second.python("-c", code + "input()")).line()
-        eventually(lambda: store_status(first)["keepers"] == keepers)
+        wait(lambda: store_status(first)["keepers"], keepers)
         # A program would get its vote within a second.
-        for _ in range(100):
+        for _ in range(10):
+            time.sleep(0.2)
             status = store_status(first)
             assert (status["keepers"], status["tolerated_failures"]) == (keepers, 0)
 
@@ -92,7 +101,7 @@ def test_one_process_gets_an_identity_and_the_others_an_error(machines: Machines
     code = (
         "import spinglass.sync as s\n"
         "try: node = s.open(seeds=['10.0.0.1'], signing_key='web.key', certificate='web.crt',"
-        " trust='ca/ca.crt', timeout=30)\n"
+        f" trust='ca/ca.crt', timeout={HANG_LIMIT})\n"
         "except s.IdentityInUse as error: print('refused:', error)\n"
         "else: node.store.set('a', 'b'); print('works'); input()"
     )
@@ -116,8 +125,8 @@ def test_the_manuals_gunicorn_setup_works_and_reloads(
         certify(first, *(f"identities/web{number}" for number in range(1, 7)))
 
     def visit() -> str:
-        with second.run("curl", "-s", "--max-time", "30", "http://127.0.0.1:8000") as curl:
-            return curl.communicate(timeout=PATIENCE)[0]
+        with second.run("curl", "-s", "--max-time", HANG_LIMIT, "http://127.0.0.1:8000") as curl:
+            return curl.communicate(timeout=HANG_LIMIT)[0]
 
     def wait_for_new_workers(known: set[str]) -> None:
         count = len(known) + 3
@@ -126,19 +135,20 @@ def test_the_manuals_gunicorn_setup_works_and_reloads(
             known.update(re.findall(r"blue from (\d+)", visit()))
             return len(known) >= count
 
-        eventually(have_all_answered)
+        wait(have_all_answered)
 
     with agent(first, CERTIFIED) if is_certified else agent(first):
         command(first, "kv set colour blue")
         server = [sys.executable, "-m", "gunicorn", "--workers", "3", "app:app"]
-        with second.run("env", f"HOME={second.folder}", *server) as gunicorn:
+        limits = [f"--{it}={HANG_LIMIT:.0f}" for it in ("timeout", "graceful-timeout")]
+        with second.run("env", f"HOME={second.folder}", *server, *limits) as gunicorn:
             workers: set[str] = set()
             wait_for_new_workers(workers)
             gunicorn.send_signal(signal.SIGHUP)
             wait_for_new_workers(workers)
             assert store_status(first)["members"] == 1
             gunicorn.terminate()
-            _, log = gunicorn.communicate(timeout=PATIENCE)
+            _, log = gunicorn.communicate(timeout=HANG_LIMIT)
             assert (gunicorn.returncode, log.count("Booting worker")) == (0, 6), log
 
 
@@ -148,11 +158,13 @@ def test_a_client_waits_for_the_seeds_agent_and_does_not_take_its_place(machines
     code = (
         "import spinglass.sync as s; print('opening'); node = s.open(seeds=['10.0.0.1'],"
         " signing_key='{0}.key', certificate='{0}.crt', trust='ca/ca.crt', store_role='client',"
-        " timeout=50); node.store.set('{0}', 'x'); print('joined')"
+        " timeout={1}); node.store.set('{0}', 'x', timeout={1}); print('joined')"
     )
     with ExitStack() as stack:
-        workers = [stack.enter_context(first.python("-c", code.format(name))) for name in "abc"]
+        programs = (first.python("-c", code.format(name, HANG_LIMIT)) for name in "abc")
+        workers = list(map(stack.enter_context, programs))
         assert [worker.line() for worker in workers] == ["opening"] * 3
+        wait(lambda: udp_sockets(first) >= 3)
         # The workers would meet each other meanwhile.
         time.sleep(4)
         with agent(first, CERTIFIED):
@@ -163,11 +175,11 @@ def test_a_program_at_a_stopped_agents_address_joins_its_fleet(machines: Machine
     first, second = machines
     with agent(second, "--group-key group.key --seeds 10.0.0.1 --socket other.sock"):
         with agent(first) as seed:
-            eventually(lambda: command(first, "members").count("alive") == 2)
+            wait(lambda: command(first, "members").count("alive"), 2)
             command(first, "kv set colour blue")
             assert command(second, "kv get colour --socket other.sock") == "blue\n"
             command(first, "leave")
-            seed.wait(PATIENCE)
+            seed.wait()
         code = OPEN.format("") + "print(node.address, node.store.get('colour').text())"
         for _ in range(4):
             # Until then the other agent remembers the address, and sends to it anyway.

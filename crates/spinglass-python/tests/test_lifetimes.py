@@ -9,7 +9,7 @@ import pytest
 import spinglass as asynchronous
 import spinglass.sync as spinglass
 from network import Machine
-from support import PATIENCE, isolated, script
+from support import HANG_LIMIT, isolated, script
 
 OPEN = "import spinglass.sync as s; node = s.open(); topic = node.topic('a'); "
 
@@ -18,7 +18,7 @@ OPEN = "import spinglass.sync as s; node = s.open(); topic = node.topic('a'); "
 def test_the_successor_of_the_first_script_finds_the_others(
     machines: tuple[Machine, Machine], is_killed: bool
 ) -> None:
-    listen = f"news = topic.subscribe(); print(); print(news.next(timeout={PATIENCE}).text())"
+    listen = f"news = topic.subscribe(); print(); print(news.next(timeout={HANG_LIMIT}).text())"
     with machines[0].python("-c", OPEN + "print(); import sys; sys.stdin.read()") as first:
         first.line()
         with machines[0].python("-c", OPEN + listen) as listener:
@@ -38,7 +38,7 @@ def test_loopback_may_have_a_small_mtu(machines: tuple[Machine, Machine]) -> Non
         ip.finish()
     code = (
         "news = topic.subscribe(); s.open().topic('a').publish(bytes(9000)); "
-        "print(len(news.next(timeout=20).payload))"
+        f"print(len(news.next(timeout={HANG_LIMIT}).payload))"
     )
     with machines[0].python("-c", OPEN + code) as both:
         assert both.finish() == "9000\n"
@@ -52,7 +52,7 @@ def test_a_child_process_delivers_its_backlog(node: spinglass.Node, ending: str)
     ):
         missing = set(range(50))
         while missing:
-            with worker.next(timeout=20) as job:
+            with worker.next(timeout=HANG_LIMIT) as job:
                 missing.discard(job.json())
                 time.sleep(0.005)
         parent.finish()
@@ -60,7 +60,7 @@ def test_a_child_process_delivers_its_backlog(node: spinglass.Node, ending: str)
 
 def test_garbage_collection_releases_no_lock() -> None:
     with spinglass.open(**isolated()) as node:
-        node.store.lock("kept", timeout=PATIENCE)
+        node.store.lock("kept", timeout=HANG_LIMIT)
         gc.collect()
         with pytest.raises(spinglass.Timeout):
             node.store.lock("kept", timeout=1)
@@ -78,7 +78,7 @@ def test_a_read_in_a_closed_loop_does_not_block_the_next() -> None:
     async def read() -> str:
         async with node:
             await node.topic("a").publish("hello")
-            return (await messages.next(timeout=20)).text()
+            return (await messages.next(timeout=HANG_LIMIT)).text()
 
     assert asyncio.run(read()) == "hello"
     assert not abandoned.done()

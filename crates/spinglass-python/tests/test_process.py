@@ -8,7 +8,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import spinglass.sync as spinglass
-from support import PATIENCE, eventually, isolated, script
+from support import HANG_LIMIT, isolated, script, wait
 
 # The exit status, and the last line of the standard error.
 ENDINGS = {
@@ -25,7 +25,7 @@ def test_processes_end_cleanly_in_full_traffic(pytestconfig: pytest.Config) -> N
             assert child.line() == "busy"
             if ending == "interrupt":
                 child.send_signal(signal.SIGINT)
-            _, errors = child.communicate(timeout=PATIENCE)
+            _, errors = child.communicate(timeout=HANG_LIMIT)
         assert (child.returncode, errors.splitlines()[-1:]) == ENDINGS[ending], (case, errors)
         for symptom in "panicked", "Fatal", "loop is closed", "Exception ignored", "in thread":
             assert symptom not in errors, (case, errors)
@@ -48,7 +48,7 @@ def test_a_signal_ends_an_idle_wait(number: int, output: str) -> None:
 def test_messages_are_sent_before_the_interpreter_exits(node: spinglass.Node) -> None:
     with node.topic("last").subscribe() as messages, script("unclosed.py", node.address) as child:
         child.finish()
-        assert [messages.next(timeout=PATIENCE).json() for _ in range(1000)] == list(range(1000))
+        assert [messages.next(timeout=HANG_LIMIT).json() for _ in range(1000)] == list(range(1000))
 
 
 def test_a_forked_child_needs_its_own_node() -> None:
@@ -61,6 +61,6 @@ def test_closing_frees_the_thread_and_the_port() -> None:
     with spinglass.open(**isolated()) as node:
         address, topic = node.address, node.topic("a")
     spinglass.open(bind=address, **isolated()).close()
-    eventually(lambda: set(os.listdir("/proc/self/task")) <= threads)
+    wait(lambda: set(os.listdir("/proc/self/task")) <= threads)
     with pytest.raises(spinglass.Closed):
         topic.publish()

@@ -9,7 +9,7 @@ import pytest
 
 import spinglass.sync as spinglass
 from spinglass.sync import Node, Responder
-from support import PATIENCE, eventually, isolated
+from support import HANG_LIMIT, isolated, wait
 
 
 @pytest.fixture
@@ -24,8 +24,8 @@ def test_one_and_all_workers_answer(node: Node, pool: Executor) -> None:
         spinglass.open(name="asker", **isolated(node.address)) as asker,
     ):
         topic = asker.topic("price/tea")
-        asked = pool.submit(topic.request, json=2, headers={"a": 1}, timeout=PATIENCE)
-        job = remote.next(timeout=PATIENCE)
+        asked = pool.submit(topic.request, json=2, headers={"a": 1}, timeout=HANG_LIMIT)
+        job = remote.next(timeout=HANG_LIMIT)
         assert (job.topic, job.json(), job.headers) == ("price/tea", 2, {"a": 1})
         assert (job.sender, job.again) == (asker.id, False)
         job.reply("5", headers={"b": 2})
@@ -34,9 +34,9 @@ def test_one_and_all_workers_answer(node: Node, pool: Executor) -> None:
             job.reply()
 
         with topic.serve() as local:
-            asked = pool.submit(topic.request_all, timeout=PATIENCE)
-            remote.next(timeout=PATIENCE).reply("6")
-            local.next(timeout=PATIENCE).fail("sold out")
+            asked = pool.submit(topic.request_all, timeout=HANG_LIMIT)
+            remote.next(timeout=HANG_LIMIT).reply("6")
+            local.next(timeout=HANG_LIMIT).fail("sold out")
             replies = asked.result()
         ((worker, error),) = replies.missing
         assert ([reply.text() for reply in replies], replies.complete) == (["6"], False)
@@ -46,7 +46,7 @@ def test_one_and_all_workers_answer(node: Node, pool: Executor) -> None:
 def test_no_worker_and_a_silent_one(node: Node) -> None:
     topic = node.topic("silent")
     with pytest.raises(spinglass.NoResponders):
-        topic.request(timeout=PATIENCE)
+        topic.request(timeout=HANG_LIMIT)
     with topic.serve(), pytest.raises(TimeoutError):
         topic.request(timeout=0.1)
     with pytest.raises(spinglass.InvalidArgument, match="capacity"):
@@ -62,8 +62,8 @@ def test_an_exception_ends_the_job(
 ) -> None:
     topic = node.topic(raised.__name__)
     with topic.serve() as worker:
-        asked = pool.submit(topic.request, timeout=PATIENCE)
-        with pytest.raises(raised), worker.next(timeout=PATIENCE):
+        asked = pool.submit(topic.request, timeout=HANG_LIMIT)
+        with pytest.raises(raised), worker.next(timeout=HANG_LIMIT):
             raise raised
         assert isinstance(asked.exception(), reported)
 
@@ -71,10 +71,10 @@ def test_an_exception_ends_the_job(
 def test_a_retry_is_marked(node: Node, pool: Executor) -> None:
     topic = node.topic("retry")
     with topic.serve() as worker:
-        asked = pool.submit(topic.request, retry=True, timeout=PATIENCE)
-        with suppress(SystemExit), worker.next(timeout=PATIENCE) as first:
+        asked = pool.submit(topic.request, retry=True, timeout=HANG_LIMIT)
+        with suppress(SystemExit), worker.next(timeout=HANG_LIMIT) as first:
             raise SystemExit
-        with worker.next(timeout=PATIENCE) as second:
+        with worker.next(timeout=HANG_LIMIT) as second:
             assert (second.id, second.again) == (first.id, True)
         assert asked.result().payload == b""
 
@@ -97,10 +97,10 @@ def test_a_queue_group_shares_messages_and_drains(node: Node, pool: Executor) ->
         counts = [pool.submit(work, worker) for worker in (first, second)]
         for number in range(100):
             topic.publish(json=number)
-        eventually(lambda: len(done) >= 100)
+        wait(lambda: len(done) >= 100)
         first.drain()
         second.drain()
-        assert all(count.result(PATIENCE) for count in counts)
+        assert all(count.result(HANG_LIMIT) for count in counts)
     assert sorted(done) == list(range(100))
 
 
@@ -108,9 +108,9 @@ def test_a_publisher_waits_for_jobs_and_an_abandoned_one_is_repeated(node: Node)
     topic = node.topic("repeated")
     with topic.subscribe_queue("g", repeats=1) as worker:
         topic.publish("x")
-        with suppress(SystemExit), worker.next(timeout=PATIENCE):
+        with suppress(SystemExit), worker.next(timeout=HANG_LIMIT):
             raise SystemExit
-        with worker.next(timeout=PATIENCE) as job, pytest.raises(spinglass.Timeout):
+        with worker.next(timeout=HANG_LIMIT) as job, pytest.raises(spinglass.Timeout):
             topic.wait_for_jobs(timeout=0.1)
         assert job.again
-        assert topic.wait_for_jobs(timeout=PATIENCE) == spinglass.JobCounts(1, 0, 0)
+        assert topic.wait_for_jobs(timeout=HANG_LIMIT) == spinglass.JobCounts(1, 0, 0)

@@ -7,7 +7,7 @@ import pytest
 
 import spinglass.sync as spinglass
 from spinglass.sync import Entry, Node, StoreEvent
-from support import PATIENCE, eventually, isolated, script
+from support import HANG_LIMIT, isolated, script, wait
 
 
 def test_keys_and_revisions(node: Node, peer: Node) -> None:
@@ -25,14 +25,14 @@ def test_keys_and_revisions(node: Node, peer: Node) -> None:
 def test_a_watch_sees_a_snapshot_a_change_and_an_expiry(node: Node, peer: Node) -> None:
     first = node.store.set("watch/a", "1")
     with peer.store.watch("watch/") as watch:
-        snapshot = watch.next(timeout=PATIENCE)
+        snapshot = watch.next(timeout=HANG_LIMIT)
         assert (snapshot.is_snapshot, snapshot.entries) == (True, {"watch/a": Entry(b"1", first)})
         second = node.store.set("watch/b", "2", ttl=0.5)
         change = StoreEvent(second, False, {"watch/b": Entry(b"2", second)})
-        assert watch.next(timeout=PATIENCE) == change
-        assert watch.next(timeout=PATIENCE).entries == {"watch/b": None}
+        assert watch.next(timeout=HANG_LIMIT) == change
+        assert watch.next(timeout=HANG_LIMIT).entries == {"watch/b": None}
     with node.store.watch("watch/", after=first) as resumed:
-        assert resumed.next(timeout=PATIENCE) == change
+        assert resumed.next(timeout=HANG_LIMIT) == change
 
 
 def test_a_lock_has_one_holder(node: Node, peer: Node) -> None:
@@ -45,7 +45,7 @@ def test_a_lock_has_one_holder(node: Node, peer: Node) -> None:
             first.wait_lost(timeout=0.1)
         first.check()
     assert not first.held
-    with peer.store.lock("one", timeout=PATIENCE) as second:
+    with peer.store.lock("one", timeout=HANG_LIMIT) as second:
         assert second.fence > first.fence
 
 
@@ -62,5 +62,5 @@ def test_a_lost_lock_does_not_hide_another_exception() -> None:
     node = spinglass.open(**isolated())
     with pytest.raises(KeyError, match="LockLost"), node.store.lock("a") as lock:
         node.close()
-        eventually(lambda: not lock.held)
+        wait(lambda: not lock.held)
         raise KeyError

@@ -7,7 +7,7 @@ import pytest
 
 import spinglass.sync as spinglass
 from spinglass.sync import Node
-from support import PATIENCE, eventually, isolated
+from support import HANG_LIMIT, isolated, wait
 
 
 def test_payloads_and_headers_arrive_unchanged(node: Node, peer: Node) -> None:
@@ -16,11 +16,11 @@ def test_payloads_and_headers_arrive_unchanged(node: Node, peer: Node) -> None:
     large = bytes(range(256)) * 4096
     with peer.topic("plain").subscribe() as messages:
         topic = node.topic("plain")
-        eventually(topic.has_subscribers)
+        wait(topic.has_subscribers)
         topic.publish("é", headers=headers)
         topic.publish(json=None)
         topic.publish(memoryview(large))
-        first, second, third = (messages.next(timeout=PATIENCE) for _ in range(3))
+        first, second, third = (messages.next(timeout=HANG_LIMIT) for _ in range(3))
     assert first == spinglass.Message("é".encode(), headers, "plain", node.id, 0)
     assert first.headers["a"] is True
     assert (second.payload, third.payload) == (b"null", large)
@@ -28,21 +28,21 @@ def test_payloads_and_headers_arrive_unchanged(node: Node, peer: Node) -> None:
 
 def test_a_pattern_with_a_filter(node: Node, peer: Node) -> None:
     with peer.topic("price/+").subscribe(where="eur > 10") as messages:
-        eventually(node.topic("price/tea").has_subscribers)
+        wait(node.topic("price/tea").has_subscribers)
         for name, eur in ("cost/tea", 30), ("price/tea", 5), ("price/tea", 20):
             node.topic(name).publish(headers={"eur": eur})
-        message = messages.next(timeout=PATIENCE)
+        message = messages.next(timeout=HANG_LIMIT)
     assert (message.topic, message.headers) == ("price/tea", {"eur": 20})
 
 
 def test_a_share_leaves_messages_out_without_gaps(node: Node, peer: Node) -> None:
     with peer.topic("busy").subscribe(share=0.25) as messages:
         topic = node.topic("busy")
-        eventually(topic.has_subscribers)
+        wait(topic.has_subscribers)
         for number in range(200):
             topic.publish(json=number)
             topic.flush()
-        received = [messages.next(timeout=PATIENCE) for _ in range(20)]
+        received = [messages.next(timeout=HANG_LIMIT) for _ in range(20)]
     assert received[-1].json() > 50
     assert not any(message.missed for message in received)
 
@@ -53,16 +53,17 @@ def test_a_retained_message_is_replayed(node: Node, peer: Node) -> None:
     topic.publish("on")
     topic.flush()
     with peer.topic("state").subscribe(replay=True) as messages:
-        assert messages.next(timeout=PATIENCE).text() == "on"
+        assert messages.next(timeout=HANG_LIMIT).text() == "on"
 
 
-def test_own_messages_can_be_left_out(node: Node) -> None:
+def test_own_messages_can_be_left_out(node: Node, peer: Node) -> None:
     topic = node.topic("own")
     with topic.subscribe(own=False) as others, topic.subscribe() as everything:
         topic.publish("mine")
-        assert everything.next(timeout=PATIENCE).text() == "mine"
-        with pytest.raises(TimeoutError):
-            others.next(timeout=0.05)
+        assert everything.next(timeout=HANG_LIMIT).text() == "mine"
+        wait(peer.topic("own").has_subscribers)
+        peer.topic("own").publish("marker")
+        assert others.next(timeout=HANG_LIMIT).text() == "marker"
 
 
 def test_a_slow_reader_learns_how_much_it_missed(node: Node) -> None:
@@ -70,9 +71,9 @@ def test_a_slow_reader_learns_how_much_it_missed(node: Node) -> None:
     with topic.subscribe() as slow, topic.subscribe() as detailed, topic.subscribe() as quick:
         for payload in [bytes(1_000_000)] * sent + [b""]:
             topic.publish(payload)
-            quick.next(timeout=PATIENCE)
+            quick.next(timeout=HANG_LIMIT)
         read = 0
-        while (last := slow.next(timeout=PATIENCE)).payload:
+        while (last := slow.next(timeout=HANG_LIMIT)).payload:
             read += 1
         assert last.missed == sent - read > 0
         lagged = next(event for event in detailed.events() if isinstance(event, spinglass.Lagged))
@@ -83,8 +84,8 @@ def test_events_report_members(node: Node) -> None:
     with node.topic("quiet").subscribe().events() as events:
         with spinglass.open(**isolated(node.address)) as other:
             up = spinglass.MemberUp(other.id, other.address, "/")
-            eventually(lambda: events.next(timeout=PATIENCE) == up)
-        eventually(lambda: events.next(timeout=PATIENCE) == spinglass.MemberDown(up.id, "left"))
+            wait(lambda: events.next(timeout=HANG_LIMIT), up)
+        wait(lambda: events.next(timeout=HANG_LIMIT), spinglass.MemberDown(up.id, "left"))
 
 
 def test_threads_share_a_subscription_until_it_is_closed(node: Node) -> None:
@@ -95,7 +96,7 @@ def test_threads_share_a_subscription_until_it_is_closed(node: Node) -> None:
         ]
         for number in range(1000):
             topic.publish(json=number)
-        eventually(lambda: len(received) == 1000)
+        wait(lambda: len(received), 1000)
     assert [reader.exception() for reader in readers] == [None] * 3
     assert sorted(received) == list(range(1000))
 
@@ -104,4 +105,4 @@ def test_a_pattern_beyond_the_limit_is_an_error() -> None:
     with spinglass.open(**isolated()) as node:
         subscriptions = [node.topic(f"{number}/#").subscribe() for number in range(65)]
         with pytest.raises(spinglass.Error, match="64 other patterns"):
-            subscriptions[-1].next(timeout=PATIENCE)
+            subscriptions[-1].next(timeout=HANG_LIMIT)

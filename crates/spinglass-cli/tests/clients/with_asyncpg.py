@@ -5,14 +5,19 @@ Argument: an agent's port. Prints nothing if all is well.
 
 import asyncio
 import sys
+from pathlib import Path
 
 import asyncpg
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[4] / "tests/testbed"))
+from waiting import HANG_LIMIT
 
 PLACE = {"host": "127.0.0.1", "port": int(sys.argv[1]), "user": "me", "database": "spinglass"}
 
 
 async def main():
     connection = await asyncpg.connect(**PLACE)
+    await connection.execute("SET statement_timeout = '60s'")
     assert await connection.fetchval("SELECT count(*) FROM hosts") == 3
     sql = "SELECT id, cpus, up, load FROM hosts WHERE cpus >= $1 AND id = $2"
     row = await connection.fetchrow(sql, 1, "web1")
@@ -25,7 +30,7 @@ async def main():
     heard = asyncio.Queue()
     await connection.add_listener("asyncpg", lambda *told: heard.put_nowait(told[2:]))
     await connection.execute("NOTIFY asyncpg, 'x'")
-    assert await asyncio.wait_for(heard.get(), 5) == ("asyncpg", "x")
+    assert await heard.get() == ("asyncpg", "x")
     await connection.close()
     # Many at once, each with parameters whose types are looked up while the table changes.
     async def ask(number):
@@ -43,4 +48,4 @@ async def main():
             assert await pool.fetchval("SELECT 1") == 1
 
 
-asyncio.run(asyncio.wait_for(main(), 60))
+asyncio.run(asyncio.wait_for(main(), HANG_LIMIT))

@@ -13,7 +13,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[4] / "console/tests"))
 
-from browser import LIMIT, PAGES, BrowserTest, expect, wait  # noqa: E402
+from browser import HANG_LIMIT, PAGES, BrowserTest, expect, wait  # noqa: E402
 
 OPEN, GUARDED = (f"http://127.0.0.1:{port}/" for port in sys.argv[1:3])
 TOKEN = Path(sys.argv[3]).read_text(encoding="ascii").strip()
@@ -28,7 +28,7 @@ def publish(topic: str, text: str) -> None:
     """Publishes a message at the second agent."""
     headers = {"Authorization": f"Bearer {TOKEN}"}
     request = urllib.request.Request(f"{GUARDED}v1/topics/{topic}", text.encode(), headers)
-    urllib.request.urlopen(request, timeout=LIMIT).close()
+    urllib.request.urlopen(request, timeout=HANG_LIMIT).close()
 
 
 class Agents(BrowserTest):
@@ -121,7 +121,7 @@ class Agents(BrowserTest):
         self.show(page, "store")
         expect(main).to_contain_text("has no store yet")
         self.assertTrue(page.request.put(f"{OPEN}v1/kv/a/b%20c", data=b"\xff\x00").ok)
-        with urllib.request.urlopen(f"{OPEN}v1/locks/backup", b"", LIMIT):
+        with urllib.request.urlopen(f"{OPEN}v1/locks/backup", b"", HANG_LIMIT):
             page.get_by_role("link", name="a/b c").click()
             expect(page.get_by_role("group", name="Value")).to_have_text("ff 00")
             expect(page.get_by_role("table", name="Locks").get_by_role("link")).to_have_text("web1")

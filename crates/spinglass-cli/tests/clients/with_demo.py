@@ -16,7 +16,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[4] / "console/tests"))
 
-from browser import LIMIT, PHONE, BrowserTest, Daemon, expect, wait  # noqa: E402
+from browser import HANG_LIMIT, PHONE, BrowserTest, Daemon, expect, wait  # noqa: E402
 
 MEMBERS = 6
 DEMO = [sys.argv[1], "demo", "--console", "--http", "127.0.0.1:0", "--members", str(MEMBERS), "--json"]
@@ -31,7 +31,7 @@ def children(process: int) -> list[int]:
 class Demo(BrowserTest):
     def told(self) -> dict:
         """The experiment, as the agent tells it."""
-        with urllib.request.urlopen(f"{self.site}v1/experiment", timeout=LIMIT) as answer:
+        with urllib.request.urlopen(f"{self.site}v1/experiment", timeout=HANG_LIMIT) as answer:
             return json.load(answer)
 
     def refused(self, knobs: dict[str, float]) -> str:
@@ -39,7 +39,7 @@ class Demo(BrowserTest):
         request = urllib.request.Request(f"{self.site}v1/experiment", json.dumps(knobs).encode(),
                                          {"Content-Type": "application/json"}, method="PATCH")
         with self.assertRaises(urllib.error.HTTPError) as refusal:
-            urllib.request.urlopen(request, timeout=LIMIT)
+            urllib.request.urlopen(request, timeout=HANG_LIMIT)
         with refusal.exception as answer:
             return json.load(answer)["detail"]
 

@@ -9,8 +9,6 @@ import signal
 import subprocess
 import sys
 import tempfile
-import time
-from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from pathlib import Path
 from typing import Any
@@ -21,6 +19,9 @@ import uno
 from com.sun.star.beans import PropertyValue
 from com.sun.star.connection import NoConnectException
 from com.sun.star.sheet.CellFlags import FORMULA
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[4] / "tests/testbed"))
+from waiting import HANG_LIMIT, Daemon, wait
 
 JDBC_JAR = "file:///usr/share/java/postgresql.jar"
 FORMULAS = [
@@ -35,17 +36,15 @@ def properties(**values: object) -> tuple[PropertyValue, ...]:
     return tuple(PropertyValue(Name=name, Value=value) for name, value in values.items())
 
 
-def wait_for(what: str, attempt: Callable[[], Any]) -> Any:
-    for _ in range(600):
-        with suppress(NoConnectException):
-            if result := attempt():
-                return result
-        time.sleep(0.2)
-    raise TimeoutError(what)
+def resolve(resolver: Any, url: str) -> Any:
+    """LibreOffice's services, or `None` until it listens."""
+    with suppress(NoConnectException):
+        return resolver.resolve(url)
+    return None
 
 
-def spawn(stack: ExitStack, command: list[str]) -> subprocess.Popen[bytes]:
-    process = subprocess.Popen(command, stdout=subprocess.PIPE, start_new_session=True)
+def spawn(stack: ExitStack, command: list[str]) -> Daemon:
+    process = Daemon(command, stdout=subprocess.PIPE, start_new_session=True)
     stack.enter_context(process)
     stack.callback(os.killpg, process.pid, signal.SIGKILL)
     return process
@@ -60,7 +59,7 @@ def start_agent(stack: ExitStack, folder: Path, name: str, *more: str) -> dict[s
 
 def get(agent: dict[str, str], path: str, **parameters: str) -> bytes:
     url = f"http://{agent['http']}{path}?{urlencode(parameters)}"
-    with build_opener(ProxyHandler({})).open(url, timeout=30) as response:
+    with build_opener(ProxyHandler({})).open(url, timeout=HANG_LIMIT) as response:
         return response.read()
 
 
@@ -93,7 +92,7 @@ class Calc:
         local = uno.getComponentContext().ServiceManager
         resolver = local.createInstance("com.sun.star.bridge.UnoUrlResolver")
         url = f"uno:{pipe}StarOffice.ServiceManager"
-        services = wait_for("LibreOffice", lambda: resolver.resolve(url))
+        services = wait(lambda: resolve(resolver, url))
         self.desktop = services.createInstance("com.sun.star.frame.Desktop")
         self.databases = services.createInstance("com.sun.star.sdb.DatabaseContext")
         self.folder = folder
@@ -182,7 +181,7 @@ def main(stack: ExitStack) -> None:
     desk = start_agent(stack, folder, "desk", f"--seeds={station['address']}")
     calc = Calc(stack, folder)
     sql = "SELECT town FROM hosts"
-    wait_for("the station's row", lambda: b"Malm" in get(desk, "/v1/query", sql=sql))
+    wait(lambda: b"Malm" in get(desk, "/v1/query", sql=sql))
     check_csv(calc, desk)
     host, port = desk["sql"].split(":")
     put_item(station, "native")

@@ -6,14 +6,27 @@ Arguments: the ports of two agents of one region. Prints nothing if all is well.
 import datetime
 import decimal
 import sys
-import threading
-import time
 import uuid
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import psycopg
 
+sys.path.insert(0, str(Path(__file__).resolve().parents[4] / "tests/testbed"))
+from waiting import wait
+
 HERE, THERE = (f"host=127.0.0.1 port={port} user=me dbname=spinglass" for port in sys.argv[1:3])
-here = psycopg.connect(HERE, autocommit=True)
+
+
+def connect(place, *, autocommit=True):
+    """A connection whose statements wait for other agents as long as an agent allows."""
+    connection = psycopg.connect(place, autocommit=True)
+    connection.execute("SET statement_timeout = '60s'")
+    connection.autocommit = autocommit
+    return connection
+
+
+here = connect(HERE)
 
 
 def types():
@@ -40,7 +53,7 @@ def parameters():
 
 
 def transactions():
-    with psycopg.connect(HERE) as connection:
+    with connect(HERE, autocommit=False) as connection:
         for sql, code in (("SELECT * FROM nowhere", "42P01"), ("SELECT 1", "25P02")):
             try:
                 connection.execute(sql)
@@ -53,7 +66,7 @@ def transactions():
 
 
 def cursors():
-    with psycopg.connect(HERE) as connection, connection.cursor(name="some cursor") as cursor:
+    with connect(HERE, autocommit=False) as connection, connection.cursor(name="some cursor") as cursor:
         cursor.itersize = 2
         cursor.execute("SELECT id, cpus FROM hosts ORDER BY id")
         assert [row[0] for row in cursor] == ["web1", "web2", "web3"]
@@ -79,13 +92,9 @@ def changes():
     # This agent shows it at once, the others soon.
     sql = "SELECT note, weight, tags FROM self"
     assert here.execute(sql).fetchone() == ("hällo", 7, ["a", "b c"])
-    with psycopg.connect(THERE, autocommit=True) as there:
-        for _ in range(100):
-            row = there.execute("SELECT note FROM hosts WHERE id = 'web1'").fetchone()
-            if row == ("hällo",):
-                break
-            time.sleep(0.1)
-        assert row == ("hällo",), row
+    with connect(THERE) as there:
+        sql = "SELECT note FROM hosts WHERE id = 'web1'"
+        wait(lambda: there.execute(sql).fetchone(), ("hällo",))
 
 
 def notices():
@@ -95,27 +104,36 @@ def notices():
     assert "nobody_has_it" in told[0], told
 
 
+def notify(channel, payload):
+    here.execute("SELECT pg_notify(%s, %s)", (channel, payload))
+
+
+def heard(connection):
+    """The notifications that have arrived since the last call."""
+    return [(it.channel, it.payload) for it in connection.notifies(timeout=0)]
+
+
+def wait_for_messages(connection, *expected):
+    """Waits until these notifications have arrived, and none but probes beside them."""
+    found = []
+    wait(lambda: found.extend(it for it in heard(connection) if it[1] != "probe") or found,
+         list(expected))
+
+
 def notifications():
-    with psycopg.connect(THERE, autocommit=True) as there:
+    with connect(THERE) as there:
         there.execute("LISTEN news")
         here.execute("LISTEN news")
+        # A member hears a topic once others know that it listens.
+        wait(lambda: notify("news", "probe") or heard(there))
         for sent in ("hello there", "again"):
-            # A member hears a topic once others know that it listens.
-            for _ in range(20):
-                here.execute("SELECT pg_notify('news', %s)", (sent,))
-                heard = [notice.payload for notice in there.notifies(timeout=1, stop_after=1)]
-                if heard:
-                    break
-            assert heard == [sent], heard
-            assert sent in [notice.payload for notice in here.notifies(timeout=5, stop_after=1)]
-            list(there.notifies(timeout=0.5))
+            notify("news", sent)
+            for connection in (there, here):
+                wait_for_messages(connection, ("news", sent))
         there.execute('LISTEN "grid/+/hz"')
-        for _ in range(20):
-            here.execute("SELECT pg_notify('grid/ny/mw', '700'), pg_notify('grid/ny/hz', '50')")
-            heard = [(it.channel, it.payload) for it in there.notifies(timeout=1, stop_after=1)]
-            if heard:
-                break
-        assert heard == [("grid/ny/hz", "50")], heard
+        wait(lambda: notify("grid/ny/hz", "probe") or heard(there))
+        here.execute("SELECT pg_notify('grid/ny/mw', '700'), pg_notify('grid/ny/hz', '50')")
+        wait_for_messages(there, ("grid/ny/hz", "50"))
         try:
             here.execute("SELECT pg_notify('grid/#', 'x')")
             raise AssertionError("a pattern is no topic")
@@ -125,25 +143,27 @@ def notifications():
 
 def in_transactions():
     """Notifications come between transactions, as with PostgreSQL."""
-    with psycopg.connect(HERE) as waiting:
+    with connect(HERE, autocommit=False) as waiting:
         waiting.execute("LISTEN later")
         waiting.commit()
         waiting.execute("SELECT 1")
+        here.execute("LISTEN later")
         here.execute("NOTIFY later, 'x'")
-        assert not list(waiting.notifies(timeout=0.5)), "a transaction is open"
+        # The agent has delivered it to another connection, and answers this one afterwards.
+        wait_for_messages(here, ("later", "x"))
+        waiting.execute("SELECT 1")
+        assert not heard(waiting), "a transaction is open"
         waiting.commit()
-        assert [it.payload for it in waiting.notifies(timeout=5, stop_after=1)] == ["x"]
+        wait_for_messages(waiting, ("later", "x"))
 
 
 def cancelling():
     sql = "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELECT count(*) FROM r"
-    threading.Timer(0.3, here.cancel).start()
-    try:
-        here.execute(sql)
-    except psycopg.Error as error:
-        assert error.sqlstate == "57014", error
-    else:
-        raise AssertionError("it ended by itself")
+    with ThreadPoolExecutor() as pool:
+        running = pool.submit(here.execute, sql)
+        wait(lambda: here.cancel() or running.done())
+    error = running.exception()
+    assert error and error.sqlstate == "57014", error or "it ended by itself"
     assert here.execute("SELECT 1").fetchone() == (1,)
 
 

@@ -6,9 +6,13 @@ Arguments: the port of an agent that has met others. Prints nothing if all is we
 import asyncio
 import sys
 from datetime import date, datetime, timedelta, timezone
+from pathlib import Path
 
 import asyncpg
 import psycopg
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[4] / "tests/testbed"))
+from waiting import HANG_LIMIT
 
 PORT = sys.argv[1]
 PLACE = f"host=127.0.0.1 port={PORT} user=me dbname=spinglass"
@@ -100,4 +104,4 @@ with psycopg.connect(PLACE, autocommit=True) as connection:
     answers(connection)
     refusals(connection)
     keeps_times(connection)
-asyncio.run(asyncio.wait_for(by_asyncpg(), 60))
+asyncio.run(asyncio.wait_for(by_asyncpg(), HANG_LIMIT))

@@ -13,6 +13,8 @@ import java.util.Properties;
 /** JDBC from another machine: many rows and prepared statements, transactions, times, cancelling. */
 class WithJdbc {
     static final int ROWS = 25_000;
+    /** Only a hang reaches it. */
+    static final long HANG_LIMIT_MS = 300_000;
     static final String SERIES = "SELECT value FROM generate_series(1, " + ROWS + ")";
     static final String ENDLESS = "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r)"
         + " SELECT count(*) FROM r";
@@ -96,12 +98,12 @@ class WithJdbc {
     static void times(Connection connection) throws Exception {
         long hour = 3_600_000;
         long now = System.currentTimeMillis();
-        Timestamp near = null;
-        for (int tries = 0; near == null && tries < 600; tries++) {
-            near = found(connection, now - hour, now + hour);
+        Timestamp near;
+        while ((near = found(connection, now - hour, now + hour)) == null) {
+            check(System.currentTimeMillis() < now + HANG_LIMIT_MS, "the agent has no event");
             Thread.sleep(100);
         }
-        check(near != null && Math.abs(near.getTime() - now) < hour, "an hour around: " + near);
+        check(Math.abs(near.getTime() - now) < hour, "an hour around: " + near);
         for (long begin : new long[] {now - 3 * hour, now + hour}) {
             check(found(connection, begin, begin + hour) == null, "nothing then");
         }
@@ -109,7 +111,6 @@ class WithJdbc {
 
     static void cancelling(Connection connection) throws Exception {
         Statement statement = connection.createStatement();
-        statement.execute("SET statement_timeout = '60s'");
         Thread canceller = new Thread(() -> {
             try {
                 while (true) {
@@ -142,6 +143,7 @@ class WithJdbc {
         how.setProperty("prepareThreshold", "1");
         how.setProperty("preparedStatementCacheQueries", "0");
         try (Connection connection = DriverManager.getConnection(url, how)) {
+            connection.createStatement().execute("SET statement_timeout = '60s'");
             times(connection);
             if (arguments[0].equals("all")) {
                 rows(connection);

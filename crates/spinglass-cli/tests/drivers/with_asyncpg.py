@@ -9,8 +9,12 @@ import asyncio
 import sys
 import uuid
 from datetime import datetime, timedelta, timezone
+from pathlib import Path
 
 import asyncpg
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[4] / "tests/testbed"))
+from waiting import HANG_LIMIT, wait_async
 
 HOST, PORT, USER, PASSWORD = sys.argv[1:]
 ROWS = 25_000
@@ -20,7 +24,7 @@ ENDLESS = "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELEC
 
 def connect(**more):
     place = {"host": HOST, "port": int(PORT), "user": USER, "password": PASSWORD}
-    return asyncpg.connect(**place, database="spinglass", ssl="require", **more)
+    return asyncpg.connect(**place, database="spinglass", ssl="require", timeout=HANG_LIMIT, **more)
 
 
 async def rows(connection):
@@ -88,12 +92,8 @@ async def values(connection):
 async def times(connection):
     hour, now = timedelta(hours=1), datetime.now(timezone(timedelta(hours=5)))
     found = "SELECT at FROM events WHERE at > $1 AND at <= $2"
-    for _ in range(600):
-        rows = await connection.fetch(found, now - hour, now + hour)
-        if rows:
-            break
-        await asyncio.sleep(0.1)
-    assert rows and abs(rows[0]["at"] - now) < hour, rows
+    rows = await wait_async(lambda: connection.fetch(found, now - hour, now + hour))
+    assert abs(rows[0]["at"] - now) < hour, rows
     for begin in (now - 3 * hour, now + hour):
         assert await connection.fetch(found, begin, begin + hour) == []
 
@@ -111,8 +111,9 @@ async def cancelling(connection):
 
 async def main():
     connection = await connect(statement_cache_size=0)
-    await connection.execute("SET statement_timeout = '60s'")
     for check in (rows, prepared, transactions, values, times, cancelling):
+        # `DISCARD ALL` resets it.
+        await connection.execute("SET statement_timeout = '60s'")
         await check(connection)
     other = await connect()
     assert other.get_server_pid() != connection.get_server_pid()

@@ -20,6 +20,8 @@ const place = {
   ssl: { rejectUnauthorized: false },
 };
 const ROWS = 25_000;
+// Only a hang reaches it.
+const HANG_LIMIT_MS = 300_000;
 const ENDLESS =
   "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELECT count(*) FROM r";
 
@@ -76,9 +78,9 @@ async function times() {
     const values = [new Date(begin), new Date(end)];
     return (await client.query(text, values)).rows;
   }
-  let near = [];
-  for (let tries = 0; near.length === 0 && tries < 600; tries += 1) {
-    near = await found(now - hour, now + hour);
+  let near;
+  while ((near = await found(now - hour, now + hour)).length === 0) {
+    assert.ok(Date.now() < now + HANG_LIMIT_MS, "the agent has no event");
     await sleep(100);
   }
   assert.ok(Math.abs(near[0].at - now) < hour);
@@ -88,7 +90,6 @@ async function times() {
 }
 
 async function cancelling() {
-  await client.query("SET statement_timeout = '60s'");
   const query = new pg.Query(ENDLESS);
   const ended = new Promise((resolve) => {
     query.on("error", resolve);
@@ -111,6 +112,7 @@ async function cancelling() {
 
 async function main() {
   await client.connect();
+  await client.query("SET statement_timeout = '60s'");
   for (const check of [rows, prepared, transactions, values, times, cancelling]) {
     await check();
   }

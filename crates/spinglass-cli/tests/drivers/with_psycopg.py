@@ -9,10 +9,13 @@ import socket
 import struct
 import sys
 import threading
-import time
 from datetime import UTC, datetime, timedelta, timezone
+from pathlib import Path
 
 import psycopg
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[4] / "tests/testbed"))
+from waiting import HANG_LIMIT, wait
 
 HOST, PORT, USER, PASSWORD = sys.argv[1:]
 assert psycopg.pq.__impl__ == "python", psycopg.pq.__impl__
@@ -29,8 +32,12 @@ SERIES = f"SELECT value, 'row ' || value AS name FROM generate_series(1, {ROWS})
 ENDLESS = "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) SELECT count(*) FROM r"
 
 
-def connect(**more):
-    return psycopg.connect(**PLACE, **more)
+def connect(*, autocommit=False):
+    """A connection whose statements may take as long as an agent allows."""
+    connection = psycopg.connect(**PLACE, autocommit=True)
+    connection.execute("SET statement_timeout = '60s'")
+    connection.autocommit = autocommit
+    return connection
 
 
 def fails(connection, sql, code):
@@ -95,7 +102,7 @@ def transactions():
             connection.execute("NOTIFY news, 'kept'")
         connection.commit()
         assert color(other) == "green"
-        heard = [it.payload for it in other.notifies(timeout=30, stop_after=1)]
+        heard = [it.payload for it in other.notifies(timeout=HANG_LIMIT, stop_after=1)]
         assert heard == ["kept"], heard
 
         connection.execute("UPDATE self SET color = 'black'")
@@ -117,26 +124,22 @@ def times():
             assert str(connection.info.timezone) == zone
             for own in (UTC, timezone(timedelta(hours=-9))):
                 now = datetime.now(own)
-                for _ in range(600):
-                    rows = connection.execute(found, (now - hour, now + hour)).fetchall()
-                    if rows:
-                        break
-                    time.sleep(0.1)
-                assert rows and abs(rows[0][0] - now) < hour, (zone, own, rows)
+                around = (now - hour, now + hour)
+                (at,) = wait(lambda around=around: connection.execute(found, around).fetchone())
+                assert abs(at - now) < hour, (zone, own, at)
                 for begin in (now - 3 * hour, now + hour):
                     assert connection.execute(found, (begin, begin + hour)).fetchall() == []
 
 
 def ask_to_cancel(pid, secret):
     """Sends what libpq sends, and waits until the door has heard it."""
-    with socket.create_connection((HOST, int(PORT))) as line:
+    with socket.create_connection((HOST, int(PORT)), HANG_LIMIT) as line:
         line.sendall(struct.pack("!IIiI", 16, 80877102, pid, secret))
         assert line.recv(1) == b""
 
 
 def cancelling():
     with connect(autocommit=True) as connection:
-        connection.execute("SET statement_timeout = '60s'")
         is_over = threading.Event()
 
         def cancel():

@@ -58,7 +58,7 @@ def compare(machines: list[Machine], options: argparse.Namespace) -> None:
         print(f"CrowdSec on {len(logs)} logs:", peers.crowdsec_alerts(options.crowdsec, logs))
     control = next(CLIENTS)
     machines[0].fail_login(control, 5)
-    wait("fail2ban bans five failures at one machine", lambda: peers.fail2ban_bans(control, 5))
+    wait(lambda: peers.fail2ban_bans(control, 5))
     print(f"fail2ban: {peers.fail2ban_bans(ALLOWED, 32)} bans after 32 failures")
     run(f"{peers.FAIL2BAN} stop")
     assert not any(machine.refuses(ALLOWED) for machine in machines)

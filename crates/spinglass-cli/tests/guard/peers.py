@@ -31,7 +31,7 @@ def start_fail2ban(machines: list[Machine]) -> None:
 def fail2ban_bans(client: str, failures: int) -> int:
     """The number of jails that ban the client, once they have seen all its failures."""
     log = Path("fail2ban.log")
-    wait("fail2ban reads the logs", lambda: log.read_text().count(f"Found {client} ") >= failures)
+    wait(lambda: log.read_text().count(f"Found {client} ") >= failures)
     return log.read_text().count(f"Ban {client}\n")
 
 

@@ -3,7 +3,7 @@
 import sys
 from pathlib import Path
 
-from testbed import ALLOWED, Machine, run, testbed, wait, wait_for_all
+from testbed import ALLOWED, HANG_LIMIT, Machine, run, testbed, wait, wait_for_all
 
 MANUAL = Path(__file__).resolve().parents[4] / "docs/guides/guard.md"
 
@@ -28,31 +28,31 @@ def orders(machine: Machine, client: str) -> list[object]:
 
 def kill_agent(machine: Machine) -> None:
     machine.agent.process.kill()
-    machine.agent.process.wait(60)
+    machine.agent.process.wait()
 
 
 def kill_guard(machine: Machine) -> None:
     machine.guard.kill()
-    machine.guard.wait(60)
+    machine.guard.wait()
 
 
 def a_trimmed_log_counts_once(machine: Machine, _: Machine) -> None:
     client, later = "198.18.1.1", "198.18.1.2"
     log(machine, lines(client, 6))
-    wait("the failures", lambda: failures(machine, client) == 6)
+    wait(lambda: failures(machine, client), 6)
     Path(f"{machine.name}.auth").write_text(lines(client, 6) + lines(later, 1))
-    wait("the new line", lambda: failures(machine, later) == 1)
+    wait(lambda: failures(machine, later), 1)
     assert failures(machine, client) == 6
 
 
 def the_line_after_a_hole_counts(machine: Machine, _: Machine) -> None:
     client = "198.18.2.1"
     Path(f"{machine.name}.auth").write_text("\0" * 20_000 + lines(client, 1))
-    wait("the line", lambda: failures(machine, client) == 1)
+    wait(lambda: failures(machine, client), 1)
 
 
 def banning_an_allowed_address_warns(machine: Machine, _: Machine) -> None:
-    assert machine.spawn("ban", f"./spinglass guard ban {ALLOWED}").wait(60) == 0
+    assert machine.spawn("ban", f"./spinglass guard ban {ALLOWED}").wait(HANG_LIMIT) == 0
     machine.wait_for_line("ban.log", "allow list")
 
 
@@ -80,7 +80,7 @@ def orders_outlive_all_agents(operator: Machine, other: Machine) -> None:
         action(other)
     for machine in (operator, other):
         machine.wait_for_line("agent.log", "commands at")
-    wait("the same orders", lambda: [orders(other, it) for it in clients] == given)
+    wait(lambda: [orders(other, it) for it in clients], given)
 
 
 def a_pardon_needs_no_agent(operator: Machine, other: Machine) -> None:
@@ -97,16 +97,16 @@ def a_pardon_needs_no_agent(operator: Machine, other: Machine) -> None:
 def an_isolated_restart_keeps_evidence(other: Machine, machine: Machine) -> None:
     client = "198.18.6.1"
     machine.pipe([client] * 4)
-    wait("the failures", lambda: failures(other, client) == 4)
+    wait(lambda: failures(other, client), 4)
     kill_guard(machine)
     kill_agent(machine)
     run(f"ip link set {machine.name} nomaster")
     machine.start_agent(new_key=False)
     machine.start_guard()
     machine.pipe([client])
-    wait("the new failure", lambda: failures(machine, client) == 1)
+    wait(lambda: failures(machine, client), 1)
     run(f"ip link set {machine.name} master hub")
-    wait("all failures", lambda: failures(other, client) == 5)
+    wait(lambda: failures(other, client), 5)
 
 
 def a_reporting_guard_deletes_a_leftover_table(machine: Machine, _: Machine) -> None:

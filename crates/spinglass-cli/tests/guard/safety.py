@@ -4,7 +4,16 @@ import json
 import sys
 from pathlib import Path
 
-from testbed import ALLOWED, OPEN_PORT, Machine, run, testbed, wait, wait_for_all
+from testbed import (
+    ALLOWED,
+    HANG_LIMIT,
+    OPEN_PORT,
+    Machine,
+    run,
+    testbed,
+    wait,
+    wait_for_all,
+)
 
 CLIENT, VICTIM, LOCAL, ORDERED, UNAUTHORIZED = (f"198.18.0.{it}" for it in range(1, 6))
 UNIT = Path(__file__).resolve().parents[4] / "deploy/spinglass-guard.service"
@@ -22,8 +31,8 @@ def only_the_client_is_banned(operator: Machine, second: Machine, reporting: Mac
     for client in (LOCAL, UNAUTHORIZED):
         wait_for_all([second], client)
     operator.wait_for_line("guard.log", "not in `operators`")
-    wait("the lone report", lambda: operator.ask(f"guard why {LOCAL}")["failures_ms"])
-    wait("two bans", lambda: set(operator.bans()) == {CLIENT, "2001:db8:1::/64"})
+    wait(lambda: operator.ask(f"guard why {LOCAL}")["failures_ms"])
+    wait(lambda: set(operator.bans()), {CLIENT, "2001:db8:1::/64"})
     for client in (ALLOWED, VICTIM, LOCAL, UNAUTHORIZED, "2001:db8:2::1"):
         assert not operator.refuses(client), client
     assert operator.refuses(CLIENT, 22)
@@ -34,21 +43,22 @@ def only_the_client_is_banned(operator: Machine, second: Machine, reporting: Mac
 
 
 def the_default_only_reports(machine: Machine) -> None:
-    wait("the report", lambda: CLIENT in machine.bans())
+    wait(lambda: CLIENT in machine.bans())
     assert not machine.bans()[CLIENT]["enforced"]
     assert not machine.refuses(CLIENT)
     assert machine.nft("list ruleset") == ""
 
 
 def a_second_guard_is_refused(machine: Machine) -> None:
-    assert machine.spawn("twin", f"./spinglass guard --config {machine.name}.toml").wait(60) == 1
+    twin = machine.spawn("twin", f"./spinglass guard --config {machine.name}.toml")
+    assert twin.wait(HANG_LIMIT) == 1
     machine.wait_for_line("twin.log", "already has a guard")
     assert machine.refuses(CLIENT)
 
 
 def restarts_count_nothing_twice(machine: Machine) -> None:
     machine.guard.terminate()
-    machine.guard.wait(60)
+    machine.guard.wait()
     machine.start_guard()
     wait_for_all([machine], CLIENT)
     machine.agent.process.kill()
@@ -56,20 +66,20 @@ def restarts_count_nothing_twice(machine: Machine) -> None:
     assert machine.refuses(CLIENT)
     machine.start_agent()
     machine.wait_for_line("guard.log", "resolved: no connection")
-    wait("the agent's items", lambda: machine.ask(f"guard why {CLIENT}")["complete"], 0.5)
-    wait("the report", lambda: CLIENT in machine.bans())
+    wait(lambda: machine.ask(f"guard why {CLIENT}")["complete"], pause=0.5)
+    wait(lambda: CLIENT in machine.bans())
     ban = machine.bans()[CLIENT]
     assert (ban["failures"], ban["machines"]) == (10, 3), ban
 
 
 def an_ended_source_raises_an_alarm(machine: Machine) -> None:
     def has_alarm() -> bool:
-        machine.spawn("status", "./spinglass status --json").wait(60)
+        machine.spawn("status", "./spinglass status --json").wait(HANG_LIMIT)
         return "standard input has ended" in Path(f"{machine.name}.status.log").read_text()
 
     assert machine.guard.stdin
     machine.guard.stdin.close()
-    wait("the alarm", has_alarm, 0.3)
+    wait(has_alarm, pause=0.3)
 
 
 def bans_expire_without_the_guard(operator: Machine, machine: Machine) -> None:
@@ -82,7 +92,7 @@ def bans_expire_without_the_guard(operator: Machine, machine: Machine) -> None:
         elements = [it["elem"] for it in json.loads(listing)["nftables"][1]["set"]["elem"]]
         return all(it["timeout"] <= 3600 for it in elements)
 
-    wait("the shorter timeout", is_shortened)
+    wait(is_shortened)
     machine.guard.kill()
     wait_for_all([machine], ORDERED, refused=False)
     assert machine.refuses(LOCAL)
@@ -111,7 +121,7 @@ def main() -> None:
         an_ended_source_raises_an_alarm(operator)
         bans_expire_without_the_guard(operator, second)
         operator.guard.terminate()
-        operator.guard.wait(60)
+        operator.guard.wait()
         assert operator.nft("list ruleset") == foreign_rules
         systemd_takes_the_unit()
 

@@ -8,7 +8,7 @@ import subprocess
 import sys
 import threading
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from datetime import datetime
 from pathlib import Path
@@ -16,6 +16,7 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[4] / "tests/testbed"))
 from fixtures import Agent, Namespace, connect, isolate, run
+from waiting import HANG_LIMIT, wait
 
 HUB = "192.0.2.254"
 ALLOWED = "198.18.255.1"
@@ -27,6 +28,7 @@ SSHD = """HostKey /run/guard/host.key
 PidFile none
 UsePAM no
 PasswordAuthentication yes
+LoginGraceTime 0
 KexAlgorithms curve25519-sha256
 """
 SETTINGS = """operators = ["spiffe://example.org/lab/m1"]
@@ -42,15 +44,6 @@ pattern = "address"
 ports = [{probe}]
 {enforce}
 """
-
-
-def wait(what: str, holds: Callable[[], object], pause: float = 0.1) -> float:
-    """Returns the seconds until a condition holds."""
-    start = time.monotonic()
-    while not holds():
-        assert time.monotonic() - start < 90, f"timed out: {what}"
-        time.sleep(pause)
-    return time.monotonic() - start
 
 
 class Machine:
@@ -75,7 +68,7 @@ class Machine:
     def run_sshd(self) -> None:
         """Runs sshd, and writes its log as a syslog daemon does."""
         command = ["/usr/sbin/sshd", "-D", "-e", "-f", "sshd.conf"]
-        sshd = self.namespace.spawn(command, stderr=subprocess.PIPE, text=True)
+        sshd = self.namespace.spawn(command, is_daemon=True, stderr=subprocess.PIPE, text=True)
         with open(f"{self.name}.auth", "a", buffering=1) as log:
             for line in sshd.stderr or []:
                 if line.startswith("Failed password"):
@@ -88,12 +81,12 @@ class Machine:
         log.write_text("")
         return log
 
-    def spawn(self, role: str, words: str) -> subprocess.Popen[bytes]:
-        command = f"{words} --socket {self.name}.sock".split()
-        return self.namespace.spawn(command, self.empty_log(role), stdin=subprocess.PIPE)
+    def spawn(self, role: str, words: str, *, is_daemon: bool = False) -> subprocess.Popen[bytes]:
+        command, log = f"{words} --socket {self.name}.sock".split(), self.empty_log(role)
+        return self.namespace.spawn(command, log, is_daemon=is_daemon, stdin=subprocess.PIPE)
 
     def wait_for_line(self, suffix: str, text: str) -> None:
-        wait(f"{self.name}: {text}", lambda: text in Path(f"{self.name}.{suffix}").read_text())
+        wait(lambda: text in Path(f"{self.name}.{suffix}").read_text())
 
     def start_agent(self, new_key: bool = True) -> None:
         """Starts an agent. A new key gives it a new member id."""
@@ -114,7 +107,7 @@ class Machine:
         Path(f"{self.name}.toml").write_text(settings)
         self.wait_for_line("agent.log", "commands at")
         command = f"{ONLY_NET_ADMIN} ./spinglass guard --config {self.name}.toml"
-        self.guard = self.spawn("guard", command)
+        self.guard = self.spawn("guard", command, is_daemon=True)
         self.wait_for_line("guard.log", "guarding")
 
     def ask(self, words: str) -> Any:
@@ -140,14 +133,16 @@ class Machine:
         )
         environment = {**os.environ, "SSH_ASKPASS": "/bin/echo", "SSH_ASKPASS_REQUIRE": "force"}
         arguments = [*command.split(), "-n", "-l", user, self.v4]
-        subprocess.run(arguments, env=environment, capture_output=True, timeout=60, check=False)
-        wait("sshd logs the failures", lambda: len(self.failures) == expected, 0.005)
+        subprocess.run(
+            arguments, env=environment, capture_output=True, timeout=HANG_LIMIT, check=False
+        )
+        wait(lambda: len(self.failures), expected, pause=0.005)
         return self.failures[-1]
 
     def refuses(self, client: str, port: int = PROBE_PORT) -> bool:
         server = self.v6 if ":" in client else self.v4
         try:
-            socket.create_connection((server, port), 30, (client, 0)).close()
+            socket.create_connection((server, port), HANG_LIMIT, (client, 0)).close()
         except (ConnectionRefusedError, ConnectionResetError):
             # A ban that begins during the handshake resets the connection.
             return True
@@ -156,12 +151,10 @@ class Machine:
         return False
 
 
-def wait_for_all(machines: list[Machine], client: str, refused: bool = True) -> float:
-    what = f"{client} is {'refused' if refused else 'accepted'}"
-    return sum(
-        wait(f"{it.name}: {what}", lambda it=it: it.refuses(client) == refused, 0.01)
-        for it in machines
-    )
+def wait_for_all(machines: list[Machine], client: str, refused: bool = True) -> None:
+    for it in machines:
+        # A short pause, since `acceptance.py` measures this.
+        wait(lambda it=it: (it.name, it.refuses(client)), (it.name, refused), pause=0.01)
 
 
 @contextmanager

@@ -9,11 +9,9 @@ import time
 import packets as p
 from client import texts
 from runner import equal, isolate, run, run_all, scenarios_in, wait
-from testbed import ANONYMOUS, Network, wait_for_fleet
+from testbed import ANONYMOUS, STOPPED, Network, wait_for_fleet
 
 DURABLE = ANONYMOUS + " --data-dir {name}"
-# The exit status after a clean stop by SIGTERM.
-STOPPED = 130
 
 
 def retain(agent, **values):
@@ -112,9 +110,7 @@ def an_old_disk_does_not_bring_back_a_deleted_message():
         agree([a, b], kept="1")
         # The deletion must outlive its author, and a restart of its only other holder.
         a.kill()
-        b.broker.terminate()
-        wait(b.broker.poll, STOPPED)
-        watcher = b.start().connect().subscribe("gone")
+        watcher = b.stop().start().connect().subscribe("gone")
         c.start()
         # The marker shows that b has merged the old disk.
         wait(lambda: "marker" in b.retained())
@@ -331,7 +327,8 @@ def a_new_agent_is_ready_only_with_all_retained_messages():
 
 def a_light_publisher_does_not_wait_behind_a_heavy_one():
     with Network() as network:
-        a, b = network.fleet(2, ANONYMOUS + " --pace 65536")
+        # At this pace, a large message needs four minutes to reach the other agent.
+        a, b = network.fleet(2, ANONYMOUS + " --pace 8192")
         near, far = (agent.connect().subscribe("large") for agent in (a, b))
         for _ in range(3):
             a.connect().send(p.publish(p.V5, "large", "x" * 2_000_000, 0))
@@ -364,7 +361,7 @@ def a_stopping_agent_notifies_clients_and_publishes_wills():
         b.broker.terminate()
         client.expelled(0x8B)
         equal(texts(watcher.messages(2)), ["online", "offline"])
-        wait(b.broker.poll, STOPPED)
+        equal(b.broker.wait(), STOPPED)
         wait_for_fleet(a)
         equal(watcher.drain(), [])
         equal(a.retained(), {"lamp": "offline"})

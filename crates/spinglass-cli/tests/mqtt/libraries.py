@@ -15,7 +15,7 @@ from client import unique
 from packets import V5
 from paho.mqtt.packettypes import PacketTypes
 from paho.mqtt.properties import Properties
-from runner import DEADLINE, HERE
+from runner import HANG_LIMIT, HERE
 
 
 @dataclass
@@ -58,12 +58,12 @@ class Connection:
             self.is_closed.set()
 
     def next(self, kind):
-        return self.events[kind].get(timeout=DEADLINE)
+        return self.events[kind].get(timeout=HANG_LIMIT)
 
     def end(self, how="disconnect"):
         if not self.is_closed.is_set():
             self.stop(how)
-        assert self.is_closed.wait(DEADLINE)
+        assert self.is_closed.wait(HANG_LIMIT)
 
 
 class MosquittoClients:
@@ -133,7 +133,7 @@ class Paho:
             transport="websockets" if plan.transport in ("ws", "wss") else "tcp",
             reconnect_on_failure=False,
         )
-        client.connect_timeout = DEADLINE
+        client.connect_timeout = HANG_LIMIT
         if plan.transport in ("tls", "wss"):
             client.tls_set("root.crt")
         if plan.login:
@@ -192,7 +192,8 @@ class MqttJs:
 
     def __init__(self, host):
         pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "encoding": "utf-8"}
-        self.process = host.spawn(["node", HERE / "with_mqtt.cjs"], **pipes)
+        command = ["node", HERE / "with_mqtt.cjs", str(HANG_LIMIT)]
+        self.process = host.spawn(command, is_daemon=True, **pipes)
         self.lock, self.emitters = threading.Lock(), {}
         background(self.follow)
 

@@ -17,25 +17,16 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[4] / "tests/testbed"))
 import fixtures
+import waiting
 
 HERE = Path(__file__).resolve().parent
 MANUAL = HERE.parents[3] / "docs/reference"
-# The limit of every wait, in seconds. Only a failing test reaches it.
-DEADLINE = float(os.environ.get("MQTT_TEST_DEADLINE", "90"))
-# The other scripts import `fixtures` and `run` from here, since this module sets the path.
-run = fixtures.run
+# The other scripts import these from here, since this module sets the path.
+run, wait, HANG_LIMIT = fixtures.run, waiting.wait, waiting.HANG_LIMIT
 
 
 def equal(found, expected):
     assert found == expected, f"found {found!r:.700}, expected {expected!r:.700}"
-
-
-def wait(observe, expected=True, pause=0.2):
-    """Waits until a function returns the expected value."""
-    end = time.monotonic() + DEADLINE
-    while (found := observe()) != expected and time.monotonic() < end:
-        time.sleep(pause)
-    equal(found, expected)
 
 
 def case_of(scenario: str) -> str:

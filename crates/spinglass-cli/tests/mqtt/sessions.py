@@ -3,24 +3,28 @@
 import random
 import socket
 import threading
-import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
+from pathlib import Path
 
 import accounts
 import packets as p
-from client import Client, texts
-from failures import DURABLE, STOPPED
+from client import Client, texts, unique
+from failures import DURABLE
 from runner import equal, isolate, run_all, scenarios_in, wait
 from testbed import ANONYMOUS, Balancer, Network, wait_for_fleet
 
 PERSISTENT = {"clean": False, "session_expiry": 600}
 
 
-def stop(agent):
-    agent.broker.terminate()
-    wait(agent.broker.poll, STOPPED, pause=0.05)
-    return agent
+def crash_after_saving(agent):
+    """Kills an agent once its sessions are on its disk. A crash may lose the last second."""
+    file = Path(agent.name, "state.mqtt.sessions")
+    # The second marker shows that the write with the first one is complete.
+    for marker in (unique(), unique()):
+        agent.connect(marker, **PERSISTENT).disconnect()
+        wait(lambda marker=marker: file.exists() and marker.encode() in file.read_bytes())
+    agent.kill()
 
 
 def resume(agent, name="device"):
@@ -47,10 +51,8 @@ def a_session_survives_a_stop_and_a_crash_with_its_open_deliveries():
         first, second = client.messages(2, ack=False)
         client.send(p.ack(p.PUBREC, first.number))
         client.expect(p.PUBREL, first.number)
-        publish_numbers(stop(a).start(), 50, 100)
-        # A crash may lose the last second.
-        time.sleep(5)
-        a.kill()
+        publish_numbers(a.stop().start(), 50, 100)
+        crash_after_saving(a)
         client = resume(a.start())
         client.expect(p.PUBREL, first.number)
         found = client.messages(99, ack=False)
@@ -62,10 +64,9 @@ def a_crashed_agent_fetches_what_its_sessions_have_missed():
     with Network() as network:
         a, b = network.fleet(2, DURABLE)
         a.connect("device", **PERSISTENT).subscribe("data").disconnect()
-        time.sleep(5)
-        a.kill()
+        crash_after_saving(a)
         publish_numbers(b, 0, 500)
-        publish_numbers(stop(b).start(), 500, 1000)
+        publish_numbers(b.stop().start(), 500, 1000)
         equal(numbers(resume(a.start()).drain(b.connect())), list(range(1000)))
 
 
@@ -74,7 +75,7 @@ def a_stopping_agent_without_a_disk_hands_its_sessions_over():
         a, b = network.fleet(2, ANONYMOUS)
         a.connect("device", **PERSISTENT).subscribe("data").disconnect()
         publish_numbers(a, 0, 1000)
-        stop(a)
+        a.stop()
         equal(numbers(resume(b).drain()), list(range(1000)))
 
 
@@ -103,9 +104,9 @@ def a_shared_subscription_moves_and_restarts_with_its_session():
         client = resume(b)
         equal(sorted(numbers(client.messages(300))), list(range(300)))
         client.disconnect()
-        stop(a)
+        a.stop()
         publish_numbers(b, 300, 600)
-        equal(sorted(numbers(resume(stop(b).start()).messages(300))), list(range(300, 600)))
+        equal(sorted(numbers(resume(b.stop().start()).messages(300))), list(range(300, 600)))
 
 
 def a_stopping_agent_leaves_its_shared_backlog_with_an_absent_member():
@@ -113,7 +114,7 @@ def a_stopping_agent_leaves_its_shared_backlog_with_an_absent_member():
         a, _ = network.fleet(2, DURABLE)
         a.connect("device", **PERSISTENT).subscribe("$share/g/data").disconnect()
         publish_numbers(a, 0, 300)
-        equal(sorted(numbers(resume(stop(a).start()).messages(300))), list(range(300)))
+        equal(sorted(numbers(resume(a.stop().start()).messages(300))), list(range(300)))
 
 
 def an_unused_session_returns_to_its_restarted_agent():
@@ -122,7 +123,7 @@ def an_unused_session_returns_to_its_restarted_agent():
         wait_for_fleet(a, b)
         a.connect("device", **PERSISTENT).subscribe("data").disconnect()
         publish_numbers(a, 0, 100)
-        stop(a).start()
+        a.stop().start()
         wait(lambda: "device" in b.get("/v1/mqtt/clients"), False)
         b.kill()
         equal(numbers(resume(a).drain()), list(range(100)))
@@ -203,18 +204,26 @@ def a_rolling_restart_behind_a_balancer_loses_nothing():
         devices = [Device(balancer, number, count) for number in range(count)]
         runs = [pool.submit(it.run, is_quiet, is_done) for it in devices]
 
-        def missing():
+        def running():
             for run in runs:
                 assert not run.done(), run.exception()
-            return sum(it.sent - len(set(it.received)) for it in devices)
+            return devices
+
+        def missing():
+            return sum(it.sent - len(set(it.received)) for it in running())
+
+        def wait_for_traffic():
+            """Waits for as many messages as one visit of each device sends."""
+            goal = sum(it.sent for it in devices) + 3 * count
+            wait(lambda: sum(it.sent for it in running()) >= goal)
 
         try:
             for agent in agents:
-                time.sleep(3)
-                stop(agent)
-                time.sleep(2)
+                wait_for_traffic()
+                agent.stop()
+                wait_for_traffic()
                 agent.start()
-            time.sleep(3)
+            wait_for_traffic()
             is_quiet.set()
             wait(lambda: (missing(), sum(len(it.open) for it in devices)), (0, 0))
         finally:

@@ -10,11 +10,13 @@ from types import MappingProxyType
 
 import packets as p
 from client import Client, unique
-from runner import DEADLINE, MANUAL, fixtures, wait
+from runner import HANG_LIMIT, MANUAL, equal, fixtures, wait
 
 GUIDE = MANUAL.parent / "guides/mqtt.md"
 PORT = 1883
 ANONYMOUS = f"--mqtt 127.0.0.1:{PORT} --mqtt-anonymous"
+# The exit status after a clean stop by SIGTERM.
+STOPPED = 130
 
 
 class Host(fixtures.Namespace):
@@ -39,6 +41,11 @@ class Host(fixtures.Namespace):
         self.broker.kill()
         self.broker.wait()
 
+    def stop(self):
+        self.broker.terminate()
+        equal(self.broker.wait(), STOPPED)
+        return self
+
     def memory(self, kind="VmRSS"):
         """The broker's resident memory in bytes; `VmHWM` is its peak."""
         status = Path(f"/proc/{self.broker.pid}/status").read_text()
@@ -46,12 +53,11 @@ class Host(fixtures.Namespace):
 
     def dial(self, port=PORT):
         with self.inside():
-            connection = socket.create_connection(("127.0.0.1", port), DEADLINE)
+            connection = socket.create_connection(("127.0.0.1", port), HANG_LIMIT)
         connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         return connection
 
     def listens(self, port=PORT):
-        assert self.broker.poll() is None, self.log.read_text()
         try:
             self.dial(port).close()
         except ConnectionRefusedError:
@@ -84,9 +90,9 @@ class AgentHost(Host):
         words = f"{words} {self.options}".split()
         self.agent = fixtures.Agent(self, "./spinglass", f"{self.name}.sock", words, self.log)
         self.broker = self.agent.process
-        wait(lambda: self.listens(7780), pause=0.05)
+        wait(lambda: self.listens(7780))
         if "--mqtt" in self.options:
-            wait(self.listens, pause=0.05)
+            wait(self.listens)
         return self
 
     def get(self, path):
@@ -113,7 +119,7 @@ class AgentHost(Host):
         """Starts `spinglass recv`. Returns a function that lists its messages so far."""
         path = Path(f"{unique()}.json")
         with path.open("w") as output:
-            self.spawn(self.agent.command(f"recv --json {words}"), stdout=output)
+            self.spawn(self.agent.command(f"recv --json {words}"), is_daemon=True, stdout=output)
 
         def received():
             events = map(json.loads, path.read_text().split("\n")[:-1])
@@ -127,8 +133,8 @@ class Mosquitto(Host):
 
     def start(self, settings):
         Path(f"{self.name}.conf").write_text(f"user root\nlistener {PORT}\n{settings}\n")
-        self.broker = self.spawn(["mosquitto", "-c", f"{self.name}.conf"])
-        wait(lambda: " running" in self.log.read_text(), pause=0.05)
+        self.broker = self.spawn(["mosquitto", "-c", f"{self.name}.conf"], is_daemon=True)
+        wait(lambda: " running" in self.log.read_text())
         return self
 
 
@@ -142,8 +148,8 @@ class Balancer(Host):
         for number, agent in enumerate(agents, 1):
             settings = settings.replace(f"10.0.0.{number}", agent.address)
         Path(f"{self.name}.cfg").write_text(settings)
-        self.broker = self.spawn(["haproxy", "-db", "-f", f"{self.name}.cfg"])
-        wait(self.listens, pause=0.05)
+        self.broker = self.spawn(["haproxy", "-db", "-f", f"{self.name}.cfg"], is_daemon=True)
+        wait(self.listens)
         return self
 
 

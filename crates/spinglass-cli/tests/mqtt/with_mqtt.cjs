@@ -1,5 +1,6 @@
 // Drives mqtt.js for libraries.py. Each line of input is a command, and each line of output an
-// event, both in JSON and with the key of their connection.
+// event, both in JSON and with the key of their connection. The argument is the limit for
+// connecting, in seconds.
 const fs = require('node:fs');
 const readline = require('node:readline');
 const mqtt = require('mqtt');
@@ -16,7 +17,7 @@ function connect(plan, emit) {
     password: plan.login[1],
     ca: fs.readFileSync('root.crt'),
     reconnectPeriod: 0,
-    connectTimeout: 90_000,
+    connectTimeout: 1000 * Number(process.argv[2]),
     properties: plan.persistent ? { sessionExpiryInterval: 600 } : undefined,
     will: plan.will ? { topic: plan.will, payload: 'offline', qos: 1, retain: true } : undefined,
   });

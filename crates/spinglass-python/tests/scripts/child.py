@@ -3,12 +3,13 @@
 import multiprocessing
 import os
 import sys
+from math import inf
 
 import spinglass.sync as spinglass
 
 
 def publish(seed: str, ending: str) -> None:
-    topic = spinglass.open(seeds=[seed], region="/", timeout=60).topic(ending)
+    topic = spinglass.open(seeds=[seed], region="/", timeout=inf).topic(ending)
     for number in range(50):
         topic.publish(json=number)
     if ending == "flush":

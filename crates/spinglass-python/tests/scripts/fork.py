@@ -3,6 +3,7 @@
 import os
 import sys
 import warnings
+from math import inf
 
 import spinglass.sync as spinglass
 
@@ -22,8 +23,8 @@ with (
             except spinglass.Closed as error:
                 assert "fork" in str(error)
         assert not lock.held
-        with spinglass.open(seeds=[address], region="/", timeout=60) as own:
+        with spinglass.open(seeds=[address], region="/", timeout=inf) as own:
             own.topic("a").publish("from the child")
         sys.exit()
     assert os.wait()[1] == 0
-    print(messages.next(timeout=60).text())
+    print(messages.next(timeout=inf).text())

@@ -9,6 +9,7 @@ import sys
 import threading
 import time
 from contextlib import AsyncExitStack, ExitStack
+from math import inf
 
 import spinglass
 import spinglass.sync
@@ -18,7 +19,7 @@ busy_after = random.randrange(100, 2000)
 
 # This node and its daemon threads are always left running.
 peer = spinglass.sync.open(seeds=[], region="/")
-options = {"seeds": [peer.address], "region": "/", "timeout": 60}
+options = {"seeds": [peer.address], "region": "/", "timeout": inf}
 
 
 def flood() -> None:
@@ -54,7 +55,7 @@ def blocking() -> None:
         for received, message in enumerate(messages):
             topic.publish(message.payload)
             if received % 50 == 0:
-                topic.request(message.payload, timeout=60)
+                topic.request(message.payload, timeout=inf)
             if is_done(received):
                 return
 
@@ -70,7 +71,7 @@ async def asynchronous() -> None:
         async for message in messages:
             await topic.publish(message.payload)
             if received % 50 == 0:
-                await topic.request(message.payload, timeout=60)
+                await topic.request(message.payload, timeout=inf)
             if is_done(received := received + 1):
                 return
 

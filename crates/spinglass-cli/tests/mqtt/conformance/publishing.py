@@ -64,9 +64,10 @@ def qos_2_delivery_repeats_only_its_last_step(t):
         return t.resume(broker=broker)
 
     client = t.resume().subscribe(t.topic, options=2)
-    t.peer.publish(t.topic, "x", 2, expiry=2)
+    # The delivery must begin before the message expires, and go on afterwards.
+    t.peer.publish(t.topic, "x", 2, expiry=15)
     first = client.message(ack=False)
-    time.sleep(2.5)
+    time.sleep(15.5)
     client = reconnect(client, t.far)
     again = client.message(ack=False)
     equal([(it.qos, it.number, it.dup) for it in (first, again)], [(2, 1, False), (2, 1, True)])
