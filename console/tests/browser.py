@@ -5,6 +5,7 @@ They need the packages playwright and axe-playwright-python. `launch` says which
 
 import atexit
 import os
+import re
 import shutil
 import statistics
 import sys
@@ -22,6 +23,8 @@ from waiting import HANG_LIMIT, Daemon, wait
 PHONE = {"width": 390, "height": 844}
 WIDTHS = (375, 390, 768, 1280, 2560)
 PAGES = ("overview", "machines", "topics", "services", "store", "sql", "summaries", "health")
+# Requests that failed, that the agent refused, or for which other agents were too slow.
+EXPECTED_ERROR = re.compile("ERR_|status of (4|504)")
 
 HANG_LIMIT_MS = 1000 * HANG_LIMIT
 expect.set_options(timeout=HANG_LIMIT_MS)
@@ -133,8 +136,8 @@ class BrowserTest(unittest.TestCase):
         self.addCleanup(page.close)
         errors: list[str] = []
         page.on("pageerror", lambda error: errors.append(str(error)))
-        page.on("console", lambda message: message.type == "error" and "ERR_" not in message.text
-                and "status of 4" not in message.text and errors.append(message.text))
+        page.on("console", lambda message: message.type == "error" and not EXPECTED_ERROR.search(message.text)
+                and errors.append(message.text))
         self.addCleanup(lambda: self.assertEqual(errors, []))
         page.add_init_script(FIRST_CONTENT)
         if not polls:

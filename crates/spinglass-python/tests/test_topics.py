@@ -82,6 +82,9 @@ def test_a_slow_reader_learns_how_much_it_missed(node: Node) -> None:
 
 def test_events_report_members(node: Node) -> None:
     with node.topic("quiet").subscribe().events() as events:
+        # The node starts a subscription in the background, and a member could join before that.
+        node.topic("quiet").publish("marker")
+        wait(lambda: isinstance(events.next(timeout=HANG_LIMIT), spinglass.Message))
         with spinglass.open(**isolated(node.address)) as other:
             up = spinglass.MemberUp(other.id, other.address, "/")
             wait(lambda: events.next(timeout=HANG_LIMIT), up)

@@ -229,8 +229,10 @@ def native_subscribers_receive_any_number_of_topics():
         publisher.publish_all((f"unwanted/{number}", "x") for number in range(1200))
         received = b.recv("wanted/+")
         wait(lambda: publisher.publish("wanted/0", "x") or bool(received()))
-        publisher.publish_all((f"wanted/{number}", "x") for number in range(5000))
-        wait(lambda: len({it["topic"] for it in received()}), 5000)
+        # An agent that falls too far behind the new names reports gaps.
+        for end in range(250, 5001, 250):
+            publisher.publish_all((f"wanted/{number}", "x") for number in range(end - 250, end))
+            wait(lambda: len({it["topic"] for it in received()}), end)
         assert "mqtt_topics_not_forwarded" not in a.get("/metrics")
         named = b.recv("named")
         wait(lambda: publisher.publish("named", "x") or bool(named()))

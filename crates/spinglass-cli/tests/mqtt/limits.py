@@ -131,11 +131,14 @@ def a_subscriber_that_never_reads_costs_one_queue():
         for qos in (0, 1):
             agent.connect().subscribe("flood", options=qos)
         publisher, reader = agent.connect(), agent.connect().subscribe("flood")
+        had_alarm = False
         for start in range(0, 4000, 20):
             sent = [p.short(number) + payload for number in range(start, start + 20)]
             publisher.publish_all(("flood", it) for it in sent)
             assert [it.payload for it in reader.messages(20)] == sent
-        wait(agent.has_mqtt_alarm)
+            # The alarm may be over before the flood is.
+            had_alarm = had_alarm or agent.has_mqtt_alarm()
+        wait(lambda: had_alarm or agent.has_mqtt_alarm())
 
 
 def a_client_that_ignores_answers_takes_bounded_memory():
@@ -152,11 +155,11 @@ def a_full_queue_keeps_its_oldest_messages():
         session = {"clean": False, "session_expiry": 600}
         agent.connect("away", **session).subscribe("flood").disconnect()
         agent.connect().publish_all(("flood", p.short(n) + bytes(64 << 10)) for n in range(320))
+        wait(agent.has_mqtt_alarm)
         client = agent.connect("away", **session)
         found = client.messages(240) + client.drain()
         assert len(found) <= 256, len(found)
         equal([it.payload[:2] for it in found], [p.short(n) for n in range(len(found))])
-        wait(agent.has_mqtt_alarm)
 
 
 def connections_are_limited():

@@ -3,6 +3,7 @@
 import random
 import socket
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
@@ -221,7 +222,8 @@ def a_rolling_restart_behind_a_balancer_loses_nothing():
             for agent in agents:
                 wait_for_traffic()
                 agent.stop()
-                wait_for_traffic()
+                # The length of the outage. After a long one, the others give its sessions up.
+                time.sleep(2)
                 agent.start()
             wait_for_traffic()
             is_quiet.set()

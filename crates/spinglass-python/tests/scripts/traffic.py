@@ -9,17 +9,19 @@ import sys
 import threading
 import time
 from contextlib import AsyncExitStack, ExitStack
-from math import inf
 
 import spinglass
 import spinglass.sync
+
+# The longest timeout of a request. The test limits this whole process.
+NO_LIMIT = 24 * 3600
 
 ending, mode, cleanup = sys.argv[1:]
 busy_after = random.randrange(100, 2000)
 
 # This node and its daemon threads are always left running.
 peer = spinglass.sync.open(seeds=[], region="/")
-options = {"seeds": [peer.address], "region": "/", "timeout": inf}
+options = {"seeds": [peer.address], "region": "/", "timeout": NO_LIMIT}
 
 
 def flood() -> None:
@@ -55,7 +57,7 @@ def blocking() -> None:
         for received, message in enumerate(messages):
             topic.publish(message.payload)
             if received % 50 == 0:
-                topic.request(message.payload, timeout=inf)
+                topic.request(message.payload, timeout=NO_LIMIT)
             if is_done(received):
                 return
 
@@ -71,7 +73,7 @@ async def asynchronous() -> None:
         async for message in messages:
             await topic.publish(message.payload)
             if received % 50 == 0:
-                await topic.request(message.payload, timeout=inf)
+                await topic.request(message.payload, timeout=NO_LIMIT)
             if is_done(received := received + 1):
                 return
 
