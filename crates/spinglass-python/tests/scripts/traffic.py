@@ -13,12 +13,15 @@ from contextlib import AsyncExitStack, ExitStack
 import spinglass
 import spinglass.sync
 
+# The longest timeout of a request. The test limits this whole process.
+NO_LIMIT = 24 * 3600
+
 ending, mode, cleanup = sys.argv[1:]
 busy_after = random.randrange(100, 2000)
 
 # This node and its daemon threads are always left running.
 peer = spinglass.sync.open(seeds=[], region="/")
-options = {"seeds": [peer.address], "region": "/", "timeout": 60}
+options = {"seeds": [peer.address], "region": "/", "timeout": NO_LIMIT}
 
 
 def flood() -> None:
@@ -54,7 +57,7 @@ def blocking() -> None:
         for received, message in enumerate(messages):
             topic.publish(message.payload)
             if received % 50 == 0:
-                topic.request(message.payload, timeout=60)
+                topic.request(message.payload, timeout=NO_LIMIT)
             if is_done(received):
                 return
 
@@ -70,7 +73,7 @@ async def asynchronous() -> None:
         async for message in messages:
             await topic.publish(message.payload)
             if received % 50 == 0:
-                await topic.request(message.payload, timeout=60)
+                await topic.request(message.payload, timeout=NO_LIMIT)
             if is_done(received := received + 1):
                 return
 
