@@ -19,4 +19,4 @@ pub use link::{Link, Shape};
 pub use network::{Interface, Namespace, connect};
 pub use process::Process;
 pub use rustix::process::Signal;
-pub use seeds::{chosen_seeds, seeds};
+pub use seeds::{chosen_seeds, sample_or_full, seeds, sweep};

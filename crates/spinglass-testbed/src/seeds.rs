@@ -1,6 +1,31 @@
-//! The variable `SEEDS`, which chooses the seeds of every seeded test.
+//! The environment variables that size the seeded tests: `SWEEP=full` runs each test's full sweep
+//! instead of its sample, and `SEEDS` overrides the seeds of both.
 
 use std::ops::Range;
+
+/// Returns the random seeds of a test that is too long to run in full after each change: those in
+/// `SEEDS`, or else `full` under `SWEEP=full`, or else `sample`.
+///
+/// # Panics
+/// As [`chosen_seeds`] and [`sample_or_full`].
+#[must_use]
+pub fn sweep(sample: Range<u64>, full: Range<u64>) -> Range<u64> {
+    seeds(sample_or_full(sample, full))
+}
+
+/// Returns `full` under `SWEEP=full`, and otherwise `sample`. It sizes what is not a range of
+/// seeds, such as a number of cases or a model checker's bound.
+///
+/// # Panics
+/// `SWEEP` has another value, which would otherwise shorten the nightly run unnoticed.
+#[must_use]
+pub fn sample_or_full<T>(sample: T, full: T) -> T {
+    match std::env::var_os("SWEEP") {
+        None => sample,
+        Some(text) if text == "full" => full,
+        Some(text) => panic!("SWEEP is {text:?}: set it to \"full\", or unset it"),
+    }
+}
 
 /// Returns the random seeds for a test: those in the environment variable `SEEDS`, or else
 /// `default`.
