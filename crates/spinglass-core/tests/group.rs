@@ -20,6 +20,7 @@ use spinglass_core::{
     Config, Datagram, Destinations, Dissemination, Driver, Event, Host, Identity, Incarnation,
     Instant, MemberId, Node, Now, Prng, PublishError, Start, TopicId, Transmit,
 };
+use spinglass_testbed::sweep;
 
 /// A test stub that replaces cryptography with a checksum, which suffices to distinguish keys and
 /// messages.
@@ -28,10 +29,13 @@ struct Checksum {
     keys: BTreeMap<u32, u64>,
 }
 
+/// Tests are compiled without optimisation, so the bulk of the bytes goes to an optimised library.
 fn mix(seed: u64, bytes: &[u8]) -> u64 {
-    bytes.iter().fold(seed ^ 0xcbf2_9ce4_8422_2325, |hash, byte| {
-        (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3).rotate_left(29)
-    })
+    let (head, bulk) = bytes.split_at(bytes.len().min(32));
+    head.iter()
+        .fold(seed ^ u64::from(crc32fast::hash(bulk)) ^ 0xcbf2_9ce4_8422_2325, |hash, byte| {
+            (hash ^ u64::from(*byte)).wrapping_mul(0x0000_0100_0000_01b3).rotate_left(29)
+        })
 }
 
 fn public(own: u64) -> PublicKey {
@@ -321,7 +325,7 @@ fn a_lossy_group_receives_every_message_over_ip_multicast() {
 
 #[test]
 fn the_last_message_of_a_stream_is_delivered_despite_loss() {
-    for seed in 0..500 {
+    for seed in sweep(0..50, 0..500) {
         let mut group = Group::new(3, &Config::lan(), 200_000);
         group.rng = Prng::new(seed);
         let topic = group.topic();

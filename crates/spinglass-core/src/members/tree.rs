@@ -414,7 +414,9 @@ mod tests {
             let packets = 4_000;
             for cut in cuts(members as u32, packets, 8) {
                 let heap = Heap::new(members, 0..members, 8, Some(&cut));
-                (0..members).for_each(|node| handed[node] += heap.below(node).count());
+                for (position, node) in heap.nodes.iter().enumerate() {
+                    handed[*node] += heap.positions_below(position).count();
+                }
             }
             handed.pop();
             let per_packet = |count: usize| count as f64 / packets as f64;

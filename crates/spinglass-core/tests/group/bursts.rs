@@ -80,7 +80,7 @@ pub(super) fn reseal(group: &mut Group, at: usize, change: impl FnOnce(&mut [u8]
 
 #[test]
 fn receiving_packets_in_batches_delivers_the_same_events_as_one_at_a_time() {
-    for seed in 0..12 {
+    for seed in sweep(0..3, 0..12) {
         let [single, together] = [1, 3 + 20 * seed as usize].map(|batch| {
             let (mut stream, mut rng) = (Stream::new(12, batch), Prng::new(seed));
             stream.group.loss_ppm = [0, 10_000, 100_000][rng.index(3)];
@@ -176,7 +176,7 @@ fn fast_streams_rotate_forwarders_less_often_only_if_all_members_support_it() {
 
 #[test]
 fn jumbo_datagrams_follow_the_path_mtu_and_starve_no_receiver() {
-    for seed in 0..4 {
+    for seed in sweep(0..2, 0..4) {
         let mut stream = Stream::new(3, 256);
         (stream.group.rng, stream.group.loss_ppm) = (Prng::new(seed), seed as u32 * 3000);
         assert_eq!(stream.packets_per_datagram(), 1, "the host has not allowed them");

@@ -62,7 +62,7 @@ fn loss_free_paths_carry_one_authentication_proof_per_packet_batch_on_every_hop(
 fn a_receiver_that_does_not_opt_in_to_fragmented_batches_is_sent_no_fragments() {
     let mut stream = Stream::new(2, 64);
     for _ in 0..60 {
-        assert_eq!(stream.send_run(), []);
+        assert_eq!(stream.send_run(), [0_usize; 0]);
         for _ in 0..10 {
             stream.group.step();
             for at in 0..stream.group.flying.len() {
@@ -73,7 +73,7 @@ fn a_receiver_that_does_not_opt_in_to_fragmented_batches_is_sent_no_fragments() 
         }
     }
     stream.bursts(2, 64);
-    assert_ne!(stream.send_run(), []);
+    assert_ne!(stream.send_run(), [0_usize; 0]);
 }
 
 #[test]
@@ -136,7 +136,7 @@ fn a_tampered_fragment_makes_the_receiver_reject_its_batch_and_opt_out_of_fragme
         assert_eq!(stream.stats(1).packets_received, before.packets_received, "byte {position}");
         stream.group.run(400 * MS);
         stream.bursts(2, 64);
-        assert_eq!(stream.send_run(), [], "byte {position}");
+        assert_eq!(stream.send_run(), [0_usize; 0], "byte {position}");
         stream.assert_complete(1);
     }
 }

@@ -6,6 +6,8 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
+use spinglass_testbed::sweep;
+
 use super::controller::{Controller, FLOOR, Round};
 use super::feedback::Votes;
 use super::finder::{Finder, Pulse, Rates};
@@ -223,7 +225,7 @@ fn found(seen: &[Seen], capacity: u64) -> f64 {
 
 #[test]
 fn the_send_rate_converges_to_the_capacity_of_the_receivers() {
-    for seed in 0..20 {
+    for seed in sweep(0..3, 0..20) {
         for (capacity, within) in [(20 * MB, 4.5), (4 * MB, 3.0), (60 * MB, 5.5)] {
             let capacities: [(u64, Capacity); 3] =
                 [(20, |_, _| 20 * MB), (4, |_, _| 4 * MB), (60, |_, _| 60 * MB)];
@@ -240,7 +242,7 @@ fn the_send_rate_converges_to_the_capacity_of_the_receivers() {
 
 #[test]
 fn the_send_rate_converges_despite_delayed_feedback() {
-    for seed in 0..20 {
+    for seed in sweep(0..3, 0..20) {
         let seen = run(&Setup { delay: 3, seed, ..Setup::default() }, 30 * SECOND);
         assert!(found(&seen, 20 * MB) <= 7.0, "{}", found(&seen, 20 * MB));
         let share = used(&seen[8 * SECOND as usize..], 20 * MB);
@@ -262,7 +264,7 @@ fn a_slow_minority_of_receivers_does_not_slow_the_sender() {
             }),
         ];
     for (receivers, capacity) in groups {
-        for seed in 0..10 {
+        for seed in sweep(0..2, 0..10) {
             let seen = run(&Setup { receivers, capacity, seed, ..Setup::default() }, 30 * SECOND);
             let share = used(&seen[5 * SECOND as usize..], 20 * MB);
             assert!(share > 0.85, "{share} with {receivers} receivers");
@@ -272,7 +274,7 @@ fn a_slow_minority_of_receivers_does_not_slow_the_sender() {
 
 #[test]
 fn senders_that_start_one_after_another_converge_to_equal_rates() {
-    for seed in 0..10 {
+    for seed in sweep(0..2, 0..10) {
         let starts = (0..8).map(|sender| sender * SECOND).collect();
         let seen = run(&Setup { starts, seed, ..Setup::default() }, 40 * SECOND);
         let late = &seen[12 * SECOND as usize..];
@@ -292,7 +294,7 @@ fn senders_that_start_one_after_another_converge_to_equal_rates() {
 fn the_send_rate_adapts_when_receiver_capacity_drops_and_recovers() {
     let capacity: fn(usize, u32) -> u64 =
         |_, round| if (80..130).contains(&round) { 5 * MB } else { 20 * MB };
-    for seed in 0..20 {
+    for seed in sweep(0..3, 0..20) {
         let seen = run(&Setup { capacity, seed, ..Setup::default() }, 30 * SECOND);
         let rate = |round: usize| seen[round].rates[0];
         assert!(rate(90) <= 5 * MB, "{} after a second", rate(90));

@@ -72,7 +72,7 @@ pub(crate) fn sole_data(frames: &[u8]) -> Option<Data<'_>> {
     let mut reader = Reader::new(frames);
     let (kind, length, body) = (reader.u8().ok()?, reader.u16().ok()?, reader.rest());
     let role = match kind {
-        _ if body.len() != length.into() => return None,
+        _ if body.len() != usize::from(length) => return None,
         FRAGMENT => return Fragment::parse(body).ok().map(Data::Fragment),
         SPREAD => Role::Forwarder,
         SPREAD_TO_LEAF => Role::Leaf,
