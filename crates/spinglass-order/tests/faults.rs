@@ -23,7 +23,7 @@ fn number(name: &str) -> Option<u64> {
 
 #[test]
 fn members_agree_on_the_message_order_under_random_faults() {
-    let failed = failures(spinglass_testbed::seeds(0..60));
+    let failed = failures(spinglass_testbed::sweep(0..16, 0..60));
     assert!(failed.is_empty(), "{} seeds fail: {failed:?}", failed.len());
 }
 
@@ -64,7 +64,7 @@ fn run(seed: u64) {
         world.run(3_000 * MS);
     }
     world.chatter = 30;
-    let calm = world.rng.below(2_000) as u32;
+    let calm = world.plan.below(2_000) as u32;
     world.run(calm * MS);
     for turn in 0..25 {
         let is_up = |node: &usize| world.nodes[*node].is_awake(world.now) && turn >= seed % 25;
@@ -73,7 +73,7 @@ fn run(seed: u64) {
         }
         // In a fifth of the groups the rules change, which restarted nodes do not even learn.
         if seed % 5 == 4 && turn % 3 == 0 {
-            let (node, is_barred) = (world.rng.below(nodes as u64), world.rng.percent(70));
+            let (node, is_barred) = (world.plan.below(nodes as u64), world.plan.percent(70));
             world.bar(node as usize, is_barred);
         }
         if seed % 7 == 6 {
@@ -83,7 +83,7 @@ fn run(seed: u64) {
         if trace > 0 {
             world.print(&fault);
         }
-        let time = 100 + world.rng.below(1_500) as u32;
+        let time = 100 + world.plan.below(1_500) as u32;
         world.run(time * MS);
     }
     mend(&mut world);
@@ -113,13 +113,13 @@ fn run(seed: u64) {
 
 /// Injects or heals one randomly chosen fault, and returns a description of it for the trace.
 fn disturb(world: &mut World) -> String {
-    if world.settings.keep == Keep::Log && world.rng.percent(15) {
+    if world.settings.keep == Keep::Log && world.plan.percent(15) {
         cut_power(world);
         return "power cut".into();
     }
-    let node = world.rng.below(world.nodes.len() as u64) as usize;
-    let time = (50 + world.rng.below(6_000) as u32) * MS;
-    let fault = world.rng.below(9);
+    let node = world.plan.below(world.nodes.len() as u64) as usize;
+    let time = (50 + world.plan.below(6_000) as u32) * MS;
+    let fault = world.plan.below(9);
     match fault {
         0 | 1 if !world.nodes[node].is_up => world.restart(node),
         0 | 1 if world.may_crash(node) => world.crash(node),
@@ -127,14 +127,14 @@ fn disturb(world: &mut World) -> String {
         4 => world.nodes[node].busy_until = world.now + time,
         5 => {
             for part in 0..world.nodes.len() {
-                world.network.parts[part] = world.rng.below(2) as u8;
+                world.network.parts[part] = world.plan.below(2) as u8;
             }
         }
         6 => world.network.mute[node] = true,
         7 => {
-            world.network.loss = world.rng.below(30);
-            world.network.repeats = world.rng.below(20);
-            world.network.gaps = world.rng.below(10);
+            world.network.loss = world.plan.below(30);
+            world.network.repeats = world.plan.below(20);
+            world.network.gaps = world.plan.below(10);
         }
         _ => world.network.heal(),
     }
@@ -147,7 +147,7 @@ fn disturb(world: &mut World) -> String {
 fn cut_power(world: &mut World) {
     let last = |world: &World| world.nodes.iter().map(|node| node.app.at).max();
     let before = last(world);
-    for _ in 0..world.rng.below(1_000) {
+    for _ in 0..world.plan.below(1_000) {
         if last(world) > before {
             break;
         }

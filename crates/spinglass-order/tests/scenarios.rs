@@ -413,13 +413,13 @@ fn a_group_with_persistent_logs_survives_a_simultaneous_crash_of_all_members() {
 /// their votes.
 #[test]
 fn founders_that_restart_during_bootstrap_create_only_one_group() {
-    for seed in 0..40 {
+    for seed in spinglass_testbed::sweep(0..5, 0..40) {
         let settings = Settings { keep: Keep::Promises, ..Settings::lan() };
         let mut world = World::new(seed, 3, 3, settings);
         for _ in 0..10 {
-            let time = world.rng.below(400) as u32;
+            let time = world.plan.below(400) as u32;
             world.run(time * MS);
-            let node = world.rng.below(3) as usize;
+            let node = world.plan.below(3) as usize;
             if world.may_crash(node) {
                 world.crash(node);
                 world.restart(node);
@@ -548,7 +548,8 @@ fn many_learners_catch_up_from_a_few_shared_snapshots() {
     let mut world = group(5, 3);
     settle(&mut world);
     let (view, states) = (world.nodes[0].app.view, world.states_made());
-    let followers: Vec<usize> = (0..1_000).map(|_| world.add_follower()).collect();
+    let count = spinglass_testbed::sample_or_full(150, 1_000);
+    let followers: Vec<usize> = (0..count).map(|_| world.add_follower()).collect();
     world.chatter = 10;
     world.run(4_000 * MS);
     assert!(followers.iter().all(|node| world.nodes[*node].app.view == view));

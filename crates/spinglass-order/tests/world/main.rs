@@ -86,7 +86,13 @@ pub(crate) enum Event {
 /// checks.
 pub(crate) struct World {
     pub(crate) now: Duration,
-    pub(crate) rng: Rng,
+    /// The noise of the network and the disks, and the members' seeds.
+    rng: Rng,
+    /// The test's choice of faults. It and `load` are separate from `rng`, so that a change of the
+    /// protocol's traffic does not shift them.
+    pub(crate) plan: Rng,
+    /// The choice of the nodes that publish.
+    load: Rng,
     pub(crate) nodes: Vec<Node>,
     pub(crate) network: Network,
     pub(crate) checks: Checks,
@@ -122,6 +128,8 @@ impl World {
         let mut world = Self {
             now: Duration::ZERO,
             rng: Rng(mix(seed)),
+            plan: Rng(mix(seed ^ (1 << 62))),
+            load: Rng(mix(seed ^ (1 << 63))),
             nodes: Vec::new(),
             network: Network::new(nodes),
             checks: Checks::new(seed),
@@ -248,7 +256,7 @@ impl World {
             self.detect();
             for node in 0..self.nodes.len() {
                 let it = &self.nodes[node];
-                if it.is_awake(self.now) && !it.is_learner && self.rng.percent(self.chatter) {
+                if it.is_awake(self.now) && !it.is_learner && self.load.percent(self.chatter) {
                     self.publish(node);
                 }
             }
