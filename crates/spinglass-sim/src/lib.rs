@@ -31,3 +31,9 @@ pub use setup::Setup;
 pub use table_check::TableChecker;
 pub use topology::{Link, Topology};
 pub use world::{Blind, Costs, Machine, Observer, World};
+
+/// Items that only this project's tests need. They may change in any release.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::scenario::partition::knobs::Knobs as PartitionKnobs;
+}

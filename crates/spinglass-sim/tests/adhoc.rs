@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use spinglass_core::adhoc::{Config, Event, NotPublished, Spread};
 use spinglass_sim::adhoc::{Field, Swarm, Trial, islands};
+use spinglass_testbed::sweep;
 
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -35,7 +36,7 @@ fn received(swarm: &Swarm) -> Vec<String> {
 
 #[test]
 fn messages_cross_a_chain_of_lossy_radio_links_intact_and_in_order() {
-    for seed in 0..48 {
+    for seed in sweep(0..12, 0..48) {
         let spread = [Spread::Flood, Spread::Relays, Spread::Tree][seed as usize % 3];
         let frame_bytes = if seed % 4 < 2 { 1200 } else { 200 };
         let config = Config { spread, frame_bytes, carries: seed % 2 == 0, ..Config::default() };
@@ -51,7 +52,7 @@ fn messages_cross_a_chain_of_lossy_radio_links_intact_and_in_order() {
 
 #[test]
 fn moving_members_receive_nearly_all_messages_that_could_reach_them() {
-    for seed in 0..6 {
+    for seed in sweep(0..2, 0..6) {
         let outcome = Trial { times: [5, 65, 95], ..Trial::new(40, 50.0, 10.0, seed) }.run();
         assert!(
             outcome.mean >= 0.99 * outcome.possible && outcome.unasked < outcome.mean,
@@ -63,7 +64,7 @@ fn moving_members_receive_nearly_all_messages_that_could_reach_them() {
 
 #[test]
 fn tree_dissemination_reaches_nearly_all_stationary_radio_nodes_with_few_frames() {
-    for seed in 0..10 {
+    for seed in sweep(0..3, 0..10) {
         let mut trial = Trial { times: [30, 50, 55], loss: 0.0, ..Trial::new(40, 65.0, 0.0, seed) };
         (trial.config.spread, trial.config.repairs) = (Spread::Tree, false);
         let outcome = trial.clone().run();

@@ -8,6 +8,7 @@ use spinglass_core::{Config, Event, Instant, MemberId};
 use spinglass_sim::badboy::Way;
 use spinglass_sim::papers::Papers;
 use spinglass_sim::{Blind, Network, Observer, Setup, World};
+use spinglass_testbed::sweep;
 
 /// The interval of table gossip in these tests.
 const ROUND: Duration = Duration::from_secs(1);
@@ -41,7 +42,7 @@ fn world(members: usize, seed: u64, network: Network) -> World {
 
 #[test]
 fn an_agent_that_publishes_a_false_zone_summary_is_reported_within_a_few_rounds() {
-    for seed in 0..9 {
+    for seed in sweep(3..5, 0..9) {
         let loss_ppm = if seed < 4 { 0 } else { 50_000 };
         let mut world = world(24, seed, Network { loss_ppm, ..Network::default() });
         let liar = 3;
@@ -75,7 +76,7 @@ fn an_agent_that_publishes_a_false_zone_summary_is_reported_within_a_few_rounds(
 /// and network partitions that heal.
 #[test]
 fn the_audit_of_zone_summaries_reports_no_honest_member_despite_faults() {
-    for seed in 0..9 {
+    for seed in sweep(1..4, 0..9) {
         let loss_ppm = [0, 20_000, 50_000][usize::try_from(seed % 3).unwrap()];
         let mut world = world(24, seed, Network { loss_ppm, ..Network::default() });
         let mut reports = Reports::default();

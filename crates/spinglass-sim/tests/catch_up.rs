@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use spinglass_core::{Config, Event, Instant, Start, TopicId};
 use spinglass_sim::{Network, Observer, Setup, World};
+use spinglass_testbed::sweep;
 
 const MEMBERS: usize = 12;
 const SLEEPER: usize = MEMBERS - 1;
@@ -89,7 +90,7 @@ impl Group {
 
 #[test]
 fn a_member_that_pauses_briefly_misses_no_message() {
-    for seed in spinglass_testbed::seeds(0..4) {
+    for seed in sweep(0..1, 0..4) {
         let mut group = Group::new(seed, 32 << 20);
         group.nap(8);
         let got = (group.got.messages[SLEEPER], group.got.lost[SLEEPER]);

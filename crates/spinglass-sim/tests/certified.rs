@@ -15,6 +15,7 @@ use spinglass_core::{
 };
 use spinglass_sim::papers::{Odd, Papers};
 use spinglass_sim::{Blind, Network, Observer, Setup, World};
+use spinglass_testbed::sweep;
 
 const AGENTS: usize = 18;
 
@@ -76,7 +77,7 @@ fn count(world: &World, agent: usize) -> usize {
 
 #[test]
 fn members_with_certificates_discover_each_other_and_exchange_messages() {
-    for seed in 0..9 {
+    for seed in sweep(2..7, 0..9) {
         let loss_ppm = [0, 50_000, 200_000][usize::try_from(seed / 3).unwrap() % 3];
         let mut world = world(seed, loss_ppm, &[], None);
         let topic = world.topic("news");
@@ -112,7 +113,7 @@ fn messages_and_rows_of_members_without_a_valid_certificate_are_rejected() {
         (16, Odd::Denied),
     ];
     let is_odd = |agent: usize| odd.iter().any(|(index, _)| *index == agent);
-    for seed in 0..6 {
+    for seed in sweep(2..4, 0..6) {
         let loss_ppm = [0, 100_000][usize::try_from(seed / 3).unwrap() % 2];
         let setup = {
             let mut setup = Setup::new(AGENTS, Config::lan(), seed);
@@ -160,7 +161,7 @@ fn messages_and_rows_of_members_without_a_valid_certificate_are_rejected() {
 
 #[test]
 fn a_member_is_accepted_only_until_its_certificate_expires() {
-    for seed in 0..3 {
+    for seed in sweep(1..3, 0..3) {
         let mut world = world(seed, 50_000, &[(4, Odd::EndsAt(30))], None);
         let topic = world.topic("news");
         (0..AGENTS).for_each(|agent| world.subscribe(agent, topic, Start::Live));
@@ -192,7 +193,7 @@ fn a_member_is_accepted_only_until_its_certificate_expires() {
 
 #[test]
 fn access_rules_are_enforced_by_the_sender_and_by_every_receiver() {
-    for seed in 0..3 {
+    for seed in sweep(1..3, 0..3) {
         let all = "spiffe://sim.example/**";
         let first = "spiffe://sim.example/*/*/n0000000";
         let liar = "spiffe://sim.example/*/*/n0000005";
@@ -255,7 +256,7 @@ impl Observer for Topics {
 
 #[test]
 fn a_wildcard_subscription_delivers_no_topic_that_the_access_rules_deny() {
-    for seed in 0..4 {
+    for seed in sweep(0..2, 0..4) {
         let all = "spiffe://sim.example/**";
         let policy = Policy::new(vec![
             rule(Effect::Deny, all, &["subscribe secret/**"]),
@@ -292,7 +293,7 @@ fn shown(world: &mut World, asker: usize, of: usize) -> (Vec<String>, bool) {
 
 #[test]
 fn remote_rows_are_verified_by_the_certificates_sent_with_them() {
-    for seed in 0..4 {
+    for seed in sweep(0..2, 0..4) {
         let bad = "spiffe://sim.example/*/*/n0000016";
         let all = "spiffe://sim.example/**";
         let actions = ["join /**", "write * in /**", "publish **", "subscribe **"];

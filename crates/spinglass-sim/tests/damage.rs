@@ -8,6 +8,7 @@ use spinglass_core::{Config, Event, Instant, Reject, Start};
 use spinglass_sim::badboy::Way;
 use spinglass_sim::check::{payload, read_payload};
 use spinglass_sim::{Blind, Network, Observer, Setup, World};
+use spinglass_testbed::sweep;
 
 const MEMBERS: usize = 64;
 const MESSAGES: u64 = 100;
@@ -77,7 +78,7 @@ fn run(seed: u64, broken: &[(usize, Way)]) -> Run {
 #[test]
 fn data_corruption_inside_one_member_does_not_spread_to_others() {
     let each = MESSAGES * (MEMBERS as u64 - 1);
-    for seed in 0..4 {
+    for seed in sweep(0..1, 0..4) {
         let whole = run(seed, &[]);
         assert_eq!(
             (whole.received.good, whole.received.bad, whole.forged, whole.wrong),

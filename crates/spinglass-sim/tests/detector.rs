@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use spinglass_core::Config;
 use spinglass_sim::{Blind, Lossy, Network, Setup, World};
+use spinglass_testbed::sweep;
 
 /// Creates a simulated fleet with a single region, in which every agent knows all others.
 fn region(agents: usize, seed: u64, network: Network) -> World {
@@ -41,7 +42,7 @@ fn removed(world: &World) -> Vec<usize> {
 
 #[test]
 fn all_agents_remove_crashed_agents_within_15_seconds() {
-    for seed in 0..20 {
+    for seed in sweep(0..3, 0..20) {
         let mut world = region(64, seed, Network { loss_ppm: 50_000, ..Network::default() });
         let dead = [7, 19, 40];
         dead.iter().for_each(|agent| world.crash(*agent));
@@ -92,7 +93,7 @@ fn packet_loss_marks_no_member_as_silent() {
 
 #[test]
 fn an_isolated_member_accuses_no_healthy_one_after_it_returns() {
-    for seed in 0..8 {
+    for seed in sweep(0..2, 0..8) {
         let mut world = region(64, seed, Network::default());
         for _ in 0..6 {
             (0..16).for_each(|agent| world.block(agent, Duration::from_millis(8192)));
@@ -116,7 +117,7 @@ fn blocked_links_between_a_few_agents_cause_no_removal() {
 
 #[test]
 fn a_flapping_member_is_removed_and_stays_out_until_it_is_stable() {
-    for seed in 0..4 {
+    for seed in sweep(0..1, 0..4) {
         let mut world = region(64, seed, Network::default());
         let mut returns = 0;
         for _ in 0..8 {
@@ -136,7 +137,7 @@ fn a_flapping_member_is_removed_and_stays_out_until_it_is_stable() {
 
 #[test]
 fn a_member_that_loses_most_of_its_datagrams_is_removed() {
-    for seed in 0..4 {
+    for seed in sweep(0..1, 0..4) {
         for lossy in [Lossy { in_ppm: 800_000, out_ppm: 0 }, Lossy { in_ppm: 0, out_ppm: 800_000 }]
         {
             let mut world = region(64, seed, Network::default());

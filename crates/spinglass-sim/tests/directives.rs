@@ -14,6 +14,7 @@ use spinglass_core::{
 };
 use spinglass_sim::papers::{Odd, Papers};
 use spinglass_sim::{Blind, Network, Observer, Setup, World};
+use spinglass_testbed::sweep;
 
 const AGENTS: usize = 18;
 const ALL: &str = "spiffe://sim.example/**";
@@ -108,7 +109,7 @@ fn epochs(world: &World) -> Vec<u32> {
 
 #[test]
 fn rotating_the_group_key_under_traffic_loses_no_message() {
-    for seed in 0..6 {
+    for seed in sweep(0..2, 0..6) {
         let (mut world, topic) = listening(seed, [0, 100_000][usize::try_from(seed % 2).unwrap()]);
         let mut received = Received::default();
         let senders = [0, 7, 13];
@@ -144,7 +145,7 @@ fn is_held(world: &World, agent: usize) -> bool {
 
 #[test]
 fn a_revoked_member_is_ignored_and_cannot_decrypt_after_the_next_key_rotation() {
-    for seed in 0..6 {
+    for seed in sweep(0..2, 0..6) {
         let (mut world, topic) = listening(seed, [0, 100_000][usize::try_from(seed % 2).unwrap()]);
         let mut received = Received::default();
         talk(&mut world, topic, &[0, 4], 3, &mut received);
@@ -174,7 +175,7 @@ fn a_revoked_member_is_ignored_and_cannot_decrypt_after_the_next_key_rotation() 
 
 #[test]
 fn a_quarantined_member_is_ignored_until_it_is_released_or_the_quarantine_expires() {
-    for seed in 0..4 {
+    for seed in sweep(0..2, 0..4) {
         let (mut world, topic) = listening(seed, 50_000);
         let who = || NamePattern::parse("spiffe://sim.example/*/*/n0000004").unwrap();
         let duration = (seed % 2 == 1).then_some(Duration::from_secs(20));
@@ -203,7 +204,7 @@ fn a_quarantined_member_is_ignored_until_it_is_released_or_the_quarantine_expire
 
 #[test]
 fn admin_directives_are_accepted_only_from_authorized_members() {
-    for seed in 0..4 {
+    for seed in sweep(0..2, 0..4) {
         let policy = Policy::new(vec![
             rule(Effect::Deny, "spiffe://sim.example/*/*/n0000005", &["rotate", "respond"]),
             rule(Effect::Allow, "spiffe://sim.example/*/*/n0000000", &["rotate", "respond"]),
@@ -268,7 +269,7 @@ fn news(world: &mut World) -> TopicId {
 
 #[test]
 fn access_rules_set_by_a_directive_apply_to_all_members_until_withdrawn() {
-    for seed in 0..4 {
+    for seed in sweep(1..3, 0..4) {
         let mut setup = setup(seed);
         setup.papers = Some(Papers { policy: Some(one_governs()), ..Papers::default() });
         let mut world = World::new(setup, Network { loss_ppm: 50_000, ..Network::default() });
@@ -303,7 +304,7 @@ fn access_rules_set_by_a_directive_apply_to_all_members_until_withdrawn() {
 
 #[test]
 fn receivers_drop_messages_that_violate_access_rules_set_by_a_directive() {
-    for seed in 0..4 {
+    for seed in sweep(0..2, 0..4) {
         let mut setup = setup(seed);
         // Its own rules allow it everything, and it ignores directives.
         let odd = BTreeMap::from([(4, Odd::Denied)]);
@@ -347,7 +348,7 @@ fn functions(world: &World, agent: usize) -> usize {
 
 #[test]
 fn a_fleet_wide_clear_command_permanently_removes_table_rows_signed_before_it() {
-    for seed in 0..6 {
+    for seed in sweep(0..2, 0..6) {
         let (mut world, _) = listening(seed, [0, 100_000][usize::try_from(seed % 2).unwrap()]);
         let odd = "SELECT MAX(odd) AS odd FROM zone";
         let install = |world: &mut World, agent| {
@@ -382,7 +383,7 @@ fn a_fleet_wide_clear_command_permanently_removes_table_rows_signed_before_it() 
 
 #[test]
 fn a_member_that_missed_key_rotations_rejoins_with_its_certificate_alone() {
-    for seed in 0..6 {
+    for seed in sweep(0..2, 0..6) {
         let (mut world, topic) = listening(seed, 100_000);
         // One member is cut off for a while; another one crashes, and forgets everything.
         world.block(4, Duration::from_secs(45));
@@ -415,11 +416,11 @@ fn a_member_that_missed_key_rotations_rejoins_with_its_certificate_alone() {
 
 #[test]
 fn members_that_start_without_a_group_key_agree_on_one() {
-    for seed in 0..6 {
+    for seed in sweep(2..4, 0..6) {
         let mut setup = setup(seed);
         setup.acquainted = false;
         setup.papers = Some(Papers { keyless: true, ..Papers::default() });
-        let loss_ppm = [0, 100_000][usize::try_from(seed / 3).unwrap()];
+        let loss_ppm = [0, 100_000][usize::try_from(seed / 3 % 2).unwrap()];
         let mut world = World::new(setup, Network { loss_ppm, ..Network::default() });
         world.run(Duration::from_secs(60), &mut Blind);
         let counts: Vec<_> =
@@ -438,7 +439,7 @@ fn members_that_start_without_a_group_key_agree_on_one() {
 /// key that the others share.
 #[test]
 fn members_without_a_group_key_or_the_right_to_rotate_agree_on_a_key() {
-    for seed in 0..24 {
+    for seed in sweep(0..6, 0..24) {
         let mut setup = Setup::new(32, Config::lan(), seed);
         setup.acquainted = false;
         setup.papers =
@@ -464,11 +465,11 @@ fn no_rotation() -> Policy {
 
 #[test]
 fn partitions_that_rotated_to_different_keys_merge_again() {
-    for seed in 0..6 {
+    for seed in sweep(2..4, 0..6) {
         let mut world = world(seed, 20_000);
         world.run(Duration::from_secs(20), &mut Blind);
         // The cut runs between zones, or through a region.
-        let cut = [12, 8][usize::try_from(seed / 3).unwrap()];
+        let cut = [12, 8][usize::try_from(seed / 3 % 2).unwrap()];
         world.network.parts = (0..AGENTS).map(|agent| u8::from(agent >= cut)).collect();
         world.run(Duration::from_secs(5), &mut Blind);
         world.give_directive(0, NewDirective::Rotate, &mut Blind).unwrap();
@@ -500,7 +501,7 @@ fn partitions_that_rotated_to_different_keys_merge_again() {
 
 #[test]
 fn a_member_that_renews_its_certificate_before_expiry_loses_no_message() {
-    for seed in 0..3 {
+    for seed in sweep(0..1, 0..3) {
         let mut setup = setup(seed);
         let odd = BTreeMap::from([(4, Odd::EndsAt(60))]);
         setup.papers = Some(Papers { odd, ..Papers::default() });
@@ -521,7 +522,7 @@ fn a_member_that_renews_its_certificate_before_expiry_loses_no_message() {
 
 #[test]
 fn a_group_key_rotation_whose_key_was_lost_is_superseded_by_the_next_rotation() {
-    for seed in 0..4 {
+    for seed in sweep(0..2, 0..4) {
         let mut world = world(seed, 50_000);
         world.run(Duration::from_secs(20), &mut Blind);
         world.give_directive(0, NewDirective::Rotate, &mut Blind).unwrap();
@@ -557,7 +558,7 @@ impl Observer for Leaks {
 
 #[test]
 fn applications_get_no_events_from_the_internal_topic_for_admin_commands() {
-    for seed in 0..4 {
+    for seed in sweep(0..2, 0..4) {
         let (mut world, _) = listening(seed, 200_000);
         let mut leaks = Leaks { topic: world.topic(DIRECTIVES_TOPIC), events: 0 };
         // Others stop repairing this member's losses, so it gives packets up and goes on.

@@ -6,6 +6,7 @@ use std::time::Duration;
 use spinglass_core::table::ZonePath;
 use spinglass_core::{Config, TableConfig};
 use spinglass_sim::{Blind, Network, Setup, World};
+use spinglass_testbed::sweep;
 
 use crate::seeds;
 
@@ -40,7 +41,7 @@ fn counts(world: &World) -> Vec<i64> {
 
 #[test]
 fn two_groups_without_a_common_seed_merge_through_announcements() {
-    seeds::each(0..20, |seed| {
+    seeds::each(sweep(0..2, 0..20), |seed| {
         // The boundary between the halves runs through a zone and a region.
         let mut world = islands(46, 23, seed, true);
         world.network.parts = (0..46).map(|agent| u8::from(agent >= 23)).collect();
@@ -62,7 +63,7 @@ fn groups_without_a_common_seed_stay_apart_without_announcements() {
 
 #[test]
 fn agents_without_seeds_form_one_group_through_announcements() {
-    for seed in 0..10 {
+    for seed in sweep(0..3, 0..10) {
         let mut world = islands(45, 1, seed, true);
         run(&mut world, 120);
         assert_eq!(counts(&world), [45; 45], "seed {seed}");
@@ -71,7 +72,7 @@ fn agents_without_seeds_form_one_group_through_announcements() {
 
 #[test]
 fn two_new_agents_discover_each_other_within_seconds() {
-    for seed in 0..20 {
+    for seed in sweep(0..5, 0..20) {
         let mut world = islands(2, 1, seed, true);
         run(&mut world, 10);
         assert!(world.stats(0).announcements_sent + world.stats(1).announcements_sent > 0);

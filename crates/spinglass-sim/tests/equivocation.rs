@@ -12,6 +12,7 @@ use spinglass_core::{Config, Event, Instant, MemberId, Offence, Reject, Start, S
 use spinglass_sim::badboy::Way;
 use spinglass_sim::papers::Papers;
 use spinglass_sim::{Blind, Network, Observer, Setup, World};
+use spinglass_testbed::sweep;
 
 const LIAR: usize = 5;
 const ROUND: Duration = Duration::from_millis(100);
@@ -91,7 +92,7 @@ fn rounds_until_all_know(world: &mut World, liar: usize, received: &mut Received
 
 #[test]
 fn a_sender_that_signs_two_packets_with_one_sequence_number_is_quarantined() {
-    for seed in 0..6 {
+    for seed in sweep(1..3, 0..6) {
         let is_certified = seed % 2 == 1;
         let members = if is_certified { 32 } else { 64 };
         let loss_ppm = [0, 0, 50_000][usize::try_from(seed % 3).unwrap()];
@@ -140,7 +141,7 @@ fn a_sender_that_signs_two_packets_with_one_sequence_number_is_quarantined() {
 
 #[test]
 fn a_member_that_signs_two_table_rows_with_one_version_is_quarantined() {
-    for seed in 0..4 {
+    for seed in sweep(0..2, 0..4) {
         let is_certified = seed % 2 == 1;
         let mut world = world(32, seed, is_certified, 0);
         let mut received = Received::default();
@@ -162,7 +163,7 @@ fn a_member_that_signs_two_table_rows_with_one_version_is_quarantined() {
 
 #[test]
 fn new_members_receive_the_proof_of_an_equivocation() {
-    for seed in 0..3 {
+    for seed in sweep(0..2, 0..3) {
         let mut world = world(24, seed, seed % 2 == 1, 0);
         let mut received = Received::default();
         world.crash(9);
@@ -186,7 +187,7 @@ fn new_members_receive_the_proof_of_an_equivocation() {
 /// accusations, clock jumps, relays that corrupt data, and replayed datagrams.
 #[test]
 fn no_honest_member_is_ever_taken_for_an_equivocator() {
-    for seed in 0..4 {
+    for seed in sweep(0..2, 0..4) {
         let mut setup = Setup::new(24, Config::lan(), seed);
         setup.region_members = 8;
         setup.tamper_ppm = if seed % 2 == 0 { 100_000 } else { 0 };

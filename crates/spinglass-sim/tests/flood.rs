@@ -7,10 +7,10 @@ use spinglass_sim::papers::Papers;
 use spinglass_sim::scenario::flood::{Parameters, ROUNDS_MAX, Report, Variant, run};
 use spinglass_sim::world::Intake;
 use spinglass_sim::{Checker, Network, Setup, World};
+use spinglass_testbed::sweep;
 
 use crate::seeds;
 
-const SEEDS: std::ops::Range<u64> = 1..5;
 /// The time limit for all members to join during a flood attack. Most take half a minute, but some
 /// take three minutes, because the flooded seed member loses 97 % of datagrams.
 const JOIN_SECONDS_MAX: u64 = 300;
@@ -25,7 +25,7 @@ fn flooded(variant: Variant, fabricated: u32, seed: u64) -> Report {
 
 #[test]
 fn a_datagram_flood_of_any_size_barely_delays_delivery_and_removes_no_member() {
-    seeds::each(SEEDS, |seed| {
+    seeds::each(sweep(1..2, 1..5), |seed| {
         for fabricated in [128, 512, 100_000] {
             let report = flooded(Variant::Whole, fabricated, seed);
             let seen = format!("seed {seed}: {report:?}");
@@ -38,7 +38,7 @@ fn a_datagram_flood_of_any_size_barely_delays_delivery_and_removes_no_member() {
 
 #[test]
 fn the_delay_of_pure_gossip_stays_bounded_as_a_flood_grows() {
-    seeds::each(SEEDS, |seed| {
+    seeds::each(sweep(1..2, 1..5), |seed| {
         // Rounds begun, as in the bar: a tenth of one more is no growth.
         let [some, many] =
             [128, 512].map(|fabricated| flooded(Variant::Gossip, fabricated, seed).rounds_begun);
@@ -49,7 +49,7 @@ fn the_delay_of_pure_gossip_stays_bounded_as_a_flood_grows() {
 #[test]
 fn a_flood_slows_delivery_if_push_pull_or_random_reply_ports_are_disabled() {
     for variant in [Variant::PushOnly, Variant::PullOnly, Variant::FixedPort] {
-        for seed in SEEDS {
+        for seed in sweep(1..2, 1..5) {
             let [none, many] = [0, 512].map(|fabricated| flooded(variant, fabricated, seed).rounds);
             let seen = format!("{variant:?}, seed {seed}: {none} rounds, then {many}");
             assert!(none < f64::from(ROUNDS_MAX) / 4.0, "it works when nobody is flooded; {seen}");
@@ -60,7 +60,7 @@ fn a_flood_slows_delivery_if_push_pull_or_random_reply_ports_are_disabled() {
 
 #[test]
 fn invariants_hold_under_a_flood_with_separate_reply_ports() {
-    for seed in SEEDS {
+    for seed in sweep(1..3, 1..5) {
         let mut setup = Setup::new(24, Config::lan(), seed);
         // With every second seed the members are certified.
         setup.papers = (seed % 2 == 0).then(Papers::default);

@@ -1,6 +1,7 @@
 //! Certified members turn hostile, in all ways at once.
 
 use spinglass_sim::scenario::insiders::{Parameters, Report, run};
+use spinglass_testbed::sweep;
 
 use crate::seeds;
 
@@ -18,7 +19,7 @@ fn runs(members: usize, seed: u64, percents: [usize; 3]) -> [Report; 3] {
 /// target in a larger group.
 #[test]
 fn hostile_certified_members_can_neither_forge_messages_nor_prevent_delivery() {
-    seeds::each(1..3, |seed| {
+    seeds::each(sweep(1..2, 1..3), |seed| {
         let [clean, fifth, third] = runs(96, seed, [0, 20, 30]);
         assert_eq!(clean.heard, clean.expected, "seed {seed}");
         assert_eq!(fifth.heard, fifth.expected, "seed {seed}");

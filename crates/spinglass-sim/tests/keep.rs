@@ -10,6 +10,7 @@ use spinglass_core::{
     Config, Event, Instant, Keep, Pattern, Rating, Sequence, Start, StreamId, TopicId,
 };
 use spinglass_sim::{Network, Observer, Setup, World};
+use spinglass_testbed::sweep;
 
 const MEMBERS: usize = 48;
 const SENDER: usize = MEMBERS - 1;
@@ -86,7 +87,9 @@ impl Fleet {
 
 #[test]
 fn a_subscriber_gets_messages_sent_before_its_subscription_has_propagated() {
-    for (seed, loss_ppm) in (0..20).map(|seed| (seed, if seed < 10 { 0 } else { 200_000 })) {
+    for (seed, loss_ppm) in
+        sweep(8..12, 0..20).map(|seed| (seed, if seed < 10 { 0 } else { 200_000 }))
+    {
         let mut fleet = Fleet::new(Config::lan(), loss_ppm, seed);
         // One next to the sender, the others in other regions, near and far.
         let takers = [SENDER - 1, 1, 9, 10, 30];
@@ -106,7 +109,7 @@ fn a_subscriber_gets_messages_sent_before_its_subscription_has_propagated() {
 #[test]
 fn no_subscriber_misses_the_first_or_last_message_of_a_slow_stream_under_loss() {
     const TOPICS: usize = 30;
-    for seed in 0..12 {
+    for seed in sweep(0..4, 0..12) {
         let mut fleet = Fleet::new(Config::lan(), 200_000, seed);
         let topics: Vec<TopicId> =
             (0..TOPICS).map(|at| fleet.world.topic(&format!("slow/{at}"))).collect();
@@ -221,7 +224,7 @@ fn a_new_subscription_after_unsubscribing_uses_its_own_start_position() {
 
 #[test]
 fn retained_messages_survive_the_crash_of_some_of_their_holders() {
-    for seed in 0..6 {
+    for seed in sweep(0..2, 0..6) {
         let mut fleet = Fleet::new(Config::lan(), 0, seed);
         (0..16).for_each(|member| fleet.subscribe(member, Start::Live));
         fleet.run(5);
@@ -276,7 +279,7 @@ fn retained_messages_of_idle_topics_fill_at_most_half_of_the_packet_buffer() {
 /// subscribers, one may have missed all the early announcements.
 #[test]
 fn a_subscriber_that_was_briefly_cut_off_as_a_stream_ended_gets_its_last_message() {
-    for seed in 0..10 {
+    for seed in sweep(0..3, 0..10) {
         let mut fleet = Fleet::new(Config::lan(), 200_000, seed);
         let deaf = 17;
         [deaf, 30].iter().for_each(|member| fleet.subscribe(*member, Start::Live));

@@ -7,6 +7,7 @@ use spinglass_core::query::{Outcome, Question};
 use spinglass_core::table::ZonePath;
 use spinglass_core::{Config, Event, Instant, Keep, Start};
 use spinglass_sim::{Blind, Network, Observer, Pipe, Setup, Thin, World};
+use spinglass_testbed::sweep;
 
 const MEMBERS: usize = 6;
 
@@ -35,7 +36,7 @@ fn fleet(round_trip_ms: u64, loss_ppm: u32, region_members: usize, seed: u64) ->
 #[test]
 fn lost_packets_are_repaired_over_paths_with_long_round_trips() {
     for (round_trip_ms, region_members) in [(300, 0), (300, 3), (700, 0), (700, 3)] {
-        for seed in spinglass_testbed::seeds(0..3) {
+        for seed in sweep(0..1, 0..3) {
             let mut world = fleet(round_trip_ms, 50_000, region_members, seed);
             let (topic, mut received) = (world.topic("far"), Received::default());
             (1..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));

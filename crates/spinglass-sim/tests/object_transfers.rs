@@ -12,6 +12,7 @@ use bytes::Bytes;
 use spinglass_core::object::{ObjectName, ObjectState};
 use spinglass_core::{Config, Event, Instant, Node, Prng, Start, Stats, TopicId, Transmit};
 use spinglass_sim::{Blind, Machine, Network, Observer, Pipe, Setup, Thin, World};
+use spinglass_testbed::sweep;
 
 const MB: usize = 1_000_000;
 /// A rate of 1 Mbit/s, expressed in bytes per second.
@@ -20,7 +21,7 @@ const HOLDER: usize = 0;
 const STEP: Duration = Duration::from_millis(10);
 
 fn seeds() -> Range<u64> {
-    spinglass_testbed::seeds(0..2)
+    sweep(0..1, 0..2)
 }
 
 /// A network with this round trip, and a little jitter.

@@ -4,6 +4,7 @@
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -19,8 +20,10 @@ use spinglass_sim::{Blind, Network, Observer, Setup, World};
 const AGENTS: usize = 15;
 /// The datagram loss rate of the lossy test network, in parts per million: 20 %.
 const LOSSY: u32 = 200_000;
-/// The number of random seeds that each test runs with.
-const SEEDS: u64 = 50;
+
+fn seeds() -> Range<u64> {
+    spinglass_testbed::sweep(0..5, 0..50)
+}
 
 fn fabric(seed: u64, tamper_ppm: u32) -> World {
     fabric_with(Config::lan(), seed, tamper_ppm)
@@ -135,7 +138,7 @@ impl Budgets {
 #[test]
 fn all_agents_fetch_two_objects_without_exceeding_the_per_round_budgets() {
     let (mut most_served, mut most_asked) = (0, 0);
-    for seed in 0..SEEDS {
+    for seed in seeds() {
         let mut world = limited_fabric(seed);
         run(&mut world, 25, &mut Blind);
         let (small, large) = (content(seed, 1 + seed as usize * 7), content(seed ^ 9, 300_000));
@@ -164,7 +167,7 @@ fn all_agents_fetch_two_objects_without_exceeding_the_per_round_budgets() {
 #[test]
 fn an_object_fetch_succeeds_despite_a_dead_source() {
     let mut gave_up = 0;
-    for seed in 0..SEEDS {
+    for seed in seeds() {
         let mut world = limited_fabric(seed);
         run(&mut world, 25, &mut Blind);
         let bytes = content(seed, 400_000);
@@ -189,13 +192,13 @@ fn an_object_fetch_succeeds_despite_a_dead_source() {
         }
         run_until_held(&mut world, &late, (&name, &bytes), &mut Blind);
     }
-    assert!(gave_up <= SEEDS / 10, "{gave_up} fetches gave up");
+    assert!(gave_up <= seeds().count().div_ceil(10), "{gave_up} fetches gave up");
 }
 
 #[test]
 fn forged_object_pieces_are_rejected_and_the_fetch_still_completes() {
     let (mut forged, mut whole) = (0, 0);
-    for seed in 0..SEEDS {
+    for seed in seeds() {
         // Every third agent damages most of its datagrams, and holds the object like others.
         let mut world = fabric(seed, 600_000);
         run(&mut world, 60, &mut Blind);
@@ -214,8 +217,11 @@ fn forged_object_pieces_are_rejected_and_the_fetch_still_completes() {
             assert!(stats.object_pieces_received == u64::from(name.pieces()), "seed {seed}");
         }
     }
-    assert_eq!(whole, 3 * SEEDS as usize);
-    assert!(forged > 20, "only {forged} forgeries were met: the test shows nothing");
+    assert_eq!(whole, 3 * seeds().count());
+    assert!(
+        forged > seeds().count() as u64 * 2 / 5,
+        "only {forged} forgeries were met: the test shows nothing"
+    );
 }
 
 /// Returns the SQL of a summary function, padded to exactly `bytes` bytes.
@@ -242,7 +248,7 @@ fn in_force(world: &World, agent: usize, sql: &str) -> bool {
 #[test]
 fn a_summary_function_with_long_sql_takes_effect_and_then_expires_at_every_agent() {
     let long = text(Function::SQL_BYTES_MAX, "load");
-    for seed in 0..SEEDS {
+    for seed in seeds() {
         let mut world = fabric(seed, 0);
         run(&mut world, 25, &mut Blind);
         for agent in 0..AGENTS {

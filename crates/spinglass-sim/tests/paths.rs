@@ -8,6 +8,7 @@ use bytes::Bytes;
 use spinglass_core::path::{PathQuestion, QUESTION_BYTES, Task};
 use spinglass_core::{Config, Event, Instant, Start};
 use spinglass_sim::{Blind, Door, LetsIn, Network, Observer, Setup, World};
+use spinglass_testbed::sweep;
 
 /// The index of the member that is behind a NAT or firewall.
 const INSIDE: usize = 5;
@@ -51,7 +52,7 @@ fn ask(world: &mut World, task: Task) -> Option<SocketAddr> {
 
 #[test]
 fn a_member_discovers_its_external_address_and_whether_it_is_reachable() {
-    for seed in 0..10 {
+    for seed in sweep(0..4, 0..10) {
         for (lets_in, seen, reached) in [
             (LetsIn::Everybody, true, true),
             // Members that it sent to get through, but it does not count as reachable.
@@ -127,7 +128,7 @@ impl Observer for Received {
 
 #[test]
 fn no_message_is_lost_when_a_member_changes_its_advertised_address() {
-    for seed in 0..10 {
+    for seed in sweep(0..4, 0..10) {
         let mut world = world(seed, LetsIn::Everybody);
         let topic = world.topic("news");
         let mut received = Received { next: vec![0; 8] };

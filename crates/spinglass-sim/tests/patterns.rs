@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use spinglass_core::{Config, Event, Instant, Keep, Pattern, Rating, Start, TopicId};
 use spinglass_sim::{Network, Observer, Setup, World};
+use spinglass_testbed::sweep;
 
 const MEMBERS: usize = 48;
 /// The publishing members.
@@ -114,7 +115,9 @@ fn expected(pattern: &str, messages: u64) -> Vec<u64> {
 
 #[test]
 fn each_subscriber_gets_exactly_the_topics_that_match_its_pattern() {
-    for (seed, loss_ppm) in (0..12).map(|seed| (seed, [0, 50_000, 200_000][seed as usize % 3])) {
+    for (seed, loss_ppm) in
+        sweep(0..3, 0..12).map(|seed| (seed, [0, 50_000, 200_000][seed as usize % 3]))
+    {
         let mut fleet = Fleet::new(loss_ppm, seed);
         let takers = [
             (0, "grid/ny/+/frequency"),
@@ -194,7 +197,9 @@ fn shared_ended_and_kept(seed: u64) {
 /// know that the pattern matches the topic.
 #[test]
 fn urgent_messages_reach_wildcard_subscribers_that_only_sample_the_topic() {
-    for (seed, loss_ppm) in (0..6).map(|seed| (seed, [0, 50_000, 200_000][seed as usize % 3])) {
+    for (seed, loss_ppm) in
+        sweep(0..3, 0..6).map(|seed| (seed, [0, 50_000, 200_000][seed as usize % 3]))
+    {
         let mut fleet = Fleet::new(loss_ppm, seed);
         let takers = [(9, "grid/#", 0.2), (25, "#", 0.01), (41, "market/+", 0.5)];
         for (member, pattern, share) in takers {

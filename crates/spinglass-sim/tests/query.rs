@@ -7,6 +7,7 @@ use spinglass_core::query::{Answer, Outcome, Question, QuestionId, Reach};
 use spinglass_core::table::{Row, Value, ZonePath};
 use spinglass_core::{Config, Prng, Reject, TableConfig};
 use spinglass_sim::{Blind, Network, Setup, World};
+use spinglass_testbed::sweep;
 
 /// Three levels: three zones of three regions of five agents.
 const AGENTS: usize = 45;
@@ -93,7 +94,7 @@ fn draw(rng: &mut Prng) -> (String, Vec<i64>) {
 
 #[test]
 fn query_answers_are_complete_when_all_agents_are_reachable() {
-    for seed in 0..50 {
+    for seed in sweep(0..5, 0..50) {
         let mut world = fabric(seed, Network { loss_ppm: 100_000, ..Network::default() });
         let mut rng = Prng::new(seed).fork("questions");
         let (sql, want) = draw(&mut rng);
@@ -107,7 +108,7 @@ fn query_answers_are_complete_when_all_agents_are_reachable() {
 
 #[test]
 fn any_agent_can_query_the_rows_and_summary_of_any_zone() {
-    for seed in 0..50 {
+    for seed in sweep(0..5, 0..50) {
         let mut world = fabric(seed, Network { loss_ppm: 100_000, ..Network::default() });
         let mut rng = Prng::new(seed).fork("zones");
         let (agent, other) = (rng.index(AGENTS), rng.index(AGENTS));
@@ -163,7 +164,7 @@ fn query_pruning_does_not_skip_a_zone_that_overrides_the_summary_function() {
 #[test]
 fn answers_report_unreachable_agents_and_contain_no_invented_rows() {
     let (mut whole, mut partial) = (0, 0);
-    for seed in 0..50 {
+    for seed in sweep(0..5, 0..50) {
         let mut world = fabric(seed, Network { loss_ppm: 100_000, ..Network::default() });
         let mut rng = Prng::new(seed).fork("faults");
         let asker = rng.index(AGENTS);
@@ -190,7 +191,7 @@ fn answers_report_unreachable_agents_and_contain_no_invented_rows() {
         whole += u32::from(lacks == 0);
         partial += u32::from(lacks > 0);
     }
-    assert!(partial >= 20, "{whole} whole, {partial} partial");
+    assert!(5 * partial >= 2 * (whole + partial), "{whole} whole, {partial} partial");
 }
 
 #[test]
@@ -220,7 +221,8 @@ fn copies(count: usize) -> String {
 #[test]
 fn query_answers_contain_no_rows_that_other_agents_tampered_with() {
     let (mut shown, mut refused) = (0, 0);
-    for seed in 0..20 {
+    let seeds = sweep(0..5, 0..20);
+    for seed in seeds.clone() {
         let mut world = tampered(seed);
         let zone = world.setup().region(40);
         let answer = answer(&mut world, 1, &zone, None);
@@ -233,7 +235,8 @@ fn query_answers_contain_no_rows_that_other_agents_tampered_with() {
         let forged = |agent| world.stats(agent).rejected(Reject::Forged);
         refused += (0..AGENTS).map(forged).sum::<u64>();
     }
-    assert!(shown > 20 && refused > 20, "{shown} rows shown, {refused} datagrams refused");
+    let runs = seeds.end - seeds.start;
+    assert!(shown > runs && refused > runs, "{shown} rows shown, {refused} datagrams refused");
 }
 
 /// Creates a converged simulated fleet in which every third agent corrupts some of its datagrams.

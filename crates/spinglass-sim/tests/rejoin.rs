@@ -78,16 +78,20 @@ fn slowest_heal(seed: u64, is_fast: bool) -> Duration {
 
 #[test]
 fn members_with_fast_rejoin_enabled_reconnect_soon_after_each_partition_heals() {
-    let mut seeds = spinglass_testbed::seeds(0..20);
+    let seeds = spinglass_testbed::sweep(4..7, 0..20);
     let slow: Vec<_> =
         seeds.clone().filter(|it| slowest_heal(*it, true) > CONNECTED_WITHIN).collect();
     assert_eq!(slow, [0; 0]);
-    assert!(seeds.any(|seed| slowest_heal(seed, false) > 3 * CONNECTED_WITHIN));
+    // Only some histories heal slowly without it, so the search may go beyond the sample.
+    assert!(
+        (seeds.start..seeds.start + 20)
+            .any(|seed| slowest_heal(seed, false) > 3 * CONNECTED_WITHIN)
+    );
 }
 
 #[test]
 fn a_subscriber_removed_during_a_partition_rejoins_and_gets_all_of_a_fast_stream() {
-    for seed in spinglass_testbed::seeds(0..3) {
+    for seed in spinglass_testbed::sweep(0..1, 0..3) {
         let mut world = World::new(Setup::new(4, Config::lan(), seed), Network::default());
         let topic = world.topic("fast");
         (0..4).for_each(|member| world.subscribe(member, topic, Start::Live));
@@ -107,13 +111,16 @@ fn a_subscriber_removed_during_a_partition_rejoins_and_gets_all_of_a_fast_stream
     }
 }
 
-/// After the partition, most subscribers wait for packets that no member buffers any more. With
-/// random seed 5, two of them also treat each other as children in the forwarding tree.
+/// After the partition, most subscribers wait for packets that no member buffers any more. Two
+/// that were cut off together may also treat each other as children in the forwarding tree. That
+/// depends on the order of their ids, so within a region each pair is cut off in turn.
 #[test]
 fn packets_lost_during_a_partition_do_not_slow_the_publisher_after_it_heals() {
-    for seed in spinglass_testbed::seeds(2..6) {
+    let cuts = [(2, [0, 0, 1, 1]), (4, [0, 0, 1, 1]), (4, [0, 1, 0, 1]), (4, [0, 1, 1, 0])];
+    let runs = spinglass_testbed::sweep(0..1, 0..3).flat_map(|seed| cuts.map(|cut| (seed, cut)));
+    for (seed, (region_members, cut)) in runs {
         let mut setup = Setup::new(4, Config::lan(), seed);
-        (setup.region_members, setup.config.fixed_pace) = ([2, 4][seed as usize % 2], false);
+        (setup.region_members, setup.config.fixed_pace) = (region_members, false);
         let delay = Duration::from_millis(40);
         let network = Network { delay_min: delay, delay_max: delay, ..Network::default() };
         let mut world = World::new(setup, network);
@@ -121,7 +128,7 @@ fn packets_lost_during_a_partition_do_not_slow_the_publisher_after_it_heals() {
         (1..4).for_each(|member| world.subscribe(member, topic, Start::Live));
         world.run(Duration::from_secs(5), &mut Blind);
         let mut accepted = Vec::new();
-        for (parts, seconds) in [(vec![], 5), (vec![0, 0, 1, 1], 30), (vec![], 20)] {
+        for (parts, seconds) in [(vec![], 5), (cut.to_vec(), 30), (vec![], 20)] {
             world.network.parts = parts;
             let mut publish = || {
                 world.run(Duration::from_secs(1) / 300, &mut Blind);
@@ -129,7 +136,8 @@ fn packets_lost_during_a_partition_do_not_slow_the_publisher_after_it_heals() {
             };
             accepted = (0..seconds).map(|_| (0..300).filter(|_| publish()).count()).collect();
         }
-        assert!(world.stats(3).gaps > 0, "seed {seed}");
-        assert!(accepted.iter().sum::<usize>() > 18 * 300, "seed {seed}: {accepted:?}");
+        let has_gaps = |member: usize| cut[member] == 0 || world.stats(member).gaps > 0;
+        assert!((1..4).all(has_gaps), "seed {seed}, {cut:?}");
+        assert!(accepted.iter().sum::<usize>() > 18 * 300, "seed {seed}, {cut:?}: {accepted:?}");
     }
 }

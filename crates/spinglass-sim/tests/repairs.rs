@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use spinglass_core::{Config, Dissemination, Start, Stats, TopicId};
 use spinglass_sim::{Blind, Link, Network, Setup, Topology, World};
+use spinglass_testbed::sweep;
 
 /// A region whose members all subscribe and get packets by IP multicast.
 fn group(members: usize, loss_ppm: u32, seed: u64) -> (World, TopicId) {
@@ -112,9 +113,9 @@ fn late_far_away(seed: u64) -> (u64, u64) {
 #[test]
 fn repair_requests_of_distant_members_are_seldom_too_late() {
     // A member that overestimates round trips misjudges others' rounds, so that they refuse its
-    // solicits. In the first world this happens if the answer to a second solicit is measured, in
-    // the other one if packets pushed after half a second count as answers.
-    for seed in [1, 13] {
+    // solicits. That happens in some runs if the answer to a second solicit is measured, or if
+    // packets pushed after half a second count as answers.
+    for seed in sweep(0..1, 0..16) {
         let (late, asked) = late_far_away(seed);
         assert!(late * 50 < asked, "seed {seed}: {late} of {asked} requests came too late");
     }
@@ -124,7 +125,7 @@ fn repair_requests_of_distant_members_are_seldom_too_late() {
 /// of its region are blocked and can't repair its losses.
 #[test]
 fn the_sender_repairs_lost_packets_when_no_member_of_the_receivers_region_responds() {
-    for seed in 0..4 {
+    for seed in sweep(0..1, 0..4) {
         let setup = Setup { region_members: 16, ..Setup::new(32, Config::lan(), seed) };
         let mut world = World::new(setup, Network::default());
         let topic = world.topic("repairs");

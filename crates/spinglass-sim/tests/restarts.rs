@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use spinglass_core::{Config, Event, Instant, Start, TopicId};
 use spinglass_sim::{Network, Observer, Setup, World};
+use spinglass_testbed::sweep;
 
 /// The number of members in the test group, which some tests split into regions of two.
 const MEMBERS: usize = 4;
@@ -60,7 +61,7 @@ fn send(world: &mut World, topic: TopicId, time: Duration, received: &mut Receiv
 /// both kinds at their current position, and reports no gap for earlier messages.
 #[test]
 fn a_restarted_subscriber_joins_streams_at_their_current_position_without_a_gap() {
-    for seed in 0..20 {
+    for seed in sweep(0..5, 0..20) {
         let mut setup = Setup::new(MEMBERS, Config::lan(), seed);
         setup.region_members = 2;
         let mut world = World::new(setup, Network::default());
@@ -109,7 +110,7 @@ impl Observer for Numbers {
 
 #[test]
 fn messages_stay_in_order_if_their_sender_restarts_around_a_subscribers_outage() {
-    for seed in spinglass_testbed::seeds(0..12) {
+    for seed in sweep(0..6, 0..12) {
         let mut world = World::new(Setup::new(MEMBERS, Config::lan(), seed), Network::default());
         let (topic, mut numbers) = (world.topic("numbers"), Numbers::default());
         (1..MEMBERS).for_each(|member| world.subscribe(member, topic, Start::Live));

@@ -1,6 +1,7 @@
 //! Rounds until an update of the table reaches every agent, and the effect of loss.
 
 use spinglass_sim::scenario::rounds::{Parameters, Report, run};
+use spinglass_testbed::sweep;
 
 /// Measures the mean propagation of 15 attribute updates among 400 agents in 20 regions, at this
 /// rate of datagram loss.
@@ -19,7 +20,7 @@ fn measured(loss: f64, seed: u64) -> Report {
 
 #[test]
 fn packet_loss_adds_at_most_50_percent_to_the_gossip_rounds_that_an_update_needs() {
-    for seed in 1..=3 {
+    for seed in sweep(1..2, 1..4) {
         let clean = measured(0.0, seed);
         for loss in [0.05, 0.15] {
             let lossy = measured(loss, seed);

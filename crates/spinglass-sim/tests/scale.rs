@@ -9,6 +9,7 @@ use spinglass_core::{
     Config, Event, Instant, Keep, LimitStats, Pattern, Prng, Rating, Start, StreamId, TopicId,
 };
 use spinglass_sim::{Network, Observer, Setup, World};
+use spinglass_testbed::sweep;
 
 /// By member and stream: the sequence numbers of the messages delivered, and the count of packets
 /// reported as lost.
@@ -234,7 +235,7 @@ fn five_thousand_senders_reach_the_subscribers_of_one_topic_under_loss() {
 #[test]
 fn however_many_members_die_at_once_the_others_drop_them_within_twenty_seconds() {
     let sizes = [(60, 36), (33, 3), (20, 2), (12, 6), (300, 100)].into_iter().cycle();
-    for seed in spinglass_testbed::seeds(0..10) {
+    for seed in sweep(0..5, 0..10) {
         let (members, left) = sizes.clone().nth(seed as usize).unwrap();
         let setup = Setup { region_members: 0, ..Setup::new(members, Config::lan(), seed) };
         let mut fleet = Fleet::new(setup, 20_000);
@@ -266,7 +267,7 @@ fn a_member_that_is_cut_off_does_not_keep_probing_its_whole_region() {
 
 #[test]
 fn a_member_that_missed_a_failure_verdict_still_removes_the_dead_member() {
-    for seed in spinglass_testbed::seeds(0..6) {
+    for seed in sweep(0..2, 0..6) {
         let setup = Setup { region_members: 0, ..Setup::new(40, Config::lan(), seed) };
         let mut fleet = Fleet::new(setup, 0);
         fleet.run(15_000);

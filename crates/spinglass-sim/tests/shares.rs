@@ -7,6 +7,7 @@ use std::time::Duration;
 use spinglass_core::{Config, Dissemination, Event, Instant, Rating, Start, TopicId};
 use spinglass_sim::scenario::shares::{Parameters, run};
 use spinglass_sim::{Network, Observer, Setup, World};
+use spinglass_testbed::sweep;
 
 /// The fractions of the topic's messages that members subscribe to, assigned round-robin.
 const SHARES: [f64; 6] = [1.0, 0.01, 0.1, 0.2, 0.5, 0.75];
@@ -389,7 +390,7 @@ fn a_subscriber_sampling_one_percent_recovers_lost_packets_far_behind_the_newest
 
 #[test]
 fn a_late_subscriber_gets_all_messages_sent_after_it_subscribed() {
-    for seed in 0..8 {
+    for seed in sweep(0..2, 0..8) {
         let mut few = Few::new(Setup::new(MEMBERS, Config::lan(), seed), &[1, 2], 50_000);
         few.send(0..200);
         few.world.subscribe(9, few.topic, Start::Live);

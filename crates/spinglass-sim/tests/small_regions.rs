@@ -6,12 +6,10 @@ use std::time::Duration;
 
 use spinglass_core::Config;
 use spinglass_sim::{Blind, Network, Setup, World};
+use spinglass_testbed::sweep;
 
 /// Seconds within which every living agent stops counting a dead one.
 const KNOWN_SECONDS: u64 = 15;
-/// The number of random seeds per test case. Results depend strongly on when within a gossip round
-/// an agent dies.
-const SEEDS: u64 = 5;
 
 /// `count` regions of `of` agents each under the root, after the agents have found each other.
 fn regions(of: usize, count: usize, seed: u64, loss_ppm: u32) -> World {
@@ -51,9 +49,10 @@ fn cut_off(world: &World) -> Vec<usize> {
     (0..world.len()).filter(says_so).collect()
 }
 
-/// The longest time until the deaths of these agents are known, in seconds, over all seeds.
+/// The longest time until the deaths of these agents are known, in seconds, over all seeds. It
+/// depends strongly on when within a gossip round an agent dies.
 fn longest(of: usize, count: usize, loss_ppm: u32, dead: &[usize]) -> u64 {
-    let seconds = (0..SEEDS).map(|seed| {
+    let seconds = sweep(0..3, 0..5).map(|seed| {
         let mut world = regions(of, count, seed, loss_ppm);
         assert_eq!(counted(&world), (world.len(), world.len()), "regions of {of}, seed {seed}");
         dead.iter().for_each(|agent| world.crash(*agent));
@@ -93,7 +92,7 @@ fn the_crash_of_most_or_all_of_a_region_is_detected_in_time() {
 #[test]
 fn loss_and_pauses_remove_no_member_of_a_small_region() {
     for (of, loss_ppm) in [(1, 50_000), (1, 200_000), (2, 100_000), (2, 200_000), (3, 200_000)] {
-        for seed in 1..3 {
+        for seed in sweep(1..2, 1..3) {
             let mut world = regions(of, 3, seed, loss_ppm);
             world.set_sleep(of, 500_000);
             for second in 0..100 {

@@ -1,11 +1,9 @@
 //! Runs many seeds with all faults at once, and some seeds twice.
 
 use spinglass_sim::swarm::{SwarmReport, swarm};
+use spinglass_testbed::sweep;
 
 use crate::seeds;
-
-/// The number of random seeds that this test simulates. `spinglass lab sim` can run any number.
-const SEEDS: u64 = 60;
 
 fn assert_clean(report: &SwarmReport) {
     let SwarmReport { seed, knobs, violations, replay, .. } = report;
@@ -21,22 +19,27 @@ fn multicast_invariants_hold_under_all_kinds_of_fault_at_once() {
         assert_clean(&report);
         report
     };
-    for report in seeds::each(0..SEEDS, checked) {
+    let reports = seeds::each(sweep(0..8, 0..60), checked);
+    for report in &reports {
         late += report.late;
         gaps += report.gaps;
         messages += report.messages;
         refused.iter_mut().zip(report.refused).for_each(|(sum, count)| *sum += count);
     }
-    // The faults occurred, and so did the refusals.
-    assert!(messages > 10_000 && gaps > 0, "{messages} messages, {gaps} gaps");
+    // The faults occurred, and so did the refusals. A single seed need not have them all.
+    if reports.len() < 8 {
+        return;
+    }
+    assert!(messages > 170 * reports.len() as u64 && gaps > 0, "{messages} messages, {gaps} gaps");
     assert!(late > 0, "no request was refused as late");
     assert!(refused.iter().all(|count| *count > 0), "replayed, unsealed, forged: {refused:?}");
 }
 
 #[test]
 fn the_same_seed_gives_the_same_trace_of_a_multicast_fault_simulation() {
-    for seed in [1, 2, 3] {
-        assert_eq!(swarm(seed).trace, swarm(seed).trace);
+    for seed in sweep(1..2, 1..4) {
+        let [first, second, other] = [seed, seed, seed + 1].map(|seed| swarm(seed).trace);
+        assert_eq!(first, second);
+        assert_ne!(first, other);
     }
-    assert_ne!(swarm(1).trace, swarm(2).trace);
 }

@@ -6,6 +6,7 @@ use spinglass_core::Config;
 use spinglass_core::TableConfig;
 use spinglass_core::table::{Value, ZonePath};
 use spinglass_sim::{Blind, Network, Setup, World};
+use spinglass_testbed::sweep;
 
 use crate::seeds;
 
@@ -85,7 +86,7 @@ fn crashed_zone_representatives_are_replaced_and_member_counts_stay_correct() {
 
 #[test]
 fn partitions_merge_without_restoring_removed_entries() {
-    seeds::each(0..8, |seed| {
+    seeds::each(sweep(0..2, 0..8), |seed| {
         let mut world = fabric(45, seed, Network::default());
         rounds(&mut world, 60);
         world.set_summary(1, &ZonePath::root(), "load", Some(LOAD)).unwrap();

@@ -1,12 +1,9 @@
 //! Runs many seeds of the table with all faults at once, and some seeds twice.
 
 use spinglass_sim::table_swarm::{TableSwarmReport, table_swarm};
+use spinglass_testbed::sweep;
 
 use crate::seeds;
-
-/// The number of random seeds that this test simulates. `spinglass lab table-sim` can run any
-/// number.
-const SEEDS: u64 = 100;
 
 fn assert_clean(report: &TableSwarmReport) {
     let TableSwarmReport { seed, knobs, violations, replay, .. } = report;
@@ -22,20 +19,25 @@ fn table_invariants_hold_under_all_kinds_of_fault_at_once() {
         assert_clean(&report);
         report
     };
-    for report in seeds::each(0..SEEDS, checked) {
+    let reports = seeds::each(sweep(0..8, 0..100), checked);
+    for report in &reports {
         rows += report.rows;
         removed += report.removed;
         refused.iter_mut().zip(report.refused).for_each(|(sum, count)| *sum += count);
     }
-    // The faults occurred, and so did the refusals.
-    assert!(rows > 10_000 && removed > 0, "{rows} rows, {removed} removed");
+    // The faults occurred, and so did the refusals. A single seed need not have them all.
+    if reports.len() < 8 {
+        return;
+    }
+    assert!(rows > 100 * reports.len() as u64 && removed > 0, "{rows} rows, {removed} removed");
     assert!(refused.iter().all(|count| *count > 0), "replayed, forged, misplaced: {refused:?}");
 }
 
 #[test]
 fn the_same_seed_gives_the_same_table_trace() {
-    for seed in [1, 2] {
-        assert_eq!(table_swarm(seed).trace, table_swarm(seed).trace);
+    for seed in sweep(1..2, 1..3) {
+        let [first, second, other] = [seed, seed, seed + 1].map(|seed| table_swarm(seed).trace);
+        assert_eq!(first, second);
+        assert_ne!(first, other);
     }
-    assert_ne!(table_swarm(1).trace, table_swarm(2).trace);
 }

@@ -13,6 +13,8 @@
 //! early enough for both halves to remove it: in a part of a region too small for a quorum that
 //! takes 240 rounds of silence.
 
+pub(crate) mod knobs;
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -20,6 +22,7 @@ use serde::Serialize;
 use spinglass_core::table::{Kind, Value, ZonePath};
 use spinglass_core::{Config, Prng, TableConfig};
 
+use self::knobs::Knobs;
 use crate::check::Violation;
 use crate::network::Network;
 use crate::setup::Setup;
@@ -104,78 +107,6 @@ impl Report {
     }
 }
 
-/// The parameters of a network partition run that are chosen at random from its seed.
-#[derive(Debug, Clone)]
-struct Knobs {
-    region_members: usize,
-    zone_children: usize,
-    cut: Cut,
-    /// The agent that is lost during the partition. `gone_at` is the second at which that happens,
-    /// and `says_goodbye` is whether it leaves gracefully.
-    gone: usize,
-    gone_at: u64,
-    says_goodbye: bool,
-    /// The agent that removes a summary function `removed_at` seconds into the network partition.
-    /// Likewise, agent `installer` installs one after `installed_at` seconds.
-    remover: usize,
-    removed_at: u64,
-    installer: usize,
-    installed_at: u64,
-    /// How many levels above the installing agent's region the new summary function is installed.
-    installed_above: usize,
-}
-
-impl Knobs {
-    fn draw(agents: usize, lose_seed: bool, rng: &mut Prng) -> Self {
-        // Agent 0 is the only seed of all others.
-        let gone = if lose_seed { 0 } else { rng.index(agents) };
-        let mut other = || (gone + 1 + rng.index(agents - 1)) % agents;
-        let (remover, installer) = (other(), other());
-        Self {
-            region_members: 4 + rng.index(6),
-            zone_children: 2 + rng.index(2),
-            cut: if rng.chance_ppm(500_000) { Cut::Along } else { Cut::Through },
-            gone,
-            gone_at: rng.below(GONE_SECONDS),
-            says_goodbye: rng.chance_ppm(500_000),
-            remover,
-            removed_at: rng.below(CUT_SECONDS),
-            installer,
-            installed_at: rng.below(CUT_SECONDS),
-            installed_above: rng.index(4),
-        }
-    }
-
-    /// Randomly assigns each agent to side 0 or 1 of the network partition.
-    fn halves(&self, setup: &Setup, rng: &mut Prng) -> Vec<u8> {
-        let mut agents: Vec<usize> = (0..setup.members).collect();
-        shuffle(&mut agents, rng);
-        if self.cut == Cut::Along {
-            let regions = setup.members.div_ceil(self.region_members);
-            let mut order: Vec<usize> = (0..regions).collect();
-            shuffle(&mut order, rng);
-            agents.sort_by_key(|agent| order.get(agent / self.region_members).copied());
-        }
-        let mut halves = vec![0; setup.members];
-        let mut half = agents.len() / 2;
-        if self.cut == Cut::Along {
-            // Move the cut to the next border between regions.
-            let region = |at: usize| agents.get(at).map(|agent| agent / self.region_members);
-            half = (half..agents.len()).find(|at| region(*at) != region(at - 1)).unwrap_or(half);
-        }
-        for agent in agents.into_iter().skip(half) {
-            halves.iter_mut().skip(agent).take(1).for_each(|half| *half = 1);
-        }
-        halves
-    }
-}
-
-fn shuffle(items: &mut [usize], rng: &mut Prng) {
-    for last in (1..items.len()).rev() {
-        items.swap(last, rng.index(last + 1));
-    }
-}
-
 /// A network partition simulation in progress, with its table checker and random parameters.
 struct Run {
     world: World,
@@ -183,7 +114,6 @@ struct Run {
     knobs: Knobs,
     rng: Prng,
     left: BTreeSet<usize>,
-    lose_seed: bool,
     /// The name of the agent that leaves or crashes during the partition.
     gone_name: String,
 }
@@ -198,22 +128,34 @@ pub fn run(agents: usize, seed: u64, lose_seed: bool) -> Report {
     assert!(agents >= 20, "there are regions to cut apart");
     let mut rng = Prng::new(seed).fork("partition");
     let knobs = Knobs::draw(agents, lose_seed, &mut rng);
-    let mut config = Config::lan();
-    // No member publishes, so multicast rounds are rare.
-    config.multicast.round = Duration::from_secs(3600);
-    let mut setup = Setup::new(agents, config, seed);
-    setup.config.table = TableConfig { round: ROUND, ..TableConfig::default() };
-    setup.acquainted = false;
-    (setup.region_members, setup.zone_children) = (knobs.region_members, knobs.zone_children);
-    let halves = knobs.halves(&setup, &mut rng);
-    let world = World::new(setup, Network::default());
-    let (checker, left) = (TableChecker::new(true), BTreeSet::new());
-    let mut run = Run { world, checker, knobs, rng, left, lose_seed, gone_name: String::new() };
-    run.begin();
-    run.world.network.parts = halves;
-    run.live_apart();
-    run.world.network.parts.clear();
-    run.heal(seed)
+    let halves = knobs.halves(agents, &mut rng);
+    let lose_seed = if lose_seed { " --lose-seed" } else { "" };
+    let replay = format!("spinglass lab partition --agents {agents} --seed {seed}{lose_seed}");
+    Report { replay, ..knobs.run(halves, seed, rng) }
+}
+
+impl Knobs {
+    /// Simulates a partition that puts each agent on the side, 0 or 1, that `halves` gives. `seed`
+    /// chooses the agents' identities and timing, and `rng` the changes of attributes. The report
+    /// has no command to replay the run.
+    #[must_use]
+    pub fn run(self, halves: Vec<u8>, seed: u64, rng: Prng) -> Report {
+        let mut config = Config::lan();
+        // No member publishes, so multicast rounds are rare.
+        config.multicast.round = Duration::from_secs(3600);
+        let mut setup = Setup::new(halves.len(), config, seed);
+        setup.config.table = TableConfig { round: ROUND, ..TableConfig::default() };
+        setup.acquainted = false;
+        (setup.region_members, setup.zone_children) = (self.region_members, self.zone_children);
+        let world = World::new(setup, Network::default());
+        let (checker, left) = (TableChecker::new(true), BTreeSet::new());
+        let mut run = Run { world, checker, knobs: self, rng, left, gone_name: String::new() };
+        run.begin();
+        run.world.network.parts = halves;
+        run.live_apart();
+        run.world.network.parts.clear();
+        run.heal(seed)
+    }
 }
 
 impl Run {
@@ -346,7 +288,6 @@ impl Run {
         found: &[Difference],
     ) -> Report {
         let agents = self.world.len();
-        let lose_seed = if self.lose_seed { " --lose-seed" } else { "" };
         let describe =
             |found: &Difference| format!("{} at {}: {}", found.invariant, found.agent, found.what);
         Report {
@@ -360,7 +301,7 @@ impl Run {
             trace: self.world.trace(),
             violations: self.checker.violations().to_vec(),
             differences: found.iter().take(DIFFERENCES_MAX).map(describe).collect(),
-            replay: format!("spinglass lab partition --agents {agents} --seed {seed}{lose_seed}"),
+            replay: String::new(),
         }
     }
 }
