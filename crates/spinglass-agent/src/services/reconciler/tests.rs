@@ -240,8 +240,7 @@ impl World {
 
 #[test]
 fn published_services_match_their_declarations_under_random_edits_and_restarts() {
-    let seeds = spinglass_testbed::seeds(0..300);
-    for seed in seeds {
+    for seed in spinglass_testbed::sweep(0..20, 0..300) {
         println!("seed {seed}");
         let mut rng = Prng::new(seed);
         let mut world = World { reconciler: Reconciler::new(true), ..World::default() };

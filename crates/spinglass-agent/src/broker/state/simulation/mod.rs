@@ -1,12 +1,16 @@
 //! The production state under seeds, with kills, restarts, partitions and wrong clocks.
 //! `SEEDS=0..10000` chooses the seeds.
 
+mod roaming;
 mod sessions;
 mod wills;
 mod world;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+
+use spinglass_core::Prng;
+use spinglass_testbed::sweep;
 
 use self::world::World;
 use super::Link;
@@ -46,16 +50,16 @@ struct Socket {
 }
 
 fn random_history(seed: u64) {
+    let rng = &mut Prng::new(seed).fork("workload");
     let mut world = World::new(seed, 2 + (seed % 3) as usize);
     world.repair_ms = [4_000, DAY_MS][seed as usize % 2];
     // Across a partition only clocks order writes. With wrong ones, agents still have to agree.
     let has_skew = seed % 5 == 4;
     let (mut model, mut sockets) = (BTreeMap::new(), Vec::<Socket>::new());
     for step in 0..60 {
-        let at = world.rng.index(world.machines.len());
-        let (key, device) =
-            (format!("key/{}", world.rng.below(3)), format!("device/{}", world.rng.below(3)));
-        match world.rng.below(100) {
+        let at = rng.index(world.machines.len());
+        let (key, device) = (format!("key/{}", rng.below(3)), format!("device/{}", rng.below(3)));
+        match rng.below(100) {
             _ if world.machines[at].process.is_none() => world.start(at),
             dice @ 0..30 => {
                 let value = if dice < 20 { step.to_string() } else { String::new() };
@@ -72,7 +76,7 @@ fn random_history(seed: u64) {
                     sockets.push(Socket { device, at, link, abandoned_ms: None });
                 }
             }
-            65..85 => world.machines[at].side = world.rng.below(2),
+            65..85 => world.machines[at].side = rng.below(2),
             dice @ 85..95 => {
                 if dice < 88 {
                     world.process(at).state.stop();
@@ -81,20 +85,20 @@ fn random_history(seed: u64) {
                 world.machines[at].process = None;
                 sockets.retain(|it| it.at != at);
             }
-            _ if has_skew => world.machines[at].skew_ms = world.rng.below(120_000),
+            _ if has_skew => world.machines[at].skew_ms = rng.below(120_000),
             _ => (),
         }
         // An agent notices an abandoned connection late, by a timeout or by a reset.
         sockets.retain(|socket| {
-            let Some(since) = socket.abandoned_ms.filter(|_| step == 59 || world.rng.below(4) == 0)
+            let Some(since) = socket.abandoned_ms.filter(|_| step == 59 || rng.below(4) == 0)
             else {
                 return true;
             };
-            let silence_ms = (world.ms - since) * world.rng.below(2);
+            let silence_ms = (world.ms - since) * rng.below(2);
             world.process(socket.at).state.disconnect(&socket.link, silence_ms);
             false
         });
-        let ms = [100, 100, 300, 1_000, 3_000, 14_000][world.rng.index(6)];
+        let ms = [100, 100, 300, 1_000, 3_000, 14_000][rng.index(6)];
         world.run(ms);
     }
     world.heal();
@@ -113,7 +117,7 @@ fn random_history(seed: u64) {
 
 #[test]
 fn random_writes_and_faults_leave_all_agents_with_the_expected_retained_messages() {
-    let seeds = spinglass_testbed::seeds(0..100);
+    let seeds = sweep(0..6, 0..100);
     let fails = |seed: &u64| std::panic::catch_unwind(|| random_history(*seed)).is_err();
     let failed: Vec<_> = seeds.filter(fails).take(3).collect();
     assert!(failed.is_empty(), "seeds {failed:?} failed");
@@ -180,7 +184,7 @@ fn mqtt_session_takeover_at_another_agent_closes_the_old_connection_without_its_
 
 #[test]
 fn an_isolated_agent_does_not_mark_devices_offline_for_subscribers_at_other_agents() {
-    for seed in 0..10 {
+    for seed in sweep(0..3, 0..10) {
         let mut world = World::new(seed, 3);
         world.device(0, "device", "status");
         world.run(3_000);
@@ -263,7 +267,7 @@ fn a_new_agent_waits_to_receive_a_retained_message_whose_origin_agent_just_crash
 
 #[test]
 fn a_late_retained_publish_on_an_old_connection_does_not_override_the_new_connection() {
-    for seed in 0..20 {
+    for seed in sweep(0..4, 0..20) {
         let mut world = World::new(seed, 3);
         let old = world.device(0, "device", "status");
         world.machines[0].side = 1;

@@ -1,10 +1,9 @@
 //! Persistent clients that move between agents, and the history that agents keep for each other.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::world::World;
-use crate::broker::state::tests::{drain, message, persistent, poll, subscribe, subscriber};
+use crate::broker::state::tests::{drain, message, persistent, subscribe, subscriber};
 use crate::broker::state::{Answer, Link};
 use crate::broker::wire::client_key;
 use crate::broker::{Connect, Message};
@@ -12,7 +11,7 @@ use crate::broker::{Connect, Message};
 impl World {
     /// Makes one attempt to resume client `id` at agent `at`, first searching other agents for its
     /// session as the real host does.
-    fn try_resume(&mut self, at: usize, id: &str) -> Option<Arc<Link>> {
+    pub(super) fn try_resume(&mut self, at: usize, id: &str) -> Option<Arc<Link>> {
         let (client, process) = (client_key(None, id), self.machines[at].process.as_mut()?);
         (process.state.ticks > 20).then_some(())?;
         if let Some((agents, stamp)) = process.state.begin_search(client) {
@@ -49,129 +48,6 @@ impl World {
         self.run(100);
         self.machines[at].process = None;
     }
-}
-
-/// A simulated `QoS` 2 subscriber whose connection can break at random steps of the delivery
-/// handshake.
-#[derive(Default)]
-struct Device {
-    link: Option<(usize, Arc<Link>)>,
-    unreleased: BTreeSet<u16>,
-    received: Vec<u32>,
-}
-
-impl Device {
-    fn receive(&mut self, world: &mut World, may_break: bool) -> Option<()> {
-        let (at, link) = self.link.take()?;
-        let state = &mut world.machines[at].process.as_mut()?.state;
-        let mut survives = || (!may_break || world.rng.below(20) > 0).then_some(());
-        for delivery in poll(state, &link) {
-            let id = delivery.packet_id.unwrap();
-            survives()?;
-            if !delivery.is_release && self.unreleased.insert(id) {
-                self.received
-                    .push(str::from_utf8(&delivery.message.payload).unwrap().parse().unwrap());
-            }
-            survives()?;
-            assert_eq!(state.mark_received(&link, id), Ok(true));
-            survives()?;
-            self.unreleased.remove(&id);
-            survives()?;
-            state.acknowledge(&link, id);
-        }
-        self.link = Some((at, link));
-        Some(())
-    }
-
-    fn connect(&mut self, world: &mut World, at: usize, link: Arc<Link>) {
-        if !link.session_present {
-            self.unreleased.clear();
-            subscribe(&mut world.process(at).state, &link, "t").unwrap();
-        }
-        self.link = Some((at, link));
-    }
-}
-
-/// Moves a client randomly between agents and checks that it gets every message. With outages, it
-/// may get a new session or an old copy, so messages may be late or repeated.
-fn roam(seed: u64, has_outages: bool) {
-    let mut world = World::new(seed, 2 + (seed % 3) as usize);
-    let (mut device, mut origins) = (Device::default(), Vec::new());
-    let link = world.resume(0, "device");
-    device.connect(&mut world, 0, link);
-    world.run(3_000);
-    for _ in 0..150 {
-        let at = world.rng.index(world.machines.len());
-        let are_all_up = world
-            .machines
-            .iter()
-            .all(|it| it.process.as_ref().is_some_and(|it| it.state.ticks > 30));
-        match world.rng.below(100) {
-            _ if world.machines[at].process.is_none() => world.start(at),
-            0..40 => {
-                world.publish(at, Message { qos: 2, ..message("t", &origins.len().to_string()) });
-                origins.push(at);
-            }
-            40..60 => {
-                let Some(link) = world.try_resume(at, "device") else { continue };
-                assert!(link.session_present || has_outages, "the session is lost");
-                device.connect(&mut world, at, link);
-            }
-            60..85 => _ = device.receive(&mut world, !has_outages),
-            85..90 if are_all_up => world.stop(at),
-            90..93 if has_outages => {
-                world.run(100);
-                world.machines[at].process = None;
-                device.link.take_if(|it| it.0 == at);
-            }
-            93..100 if has_outages => world.machines[at].side = world.rng.below(2),
-            _ => (),
-        }
-        let ms = [0, 0, 0, 100, 500, 3_000][world.rng.index(6)];
-        world.run(ms);
-    }
-    world.heal();
-    let link = world.resume(0, "device");
-    device.connect(&mut world, 0, link);
-    (0..100).for_each(|_| _ = device.receive(&mut world, false));
-    let missing: Vec<_> =
-        (0..origins.len() as u32).filter(|it| !device.received.contains(it)).collect();
-    assert!(missing.is_empty(), "{missing:?} are missing");
-    let mut last = BTreeMap::new();
-    for number in device.received.into_iter().filter(|_| !has_outages) {
-        assert!(
-            last.insert(origins[number as usize], number) < Some(number),
-            "{number} is out of order"
-        );
-    }
-    world.run(10_000);
-    let has_copy = |at: &usize| {
-        world.machines[*at]
-            .process
-            .as_ref()
-            .unwrap()
-            .state
-            .sessions
-            .contains_key(&client_key(None, "device"))
-    };
-    assert!((0..world.machines.len()).filter(has_copy).eq([0]), "old copies stay");
-}
-
-fn assert_all_roam(has_outages: bool) {
-    let fails = |seed: &u64| std::panic::catch_unwind(|| roam(*seed, has_outages)).is_err();
-    let failed: Vec<_> =
-        spinglass_testbed::seeds(0..20).chain([73, 161, 359, 811]).filter(fails).take(3).collect();
-    assert!(failed.is_empty(), "seeds {failed:?} failed");
-}
-
-#[test]
-fn a_roaming_client_gets_each_message_once_and_in_order_during_restarts() {
-    assert_all_roam(false);
-}
-
-#[test]
-fn a_roaming_client_gets_each_message_after_crashes_and_partitions() {
-    assert_all_roam(true);
 }
 
 #[test]

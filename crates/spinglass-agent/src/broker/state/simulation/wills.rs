@@ -1,5 +1,7 @@
 //! Wills whose agents restart, and the persistent sessions that wait for them.
 
+use spinglass_core::Prng;
+
 use super::world::World;
 use crate::broker::state::tests::{drain, message, persistent, subscribe};
 use crate::broker::{Connect, Message};
@@ -7,6 +9,7 @@ use crate::broker::{Connect, Message};
 /// Stops or crashes an agent with pending wills, restarts further agents one at a time, and checks
 /// that each persistent subscriber gets each will once.
 fn restart_with_pending_wills(seed: u64) {
+    let rng = &mut Prng::new(seed).fork("workload");
     let count = 1 + (seed % 4) as usize;
     let (mut world, mut expected) = (World::new(seed, count), Vec::new());
     for at in 0..count {
@@ -14,7 +17,7 @@ fn restart_with_pending_wills(seed: u64) {
         subscribe(&mut world.process(at).state, &link, "will/#").unwrap();
         drain(&mut world.process(at).state, &link);
     }
-    let home = world.rng.index(count);
+    let home = rng.index(count);
     for (will_delay, retain) in [0, 15, 40].into_iter().flat_map(|it| [(it, false), (it, true)]) {
         let topic = format!("will/{will_delay}/{retain}");
         let will = Some(Message { retain, qos: 1, ..message(&topic, "offline") });
@@ -23,15 +26,15 @@ fn restart_with_pending_wills(seed: u64) {
         expected.push(topic);
     }
     world.run(5_000);
-    let is_lost = count > 2 && world.rng.below(4) == 0;
+    let is_lost = count > 2 && rng.below(4) == 0;
     let mut at = home;
-    for _ in 0..=world.rng.below(5) {
+    for _ in 0..=rng.below(5) {
         if world.machines[at].process.is_some() {
-            match world.rng.below(2) {
+            match rng.below(2) {
                 0 => world.stop(at),
                 _ => world.machines[at].process = None,
             }
-            let downtime_ms = [0, 2_000, 8_000, 20_000][world.rng.index(4)];
+            let downtime_ms = [0, 2_000, 8_000, 20_000][rng.index(4)];
             world.run(downtime_ms);
             if !is_lost || at != home {
                 world.start(at);
@@ -42,7 +45,7 @@ fn restart_with_pending_wills(seed: u64) {
     }
     world.run(70_000);
     for monitor in (0..count).filter(|it| !is_lost || *it != home) {
-        let at = if is_lost { monitor } else { world.rng.index(count) };
+        let at = if is_lost { monitor } else { rng.index(count) };
         let link = world.resume(at, &format!("monitor{monitor}"));
         let received = drain(&mut world.process(at).state, &link).into_iter();
         let mut topics: Vec<_> = received.map(|(topic, _)| topic).collect();
@@ -53,7 +56,7 @@ fn restart_with_pending_wills(seed: u64) {
 
 #[test]
 fn each_mqtt_will_reaches_each_persistent_session_once_across_restarts() {
-    let seeds = spinglass_testbed::seeds(0..200);
+    let seeds = spinglass_testbed::sweep(0..8, 0..200);
     let fails =
         |seed: &u64| std::panic::catch_unwind(|| restart_with_pending_wills(*seed)).is_err();
     let failed: Vec<_> = seeds.filter(fails).collect();

@@ -83,7 +83,7 @@ pub(super) struct Machine {
 }
 
 pub(super) struct World {
-    pub(super) rng: Prng,
+    rng: Prng,
     pub(super) ms: u64,
     /// How long the simulated multicast keeps an undelivered batch for retransmission before
     /// dropping it.
