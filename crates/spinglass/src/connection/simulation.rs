@@ -243,18 +243,18 @@ impl World {
 
 #[test]
 fn under_network_faults_every_call_ends_and_none_is_duplicated_or_corrupted() {
-    for seed in spinglass_testbed::seeds(0..60) {
+    for seed in spinglass_testbed::sweep(0..5, 0..60) {
         let mut world = World::new(seed, LAN);
-        let rng = &mut world.rng;
+        let rng = &mut Prng::new(seed).fork("workload");
         let delay = MS([0, 10, 150, 300][rng.index(4)]) + LAN.delay;
         let (jitter, loss_ppm) = (delay * rng.below(2) as u32, [0, 20_000, 200_000][rng.index(3)]);
         let (window, tamper_ppm) = ([3_000, 1 << 20][rng.index(2)], loss_ppm / 4);
         let link = Link { delay, jitter, window, loss_ppm, tamper_ppm, ..LAN };
         world.link = link;
         for _ in 0..60 {
-            let mut size = || [0, 10, 1_000, 5_000, 100_000][world.rng.index(5)];
+            let mut size = || [0, 10, 1_000, 5_000, 100_000][rng.index(5)];
             let (request, answer) = (size(), size());
-            match world.rng.below(40) {
+            match rng.below(40) {
                 0 => world.restart_server(),
                 1 => world.link.loss_ppm = 1_000_000,
                 2..8 => world.link = link,
@@ -263,7 +263,7 @@ fn under_network_faults_every_call_ends_and_none_is_duplicated_or_corrupted() {
                 }
                 _ => _ = world.call(request, answer),
             }
-            let time = MS([0, 0, 5, 200, 3_000][world.rng.index(5)]);
+            let time = MS([0, 0, 5, 200, 3_000][rng.index(5)]);
             world.run(time);
         }
         world.link = Link { loss_ppm: 0, tamper_ppm: 0, ..link };

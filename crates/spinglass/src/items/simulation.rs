@@ -99,6 +99,8 @@ struct World {
     slow_link: Option<(u64, u64)>,
     /// Whether all members refuse connections, as agents of older releases do.
     is_legacy: bool,
+    /// A member that receives, but whose messages and calls are all lost.
+    mute: Option<usize>,
     /// The answers to calls, by the time at which they arrive.
     answers: BTreeMap<u64, Vec<Answer>>,
 }
@@ -127,6 +129,7 @@ impl World {
             sent,
             slow_link: None,
             is_legacy: false,
+            mute: None,
             answers: BTreeMap::new(),
         };
         world.members = (0..members).map(|key| world.member(key, false)).collect();
@@ -148,6 +151,10 @@ impl World {
         let Member { side, skew_ms, .. } = self.members[at];
         let member = self.member(new_key.unwrap_or(at as u8), new_key.is_some());
         self.members[at] = Member { side, skew_ms, ..member };
+    }
+
+    fn reaches(&self, from: usize, to: usize) -> bool {
+        self.mute != Some(from) && self.members[from].side == self.members[to].side
     }
 
     fn now(&self, at: usize) -> Now {
@@ -211,9 +218,10 @@ impl World {
 
     fn send(&mut self, at: usize, message: &Message) {
         let message = Message::parse(&message.encode(), &Limits::DEFAULT).unwrap();
-        let (from, side) = (self.members[at].id(), self.members[at].side);
+        let from = self.members[at].id();
         self.note_numbers(from, &message);
-        for to in (0..self.members.len()).filter(|to| *to != at && self.members[*to].side == side) {
+        let receivers = (0..self.members.len()).filter(|to| *to != at && self.reaches(at, *to));
+        for to in receivers.collect::<Vec<_>>() {
             let (is_lost, is_late) =
                 (self.rng.chance_ppm(self.loss_ppm), self.rng.chance_ppm(self.loss_ppm / 4));
             let mut ticks = 1;
@@ -234,10 +242,10 @@ impl World {
     }
 
     fn call(&mut self, at: usize, request: Request) {
-        let (caller, side) = (self.members[at].id(), self.members[at].side);
-        let is_holder = |it: &Member| it.id() == request.to && it.side == side && !self.is_legacy;
+        let caller = self.members[at].id();
+        let holder = self.members.iter().position(|it| it.id() == request.to);
         let mut result = Err(CallError::Unavailable);
-        if let Some(holder) = self.members.iter().position(is_holder) {
+        if let Some(holder) = holder.filter(|it| self.reaches(at, *it) && !self.is_legacy) {
             let now = self.now(holder);
             result =
                 self.members[holder].replica.serve(caller, &request, now).ok_or(CallError::Refused);
@@ -332,25 +340,26 @@ impl World {
 }
 
 fn random_history(seed: u64) {
+    let rng = &mut Prng::new(seed).fork("workload");
     let has_checkpoints = seed.is_multiple_of(2);
     let garbage_bytes = if has_checkpoints { 500 } else { usize::MAX };
     let limits = Limits { garbage_bytes, ..Limits::DEFAULT };
     let mut world = World::new(seed, 3 + (seed % 3) as u8, limits);
-    world.loss_ppm = [0, 50_000, 200_000, 500_000][world.rng.index(4)];
+    world.loss_ppm = [0, 50_000, 200_000, 500_000][rng.index(4)];
     world.is_legacy = seed % 5 == 4;
     for step in 0..150 {
-        let (at, key) = (world.rng.index(world.members.len()), world.rng.below(6));
-        let ttl_ms = [500, 5_000, HOUR_MS, HOUR_MS][world.rng.index(4)];
-        match world.rng.below(100) {
+        let (at, key) = (rng.index(world.members.len()), rng.below(6));
+        let ttl_ms = [500, 5_000, HOUR_MS, HOUR_MS][rng.index(4)];
+        match rng.below(100) {
             0..50 => world.write(at, key, Some(ttl_ms)).unwrap(),
             50..75 => world.write(at, key, None).unwrap(),
-            75..87 => world.members[at].side = world.rng.below(2),
+            75..87 => world.members[at].side = rng.below(2),
             87..92 => world.restart(at, None),
             92..94 => world.restart(at, Some(10 + step)),
-            _ => world.members[at].skew_ms = world.rng.below(240_000) as i64 - 120_000,
+            _ => world.members[at].skew_ms = rng.below(240_000) as i64 - 120_000,
         }
         world.excuse_losses(has_checkpoints);
-        let ticks = [0, 1, 1, 2, 30][world.rng.index(5)];
+        let ticks = [0, 1, 1, 2, 30][rng.index(5)];
         world.run(ticks * TICK_MS);
         world.excuse_losses(has_checkpoints);
     }
@@ -363,10 +372,50 @@ fn random_history(seed: u64) {
 
 #[test]
 fn random_item_writes_under_faults_converge_to_the_reference_model() {
-    let seeds = spinglass_testbed::seeds(0..100);
+    let seeds = spinglass_testbed::sweep(0..10, 0..100);
     let fails = |seed: &u64| std::panic::catch_unwind(|| random_history(*seed)).is_err();
-    let failed: Vec<_> = seeds.chain([1814, 2425, 3613, 8504]).filter(fails).take(3).collect();
+    let failed: Vec<_> = seeds.filter(fails).take(3).collect();
     assert!(failed.is_empty(), "seeds {failed:?} failed");
+}
+
+/// Member 2, whose clock is slow, keeps announcing records that member 1 considers expired. Member
+/// 1 has more of them, but announces them no more, so the digests never become equal.
+#[test]
+fn a_replica_stops_fetching_from_a_source_whose_items_have_expired() {
+    let mut world = World::new(1, 3, Limits::DEFAULT);
+    world.run(20_000);
+    world.members[2].side = 1;
+    world.write(0, 0, Some(5_000)).unwrap();
+    world.run(2 * TICK_MS);
+    world.members[2].side = 0;
+    world.mute = Some(2);
+    world.write(0, 1, Some(5_000)).unwrap();
+    world.run(2 * TICK_MS);
+    assert_eq!([1, 2].map(|at| world.members[at].items().len()), [2, 1]);
+    world.members[0].side = 1;
+    world.members[2].skew_ms = -120_000;
+    world.run(6_000);
+    world.mute = None;
+    world.run(30_000);
+    assert!(world.is_complete(1));
+}
+
+/// So many requests are lost that retries have slowed down. The outages end at all points of the
+/// slow interval.
+#[test]
+fn a_fetch_whose_requests_were_lost_for_long_resumes_soon_after_the_outage() {
+    for outage_ms in (30_000..50_000).step_by(4_000) {
+        let mut world = World::new(1, 2, Limits::DEFAULT);
+        world.members[1].side = 1;
+        world.write(0, 0, Some(HOUR_MS)).unwrap();
+        world.run(1_000);
+        (world.members[1].side, world.mute) = (0, Some(1));
+        world.run(outage_ms);
+        assert!(world.members[1].items().is_empty());
+        world.mute = None;
+        world.run(10_000);
+        world.assert_converged();
+    }
 }
 
 #[test]

@@ -164,9 +164,9 @@ impl World {
         assert!(owners.count() <= 1, "two serve {partition}");
     }
 
-    fn disturb(&mut self) {
-        let machine = &mut self.machines[self.rng.index(4)];
-        match self.rng.index(8) {
+    fn disturb(&mut self, rng: &mut Prng) {
+        let machine = &mut self.machines[rng.index(4)];
+        match rng.index(8) {
             0 => machine.is_cut = true,
             1 => machine.health = Health::Failing,
             2 => machine.health = Health::Draining,
@@ -199,14 +199,14 @@ impl World {
 
 #[test]
 fn at_most_one_server_serves_each_partition_under_random_failures() {
-    let seeds = spinglass_testbed::seeds(0..120);
-    for seed in seeds {
+    for seed in spinglass_testbed::sweep(0..12, 0..120) {
+        let rng = &mut Prng::new(seed).fork("workload");
         eprintln!("seed {seed}");
         let (copies, has_data) = (1 + (seed % 3) as u8, seed % 4 > 0);
         let mut world = World::new(seed, Layout { partitions: 8, copies, has_data, ..PLAIN });
         for _ in 0..30 {
-            world.disturb();
-            (0..world.rng.index(40)).for_each(|_| world.tick());
+            world.disturb(rng);
+            (0..rng.index(40)).for_each(|_| world.tick());
         }
         for machine in &mut world.machines {
             (machine.is_cut, machine.health) = (false, Health::Passing);

@@ -148,7 +148,7 @@ fn run(seed: u64) -> (World, Option<usize>) {
 #[test]
 fn members_that_survive_a_view_deliver_the_same_messages_in_it() {
     let mut skips = 0;
-    for seed in 0..200 {
+    for seed in spinglass_testbed::sweep(0..30, 0..200) {
         let (mut world, sleeper) = run(seed);
         let mut agreed: BTreeMap<u64, BTreeSet<Bytes>> = BTreeMap::new();
         let mut view_of = BTreeMap::new();

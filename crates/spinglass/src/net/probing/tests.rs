@@ -180,7 +180,7 @@ async fn assert_local(site: &Site, one: &Member, other: &Member) {
 
 #[test]
 fn members_behind_the_same_nat_of_any_type_communicate_over_their_lan() {
-    for seed in spinglass_testbed::seeds(0..48) {
+    for seed in spinglass_testbed::sweep(0..12, 0..48) {
         let plan = Plan {
             hairpins: seed & 1 != 0,
             preserves_ports: seed & 2 != 0,
@@ -204,7 +204,7 @@ fn members_behind_the_same_nat_of_any_type_communicate_over_their_lan() {
 
 #[test]
 fn the_lan_route_to_a_member_behind_the_same_nat_returns_after_it_restarts() {
-    for seed in spinglass_testbed::seeds(0..8) {
+    for seed in spinglass_testbed::sweep(0..4, 0..8) {
         let plan = Plan { filters: true, preserves_ports: seed & 1 != 0, ..Plan::default() };
         simulate(seed, plan, async move |site| {
             let _outside = Member::start(0, "/a").await;
@@ -221,7 +221,7 @@ fn the_lan_route_to_a_member_behind_the_same_nat_returns_after_it_restarts() {
 
 #[test]
 fn two_members_joining_behind_a_nat_with_an_existing_member_connect_over_the_lan() {
-    for seed in spinglass_testbed::seeds(0..4) {
+    for seed in spinglass_testbed::sweep(0..2, 0..4) {
         simulate(seed, Plan::default(), async |site| {
             let _earlier = [Member::start(0, "/a").await, Member::start(2, "/b").await];
             sleep(seconds(60)).await;

@@ -2,6 +2,9 @@
 
 mod world;
 
+use spinglass_core::Prng;
+use spinglass_testbed::sweep;
+
 use self::world::{World, ms};
 use super::RpcError;
 
@@ -9,13 +12,14 @@ const ONCE: Option<(u64, bool)> = Some((2000, false));
 const RETRY: Option<(u64, bool)> = Some((2000, true));
 
 fn chaos(seed: u64) -> (usize, usize) {
+    let rng = &mut Prng::new(seed).fork("workload");
     let mut world = World::new(seed, &[0, 1, 3, 64]);
     (world.repeats, world.are_others_gone) = (seed as u32 % 3, seed % 4 == 3);
-    (world.delay, world.jitter_us) = (ms(200 >> world.rng.below(9)), 30_000 >> world.rng.below(12));
-    (world.replay_ppm, world.blocked_ppm) = (50_000, 500_000 >> world.rng.below(12));
+    (world.delay, world.jitter_us) = (ms(200 >> rng.below(9)), 30_000 >> rng.below(12));
+    (world.replay_ppm, world.blocked_ppm) = (50_000, 500_000 >> rng.below(12));
     for _ in 0..100 {
-        let (at, number) = (world.rng.index(4), world.rng.below(12));
-        match world.rng.below(24) {
+        let (at, number) = (rng.index(4), rng.below(12));
+        match rng.below(24) {
             0 => world.restart(at),
             1 | 2 => world.set_serving(at, number > 3),
             3 | 4 => world.members[at].side = number / 8,
@@ -43,14 +47,14 @@ fn chaos(seed: u64) -> (usize, usize) {
 
 #[test]
 fn under_random_faults_every_job_ends_and_any_rerun_is_flagged_as_a_duplicate() {
-    let seeds = spinglass_testbed::seeds(0..200);
+    let seeds = sweep(0..10, 0..200);
     let (mut failed, mut repeated) = (0, 0);
     for seed in seeds.clone() {
         let counts = std::panic::catch_unwind(|| chaos(seed));
         let counts = counts.unwrap_or_else(|_| panic!("seed {seed} failed"));
         (failed, repeated) = (failed + counts.0, repeated + counts.1);
     }
-    assert!(seeds.count() < 200 || failed > 0 && repeated > 0, "the faults have no effect");
+    assert!(seeds.count() < 10 || failed > 0 && repeated > 0, "the faults have no effect");
 }
 
 /// Submits `count` jobs from member 0, one per simulated millisecond.
@@ -300,11 +304,12 @@ fn jobs_accepted_from_a_partitioned_sender_presumed_dead_run_exactly_once() {
 #[test]
 fn with_redelivery_all_100_000_jobs_finish_while_workers_crash_pause_and_join() {
     let mut world = sequential(1, &[0, 256, 256, 256, 256], 1, 10);
+    let mut rng = Prng::new(1).fork("workload");
     for _ in 0..200 {
         (0..500).for_each(|_| _ = world.call(0, 10, None));
         world.run(ms(50));
-        let at = 1 + world.rng.index(4);
-        match world.rng.below(8) {
+        let at = 1 + rng.index(4);
+        match rng.below(8) {
             0 | 1 => world.restart(at),
             2 => world.set_serving(at, at == 1),
             3 => world.members[at].paused_until = world.now + ms(3_000),

@@ -55,7 +55,7 @@ pub(super) struct World {
     pub(super) members: Vec<Member>,
     pub(super) calls: BTreeMap<CallId, Call>,
     pub(super) now: Instant,
-    pub(super) rng: Prng,
+    rng: Prng,
     pub(super) loss_ppm: u32,
     /// The probability, in parts per million, that a packet is delivered a second time, up to a
     /// minute later.

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 
-use super::dice::{below, between, chance};
+use super::dice::Dice;
 use super::ledger::{Ledger, Stretch};
 use crate::env::simulated::{time, true_duration};
 use crate::env::{self, timeout};
@@ -61,14 +61,14 @@ impl Client {
         true
     }
 
-    pub(super) async fn use_keys(self, pause_ms: Range<u64>) {
+    pub(super) async fn use_keys(self, mut dice: Dice, pause_ms: Range<u64>) {
         let mut known = [Position(0); 2];
         loop {
-            env::sleep(between(pause_ms.start, pause_ms.end)).await;
-            let register = below(known.len());
+            env::sleep(dice.between(pause_ms.start, pause_ms.end)).await;
+            let register = dice.below(known.len());
             let key = format!("register/{register}");
             let floors = self.ledger.borrow().floors(&key);
-            match below(10) {
+            match dice.below(10) {
                 0..=3 => {
                     let position = || self.store.status().map(|status| status.position);
                     let before = position();
@@ -83,7 +83,7 @@ impl Client {
                 }
                 4..=7 => {
                     let (value, expected) =
-                        (Bytes::from(self.value()), chance(60).then_some(known[register]));
+                        (Bytes::from(self.value()), dice.chance(60).then_some(known[register]));
                     let set = self
                         .call(CALL_TIMEOUT, self.store.set(&key, value.clone(), expected))
                         .await;
@@ -103,13 +103,13 @@ impl Client {
                     }
                 }
                 8 => drop(self.write_permanent(CALL_TIMEOUT).await),
-                _ => self.write_timed().await,
+                _ => self.write_timed(Duration::from_secs(1 + dice.below(40) as u64)).await,
             }
         }
     }
 
-    async fn write_timed(&self) {
-        let (value, ttl) = (self.value(), Duration::from_secs(1 + below(40) as u64));
+    async fn write_timed(&self, ttl: Duration) {
+        let value = self.value();
         let key = format!("timed/{value}");
         self.ledger.borrow_mut().begin_ttl(&key, ttl);
         let change = KeyChange {
@@ -123,25 +123,26 @@ impl Client {
         }
     }
 
-    pub(super) async fn use_lock(self) {
+    pub(super) async fn use_lock(self, mut dice: Dice) {
         loop {
-            env::sleep(between(100, 4_000)).await;
-            let work = chance(30).then(|| format!("work {}", time().as_secs() / 30));
+            env::sleep(dice.between(100, 4_000)).await;
+            let work = dice.chance(30).then(|| format!("work {}", time().as_secs() / 30));
             let done: Vec<StoreId> = {
                 let ledger = self.ledger.borrow();
                 let is_done =
                     |id: &StoreId| work.as_ref().is_some_and(|it| ledger.books[id].is_done(it));
                 ledger.books.keys().copied().filter(is_done).collect()
             };
-            let request = self.store.lock("lock", chance(70), work.as_deref());
+            let longest_ms = if dice.chance(50) { 30_000 } else { 2_000 };
+            let hold = dice.between(0, longest_ms);
+            let request = self.store.lock("lock", dice.chance(70), work.as_deref());
             let Some((id, Ok(Locked::Held(guard)))) =
-                self.call(between(1_000, 40_000), request).await
+                self.call(dice.between(1_000, 40_000), request).await
             else {
                 continue;
             };
             assert!(!done.contains(&id), "{work:?} was granted after it was done");
-            let (fence, end) =
-                (guard.fence(), time() + between(0, if chance(50) { 30_000 } else { 2_000 }));
+            let (fence, end) = (guard.fence(), time() + hold);
             self.ledger.borrow_mut().grants += 1;
             self.ledger.borrow_mut().book(id).grant(fence);
             while guard.is_held() && time() < end {

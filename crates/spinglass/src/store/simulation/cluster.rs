@@ -12,7 +12,7 @@ use spinglass_crypto::SigningKey;
 use tokio::sync::oneshot;
 
 use super::clients::{Client, Cursor};
-use super::dice::{below, between, chance};
+use super::dice::{Dice, below, between, chance};
 use super::ledger::{DRIFT, Ledger};
 use super::network::{Host, Network};
 use crate::connection::Connections;
@@ -184,9 +184,9 @@ impl Cluster {
             let store = Store::start(NodeHandle::new(&shared), options);
             let client = Client { store, ledger: Rc::clone(&self.ledger) };
             if machine.is_busy {
-                simulated::spawn(client.clone().use_keys(100..2_500));
+                simulated::spawn(client.clone().use_keys(Dice::fork(), 100..2_500));
                 if chance(60) {
-                    simulated::spawn(client.clone().use_lock());
+                    simulated::spawn(client.clone().use_lock(Dice::fork()));
                 }
                 if chance(70) {
                     simulated::spawn(client.clone().watch(Rc::clone(&machine.cursor)));

@@ -16,7 +16,7 @@ use spinglass_core::{
 use tokio::sync::{Notify, mpsc};
 
 use super::datagrams::{self, Datagram};
-use super::dice::{between, chance};
+use super::dice::{Dice, chance};
 use crate::env;
 use crate::env::simulated::{self, Process};
 use crate::node::Shared;
@@ -78,6 +78,7 @@ struct State {
     byte_time: Duration,
     /// Whether some simulated hosts refuse store connections, as agents of earlier versions do.
     is_mixed: bool,
+    dice: Dice,
 }
 
 #[derive(Clone, Default)]
@@ -114,12 +115,15 @@ impl State {
             })
         };
         for to in self.hosts[from].members.keys().copied().filter(takes).collect::<Vec<_>>() {
-            let luck = env::random() % 1_000_000;
+            let luck = self.dice.below(1_000_000) as u64;
             if luck < self.loss_ppm / 10 {
                 continue;
             }
-            let delay =
-                if luck < self.loss_ppm { between(5, 300) } else { between(200, 2_000) / 1_000 };
+            let delay = if luck < self.loss_ppm {
+                self.dice.between(5, 300)
+            } else {
+                self.dice.between(200, 2_000) / 1_000
+            };
             let last = self.last_arrival.entry((from, to, topic)).or_default();
             *last = (now + delay).max(*last) + self.byte_time * message.payload.len() as u32;
             self.sent += 1;
@@ -151,7 +155,7 @@ impl State {
                 let has_met = |it: &Entry| it.host.has_seeds || !it.members.is_empty();
                 one.host.has_seeds || other.host.has_seeds || has_met(one) && has_met(other)
             };
-            if is_known || can_meet() && chance(85) {
+            if is_known || can_meet() && self.dice.chance(85) {
                 let is_earlier =
                     |it: &usize| *it < b && self.hosts[*it].host.id == self.hosts[b].host.id;
                 let earlier = (!is_known).then(|| one.members.keys().copied().find(is_earlier));
@@ -190,9 +194,9 @@ impl State {
 
 impl Network {
     pub(super) fn start(loss_ppm: u64) -> Self {
-        let network = Self::default();
-        network.set_loss(loss_ppm);
-        network.0.0.borrow_mut().is_mixed = chance(25);
+        let state =
+            State { loss_ppm, is_mixed: chance(25), dice: Dice::fork(), ..State::default() };
+        let network = Self(Rc::new((RefCell::new(state), Notify::new())));
         let (rounds, carrier) = (network.clone(), network.clone());
         simulated::spawn(async move {
             loop {
@@ -246,13 +250,15 @@ impl Network {
 
     pub(super) fn send_datagram(&self, from: usize, to: usize, bytes: Vec<u8>) {
         let (mut state, now) = (self.0.0.borrow_mut(), simulated::time());
-        let is_lost = env::random() % 1_000_000 < state.loss_ppm || !state.is_open(from, to);
+        let (luck, latency) =
+            (state.dice.below(1_000_000) as u64, state.dice.between(200, 2_000) / 1_000);
+        let is_lost = luck < state.loss_ppm || !state.is_open(from, to);
         let (time, inbox) =
             (state.byte_time * bytes.len() as u32, state.hosts[to].datagrams.clone());
         let Entry { host, datagrams, busy_until, .. } = &mut state.hosts[from];
         let Some(inbox) = inbox.filter(|_| !is_lost && datagrams.is_some()) else { return };
         *busy_until = now.max(*busy_until) + time;
-        let (delay, sender) = (*busy_until - now + between(200, 2_000) / 1_000, host.id);
+        let (delay, sender) = (*busy_until - now + latency, host.id);
         simulated::spawn(async move {
             env::sleep(delay).await;
             drop(inbox.send((sender, bytes)));
@@ -282,11 +288,8 @@ impl Network {
             let mut state = self.0.0.borrow_mut();
             for command in commands.drain(..) {
                 if let Command::Subscribe { topic, queue, .. } = command {
-                    state.hosts[host].subscriptions.push((
-                        topic,
-                        simulated::time() + between(5, 120),
-                        queue,
-                    ));
+                    let since = simulated::time() + state.dice.between(5, 120);
+                    state.hosts[host].subscriptions.push((topic, since, queue));
                 }
             }
             messages.drain(..).for_each(|(topic, draft)| state.send(host, topic, draft));

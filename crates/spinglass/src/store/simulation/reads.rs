@@ -2,10 +2,12 @@
 
 use std::time::Duration;
 
+use spinglass_testbed::sweep;
+
 use super::check;
 use super::clients::Client;
 use super::cluster::{Cluster, LOG};
-use super::dice::{below, between, chance, shuffled};
+use super::dice::{Dice, below, between, chance, shuffled};
 use super::history::SERVICE_WITHIN;
 use super::scenarios::{fleet, leader, set};
 use crate::env::{sleep, timeout};
@@ -32,7 +34,7 @@ fn logs(cluster: &Cluster) -> Vec<Vec<u8>> {
 
 #[test]
 fn concurrent_reads_share_a_read_index_round_and_append_nothing_to_the_log() {
-    check(0..12, || async {
+    check(sweep(0..2, 0..12), || async {
         let mut cluster = fleet([1, 2, 3, 5][below(4)], true).await;
         if cluster.up().len() >= 3 && chance(50) {
             let non_voter = cluster.add(true, 0, false);
@@ -57,7 +59,7 @@ fn concurrent_reads_share_a_read_index_round_and_append_nothing_to_the_log() {
 
 #[test]
 fn reads_fall_back_to_the_log_only_while_read_index_rounds_time_out() {
-    check(0..5, || async {
+    check(sweep(0..2, 0..5), || async {
         let cluster = fleet(5, true).await;
         let written = set(&cluster, 0, KEY).await;
         let (_, others) = leader(&cluster);
@@ -78,7 +80,7 @@ fn reads_fall_back_to_the_log_only_while_read_index_rounds_time_out() {
 
 #[test]
 fn a_deposed_leader_serves_no_stale_read() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let cluster = fleet([3, 5][below(2)], chance(50)).await;
         sleep(S).await;
         let (deposed, mut majority) = leader(&cluster);
@@ -102,7 +104,7 @@ fn a_deposed_leader_serves_no_stale_read() {
 
 #[test]
 fn a_new_leader_confirms_no_read_before_it_knows_what_is_committed() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let cluster = fleet(3, true).await;
         sleep(S).await;
         let (deposed, others) = leader(&cluster);
@@ -125,7 +127,7 @@ fn a_new_leader_confirms_no_read_before_it_knows_what_is_committed() {
 /// write was acknowledged, while the second read is waiting.
 #[test]
 fn a_delayed_read_index_response_does_not_make_a_later_read_stale() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let cluster = fleet(3, false).await;
         sleep(S).await;
         let (leader, others) = leader(&cluster);
@@ -152,11 +154,14 @@ fn a_delayed_read_index_response_does_not_make_a_later_read_stale() {
 /// pause for about a second.
 #[test]
 fn busy_clients_see_no_stale_value_across_short_faults() {
-    check(super::seeds(0..8), || async {
+    check(sweep(0..2, 0..8), || async {
         let mut cluster = fleet([3, 5][below(2)], true).await;
         cluster.network.set_loss(10_000);
-        let use_keys = |client: Client| client.use_keys(0..40);
-        cluster.up().into_iter().for_each(|at| drop(cluster.begin_at(at, use_keys)));
+        let use_keys = || {
+            let dice = Dice::fork();
+            |client: Client| client.use_keys(dice, 0..40)
+        };
+        cluster.up().into_iter().for_each(|at| drop(cluster.begin_at(at, use_keys())));
         for _ in 0..6 {
             sleep(between(200, 1_000)).await;
             let all = shuffled(cluster.up());
@@ -173,7 +178,7 @@ fn busy_clients_see_no_stale_value_across_short_faults() {
             for machine in some {
                 if cluster.machines[*machine].agent.is_none() {
                     cluster.start(*machine, true);
-                    drop(cluster.begin_at(*machine, use_keys));
+                    drop(cluster.begin_at(*machine, use_keys()));
                 }
                 cluster.agent(*machine).process.set_paused(false);
             }

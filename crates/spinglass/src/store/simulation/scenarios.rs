@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use spinglass_testbed::seeds;
+use spinglass_testbed::sweep;
 
 use super::check;
 use super::clients::Client;
@@ -63,7 +63,7 @@ pub(super) fn leader(cluster: &Cluster) -> (usize, Vec<usize>) {
 
 #[test]
 fn a_lone_agent_creates_a_store_at_once_unless_it_has_unreachable_seeds() {
-    check(0..5, || async {
+    check(sweep(0..2, 0..5), || async {
         let mut cluster = Cluster::new(StoreOptions::default(), 0);
         let (lone, seeded) = (cluster.add(chance(50), 0, false), cluster.add(false, 0, false));
         cluster.network.block(&[lone, seeded], &[lone, seeded]);
@@ -116,7 +116,7 @@ fn a_long_log_is_replayed_after_a_power_failure() {
 
 #[test]
 fn recovery_in_a_minority_partition_keeps_its_keys_and_raises_an_alarm_after_healing() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let mut cluster = fleet(3, chance(50)).await;
         set(&cluster, 0, "key/before").await;
         assert!(recover(&cluster, 0).await.is_err(), "the store works");
@@ -141,7 +141,7 @@ fn recovery_in_a_minority_partition_keeps_its_keys_and_raises_an_alarm_after_hea
 
 #[test]
 fn an_agent_that_left_recovers_the_store_from_its_latest_copy() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let mut cluster = fleet(3, true).await;
         cluster.stop(&[0]).await;
         let before = set(&cluster, 1, "key/late").await;
@@ -164,7 +164,7 @@ fn an_agent_that_left_recovers_the_store_from_its_latest_copy() {
 
 #[test]
 fn a_superseded_store_ends_its_locks_and_watches() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let mut cluster = fleet(3, chance(50)).await;
         let lone = cluster.add(chance(50), 0, false);
         cluster.network.block(&[0, 1, 2], &[lone]);
@@ -194,7 +194,7 @@ fn a_superseded_store_ends_its_locks_and_watches() {
 
 #[test]
 fn any_majority_restores_the_store_after_all_agents_stopped_at_once() {
-    check(seeds(0..100), || async {
+    check(sweep(0..2, 0..100), || async {
         let mut cluster = fleet(3, true).await;
         set(&cluster, 0, "key/kept").await;
         cluster.stop(&[0, 1, 2]).await;
@@ -210,7 +210,7 @@ fn any_majority_restores_the_store_after_all_agents_stopped_at_once() {
 /// has stopped retransmitting them and no later message reveals the loss.
 #[test]
 fn calls_lost_in_a_long_partition_do_not_hang() {
-    check(0..10, || async {
+    check(sweep(0..2, 0..10), || async {
         let cluster = fleet(3, true).await;
         cluster.network.block(&[0, 1, 2], &[0, 1, 2]);
         let read = |it: Client| async move { it.store.get("key").await };
@@ -225,7 +225,7 @@ fn calls_lost_in_a_long_partition_do_not_hang() {
 
 #[test]
 fn a_crashed_voters_replacement_is_ready_only_once_it_has_taken_over_the_vote() {
-    check(0..10, || async {
+    check(sweep(0..2, 0..10), || async {
         let mut cluster = fleet(3, false).await;
         set(&cluster, 0, "key/kept").await;
         for machine in [0, 1, 2, 0, 1, 2] {
@@ -239,7 +239,7 @@ fn a_crashed_voters_replacement_is_ready_only_once_it_has_taken_over_the_vote() 
 
 #[test]
 fn a_voter_back_from_a_long_absence_forms_a_quorum_with_either_of_the_other_two() {
-    check(0..40, || async {
+    check(sweep(0..2, 0..40), || async {
         let mut cluster = fleet(3, true).await;
         let [away, next, stays] = shuffled(vec![0, 1, 2])[..] else { unreachable!() };
         let is_cut = chance(50);
@@ -269,7 +269,7 @@ fn a_voter_back_from_a_long_absence_forms_a_quorum_with_either_of_the_other_two(
 
 #[test]
 fn the_keys_of_a_superseded_store_are_saved_even_if_its_successor_is_unreachable() {
-    check(0..10, || async {
+    check(sweep(0..2, 0..10), || async {
         let mut cluster = fleet(3, false).await;
         let lone = cluster.add(false, 0, false);
         cluster.network.block(&[0, 1, 2], &[lone]);
@@ -291,7 +291,7 @@ fn the_keys_of_a_superseded_store_are_saved_even_if_its_successor_is_unreachable
 /// missing more than 16 MiB, it needs a snapshot that takes several heartbeats to send.
 #[test]
 fn a_voter_that_missed_large_writes_adds_no_fault_tolerance_until_it_catches_up() {
-    check(0..8, || async {
+    check(sweep(0..2, 0..8), || async {
         let mut cluster = fleet(3, false).await;
         let writes = [12, 24][below(2)];
         cluster.network.block(&[0, 1], &[2]);
@@ -317,7 +317,7 @@ fn a_voter_that_missed_large_writes_adds_no_fault_tolerance_until_it_catches_up(
 /// after a restart they do not know which log entries were committed.
 #[test]
 fn after_a_recovery_returning_voters_save_their_lost_writes_and_old_watches_reset() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let mut cluster = fleet(3, true).await;
         cluster.network.block(&[1, 2], &[0]);
         let lost = set(&cluster, 1, "key/lost").await;
@@ -341,7 +341,7 @@ fn after_a_recovery_returning_voters_save_their_lost_writes_and_old_watches_rese
 
 #[test]
 fn the_last_voter_to_stop_does_not_serve_stale_data_after_others_recover_the_store() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let mut cluster = fleet(3, true).await;
         for machine in 0..3 {
             cluster.stop(&[machine]).await;
@@ -358,7 +358,7 @@ fn the_last_voter_to_stop_does_not_serve_stale_data_after_others_recover_the_sto
 
 #[test]
 fn a_message_that_never_reached_the_leader_does_not_pause_an_idle_store() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let mut cluster = fleet(3, true).await;
         let (leader, others) = leader(&cluster);
         let is_fatal = chance(50);
@@ -376,7 +376,7 @@ fn a_message_that_never_reached_the_leader_does_not_pause_an_idle_store() {
 
 #[test]
 fn the_stores_creator_does_not_create_a_second_store_after_its_removal() {
-    check(0..5, || async {
+    check(sweep(0..2, 0..5), || async {
         let cluster = fleet(5, chance(50)).await;
         let (founder, others) = leader(&cluster);
         let cut = || {
@@ -403,7 +403,7 @@ fn the_stores_creator_does_not_create_a_second_store_after_its_removal() {
 
 #[test]
 fn a_voter_that_leaves_does_not_remove_crashed_voters_from_the_configuration() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let mut cluster = fleet(5, true).await;
         let (leader, others) = leader(&cluster);
         let others = shuffled(others);
@@ -418,7 +418,7 @@ fn a_voter_that_leaves_does_not_remove_crashed_voters_from_the_configuration() {
 /// between two writers, one of which has crashed.
 #[test]
 fn a_voter_that_missed_many_writes_catches_up_and_restores_the_quorum_quickly() {
-    check(0..4, || async {
+    check(sweep(0..2, 0..4), || async {
         let mut cluster = fleet(3, true).await;
         cluster.network.block(&[2], &[0, 1]);
         cluster.network.block(&[0, 1], &[2]);
@@ -439,7 +439,7 @@ fn a_voter_that_missed_many_writes_catches_up_and_restores_the_quorum_quickly() 
 /// each other stale state and may know none of the current voters, which have restarted.
 #[test]
 fn store_members_removed_during_the_same_partition_rejoin_after_it_heals() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let mut cluster = fleet(5, true).await;
         let all = shuffled(cluster.up());
         let (dropped, others) = all.split_at(2);
@@ -461,7 +461,7 @@ fn store_members_removed_during_the_same_partition_rejoin_after_it_heals() {
 
 #[test]
 fn an_expelled_member_recreates_an_ordered_topic_if_all_others_leave_before_it_rejoins() {
-    check(0..5, || async {
+    check(sweep(0..2, 0..5), || async {
         let cluster = fleet(3, false).await;
         let mut groups = Vec::new();
         for machine in 0..3 {

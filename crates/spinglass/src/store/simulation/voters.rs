@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use spinglass_testbed::seeds;
+use spinglass_testbed::sweep;
 
 use super::check;
 use super::clients::Client;
@@ -48,7 +48,7 @@ async fn servers(count: usize) -> Cluster {
 
 #[test]
 fn programs_embedding_the_library_get_no_vote_so_losing_their_machine_is_tolerated() {
-    check(0..10, || async {
+    check(sweep(0..2, 0..10), || async {
         let mut cluster = fleet(3, chance(50)).await;
         for _ in 0..2 {
             let program = cluster.add_program(0, false);
@@ -64,7 +64,7 @@ fn programs_embedding_the_library_get_no_vote_so_losing_their_machine_is_tolerat
 
 #[test]
 fn a_store_spanning_three_machines_has_one_voter_per_machine() {
-    check(0..10, || async {
+    check(sweep(0..2, 0..10), || async {
         let mut cluster = Cluster::new(StoreOptions::default(), 0);
         for hardware in [0, 0, 0, 1, 1, 2] {
             let agent = cluster.add(true, 0, false);
@@ -84,7 +84,7 @@ fn a_store_spanning_three_machines_has_one_voter_per_machine() {
 
 #[test]
 fn library_nodes_host_the_store_until_an_agent_joins_and_replaces_them_as_voter() {
-    check(0..10, || async {
+    check(sweep(0..2, 0..10), || async {
         let mut cluster = Cluster::new(StoreOptions::default(), 0);
         for _ in 0..3 {
             let program = cluster.add(false, 0, false);
@@ -103,7 +103,7 @@ fn library_nodes_host_the_store_until_an_agent_joins_and_replaces_them_as_voter(
 
 #[test]
 fn only_agents_with_the_server_role_are_voters_and_stay_voters_across_restarts() {
-    check(0..10, || async {
+    check(sweep(0..2, 0..10), || async {
         let mut cluster = servers(3).await;
         let workers = grow(&mut cluster, 4, VotingRole::Auto, true);
         cluster.expect_service(&workers, SERVICE_WITHIN).await;
@@ -122,7 +122,7 @@ fn only_agents_with_the_server_role_are_voters_and_stay_voters_across_restarts()
 
 #[test]
 fn the_store_stays_fault_tolerant_while_server_role_agents_replace_its_voters() {
-    check(0..40, || async {
+    check(sweep(0..2, 0..40), || async {
         let mut cluster = fleet(3, true).await;
         set(&cluster, 0, "key/kept").await;
         for _ in 0..1 + below(3) {
@@ -141,7 +141,7 @@ fn the_store_stays_fault_tolerant_while_server_role_agents_replace_its_voters() 
 
 #[test]
 fn a_server_does_not_become_a_voter_before_it_has_caught_up() {
-    check(0..5, || async {
+    check(sweep(0..2, 0..5), || async {
         let mut cluster = fleet(3, true).await;
         let server = grow(&mut cluster, 1, VotingRole::Server, true)[0];
         Cluster::disk(server, |disk| disk.is_hung = true);
@@ -157,7 +157,7 @@ fn a_server_does_not_become_a_voter_before_it_has_caught_up() {
 
 #[test]
 fn agents_with_the_client_role_never_create_a_store() {
-    check(0..5, || async {
+    check(sweep(0..2, 0..5), || async {
         let mut cluster = Cluster::new(StoreOptions::default().expect(below(2)), 0);
         grow(&mut cluster, 3, VotingRole::Client, chance(50));
         let read = |it: Client| async move { timeout(60 * S, it.store.get("key")).await };
@@ -171,7 +171,7 @@ fn agents_with_the_client_role_never_create_a_store() {
 
 #[test]
 fn a_voter_that_restarts_with_the_client_role_stops_being_a_voter() {
-    check(0..10, || async {
+    check(sweep(0..2, 0..10), || async {
         let mut cluster = fleet(5, true).await;
         set(&cluster, 0, "key/kept").await;
         for worker in [3, 4] {
@@ -190,7 +190,7 @@ fn a_voter_that_restarts_with_the_client_role_stops_being_a_voter() {
 
 #[test]
 fn a_restarted_voter_restores_the_quorum_after_another_failed_in_its_absence() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let mut cluster = if chance(50) { servers(3).await } else { fleet(3, true).await };
         set(&cluster, 0, "key/kept").await;
         let [restarts, fails, stays] = shuffled(vec![0, 1, 2])[..] else { unreachable!() };
@@ -206,7 +206,7 @@ fn a_restarted_voter_restores_the_quorum_after_another_failed_in_its_absence() {
 
 #[test]
 fn a_store_that_has_shrunk_to_one_copy_raises_an_alarm() {
-    check(0..5, || async {
+    check(sweep(0..2, 0..5), || async {
         let mut cluster = if chance(50) { servers(3).await } else { fleet(3, true).await };
         sleep(S).await;
         cluster.stop(&[1]).await;
@@ -227,7 +227,7 @@ fn a_store_that_has_shrunk_to_one_copy_raises_an_alarm() {
 
 #[test]
 fn listing_surviving_replicas_does_not_keep_the_store_from_regaining_its_quorum() {
-    check(0..10, || async {
+    check(sweep(0..2, 0..10), || async {
         let mut cluster = fleet(3, true).await;
         set(&cluster, 0, "key/kept").await;
         cluster.crash(&[1, 2]).await;
@@ -240,7 +240,7 @@ fn listing_surviving_replicas_does_not_keep_the_store_from_regaining_its_quorum(
 
 #[test]
 fn a_voter_that_confirms_no_writes_is_reported_as_failing_and_raises_an_alarm() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let cluster = fleet(3, true).await;
         let (leader, others) = leader(&cluster);
         let (faulty, healthy) = (others[0], [leader, others[1]]);
@@ -268,7 +268,7 @@ fn a_voter_that_confirms_no_writes_is_reported_as_failing_and_raises_an_alarm() 
 
 #[test]
 fn voters_that_are_stopped_by_a_signal_and_never_return_are_replaced() {
-    check(seeds(0..20), || async {
+    check(sweep(0..1, 0..20), || async {
         let (count, role) = ([3, 4, 5][below(3)], [VotingRole::Auto, VotingRole::Server][below(2)]);
         let mut cluster = Cluster::new(StoreOptions::default(), 0);
         let old = grow(&mut cluster, count, role, true);
@@ -294,7 +294,7 @@ fn voters_that_are_stopped_by_a_signal_and_never_return_are_replaced() {
 
 #[test]
 fn a_voter_whose_disk_hangs_does_not_block_an_election() {
-    check(0..100, || async {
+    check(sweep(0..2, 0..100), || async {
         let mut cluster = fleet(5, true).await;
         let (leader, others) = leader(&cluster);
         Cluster::disk(others[0], |disk| disk.is_hung = true);
@@ -305,7 +305,7 @@ fn a_voter_whose_disk_hangs_does_not_block_an_election() {
 
 #[test]
 fn voters_with_slow_disks_elect_a_stable_leader() {
-    check(0..60, || async {
+    check(sweep(0..2, 0..60), || async {
         let mut cluster = fleet([3, 5][below(2)], true).await;
         let (leader, others) = leader(&cluster);
         let delay = between(100, 1_000);
@@ -324,7 +324,7 @@ fn voters_with_slow_disks_elect_a_stable_leader() {
 
 #[test]
 fn reported_fault_tolerance_is_zero_while_two_followers_cannot_reach_each_other() {
-    check(0..20, || async {
+    check(sweep(0..2, 0..20), || async {
         let all: Vec<usize> = (0..[3, 5][below(2)]).collect();
         let cluster = fleet(all.len(), true).await;
         let (leader, others) = leader(&cluster);
@@ -336,7 +336,7 @@ fn reported_fault_tolerance_is_zero_while_two_followers_cannot_reach_each_other(
             assert!(all.iter().all(|at| cluster.store(*at).report().tolerated_failures == 0));
             sleep(S / 2).await;
         }
-        assert_eq!(cluster.alarms(leader), ["store_keeper"]);
+        assert_eq!(cluster.alarms(leader), ["store_keeper"], "{}", cluster.describe());
         set(&cluster, others[0], "key").await;
         cluster.network.heal();
         expect_keepers(&cluster, &all, all.len() / 2).await;
@@ -345,7 +345,7 @@ fn reported_fault_tolerance_is_zero_while_two_followers_cannot_reach_each_other(
 
 #[test]
 fn a_store_created_by_library_nodes_during_an_outage_does_not_replace_the_agents_store() {
-    check(0..10, || async {
+    check(sweep(0..2, 0..10), || async {
         let mut cluster = if chance(50) { servers(3).await } else { fleet(1, true).await };
         let count = cluster.machines.len();
         set(&cluster, 0, "key/kept").await;
@@ -370,7 +370,7 @@ fn a_store_created_by_library_nodes_during_an_outage_does_not_replace_the_agents
 /// entries.
 #[test]
 fn the_store_resumes_after_its_leader_left_while_the_other_voter_was_down() {
-    check(seeds(0..20), || async {
+    check(sweep(0..2, 0..20), || async {
         let mut cluster = fleet(2, true).await;
         set(&cluster, 0, "key/kept").await;
         expect_keepers(&cluster, &[0, 1], 0).await;

@@ -4,11 +4,14 @@
 
 mod model;
 mod network;
+mod outages;
 
 use spinglass_core::multicast::KEPT_PACKETS_MAX;
 use spinglass_core::{Keep, Prng, Rating};
+use spinglass_testbed::sweep;
 
 use self::model::{Model, Options, Publication, SETTLE_MS, TOPICS};
+use self::outages::Outage;
 
 #[test]
 fn every_message_is_delivered_or_reported_as_lost() {
@@ -17,32 +20,31 @@ fn every_message_is_delivered_or_reported_as_lost() {
 
 #[test]
 fn messages_that_a_subscriber_misses_during_an_outage_are_reported_as_lost() {
-    verify_seeds(outage_history);
+    verify_seeds(|seed| Outage::draw(seed).run(seed));
 }
 
-/// Replays regression seeds of the pub/sub simulation in which a topic's first sender has left, and
-/// the first request for the topic's name fails.
+/// The subscriber learns of the topic from a stream whose sender has left, and the first response
+/// with the topic's name is lost. So it must ask again, and ask another member.
 #[test]
 fn a_wildcard_subscription_matches_a_topic_whose_first_publisher_has_left() {
-    for seed in [1405, 8713] {
-        random_history(seed).verify().unwrap();
-    }
-}
-
-/// Checks that messages lost in an outage are reported as gaps. The regression seeds cover a stream
-/// first seen through old retained packets, a wildcard subscription after an exact one, mixed live
-/// and buffered subscribers, and a sole subscriber awaiting readmission.
-#[test]
-fn messages_lost_in_rare_outage_scenarios_are_reported_as_gaps() {
-    for seed in [162, 717, 1131, 344] {
-        outage_history(seed).verify().unwrap();
+    for seed in sweep(0..4, 0..40) {
+        let mut model = Model::new(seed, 1, 0);
+        model.subscribe(Some(0), Options { is_buffered: false, ..BUFFERED });
+        model.run(3000);
+        model.publish(None, retained(Keep::Last(1), 40));
+        model.run(300);
+        model.subscribe(None, Options { topic: None, ..BUFFERED });
+        model.lose_name(0);
+        model.run(1000);
+        model.publish(Some(0), retained(Keep::Last(1), 40));
+        model.run(SETTLE_MS);
+        assert_eq!(model.verify(), Ok(120), "seed {seed}");
     }
 }
 
 fn verify_seeds(history: fn(u64) -> Model) {
-    let seeds = spinglass_testbed::seeds(0..100);
     let (mut owed, mut failures) = (0, Vec::new());
-    for seed in seeds {
+    for seed in sweep(0..5, 0..100) {
         match history(seed).verify() {
             Ok(count) => owed += count,
             Err(violation) => failures.push(format!("seed {seed}: {violation}")),
@@ -97,41 +99,6 @@ fn random_history(seed: u64) -> Model {
         }
         model.run(pick(rng, &[0, 0, 30, 300, 1000, 1000, 3000, 12_000]));
     }
-    model.run(SETTLE_MS);
-    model
-}
-
-/// Simulates a history in which agent 0 publishes during a network outage, on a stream that agent 1
-/// may never have received.
-fn outage_history(seed: u64) -> Model {
-    let rng = &mut Prng::new(seed).fork("outage");
-    let mut model = Model::new(seed, 2 + rng.index(3), pick(rng, &[0, 0, 20_000]));
-    let keep = pick(rng, &[Keep::Last(0), Keep::Last(0), Keep::Last(3), Keep::Latest(b'=')]);
-    let slowly = |count| Publication { pause_ms: 200, ..retained(keep, count) };
-    let reader = |rng: &mut Prng| Options {
-        topic: pick(rng, &[Some(0), None]),
-        is_buffered: rng.index(3) == 0,
-        ..BUFFERED
-    };
-    if rng.index(2) == 0 {
-        if rng.index(2) == 0 {
-            model.subscribe(Some(1), reader(rng));
-        }
-        model.publish(Some(0), slowly(10));
-        model.unsubscribe(0);
-        model.run(pick(rng, &[3000, 15_000]));
-    }
-    (0..=rng.index(2)).for_each(|_| model.subscribe(Some(1), reader(rng)));
-    model.run(pick(rng, &[2000, 15_000]));
-    model.isolate(Some(rng.index(2)));
-    if rng.index(2) == 0 {
-        model.restart(0);
-    }
-    model.publish(Some(0), slowly(pick(rng, &[10, 60])));
-    model.run(pick(rng, &[0, 3000, 12_000, 40_000]));
-    model.isolate(None);
-    model.run(pick(rng, &[0, 20_000]));
-    model.publish(Some(0), Publication { pause_ms: 3000, ..slowly(15) });
     model.run(SETTLE_MS);
     model
 }

@@ -153,6 +153,13 @@ impl Model {
         (self.network.isolated, self.allows_gaps) = (agent, true);
     }
 
+    /// Loses the next datagram that contains a topic's name, and runs until that has happened.
+    pub(super) fn lose_name(&mut self, topic: usize) {
+        self.network.doomed_text = Some(TOPICS[topic]);
+        self.run_while(|it| it.doomed_text.is_some());
+        self.log(format!("the name of topic {topic} was lost"));
+    }
+
     /// Restarts a simulated agent that has no subscribers, which discards its retained messages.
     pub(super) fn restart(&mut self, agent: usize) {
         self.log(format!("agent {agent} restarts"));

@@ -77,6 +77,8 @@ pub(super) struct Network {
     loss_ppm: u32,
     /// A member that is cut off from all others.
     pub(super) isolated: Option<usize>,
+    /// The next datagram that contains this text is lost. The simulated cryptography hides nothing.
+    pub(super) doomed_text: Option<&'static str>,
     oracle: Oracle,
     rng: Prng,
     pub(super) time: Instant,
@@ -90,7 +92,17 @@ impl Network {
     pub(super) fn new(seed: u64, loss_ppm: u32) -> Self {
         let (members, in_flight, time) = Default::default();
         let (oracle, rng) = (Oracle::new(seed), Prng::new(seed));
-        Self { members, in_flight, serial: 0, loss_ppm, isolated: None, oracle, rng, time }
+        Self {
+            members,
+            in_flight,
+            serial: 0,
+            loss_ppm,
+            isolated: None,
+            doomed_text: None,
+            oracle,
+            rng,
+            time,
+        }
     }
 
     pub(super) fn now(&self) -> Now {
@@ -198,7 +210,9 @@ impl Network {
     fn receive(&mut self) {
         let (_, (from, to, mut bytes)) = self.in_flight.pop_first().unwrap();
         let is_cut = self.isolated.is_some_and(|it| it == from || it == to);
-        if !is_cut && self.members.get(to).is_some_and(Option::is_some) {
+        let contains = |text: &mut &str| bytes.windows(text.len()).any(|it| it == text.as_bytes());
+        let is_lost = is_cut || self.doomed_text.take_if(contains).is_some();
+        if !is_lost && self.members.get(to).is_some_and(Option::is_some) {
             let batch = &mut [Datagram { from: address(from), bytes: &mut bytes }];
             self.turn(to, |router| {
                 router.driver.emptied(router.now);
