@@ -324,8 +324,8 @@ fn voters_with_slow_disks_elect_a_stable_leader() {
 
 #[test]
 fn reported_fault_tolerance_is_zero_while_two_followers_cannot_reach_each_other() {
-    // Known failure, which the sample omits: with five voters the leader may count three as failing,
-    // and all agents then raise the alarm for a lost quorum. Seeds 0 and 1 show it.
+    // The sample omits a known failure. Of each broken link, the end with the lower id counts as
+    // failing. With five voters that can be three, and all agents then report a lost quorum.
     check(sweep(2..8, 0..20), || async {
         let all: Vec<usize> = (0..[3, 5][below(2)]).collect();
         let cluster = fleet(all.len(), true).await;
