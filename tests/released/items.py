@@ -9,6 +9,8 @@ FOLDER has the JSON of the published crates. The script writes two files into th
   line matches all its variants, and a trait's line implements it. So the file compiles only while
   programs that were written for the release do.
 - `exhaustive.txt`, the structs and enums that can never gain a field or a variant.
+
+Both leave out what programs can reach only through a module `internal`.
 """
 
 import json
@@ -22,7 +24,8 @@ Json = dict[str, Any]
 
 CRATES = ["spinglass_summary", "spinglass_core", "spinglass_crypto", "spinglass_relay",
           "spinglass_sim", "spinglass_lab", "spinglass", "spinglass_doors", "spinglass_order",
-          "spinglass_cli", "spinglass_agent"]
+          "spinglass_cli", "spinglass_agent", "spinglass_guard", "spinglass_cli_common",
+          "spinglass_lab_cli"]
 
 
 class Crate:
@@ -31,7 +34,7 @@ class Crate:
     def __init__(self, document, homes):
         self.index, self.paths = document["index"], document["paths"]
         self.root, self.homes = str(document["root"]), homes
-        self.found = {}
+        self.found, self.internal = {}, set()
 
     def walk(self, module, place, seen):
         """Finds the public items of a module. The shortest path to an item counts."""
@@ -56,7 +59,10 @@ class Crate:
             if item not in seen:
                 self.walk(item, path, seen | {item})
             return
-        self.found.setdefault(item, set()).add(path)
+        if "::internal::" in path:
+            self.internal.add(item)
+        else:
+            self.found.setdefault(item, set()).add(path)
 
 
 class Unnameable(Exception):
@@ -389,6 +395,9 @@ def lines_of(crate, item, path, name, lost):
 # Public paths of foreign types that rustdoc names by private ones.
 def foreign(path):
     head, last = path[0], path[-1]
+    if path[:2] == ("tokio", "sync"):
+        # The private modules of `mpsc` are named after its channels.
+        return "::".join(part for part in path if part not in ("bounded", "unbounded"))
     public = {
         ("core", "net"): "core::net", ("core", "time"): "core::time", ("core", "num"): "core::num",
         ("core", "ops"): "core::ops", ("core", "iter"): "core::iter", ("core", "fmt"): "core::fmt",
@@ -407,7 +416,7 @@ def foreign(path):
         ("std", "time"): "std::time", ("std", "sync"): "std::sync",
         ("std", "net"): "std::net", ("std", "fs"): "std::fs",
         ("core", "task"): "core::task", ("tokio", "net"): "tokio::net",
-        ("tokio", "sync"): "tokio::sync::watch", ("tokio_rustls", "server"): "tokio_rustls",
+        ("tokio", "time"): "tokio::time", ("tokio_rustls", "server"): "tokio_rustls",
         ("bytes", "bytes"): "bytes", ("bytes", "bytes_mut"): "bytes", ("serde_json", "value"): "serde_json",
         ("serde_json", "map"): "serde_json", ("serde_json", "error"): "serde_json",
         ("serde_core", "de"): "serde", ("tokio", "process"): "tokio::process",
@@ -451,7 +460,9 @@ def main():
             number += 1
             lines += lines_of(crate, item, path, f"i{number}", lost)
         # Also types that programs reach through a field, and can't name.
-        for it in crate.index.values():
+        for item, it in crate.index.items():
+            if item in crate.internal and item not in crate.found:
+                continue
             is_open = "enum" in it["inner"] or "struct" in it["inner"] and pattern_of(crate, it, "_")
             if is_open and it["crate_id"] == 0 and "non_exhaustive" not in it["attrs"]:
                 exhaustive.add(f"{crate_name} {it['name']}")

@@ -18,6 +18,7 @@ const LINTED_PYTHON: &[&str] = &[
     "tests/benchmarks",
     "tests/objects",
     "tests/released/13de4b8a",
+    "tests/released/49de5fac",
     "tests/released/be049dba",
     "tests/scale",
     "tests/testbed",

@@ -3,9 +3,11 @@
 //!
 //! It reads the sources: the lint `unreachable_pub` ensures that `pub` means public. A struct with
 //! a private field needs no attribute, since programs can neither construct nor fully match it.
+//! Nor does a type of a module `internal`, which is not promised to programs.
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::path::Path;
 
 use anyhow::Result;
 
@@ -14,31 +16,55 @@ use crate::tidy::Source;
 
 /// The path of the list of public types that were released without `#[non_exhaustive]`, one `CRATE
 /// TYPE` per line.
-const RELEASED: &str = "tests/released/be049dba/exhaustive.txt";
-/// The current names of exhaustive types that a release had under another name.
-const RENAMED: [&str; 2] = ["spinglass_order MemberIncarnation", "spinglass_order MemberIndex"];
+const RELEASED: &str = "tests/released/49de5fac/exhaustive.txt";
 
 /// Returns an error message for each new public type that lacks `#[non_exhaustive]`.
 pub(crate) fn faults(files: &[Source]) -> Result<Vec<String>> {
     let released = fs::read_to_string(root().join(RELEASED))?;
-    let released: BTreeSet<&str> = released.lines().chain(RENAMED).collect();
+    Ok(faults_beyond(&released, files))
+}
+
+fn faults_beyond(released: &str, files: &[Source]) -> Vec<String> {
+    let files = files.iter().filter_map(|file| Some((library_of(&file.path)?, file)));
+    let mut exempt: BTreeSet<String> = released.lines().map(str::to_owned).collect();
+    for (library, file) in files.clone() {
+        exempt.extend(internal_names(file).iter().map(|name| format!("{library} {name}")));
+    }
     let mut faults = Vec::new();
-    for file in files {
-        let parts: Vec<&str> = file.path.iter().filter_map(|part| part.to_str()).collect();
-        let ["crates", package, "src", rest @ ..] = parts.as_slice() else { continue };
-        if rest.first() == Some(&"bin") {
-            continue;
-        }
-        // These types were released in `spinglass-cli`, which re-exports them.
-        let package = package.replace("spinglass-cli-common", "spinglass-cli");
+    for (library, file) in files {
         for (line, name) in exhaustive_types(&file.text) {
-            if !released.contains(format!("{} {name}", package.replace('-', "_")).as_str()) {
-                let advice = "is new and public: make it #[non_exhaustive], or pub(crate)";
+            if !exempt.contains(&format!("{library} {name}")) {
+                let advice = "is new and public: make it #[non_exhaustive], pub(crate) or internal";
                 faults.push(format!("{}:{}: {name} {advice}", file.path.display(), line + 1));
             }
         }
     }
-    Ok(faults)
+    faults
+}
+
+/// Returns the name of the library that a source file is part of, if any.
+fn library_of(path: &Path) -> Option<String> {
+    match path.iter().filter_map(|part| part.to_str()).collect::<Vec<_>>().as_slice() {
+        ["crates", package, "src", first, ..] if *first != "bin" => Some(package.replace('-', "_")),
+        _ => None,
+    }
+}
+
+/// Returns the names that a file defines or re-exports in a module `internal`.
+fn internal_names(file: &Source) -> Vec<&str> {
+    let module = if file.path.with_extension("").iter().any(|part| part == "internal") {
+        &file.text
+    } else {
+        let rest = file.text.split_once("\npub mod internal {").map_or("", |(_, rest)| rest);
+        rest.split_once("\n}").map_or("", |(body, _)| body)
+    };
+    let exports = module.split("pub use ").skip(1).filter_map(|rest| rest.split(';').next());
+    let defined = exhaustive_types(module).into_iter().map(|(_, name)| name);
+    exports.flat_map(words).chain(defined).collect()
+}
+
+fn words(text: &str) -> impl Iterator<Item = &str> {
+    text.split(|it: char| !it.is_alphanumeric() && it != '_')
 }
 
 /// Returns the public types in a formatted source file that downstream code can match exhaustively,
@@ -53,8 +79,7 @@ fn exhaustive_types(text: &str) -> Vec<(usize, &str)> {
         let mut attributes = lines[..at].iter().rev().take_while(|line| !line.is_empty());
         let is_marked = attributes.any(|line| *line == "#[non_exhaustive]");
         if !is_marked && (enumeration.is_some() || has_only_public_fields(&lines[at..])) {
-            let mut words = rest.split(|it: char| !it.is_alphanumeric() && it != '_');
-            found.push((at, words.next().unwrap_or_default()));
+            found.push((at, words(rest).next().unwrap_or_default()));
         }
     }
     found
@@ -93,5 +118,24 @@ mod tests {
         let text = text.join("\n\n");
         let names: Vec<&str> = exhaustive_types(&text).into_iter().map(|(_, name)| name).collect();
         assert_eq!(names, ["Open", "Plain", "Tuple"]);
+    }
+
+    #[test]
+    fn released_and_internal_types_need_no_attribute() {
+        let root = "#[doc(hidden)]\npub mod internal {\n    pub use a::{Exported, b};\n}\n\n\
+                    pub use a::New;";
+        let types = "pub enum Released {}\n\npub enum Exported {}\n\npub enum New {}";
+        let files = [
+            ("crates/one/src/lib.rs", root),
+            ("crates/one/src/a.rs", types),
+            ("crates/two/src/internal.rs", "pub use a::Released;\n\npub enum Defined {}"),
+            ("crates/two/src/internal/b.rs", "pub enum Nested {}"),
+            ("crates/two/src/a.rs", types),
+        ];
+        let files = files.map(|(path, text)| Source { path: path.into(), text: text.to_owned() });
+        let faults = faults_beyond("one Released", &files);
+        let places: Vec<&str> = faults.iter().filter_map(|it| it.split(": ").next()).collect();
+        let new = ["crates/one/src/a.rs:5", "crates/two/src/a.rs:3", "crates/two/src/a.rs:5"];
+        assert_eq!(places, new);
     }
 }

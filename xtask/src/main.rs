@@ -44,7 +44,7 @@ usage: cargo xtask test              every test of Rust, Python and the console;
        cargo xtask threats [--list] [T-01 ...]
                                      test the defence against each attacker, with and
                                      without it
-       cargo xtask upgrade [8424810] [13de4b8a] [be049dba]
+       cargo xtask upgrade [8424810] [13de4b8a] [be049dba] [49de5fac]
                            [plain] [certified] [store] [messaging]
                            [--released COMMIT=PROGRAM]... [--today PROGRAM]
                                      run agents of a released commit and of this tree in

@@ -30,3 +30,7 @@ mod release_13de4b8a {
 mod release_be049dba {
     include!("../../../tests/released/be049dba/items.rs");
 }
+
+mod release_49de5fac {
+    include!("../../../tests/released/49de5fac/items.rs");
+}

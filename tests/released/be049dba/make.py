@@ -90,4 +90,5 @@ def main() -> None:
     subprocess.run(["gzip", "--no-name", "--best", STORED / "lone/n0/state.store"], check=True)
 
 
-main()
+if __name__ == "__main__":
+    main()

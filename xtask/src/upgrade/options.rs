@@ -8,8 +8,8 @@ use anyhow::{Context as _, Result, bail, ensure};
 
 use super::programs::{RELEASES, Release};
 
-const USAGE: &str = "usage: cargo xtask upgrade [8424810] [13de4b8a] [be049dba] [plain] \
-                     [certified] [store] [messaging] [--released COMMIT=PROGRAM]... \
+const USAGE: &str = "usage: cargo xtask upgrade [8424810] [13de4b8a] [be049dba] [49de5fac] \
+                     [plain] [certified] [store] [messaging] [--released COMMIT=PROGRAM]... \
                      [--today PROGRAM]";
 
 /// A test scenario that upgrades one fleet from an earlier version to the current one.
@@ -105,9 +105,12 @@ mod tests {
 
     #[test]
     fn upgrade_command_arguments_select_releases_and_scenarios() {
-        assert_eq!(runs(&[]).unwrap(), [("8424810", 2), ("13de4b8a", 3), ("be049dba", 4)]);
-        assert_eq!(runs(&["store"]).unwrap(), [("13de4b8a", 1), ("be049dba", 1)]);
-        assert_eq!(runs(&["messaging"]).unwrap(), [("be049dba", 1)]);
+        assert_eq!(
+            runs(&[]).unwrap(),
+            [("8424810", 2), ("13de4b8a", 3), ("be049dba", 4), ("49de5fac", 4)]
+        );
+        assert_eq!(runs(&["store"]).unwrap(), [("13de4b8a", 1), ("be049dba", 1), ("49de5fac", 1)]);
+        assert_eq!(runs(&["messaging"]).unwrap(), [("be049dba", 1), ("49de5fac", 1)]);
         assert_eq!(runs(&["plain", "8424810"]).unwrap(), [("8424810", 1)]);
         for words in [&["8424810", "store"][..], &["stor"], &["--today"], &["--released", "a=b"]] {
             assert!(runs(words).is_err(), "{words:?}");

@@ -11,7 +11,7 @@ use super::options::Scenario;
 use crate::shell::{cargo, root, run_quietly, run_shown};
 
 /// The earlier releases from which upgrades are tested, oldest first.
-pub(crate) const RELEASES: [Release; 3] = [
+pub(crate) const RELEASES: [Release; 4] = [
     Release {
         name: "8424810",
         commit: "84248102379c403a1c04ca3d8ef9c81f5cc8c623",
@@ -25,6 +25,11 @@ pub(crate) const RELEASES: [Release; 3] = [
     Release {
         name: "be049dba",
         commit: "be049dbac7276dfcc66dfc508bf0dea783ffdffa",
+        scenarios: &Scenario::ALL,
+    },
+    Release {
+        name: "49de5fac",
+        commit: "49de5fac5f8d95c241530cfa67bdc01f8c063dea",
         scenarios: &Scenario::ALL,
     },
 ];

@@ -117,6 +117,8 @@ fn agent_responses_keep_all_fields_of_earlier_releases() {
     read(&first, &second, &mut found);
     hold("http.txt", "Answers by HTTP: the names and types of their values.", &found);
 
+    let is_measured = || first.json("/v1/paths")[0]["rtt"].is_number();
+    wait_for("the path to the other region is measured", is_measured);
     hold("metrics.txt", "Metrics, their kinds and labels.", &metrics(&first));
     hold("sql.txt", "Columns of the tables that SQL clients see.", &columns(&first));
 

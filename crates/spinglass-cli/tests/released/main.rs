@@ -30,8 +30,8 @@ const RECORDED: &str = "SPINGLASS_RELEASED";
 
 /// The fixture directories, named by commit, of the releases that have a key-value store. The first
 /// release's files are in their parent.
-const FOLDERS: [&str; 2] = ["13de4b8a", LATEST];
-const LATEST: &str = "be049dba";
+const FOLDERS: [&str; 3] = ["13de4b8a", "be049dba", LATEST];
+const LATEST: &str = "49de5fac";
 
 /// Suffixes of recorded interface entries that were bugs in earlier releases, and are exempt from
 /// the compatibility check.
@@ -40,6 +40,17 @@ const CORRECTED: [&str; 1] = [
     // current form.
     ".loadBalancer.servers[].weight number",
 ];
+
+/// Runs `test` for the release `first` and for each later one, in parallel.
+fn for_releases_since(first: &str, test: fn(&str)) {
+    let first = FOLDERS.iter().position(|it| *it == first).expect("the release has a folder");
+    std::thread::scope(|scope| {
+        for release in &FOLDERS[first..] {
+            let thread = std::thread::Builder::new().name((*release).to_owned());
+            thread.spawn_scoped(scope, move || test(release)).expect("a thread starts");
+        }
+    });
+}
 
 /// Returns the path of the fixture `name` in `tests/released/`.
 fn released(name: &str) -> PathBuf {

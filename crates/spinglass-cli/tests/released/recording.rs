@@ -1,17 +1,22 @@
-//! A recording that an agent of the release made.
+//! Recordings that agents of the releases made.
 
 use std::collections::BTreeMap;
 use std::mem::discriminant;
 
 use spinglass_core::record::Entry;
 
-use super::released;
+use super::{for_releases_since, released};
 
 /// Checks that every entry of a protocol recording from an earlier release still decodes, and
 /// re-encodes to the same bytes.
 #[test]
 fn a_recording_from_an_earlier_release_decodes_and_reencodes_unchanged() {
-    let recording = std::fs::read(released("stored/recording")).expect("the file is read");
+    reencode("stored/recording");
+    for_releases_since("49de5fac", |release| reencode(&format!("{release}/stored/recording")));
+}
+
+fn reencode(name: &str) {
+    let recording = std::fs::read(released(name)).expect("the file is read");
     let (mut rest, mut kinds, mut messages) = (&recording[..], BTreeMap::new(), Vec::new());
     while !rest.is_empty() {
         let at = recording.len() - rest.len();

@@ -5,7 +5,7 @@ use std::fs;
 use serde_json::Value as Json;
 
 use super::running::{HttpAgent, wait_for};
-use super::{Folder, lines, said, spinglass};
+use super::{Folder, for_releases_since, lines, said, spinglass};
 
 /// The secret fixture files written by an earlier release: keys, a token, SQL users and agent
 /// state.
@@ -62,6 +62,31 @@ fn certificates_and_cas_created_by_an_earlier_release_remain_usable() {
     folder.run("ca verify new.crt --root ca/ca.crt");
     folder.run("ca certify-zone /asia --ca ca --dir asia");
     assert_eq!(json(&folder, "policy show --policy policy.toml").as_array().map(Vec::len), Some(2));
+}
+
+/// Checks that `ca revoke` finds earlier certificates in an `issued.txt` that it has added to.
+#[test]
+fn revoking_a_renewal_also_revokes_the_certificates_that_an_earlier_release_issued() {
+    for_releases_since("49de5fac", revoke_renewal);
+}
+
+fn revoke_renewal(release: &str) {
+    let folder = Folder::new(&format!("{release}-issued"));
+    for file in
+        ["ca.crt", "ca.key", "issued.txt", "first.key", "first.crt", "renewed.crt", "other.crt"]
+    {
+        folder.copy(&format!("{release}/stored/authority/{file}"));
+    }
+    folder.run("ca issue /usa/n1 --ca . --out today --identity first.key");
+    folder.run("ca revoke today.crt --ca .");
+    for (name, code) in [("first", 1), ("renewed", 1), ("today", 1), ("other", 0)] {
+        let verify = format!("ca verify {name}.crt --root ca.crt");
+        folder.run(&verify);
+        let mut command = spinglass();
+        command.args(verify.split(' ')).args(["--revoked", "revoked.crl"]).current_dir(&folder.0);
+        let output = command.output().expect("spinglass runs");
+        assert_eq!(output.status.code(), Some(code), "{name}: {}", said(&output));
+    }
 }
 
 /// Checks that an agent restarts, with a new incarnation number, from the identity, state and

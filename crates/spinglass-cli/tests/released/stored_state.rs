@@ -1,13 +1,15 @@
 //! The store, services, exports and MQTT state that released agents left on disk. Each release's
 //! `make.py` made them.
 
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::process::Command;
+use std::time::{Duration, Instant};
 
 use serde_json::Value as Json;
 
 use super::running::{HttpAgent, wait_for};
-use super::{FOLDERS, Folder, read, released, said};
+use super::{Folder, for_releases_since, read, released, said};
 
 /// A copy of the on-disk state of a fleet run by an earlier release, with the responses that its
 /// agents gave before stopping.
@@ -66,6 +68,35 @@ impl Stored {
         agents
     }
 
+    /// Starts the only agent as an MQTT broker, with the users in the fixture `users`.
+    fn start_broker(&self, users: &str) -> HttpAgent {
+        let users = self.folders[0].1.copy(users);
+        let users = users.to_str().expect("a UTF-8 path");
+        self.start_with(&["--mqtt", "127.0.0.1:0", "--mqtt-users", users]).remove(0)
+    }
+
+    /// Checks that no agent has set a file aside, as it does if it cannot read every record.
+    fn assert_undamaged(&self) {
+        for (_, folder) in &self.folders {
+            for entry in fs::read_dir(&folder.0).expect("the folder is listed") {
+                let name = entry.expect("the entry is readable").file_name();
+                assert!(!name.to_string_lossy().contains("damaged"), "{}: {name:?}", self.name);
+            }
+        }
+    }
+
+    /// Waits until the lock that was held at the crash is free, and checks its next fencing token.
+    fn take_held_lock(&self, agent: &HttpAgent) {
+        let mut fence = None;
+        wait_for("the lock is free", || {
+            let words = ["lock", "held", "--try", "--", "printenv", "SPINGLASS_FENCE"];
+            let output = agent.command(&words).output().expect("spinglass runs");
+            fence = String::from_utf8_lossy(&output.stdout).trim().parse::<u64>().ok();
+            fence.is_some()
+        });
+        assert!(fence > self.expected["fence"].as_u64(), "the fencing token fell to {fence:?}");
+    }
+
     /// Checks that an agent has all keys with their values, revisions and TTLs, and no others.
     fn assert_keys(&self, agent: &HttpAgent) {
         let mut listing = (0, String::new());
@@ -104,18 +135,9 @@ impl Stored {
     }
 }
 
-/// Calls `test` with the fixture directory name of each release, in parallel.
-fn for_each_release(test: fn(&str)) {
-    std::thread::scope(|scope| {
-        for release in FOLDERS {
-            scope.spawn(move || test(release));
-        }
-    });
-}
-
 #[test]
 fn store_and_services_are_restored_from_a_single_agent_of_an_earlier_release() {
-    for_each_release(open_lone_agent);
+    for_releases_since("13de4b8a", open_lone_agent);
 }
 
 fn open_lone_agent(release: &str) {
@@ -156,7 +178,7 @@ fn open_lone_agent(release: &str) {
 
 #[test]
 fn store_files_left_by_an_earlier_release_after_a_power_loss_keep_all_keys() {
-    for_each_release(open_fleet);
+    for_releases_since("13de4b8a", open_fleet);
 }
 
 fn open_fleet(release: &str) {
@@ -173,21 +195,37 @@ fn open_fleet(release: &str) {
 /// Release 13de4b8a never freed such a lock.
 #[test]
 fn a_lock_held_when_the_fleet_lost_power_can_be_acquired_after_the_restart() {
-    for_each_release(take_held_lock);
+    for_releases_since("13de4b8a", take_held_lock);
 }
 
 fn take_held_lock(release: &str) {
     let stored = Stored::restore(release, "fleet", "lock");
     let agents = stored.start();
     stored.assert_keys(&agents[0]);
-    let mut fence = None;
-    wait_for("the lock is free", || {
-        let words = ["lock", "held", "--try", "--", "printenv", "SPINGLASS_FENCE"];
-        let output = agents[0].command(&words).output().expect("spinglass runs");
-        fence = String::from_utf8_lossy(&output.stdout).trim().parse::<u64>().ok();
-        fence.is_some()
-    });
-    assert!(fence > stored.expected["fence"].as_u64(), "the fencing token fell to {fence:?}");
+    stored.take_held_lock(&agents[0]);
+}
+
+#[test]
+fn a_long_lease_in_the_log_of_an_earlier_release_is_not_cut_short() {
+    for_releases_since("49de5fac", |release| outwait_long_lease(release, "lease-in-log"));
+}
+
+#[test]
+fn a_long_lease_in_a_snapshot_of_an_earlier_release_is_not_cut_short() {
+    for_releases_since("49de5fac", |release| outwait_long_lease(release, "lease-in-snapshot"));
+}
+
+/// A lease's length shows only in the time at which its lock becomes free. The bound is a lower
+/// one, so a busy machine cannot break it.
+fn outwait_long_lease(release: &str, name: &str) {
+    /// An ordinary lease takes 10 s, and `make.py` saves at least 20 s more.
+    const LEASE_MIN: Duration = Duration::from_secs(25);
+    let stored = Stored::restore(release, name, name);
+    let begun = Instant::now();
+    let agents = stored.start();
+    stored.assert_keys(&agents[0]);
+    stored.take_held_lock(&agents[0]);
+    assert!(begun.elapsed() > LEASE_MIN, "the lock was free after {:?}", begun.elapsed());
 }
 
 #[test]
@@ -201,8 +239,12 @@ fn service_definition_files_of_an_earlier_release_are_still_accepted() {
 
 #[test]
 fn a_store_export_from_an_earlier_release_can_be_imported() {
-    let folder = Folder::new("export");
-    let export = folder.copy("be049dba/stored/export.json");
+    for_releases_since("be049dba", import_export);
+}
+
+fn import_export(release: &str) {
+    let folder = Folder::new(&format!("{release}-export"));
+    let export = folder.copy(&format!("{release}/stored/export.json"));
     let agent = HttpAgent::start(&folder, "new", &["--no-dns", "--store-expect", "1"]);
     agent.run(&["kv", "import", export.to_str().expect("a UTF-8 path")]);
     let contents = |entries: &Json| -> Vec<[Json; 4]> {
@@ -211,37 +253,82 @@ fn a_store_export_from_an_earlier_release_can_be_imported() {
             entries.filter(|it| it["key"].as_str().is_some_and(|it| !it.starts_with('&')));
         entries.map(|it| ["key", "text", "hex", "ttl"].map(|name| it[name].clone())).collect()
     };
-    let expected: Json =
-        serde_json::from_str(&read("be049dba/stored/lone/expected.json")).expect("valid JSON");
+    let expected = read(&format!("{release}/stored/lone/expected.json"));
+    let expected: Json = serde_json::from_str(&expected).expect("valid JSON");
     assert_eq!(contents(&agent.json("/v1/kv")), contents(&expected["keys"]));
 }
 
 #[test]
 fn mqtt_users_and_retained_messages_saved_by_an_earlier_release_are_restored() {
-    let stored = Stored::restore("be049dba", "broker", "broker");
-    let users = stored.folders[0].1.copy("be049dba/stored/mqtt-users.toml");
-    let options = ["--mqtt", "127.0.0.1:0", "--mqtt-users", users.to_str().expect("a UTF-8 path")];
+    for_releases_since("be049dba", open_retained_messages);
+}
+
+/// Builds a command for one of mosquitto's clients, which logs in at `broker` as the stored user.
+fn mqtt_client(program: &str, broker: &HttpAgent) -> Command {
+    let mut client = Command::new(program);
+    client.args(["-h", "127.0.0.1", "-p", broker.port("mqtt"), "-q", "1"]);
+    client.args(["-u", "ada", "-P", "for tests only"]);
+    client
+}
+
+/// Publishes an MQTT message, and returns the client's complaints.
+fn publish(broker: &HttpAgent, topic: &str, payload: &str) -> String {
+    let mut client = mqtt_client("mosquitto_pub", broker);
+    let output = client.args(["-V", "5", "-t", topic, "-m", payload]).output();
+    said(&output.expect("mosquitto's clients are installed"))
+}
+
+/// Runs `mosquitto_sub` to its end, and returns its messages, sorted.
+fn receive(subscriber: &mut Command, format: &Json) -> Vec<String> {
+    subscriber.args(["-F", format.as_str().expect("a JSON string")]);
+    let output = subscriber.output().expect("the client runs");
+    let text = String::from_utf8(output.stdout).expect("valid UTF-8");
+    let mut received: Vec<String> = text.lines().map(str::to_owned).collect();
+    received.sort_unstable();
+    received
+}
+
+fn open_retained_messages(release: &str) {
+    let stored = Stored::restore(release, "broker", "broker");
     let expected = stored.expected["retained"].as_array().expect("a list of messages");
     // The second start opens the file as today's agent has left it.
     for _ in 0..2 {
-        let agents = stored.start_with(&options);
-        let (host, port) = agents[0].at("mqtt").rsplit_once(':').expect("an address has a port");
-        let client = |program: &str| {
-            let mut client = Command::new(program);
-            client.args(["-h", host, "-p", port, "-V", "5", "-q", "1"]);
-            client.args(["-u", "ada", "-P", "for tests only"]);
-            client
-        };
-        let publish = |topic| client("mosquitto_pub").args(["-t", topic, "-m", "x"]).output();
-        assert_eq!(said(&publish("ada/live").expect("mosquitto's clients are installed")), "");
-        assert!(said(&publish("bob/live").expect("the client runs")).contains("Not authorized"));
-        let format = stored.expected["format"].as_str().expect("a JSON string");
-        let received =
-            client("mosquitto_sub").args(["-t", "ada/#", "-W", "3", "-F", format]).output();
-        let received =
-            String::from_utf8(received.expect("the client runs").stdout).expect("valid UTF-8");
-        let mut received: Vec<&str> = received.lines().collect();
-        received.sort_unstable();
-        assert_eq!(*expected, received);
+        let broker = stored.start_broker(&format!("{release}/stored/mqtt-users.toml"));
+        assert_eq!(publish(&broker, "ada/live", "x"), "");
+        assert!(publish(&broker, "bob/live", "x").contains("Not authorized"));
+        let mut subscriber = mqtt_client("mosquitto_sub", &broker);
+        subscriber.args(["-V", "5", "-t", "ada/#", "-W", "3"]);
+        assert_eq!(*expected, receive(&mut subscriber, &stored.expected["format"]));
+        stored.assert_undamaged();
+    }
+}
+
+/// Checks that each session delivers its queue, its open deliveries and a pending will, and still
+/// has its subscriptions.
+#[test]
+fn mqtt_sessions_saved_by_an_earlier_release_are_resumed() {
+    for_releases_since("49de5fac", resume_sessions);
+}
+
+fn resume_sessions(release: &str) {
+    let stored = Stored::restore(release, "sessions", "sessions");
+    let broker = stored.start_broker(&format!("{release}/stored/sessions-users.toml"));
+    stored.assert_undamaged();
+    let sessions = stored.expected["sessions"].as_object().expect("a JSON object");
+    let clients = broker.json("/v1/mqtt/clients");
+    let clients = clients["clients"].as_array().expect("a list of clients").iter();
+    let ids: BTreeSet<&str> = clients.filter_map(|it| it["id"].as_str()).collect();
+    assert_eq!(ids, sessions.keys().map(String::as_str).collect(), "an ended session stays ended");
+    for topic in stored.expected["probes"].as_array().expect("a list of topics") {
+        assert_eq!(publish(&broker, topic.as_str().expect("a JSON string"), "probe"), "");
+    }
+    for (id, session) in sessions {
+        let mut subscriber = mqtt_client("mosquitto_sub", &broker);
+        subscriber.args(["-c", "-i", id, "-t", "ada/none"]);
+        subscriber.args(session["options"].as_str().expect("a JSON string").split(' '));
+        let expected = session["received"].as_array().expect("a list of messages");
+        // The time limit only ends the wait for a message that is lost.
+        subscriber.args(["-C", &expected.len().to_string(), "-W", "180"]);
+        assert_eq!(*expected, receive(&mut subscriber, &stored.expected["format"]), "{id}");
     }
 }
