@@ -5,13 +5,15 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use spinglass::env::simulated::disk::Disk;
-use spinglass::env::simulated::{self, time};
+use spinglass::env::simulated::time;
 use tokio::sync::mpsc;
 
-use crate::dice::{self, chance, seconds};
+use crate::dice::{self, Dice, chance, seconds};
 use crate::fleet::Fleet;
-use crate::member::Kind;
+use crate::member::{Kind, Member};
 use crate::plan::{Faults, PROGRAMS_MAX, SHORT_LIVED_MAX};
+
+const TARGET_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 type Fault = fn(Rc<Fleet>) -> Pin<Box<dyn Future<Output = ()>>>;
 
@@ -30,9 +32,9 @@ pub(crate) async fn apply(fleet: Rc<Fleet>) {
     // The channel closes when all tasks have ended.
     let (running, mut all_ended) = mpsc::channel::<()>(1);
     let longest_interval = plan.duration.as_secs_f64() / 2.0;
-    for (_, fault) in kinds.into_iter().filter(|(is_on, _)| *is_on) {
+    for (kind, (_, fault)) in kinds.into_iter().enumerate().filter(|(_, (is_on, _))| *is_on) {
         let (fleet, running) = (Rc::clone(&fleet), running.clone());
-        simulated::spawn(async move {
+        Dice::named(&format!("fault {kind}")).spawn(async move {
             while fleet.world.pause_in_load(seconds(0.05, longest_interval)).await {
                 fault(Rc::clone(&fleet)).await;
             }
@@ -40,12 +42,14 @@ pub(crate) async fn apply(fleet: Rc<Fleet>) {
         });
     }
     let mean_interval = plan.churn_interval;
-    for _ in 0..if plan.faults.churn { SHORT_LIVED_MAX } else { 0 } {
-        if !fleet.world.pause_in_load(seconds(mean_interval / 2.0, mean_interval * 2.0)).await {
+    for program in 0..if plan.faults.churn { SHORT_LIVED_MAX } else { 0 } {
+        let mut dice = Dice::named(&format!("program {program}"));
+        let interval = dice.enter(|| seconds(mean_interval / 2.0, mean_interval * 2.0));
+        if !fleet.world.pause_in_load(interval).await {
             break;
         }
         let (fleet, running) = (Rc::clone(&fleet), running.clone());
-        simulated::spawn(async move {
+        dice.spawn(async move {
             run_program(fleet).await;
             drop(running);
         });
@@ -54,18 +58,35 @@ pub(crate) async fn apply(fleet: Rc<Fleet>) {
     all_ended.recv().await;
 }
 
-/// Sleeps for a random fault duration of 0.1 to 60 s, or until the simulation's load phase ends.
+/// Sleeps for a random fault duration of up to 60 s, or until the simulation's load phase ends. A
+/// target is mostly out for long enough that its duty must pass on.
 async fn outage(fleet: &Fleet) {
-    fleet.world.pause_in_load(seconds(0.1, 60.0)).await;
+    let is_long = fleet.world.plan.faults.target.is_some() && chance(0.7);
+    fleet.world.pause_in_load(seconds(if is_long { 15.0 } else { 0.1 }, 60.0)).await;
 }
 
 fn any_machine(fleet: &Fleet) -> usize {
     dice::index(fleet.world.plan.machines)
 }
 
+/// Chooses one of the candidates. If the plan has a target, waits for a member with that duty.
+async fn victim(fleet: &Fleet, is_candidate: fn(&Member) -> bool) -> Option<Rc<Member>> {
+    let world = &fleet.world;
+    loop {
+        let target = world.plan.faults.target;
+        let mut members = target.map_or_else(|| world.running(), |duty| world.holders(duty));
+        members.retain(|member| is_candidate(member));
+        if !members.is_empty() {
+            return dice::pick(&members);
+        }
+        world.pause_in_load(TARGET_POLL_INTERVAL).await.then_some(())?;
+    }
+}
+
 /// Cuts the power of one machine, or sometimes of a whole site.
 async fn crash(fleet: Rc<Fleet>) {
-    let (plan, first, is_site) = (&fleet.world.plan, any_machine(&fleet), chance(0.2));
+    let Some(victim) = victim(&fleet, |_| true).await else { return };
+    let (plan, first, is_site) = (&fleet.world.plan, victim.machine, chance(0.2));
     let is_struck =
         |it: &usize| *it == first || is_site && plan.site_of(*it) == plan.site_of(first);
     let machines = (0..plan.machines).filter(is_struck);
@@ -75,14 +96,14 @@ async fn crash(fleet: Rc<Fleet>) {
 }
 
 async fn restart(fleet: Rc<Fleet>) {
-    let Some(agent) = dice::pick(&fleet.world.agents()) else { return };
+    let Some(agent) = victim(&fleet, Member::is_agent).await else { return };
     fleet.stop(&agent).await;
     outage(&fleet).await;
     fleet.boot(agent.machine);
 }
 
 async fn pause(fleet: Rc<Fleet>) {
-    let Some(member) = dice::pick(&fleet.world.running()) else { return };
+    let Some(member) = victim(&fleet, |_| true).await else { return };
     tracing::info!("{member} is paused");
     member.paused_until.set(Duration::MAX);
     member.process.set_paused(true);
@@ -92,13 +113,17 @@ async fn pause(fleet: Rc<Fleet>) {
     member.process.set_paused(false);
 }
 
-/// Partitions one site, or a random set of machines, from the rest of the network for a random
-/// time.
+/// Cuts a target's machine, one site or a random set of machines off from the others.
 async fn partition(fleet: Rc<Fleet>) {
     let plan = &fleet.world.plan;
-    let site = (plan.sites > 1 && chance(0.5)).then(|| dice::index(plan.sites));
-    let is_cut = |it: &usize| site.map_or_else(|| chance(0.4), |site| plan.site_of(*it) == site);
-    let machines: Vec<usize> = (0..plan.machines).filter(is_cut).collect();
+    let Some(victim) = victim(&fleet, |_| true).await else { return };
+    let machines: Vec<usize> = if plan.faults.target.is_some() {
+        vec![victim.machine]
+    } else if plan.sites > 1 && chance(0.5) {
+        (0..plan.machines).filter(|it| plan.site_of(*it) == plan.site_of(victim.machine)).collect()
+    } else {
+        (0..plan.machines).filter(|_| chance(0.4)).collect()
+    };
     tracing::info!("the machines {machines:?} are cut off");
     fleet.world.network.partition(|machine| machines.contains(&machine));
     outage(&fleet).await;
@@ -118,11 +143,12 @@ async fn break_disk(fleet: Rc<Fleet>, name: &str, condition: fn(&mut Disk) -> &m
 /// Runs a short-lived program, which then leaves or is killed.
 async fn run_program(fleet: Rc<Fleet>) {
     let machine = any_machine(&fleet);
-    if !(1..=PROGRAMS_MAX).contains(&fleet.members_of(machine).len()) {
+    let has_room = (1..=PROGRAMS_MAX).contains(&fleet.members_of(machine).len());
+    if !has_room || fleet.world.plan.is_lone_client(machine) {
         return;
     }
     let program = fleet.start(Kind::ShortLived, machine);
-    outage(&fleet).await;
+    fleet.world.pause_in_load(seconds(0.1, 60.0)).await;
     if fleet.world.plan.faults.killed_programs && chance(0.5) {
         tracing::info!("{program} is killed");
         program.kill();

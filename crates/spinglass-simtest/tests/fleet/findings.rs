@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-/// A guarantee that the fleet simulation checks, taken from the manual or from an open issue.
+/// A guarantee that the fleet simulation checks, taken from the manual.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Promise {
     /// No task panics or spins, and each member starts.
@@ -17,13 +17,21 @@ pub(crate) enum Promise {
     FirstLossReported,
     /// With little loss and a load within capacity, there is no gap.
     NoGap,
+    /// A light topic has no gap and little delay beside a stream that exceeds the link.
+    LightTopic,
     /// A sender slows down if most of its subscribers are behind a full link.
     Backpressure,
     /// The messages of a program that has closed without an error arrive.
     ShortLivedSender,
     /// The store is linearizable, which includes that no acknowledged write is lost.
     Linearizable,
-    /// A lock has one holder, and its fencing token rises.
+    /// A compare-and-set succeeds if and only if the key has the expected revision.
+    CompareAndSet,
+    /// A watch reports each change once and in order, or a reset.
+    WatchOrder,
+    /// A key stays until it is deleted or its time to live has passed, and a deleted one is gone.
+    KeyLifetime,
+    /// A lock has one holder, also while a lost one's work ends, and its fencing token rises.
     LocksExclude,
     /// While nothing fails, a holder keeps its lock.
     LockKept,
@@ -34,8 +42,7 @@ pub(crate) enum Promise {
     /// At most one execution of a request or queue message (job) is not flagged as a redelivery,
     /// and each reply matches its request.
     JobsMarked,
-    /// A queued message (job) that no worker has started is not lost while its publisher is
-    /// running.
+    /// A queued message (job) is done while its publisher runs, also if its first worker fails.
     JobsKept,
     /// No job waits at a busy worker while another one is idle.
     JobsBalanced,
@@ -51,13 +58,15 @@ pub(crate) enum Promise {
     CallsSucceed,
     /// No link is offered more than twice its rate for ten seconds.
     LinkLoad,
+    /// If a network outside the promised range makes a call fail, an alarm follows within 30 s.
+    LinkAlarm,
     /// After the load, memory and work return to their idle level.
     IdleCost,
     /// While an agent's operations keep failing, its health status does not report ok.
     Status,
     /// The members of a full region raise an alarm.
     LimitShown,
-    // These hold within a bound after faults end.
+    // These hold within a bound after faults end, and the network is inside the promised range.
     /// Each member counts the members that run, and no others.
     Membership,
     /// After faults end, newly published messages reach their subscribers within a time bound.
@@ -70,6 +79,14 @@ pub(crate) enum Promise {
     Services,
     /// The store serves reads, writes and locks.
     Store,
+    /// A watch reaches the latest revision.
+    Watches,
+    /// The lock of a failed holder passes on.
+    LockExpires,
+    /// Keys with a time to live expire.
+    KeysExpire,
+    /// Each member can read a large value.
+    LargeValue,
     /// The store keeps serving after the failure of a machine, if it has claimed to tolerate that.
     Failover,
     /// A message on an ordered topic reaches all its readers.
@@ -85,6 +102,26 @@ pub(crate) enum Promise {
 }
 
 impl Promise {
+    /// Whether this says that something never happens, on any network and at any load. The others
+    /// say that something arrives or succeeds in time.
+    pub(crate) const fn is_safety(self) -> bool {
+        matches!(
+            self,
+            Self::NoPanic
+                | Self::MessageOrder
+                | Self::LossReported
+                | Self::Linearizable
+                | Self::CompareAndSet
+                | Self::WatchOrder
+                | Self::KeyLifetime
+                | Self::LocksExclude
+                | Self::TotalOrder
+                | Self::ItemOrder
+                | Self::JobsMarked
+                | Self::MqttOrder
+        )
+    }
+
     /// Whether a failed API call counts as a violation of this guarantee.
     pub(crate) const fn is_about_calls(self) -> bool {
         matches!(self, Self::Queries | Self::Store | Self::Failover | Self::Requests)

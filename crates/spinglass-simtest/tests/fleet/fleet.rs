@@ -10,15 +10,15 @@ use spinglass::env::simulated::disk::Disk;
 use spinglass::env::simulated::{self, Process, time};
 use tokio::sync::watch;
 
+use crate::dice::Dice;
 use crate::findings::Promise;
 use crate::member::{Kind, Member, State};
 use crate::workloads::{self, Failure, Workload};
 use crate::world::World;
 
 const PROBE_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a run waits for a guarantee that is known to fail under its conditions. A thorough run
-/// waits the full time instead.
-const EXCLUDED_WAIT: Duration = Duration::from_secs(8);
+/// How long a run waits for probes of what it was not promised, which exercise the members.
+const UNPROMISED_WAIT: Duration = Duration::from_secs(8);
 /// An operation that has failed for this long must show in the status.
 pub(crate) const STATUS_DELAY: Duration = Duration::from_secs(15);
 
@@ -64,15 +64,22 @@ impl Fleet {
     }
 
     pub(crate) fn start(self: &Rc<Self>, kind: Kind, machine: usize) -> Rc<Member> {
-        let member = Rc::new(Member::new(self.world.members.borrow().len(), kind, machine));
+        // Unlike the member's number, this name does not depend on when other machines restart.
+        let members = self.world.members.borrow();
+        let earlier = members.iter().filter(|it| (it.kind, it.machine) == (kind, machine)).count();
+        let (name, number) = (format!("{kind:?} {machine} {earlier}"), members.len());
+        drop(members);
+        let member = Rc::new(Dice::named(&name).enter(|| Member::new(number, kind, machine)));
         self.world.members.borrow_mut().push(Rc::clone(&member));
         tracing::info!("{member} starts");
         let (fleet, own) = (Rc::clone(self), Rc::clone(&member));
-        member.process.enter(|| simulated::spawn(async move { fleet.run_member(own).await }));
+        member
+            .process
+            .enter(|| simulated::spawn(async move { fleet.run_member(own, &name).await }));
         member
     }
 
-    async fn run_member(&self, member: Rc<Member>) {
+    async fn run_member(&self, member: Rc<Member>, name: &str) {
         let parts = match member.start(&self.world.plan).await {
             Ok(parts) => parts,
             Err(error) => {
@@ -84,7 +91,10 @@ impl Fleet {
         if member.state() == State::Starting {
             member.started_at.set(time());
             member.state.send_replace(State::Running);
-            self.workloads.iter().for_each(|workload| Rc::clone(workload).attach(&member));
+            for workload in &self.workloads {
+                let mut dice = Dice::named(&format!("{name} {:?}", workload.promise()));
+                dice.enter(|| Rc::clone(workload).attach(&member));
+            }
             let watched = Rc::clone(&member);
             member.spawn(async move { watched.watch_status().await });
         }
@@ -113,9 +123,13 @@ impl Fleet {
         members.iter().for_each(|member| member.kill());
     }
 
-    /// Retries each workload's checks at every running member until they pass, and reports those
-    /// that still fail after the time limit `bound`.
-    pub(crate) async fn settle(&self, workloads: &[Rc<dyn Workload>], bound: Duration) {
+    /// Retries each workload's probe at every running member until it passes. Returns those that
+    /// still fail after the time limit `bound`, by member and workload.
+    pub(crate) async fn probe(
+        &self,
+        workloads: &[Rc<dyn Workload>],
+        bound: Duration,
+    ) -> BTreeMap<(usize, usize), Failure> {
         let deadline = time() + bound;
         let is_starting =
             || self.world.members.borrow().iter().any(|it| it.state() == State::Starting);
@@ -123,7 +137,7 @@ impl Fleet {
             env::sleep(PROBE_INTERVAL / 10).await;
         }
         let failures: Rc<RefCell<BTreeMap<(usize, usize), Failure>>> = Rc::default();
-        let (is_over, patient_until) = (watch::Sender::new(()), time() + EXCLUDED_WAIT);
+        let (is_over, patient_until) = (watch::Sender::new(()), time() + UNPROMISED_WAIT);
         for member in self.world.running() {
             for (index, workload) in workloads.iter().enumerate() {
                 let (key, failures) = ((member.number, index), Rc::clone(&failures));
@@ -152,13 +166,19 @@ impl Fleet {
                 });
             }
         }
-        let is_awaited = |it: &Failure| time() < patient_until || self.world.insists_on(it.promise);
+        let is_awaited =
+            |it: &Failure| time() < patient_until || self.world.is_promised(it.promise);
         while failures.borrow().values().any(is_awaited) && time() < deadline {
             env::sleep(PROBE_INTERVAL / 4).await;
         }
-        drop(is_over);
-        failures.borrow_mut().retain(|_, failure| self.world.insists_on(failure.promise));
-        for ((member, _), Failure { promise, detail }) in failures.take() {
+        failures.take()
+    }
+
+    /// Reports the probes that do not pass within the time limit `bound`.
+    pub(crate) async fn settle(&self, workloads: &[Rc<dyn Workload>], bound: Duration) {
+        let mut failures = self.probe(workloads, bound).await;
+        failures.retain(|_, failure| self.world.is_promised(failure.promise));
+        for ((member, _), Failure { promise, detail }) in failures {
             let member = self.world.member(member);
             self.world.report(promise, format!("at {member}, after {bound:.0?}: {detail}"));
             if promise.is_about_calls()

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass::env::simulated::{self, Process, time};
+use spinglass::env::simulated::{Process, time};
 use spinglass::{Node, StartError, Store, StoreOptions, VotingRole, env};
 use spinglass_agent::broker::Broker;
 use spinglass_agent::services::Registry;
@@ -51,6 +51,8 @@ pub(crate) struct Member {
     pub(crate) paused_until: Cell<Duration>,
     /// The last time at which the member's health status was seen to be other than ok.
     pub(crate) unwell_at: Cell<Duration>,
+    /// The first time at which the member was seen to have the alarm about a link.
+    pub(crate) link_alarm_at: Cell<Option<Duration>>,
     agent: RefCell<Option<Agent>>,
 }
 
@@ -75,6 +77,7 @@ impl Member {
             started_at: Cell::new(time()),
             paused_until: Cell::default(),
             unwell_at: Cell::default(),
+            link_alarm_at: Cell::default(),
             agent: RefCell::default(),
         };
         log::name(member.process, &member.to_string());
@@ -122,7 +125,7 @@ impl Member {
         let mut state = self.state.subscribe();
         let client = Box::pin(client);
         self.process.enter(|| {
-            simulated::spawn(async move {
+            dice::spawn(async move {
                 tokio::select! {
                     biased;
                     _ = state.wait_for(|state| *state >= State::Stopping) => (),
@@ -152,7 +155,10 @@ impl Member {
         let (store, registry, broker);
         if self.is_agent() {
             node.probe_absent_seeds();
-            store = Store::with_options(&node, options.agent().expect(plan.machines / 2 + 1));
+            let is_client = plan.is_lone_client(self.machine);
+            let role = if is_client { VotingRole::Client } else { VotingRole::Auto };
+            let options = options.agent().role(role).expect(plan.voters() / 2 + 1);
+            store = Store::with_options(&node, options);
             registry = Some(Registry::new(&node, store.clone(), Some(file("state.services"))));
             broker = match plan.features.mqtt {
                 true => Some(Broker::start(&node, Some(file("state.mqtt"))).await),
@@ -211,6 +217,9 @@ impl Member {
                 && agent.history().lost().is_empty();
             if !is_ok {
                 self.unwell_at.set(time());
+                if self.link_alarm_at.get().is_none() && self.has_alarm("link_loss") {
+                    self.link_alarm_at.set(Some(time()));
+                }
             }
             env::sleep(Duration::from_millis(500)).await;
         }

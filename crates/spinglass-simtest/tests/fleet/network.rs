@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use spinglass::env::simulated::net;
 
-use crate::dice::{self, chance};
+use crate::dice::{self, Dice, chance};
 use crate::plan::Plan;
 
 pub(crate) const LOCAL_DELAY: Duration = Duration::from_micros(50);
@@ -32,6 +32,7 @@ fn machine_of(address: SocketAddr) -> usize {
 }
 
 /// One direction of a site's link: a router that drops what does not fit its queue.
+#[derive(Default)]
 struct Direction {
     rate: f64,
     queue: Duration,
@@ -82,48 +83,58 @@ struct State {
 /// A shared handle to the simulated network of sites, through which tests create partitions and
 /// read traffic statistics.
 #[derive(Clone)]
-pub(crate) struct Network(Rc<RefCell<State>>);
+pub(crate) struct Network {
+    state: Rc<RefCell<State>>,
+    dice: Rc<RefCell<Dice>>,
+}
 
 impl Network {
     pub(crate) fn new(plan: &Plan) -> Self {
-        let links = plan.links.iter().map(|link| {
-            [link.up, link.down].map(|rate| Direction {
-                rate,
-                queue: link.queue,
-                competition: link.competition,
-                busy_until: Duration::ZERO,
-                offered: Vec::new(),
-            })
-        });
-        Self(Rc::new(RefCell::new(State {
+        let state = State {
             plan: plan.clone(),
-            links: links.collect(),
+            links: plan.links.iter().map(|_| Default::default()).collect(),
             last_arrival: Default::default(),
             sides: vec![false; plan.machines],
             sent_bytes: 0,
-        })))
+        };
+        let network =
+            Self { state: Rc::new(state.into()), dice: Rc::new(Dice::named("network").into()) };
+        network.set_conditions(plan);
+        network
+    }
+
+    /// Gives the network the links, delays and loss of a plan.
+    pub(crate) fn set_conditions(&self, plan: &Plan) {
+        let state = &mut *self.state.borrow_mut();
+        state.plan = plan.clone();
+        for (directions, link) in state.links.iter_mut().zip(&plan.links) {
+            for (direction, rate) in directions.iter_mut().zip([link.up, link.down]) {
+                (direction.rate, direction.queue) = (rate, link.queue);
+                direction.competition = link.competition;
+            }
+        }
     }
 
     /// Cuts the chosen machines off from the others. If none is chosen, the partition heals.
     pub(crate) fn partition(&self, is_chosen: impl FnMut(usize) -> bool) {
-        let sides = &mut self.0.borrow_mut().sides;
+        let sides = &mut self.state.borrow_mut().sides;
         *sides = (0..sides.len()).map(is_chosen).collect();
     }
 
     pub(crate) fn sent_bytes(&self) -> u64 {
-        self.0.borrow().sent_bytes
+        self.state.borrow().sent_bytes
     }
 
     /// Returns the highest load offered to any link over `WINDOW_SECONDS`, as a multiple of the
     /// link's capacity.
     pub(crate) fn peak_load(&self) -> f64 {
-        self.0.borrow().links.iter().flatten().map(Direction::peak).fold(0.0, f64::max)
+        self.state.borrow().links.iter().flatten().map(Direction::peak).fold(0.0, f64::max)
     }
 }
 
 impl State {
     fn arrival(&mut self, now: Duration, from: usize, to: usize, bytes: usize) -> Option<Duration> {
-        let Plan { round_trip, jitter, loss, reordering, mtu, .. } = self.plan;
+        let Plan { round_trip, jitter, loss, local_loss, reordering, mtu, .. } = self.plan;
         if self.sides[from] != self.sides[to] || bytes > mtu {
             return None;
         }
@@ -138,7 +149,7 @@ impl State {
         if chance(reordering) {
             at += ((at - now) / 4).max(Duration::from_millis(1)).mul_f64(dice::unit());
         }
-        (!chance(loss)).then_some(at)
+        (!chance(if from == to { local_loss } else { loss })).then_some(at)
     }
 }
 
@@ -150,7 +161,7 @@ impl net::Network for Network {
         bytes: usize,
         arrivals: &mut Vec<Duration>,
     ) {
-        let (state, from, to) = (&mut *self.0.borrow_mut(), machine_of(from), machine_of(to));
+        let (state, from, to) = (&mut *self.state.borrow_mut(), machine_of(from), machine_of(to));
         let coalesced = |at: Duration| {
             Duration::from_nanos((at.as_nanos() as u64).next_multiple_of(ARRIVAL_NANOS))
         };
@@ -158,10 +169,12 @@ impl net::Network for Network {
         if from == to {
             return arrivals.push(coalesced(now + LOCAL_DELAY));
         }
-        let Some(at) = state.arrival(now, from, to, bytes + HEADER_BYTES) else { return };
-        arrivals.push(coalesced(at));
-        if chance(state.plan.duplication) {
-            arrivals.push(coalesced(at + Duration::from_millis(2).mul_f64(dice::unit())));
-        }
+        self.dice.borrow_mut().enter(|| {
+            let Some(at) = state.arrival(now, from, to, bytes + HEADER_BYTES) else { return };
+            arrivals.push(coalesced(at));
+            if chance(state.plan.duplication) {
+                arrivals.push(coalesced(at + Duration::from_millis(2).mul_f64(dice::unit())));
+            }
+        });
     }
 }

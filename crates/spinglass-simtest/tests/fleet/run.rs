@@ -8,7 +8,7 @@ use std::time::Duration;
 use spinglass::env;
 use spinglass::env::simulated::{self, Simulation, time};
 
-use crate::exclusions::{EXCLUSIONS, Exclusion, follows_from_flood};
+use crate::dice::Dice;
 use crate::findings::{Finding, Promise};
 use crate::fleet::Fleet;
 use crate::network::ip_of;
@@ -22,38 +22,34 @@ const SAMPLE_TIME: Duration = Duration::from_secs(10);
 const COOL_DOWN: Duration = Duration::from_secs(60);
 /// The memory that a member may keep for the store's history, items and charts.
 const KEPT_BYTES_MAX: f64 = 256e3;
+/// How long a fleet may take to form on a network on which nothing says that it will.
+const BEST_EFFORT_START: Duration = Duration::from_secs(20);
+/// The time from a failed call within which an alarm must blame a network outside the range.
+const LINK_ALARM_DELAY: Duration = Duration::from_secs(30);
 
 pub(crate) struct Report {
-    seed: u64,
+    pub(crate) seed: u64,
     pub(crate) plan: Plan,
-    findings: Vec<Finding>,
+    pub(crate) findings: Vec<Finding>,
     /// A hash of the simulation's events, for checking that a seed reproduces the run.
     pub(crate) trace: u64,
     /// The highest load that a link was offered for ten seconds, as a multiple of its rate.
-    pub(crate) peak_load: f64,
+    peak_load: f64,
     simulated: Duration,
-    is_thorough: bool,
 }
 
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct Options {
-    pub(crate) is_logged: bool,
-    /// Whether the run also waits for guarantees that are known to fail under its conditions, which
-    /// takes longer.
-    pub(crate) is_thorough: bool,
-}
-
-/// Seeds the random number generator, and generates the run's topology, workloads and faults.
+/// Returns the plan that a seed draws.
 pub(crate) fn plan(seed: u64) -> Plan {
     dice::reseed(seed);
-    Plan::draw()
+    Dice::named("plan").enter(Plan::draw)
 }
 
-pub(crate) fn run(seed: u64, options: Options) -> Report {
-    let Options { is_logged, is_thorough } = options;
-    let _log = is_logged.then(log::start);
-    let plan = plan(seed);
-    let world = World::new(plan.clone(), is_thorough);
+/// Runs a plan. The seed decides what it leaves open, such as which datagrams are lost.
+pub(crate) fn run(plan: Plan, seed: u64) -> Report {
+    let is_alone = spinglass_testbed::chosen_seeds().is_some_and(|seeds| seeds.count() == 1);
+    let _log = is_alone.then(log::start);
+    dice::reseed(seed);
+    let world = World::new(plan.clone());
     let played = catch_unwind(AssertUnwindSafe(|| play(seed, &world)));
     let (mut findings, peak_load) = (world.findings(), world.network.peak_load());
     let (trace, simulated) = played.unwrap_or_else(|panic| {
@@ -64,7 +60,7 @@ pub(crate) fn run(seed: u64, options: Options) -> Report {
         std::mem::forget(world);
         (0, Duration::ZERO)
     });
-    Report { seed, plan, findings, trace, peak_load, simulated, is_thorough }
+    Report { seed, plan, findings, trace, peak_load, simulated }
 }
 
 /// The largest clock error, in milliseconds, at which members still accept each other's table rows
@@ -97,8 +93,10 @@ fn play(seed: u64, world: &Rc<World>) -> (u64, Duration) {
     }
     let mut stages = Stages { simulation, fleet: Fleet::new(world), allocated: 0 };
     stages.run(start);
-    let is_measured =
-        plan.cools_down && !plan.faults.cold_start && world.insists_on(Promise::IdleCost);
+    let is_measured = plan.cools_down
+        && !plan.faults.cold_start
+        && plan.starts_in_range()
+        && world.is_promised(Promise::IdleCost);
     let idle = is_measured.then(|| stages.sample());
     stages.run(load);
     stages.run(recover);
@@ -112,7 +110,7 @@ fn play(seed: u64, world: &Rc<World>) -> (u64, Duration) {
         }
     }
     let peak = world.network.peak_load();
-    if peak > 2.0 {
+    if peak > 2.0 && plan.is_in_range() {
         world.report(Promise::LinkLoad, format!("a link was offered {peak:.1} times its rate"));
     }
     let result = (stages.simulation.fingerprint(), time());
@@ -124,17 +122,23 @@ fn play(seed: u64, world: &Rc<World>) -> (u64, Duration) {
 /// applies load during startup (`cold_start`).
 async fn start(fleet: Rc<Fleet>) {
     let plan = &fleet.world.plan;
-    let latest = if plan.faults.cold_start { plan.duration.as_secs_f64() } else { 2.0 };
+    if plan.starts_in_range() {
+        fleet.world.network.set_conditions(&plan.restored());
+    }
     for machine in 0..plan.machines {
-        let (fleet, delay) = (Rc::clone(&fleet), dice::seconds(0.01, latest));
+        let (fleet, delay) = (Rc::clone(&fleet), dice::seconds(0.01, plan.boot_time.as_secs_f64()));
         simulated::spawn(async move {
             env::sleep(delay).await;
             fleet.boot(machine);
         });
     }
     if !plan.faults.cold_start {
-        env::sleep(Duration::from_secs_f64(latest + 0.1)).await;
-        fleet.settle(&fleet.workloads, plan.recovery_bound(0)).await;
+        env::sleep(plan.boot_time + Duration::from_millis(100)).await;
+        if plan.starts_in_range() {
+            fleet.settle(&fleet.workloads, plan.restored().recovery_bound(0)).await;
+        } else {
+            fleet.probe(&fleet.workloads, BEST_EFFORT_START).await;
+        }
         env::sleep(workloads::subscription_delay(plan)).await;
     }
 }
@@ -161,18 +165,34 @@ async fn log_counters(fleet: Rc<Fleet>) {
 }
 
 async fn load(fleet: Rc<Fleet>) {
-    fleet.world.enter(Phase::Load);
+    let (world, plan) = (&fleet.world, &fleet.world.plan);
+    world.network.set_conditions(plan);
+    world.enter(Phase::Load);
     let end = async {
-        env::sleep(fleet.world.plan.duration + Duration::from_millis(10)).await;
-        fleet.world.enter(Phase::Recovery);
+        env::sleep(plan.duration + Duration::from_millis(10)).await;
+        check_link_alarm(world);
+        world.network.set_conditions(&plan.restored());
+        world.enter(Phase::Recovery);
     };
     tokio::join!(end, faults::apply(Rc::clone(&fleet)));
-    (0..fleet.world.plan.machines).for_each(|machine| fleet.boot(machine));
+    (0..plan.machines).for_each(|machine| fleet.boot(machine));
+}
+
+/// Checks that an alarm has followed a failed call for which only the network can be the cause.
+fn check_link_alarm(world: &World) {
+    let Some((failed_at, call)) = world.failed_call.take() else { return };
+    let (plan, deadline) = (&world.plan, failed_at + LINK_ALARM_DELAY);
+    let raised_at = world.members.borrow().iter().filter_map(|it| it.link_alarm_at.get()).min();
+    let is_owed = !plan.is_in_range() && !plan.has_outages() && deadline <= time();
+    if is_owed && raised_at.is_none_or(|at| at > deadline) {
+        world.report(Promise::LinkAlarm, format!("no alarm follows at {failed_at:.0?}: {call}"));
+    }
 }
 
 async fn recover(fleet: Rc<Fleet>) {
     let world = &fleet.world;
-    fleet.settle(&fleet.workloads, world.plan.recovery_bound(world.backlog_bytes.get())).await;
+    let bound = world.plan.restored().recovery_bound(world.backlog_bytes.get());
+    fleet.settle(&fleet.workloads, bound).await;
     world.enter(Phase::Idle);
     for workload in &fleet.workloads {
         Rc::clone(workload).finish(Rc::clone(&fleet)).await;
@@ -242,50 +262,12 @@ impl Cost {
     }
 }
 
-impl Report {
-    fn is_known(&self, finding: &Finding, exclusion: &Exclusion) -> bool {
-        exclusion.covers(&self.plan, finding.promise)
-    }
-
-    pub(crate) fn fails_in(&self, exclusion: &Exclusion) -> bool {
-        self.findings.iter().any(|finding| self.is_known(finding, exclusion))
-    }
-
-    /// Returns the guarantees that the run violated, except those excused as known failures of an
-    /// issue other than `issue`.
-    pub(crate) fn broken_for_issue(&self, issue: u32) -> Vec<Promise> {
-        let others = || EXCLUSIONS.iter().filter(|it| it.issue != issue);
-        let own =
-            self.findings.iter().filter(|finding| !others().any(|it| self.is_known(finding, it)));
-        own.map(|finding| finding.promise).collect()
-    }
-
-    /// Returns the name of the known problem that explains a violated guarantee, or `None` if the
-    /// violation is unexpected.
-    fn cause(&self, finding: &Finding) -> Option<&'static str> {
-        let known = EXCLUSIONS.iter().find(|known| self.is_known(finding, known));
-        let is_flooded = self.findings.iter().any(|it| it.promise == Promise::LinkLoad);
-        let flood = (is_flooded && follows_from_flood(finding.promise)).then_some("flooded link");
-        known.map(|known| known.name).or(flood)
-    }
-
-    /// Returns the violated guarantees that no known problem explains.
-    pub(crate) fn unexpected(&self) -> impl Iterator<Item = &Finding> {
-        self.findings.iter().filter(|it| self.cause(it).is_none())
-    }
-
-    pub(crate) fn replay_command(&self) -> String {
-        let thorough = if self.is_thorough { "THOROUGH=1 " } else { "" };
-        format!("{thorough}SEEDS={} cargo test -p spinglass-simtest every_promise", self.seed)
-    }
-}
-
 impl fmt::Display for Report {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "seed {}, {} s: {}", self.seed, self.simulated.as_secs(), self.plan)?;
-        write!(formatter, " peak_load={:.1}", self.peak_load)?;
-        self.findings.iter().try_for_each(|finding| {
-            write!(formatter, "\n  {finding} [{}]", self.cause(finding).unwrap_or("FAILED"))
-        })
+        if self.plan.is_in_range() {
+            write!(formatter, " peak_load={:.1}", self.peak_load)?;
+        }
+        self.findings.iter().try_for_each(|finding| write!(formatter, "\n  {finding}"))
     }
 }

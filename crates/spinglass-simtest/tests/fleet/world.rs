@@ -1,17 +1,18 @@
 //! The state of a run that faults and workloads share.
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::time::Duration;
 
 use spinglass::env::simulated::time;
 use tokio::sync::watch;
 
-use crate::exclusions::{EXCLUSIONS, PROGRESS};
+use crate::dice;
 use crate::findings::{Finding, Promise};
 use crate::member::Member;
 use crate::network::Network;
-use crate::plan::Plan;
+use crate::plan::{Duty, Plan};
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Phase {
@@ -38,21 +39,24 @@ pub(crate) struct World {
     /// The total bytes of retained messages, which members are expected to keep in memory even when
     /// idle.
     pub(crate) retained_bytes: Cell<usize>,
-    /// Whether the run also waits for guarantees that are known to fail under its conditions.
-    pub(crate) is_thorough: bool,
+    /// The first call that failed under load, and when.
+    pub(crate) failed_call: RefCell<Option<(Duration, String)>>,
+    /// The members that have each duty at present.
+    holders: RefCell<BTreeSet<(Duty, usize)>>,
     phase: watch::Sender<Phase>,
     findings: RefCell<Vec<Finding>>,
 }
 
 impl World {
-    pub(crate) fn new(plan: Plan, is_thorough: bool) -> Rc<Self> {
+    pub(crate) fn new(plan: Plan) -> Rc<Self> {
         Rc::new(Self {
             network: Network::new(&plan),
             plan,
             members: RefCell::default(),
             backlog_bytes: Cell::new(0),
             retained_bytes: Cell::new(0),
-            is_thorough,
+            failed_call: RefCell::default(),
+            holders: RefCell::default(),
             phase: watch::Sender::new(Phase::Start),
             findings: RefCell::default(),
         })
@@ -79,6 +83,41 @@ impl World {
         spinglass::env::timeout(time, self.until(Phase::Recovery)).await.is_none()
     }
 
+    /// Pauses a client for a random time from `low` to `high` seconds, or near `low` in a busy run.
+    /// Returns whether the load phase is still running.
+    pub(crate) async fn pause_client(&self, low: f64, high: f64) -> bool {
+        let high = if self.plan.features.busy { high.min(low * 10.0) } else { high };
+        self.pause_in_load(dice::seconds(low, high)).await
+    }
+
+    /// Makes a member a target of faults while `work` runs.
+    pub(crate) async fn holding<T>(
+        &self,
+        duty: Duty,
+        member: &Member,
+        work: impl Future<Output = T>,
+    ) -> T {
+        self.holders.borrow_mut().insert((duty, member.number));
+        let output = work.await;
+        self.holders.borrow_mut().remove(&(duty, member.number));
+        output
+    }
+
+    /// The running members that have a duty.
+    pub(crate) fn holders(&self, duty: Duty) -> Vec<Rc<Member>> {
+        let mut members = self.running();
+        members.retain(|member| self.holders.borrow().contains(&(duty, member.number)));
+        members
+    }
+
+    /// Records that a client's call has failed under load, which may have been promised not to.
+    pub(crate) fn on_failed_call(&self, must_succeed: bool, detail: String) {
+        if must_succeed {
+            self.report(Promise::CallsSucceed, detail.clone());
+        }
+        self.failed_call.borrow_mut().get_or_insert((time(), detail));
+    }
+
     pub(crate) fn add_backlog(&self, bytes: usize) {
         self.backlog_bytes.set(self.backlog_bytes.get() + bytes);
     }
@@ -88,17 +127,11 @@ impl World {
         self.retained_bytes.set(self.retained_bytes.get() + bytes);
     }
 
-    /// Whether the run waits for this guarantee to be met: it applies to the run, and either is not
-    /// a known failure or the run is thorough.
-    pub(crate) fn insists_on(&self, promise: Promise) -> bool {
-        let is_excluded = || EXCLUSIONS.iter().any(|known| known.covers(&self.plan, promise));
-        self.is_promised(promise) && (self.is_thorough || !is_excluded())
-    }
-
     /// Whether a guarantee applies to this run. In an overfull region, refused members can make no
     /// progress, and need only report that.
-    fn is_promised(&self, promise: Promise) -> bool {
-        !self.plan.overflows() || promise == Promise::Status || !PROGRESS.contains(&promise)
+    pub(crate) fn is_promised(&self, promise: Promise) -> bool {
+        let is_report = matches!(promise, Promise::Status | Promise::LimitShown);
+        !self.plan.overflows() || is_report || promise.is_safety()
     }
 
     pub(crate) fn member(&self, number: usize) -> Rc<Member> {
@@ -108,6 +141,11 @@ impl World {
     /// The members that have started, and have neither ended nor begun to stop.
     pub(crate) fn running(&self) -> Vec<Rc<Member>> {
         self.members.borrow().iter().filter(|member| member.is_running()).cloned().collect()
+    }
+
+    /// Whether this is the oldest running member, which makes the probes that one member suffices for.
+    pub(crate) fn is_first(&self, member: &Member) -> bool {
+        self.running().first().is_some_and(|first| first.number == member.number)
     }
 
     pub(crate) fn agents(&self) -> Vec<Rc<Member>> {

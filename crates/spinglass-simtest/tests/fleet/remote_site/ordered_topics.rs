@@ -108,3 +108,29 @@ fn the_last_member_can_still_publish_in_order_after_the_other_voters_leave_toget
         assert!(matches!(positions, (first, Some(Ok(second))) if second > first), "seed {seed}");
     }
 }
+
+/// When all members leave at once, no view follows the one that has only the last of them.
+#[test]
+fn the_last_member_of_an_ordered_topic_does_not_wait_for_a_successor() {
+    for seed in spinglass_testbed::seeds(0..4) {
+        let took = simulation(seed, 2, Duration::from_millis(1)).0.block_on(async {
+            let members = [REMOTE, SEED].map(|machine| {
+                start(machine, Some(VotingRole::Auto), async |store| {
+                    sleep(20 * S).await;
+                    let group = store.ordered("trades").await.unwrap();
+                    sleep(40 * S - time()).await;
+                    assert_eq!(group.status().view.members.len(), 2);
+                    drop(group);
+                    sleep(S / 10).await;
+                    timeout(60 * S, store.ordered("trades")).await.unwrap().unwrap();
+                    let took = time() - 40 * S;
+                    sleep(30 * S).await;
+                    took
+                })
+            });
+            let [first, second] = members;
+            first.await.unwrap().max(second.await.unwrap())
+        });
+        assert!(took < 12 * S, "seed {seed}: joining again took {took:?}");
+    }
+}

@@ -13,7 +13,8 @@ use super::subscription_delay;
 use super::{Failure, Probe, Workload};
 use crate::dice::{self, chance, seconds};
 use crate::findings::Promise;
-use crate::member::Member;
+use crate::member::{Member, State};
+use crate::plan::Duty;
 use crate::world::World;
 
 const TOPIC: &str = "jobs";
@@ -25,8 +26,21 @@ struct Job {
     /// The agents whose workers had run long enough for the publisher to know them when it
     /// published this job.
     known_workers: Vec<usize>,
-    runs: usize,
     unmarked_runs: usize,
+    is_done: bool,
+}
+
+/// One run of a job. A worker that stops in order reports its job as done; a killed one does not.
+struct Run<'a> {
+    jobs: &'a Jobs,
+    worker: &'a Member,
+    number: usize,
+}
+
+impl Drop for Run<'_> {
+    fn drop(&mut self) {
+        self.jobs.jobs.borrow_mut()[self.number].is_done |= self.worker.state() != State::Ended;
+    }
 }
 
 pub(super) struct Jobs {
@@ -50,8 +64,11 @@ impl Jobs {
         self.idle.borrow_mut().insert(member.number, time());
         while let Some(job) = worker.next().await {
             self.idle.borrow_mut().remove(&member.number);
-            self.begin(&member, job.payload[0].into(), job.again);
-            env::sleep(if chance(0.1) { seconds(1.0, 8.0) } else { seconds(0.001, 0.1) }).await;
+            let number = job.payload[0].into();
+            self.begin(&member, number, job.again);
+            let _run = Run { jobs: &self, worker: &member, number };
+            let length = if chance(0.1) { seconds(1.0, 8.0) } else { seconds(0.001, 0.1) };
+            self.world.holding(Duty::Job, &member, env::sleep(length)).await;
             self.idle.borrow_mut().insert(member.number, time());
         }
     }
@@ -59,7 +76,6 @@ impl Jobs {
     fn begin(&self, worker: &Member, number: usize, is_marked: bool) {
         let (world, plan) = (&self.world, &self.world.plan);
         let job = &mut self.jobs.borrow_mut()[number];
-        job.runs += 1;
         job.unmarked_runs += usize::from(!is_marked);
         if job.unmarked_runs > 1 {
             world.report(Promise::JobsMarked, format!("{worker} repeats job {number} unmarked"));
@@ -92,8 +108,8 @@ impl Jobs {
                     publisher: member.number,
                     published_at: time(),
                     known_workers: workers.iter().map(|worker| worker.number).collect(),
-                    runs: 0,
                     unmarked_runs: 0,
+                    is_done: false,
                 });
                 publisher.publish(vec![number as u8]).await.ok()?;
             }
@@ -121,9 +137,9 @@ impl Workload for Jobs {
                 job.publisher == member.number
                     && job.known_workers.iter().any(|it| self.world.member(*it).is_running())
             };
-            match self.jobs.borrow().iter().position(|job| is_owed(job) && job.runs == 0) {
+            match self.jobs.borrow().iter().position(|job| is_owed(job) && !job.is_done) {
                 Some(number) => {
-                    Err(Failure::new(self.promise(), format!("job {number} never ran")))
+                    Err(Failure::new(self.promise(), format!("job {number} is not done")))
                 }
                 None => Ok(()),
             }

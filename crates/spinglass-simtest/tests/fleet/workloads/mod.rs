@@ -2,6 +2,7 @@
 
 mod items;
 mod jobs;
+mod light_topic;
 mod membership;
 mod mqtt;
 mod ordered;
@@ -64,13 +65,17 @@ pub(crate) fn subscription_delay(plan: &Plan) -> Duration {
 /// The workloads that a plan has switched on.
 pub(crate) fn of(world: &Rc<World>) -> Vec<Rc<dyn Workload>> {
     let (features, world) = (world.plan.features, || Rc::clone(world));
-    let all: [Option<Rc<dyn Workload>>; 11] = [
+    let all: [Option<Rc<dyn Workload>>; 15] = [
         Some(Rc::new(membership::Membership(world()))),
         features.topics.map(|load| Rc::new(topics::Topics::new(world(), load)) as _),
+        features.topics.map(|_| Rc::new(light_topic::LightTopic(world())) as _),
         features.retained.map(|bytes| Rc::new(retained::Retained::new(world(), bytes)) as _),
         features.table.then(|| Rc::new(table::Table::new(world())) as _),
         features.services.then(|| Rc::new(services::Services::new(world())) as _),
-        features.store.then(|| Rc::new(store::Store::new(world())) as _),
+        features.store.then(|| Rc::new(store::Keys::new(world())) as _),
+        features.store.then(|| Rc::new(store::Locks::new(world())) as _),
+        features.store.then(|| Rc::new(store::Expiry(world())) as _),
+        features.large_value.map(|bytes| Rc::new(store::LargeValue::new(world(), bytes)) as _),
         features.ordered.then(|| Rc::new(ordered::OrderedTopic::new(world())) as _),
         features.items.then(|| Rc::new(items::Items::new(world())) as _),
         features.requests.then(|| Rc::new(requests::Requests(world())) as _),

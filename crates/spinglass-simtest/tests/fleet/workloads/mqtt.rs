@@ -7,7 +7,7 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use spinglass::env;
-use spinglass::env::simulated::{self, time};
+use spinglass::env::simulated::time;
 use spinglass_agent::broker::{
     Client, Connect, Delivery, Message, Refusal, Rights, SubscribeOptions,
 };
@@ -16,7 +16,7 @@ use super::{Failure, Probe, Workload};
 use crate::dice::{self, chance, seconds};
 use crate::findings::Promise;
 use crate::member::Member;
-use crate::plan::{MQTT_BURST, Plan};
+use crate::plan::{Duty, MQTT_BURST, Plan};
 use crate::world::{Phase, World};
 
 const SUBSCRIBERS: usize = 2;
@@ -95,7 +95,7 @@ impl Mqtt {
     pub(super) fn start(world: Rc<World>) -> Rc<Self> {
         let (published, retained, sessions, saved_until) = Default::default();
         let mqtt = Rc::new(Self { world, published, retained, sessions, saved_until });
-        (0..SUBSCRIBERS).for_each(|it| simulated::spawn(Rc::clone(&mqtt).keep_connecting(it)));
+        (0..SUBSCRIBERS).for_each(|it| dice::spawn(Rc::clone(&mqtt).keep_connecting(it)));
         mqtt
     }
 
@@ -112,7 +112,8 @@ impl Mqtt {
                 publish(&mut client, "camera", vec![0; MQTT_BURST.1], false).await?;
             }
         }
-        let interval = seconds(0.05 * plan.machines as f64, 5.0);
+        let shortest = 0.05 * plan.machines as f64;
+        let interval = seconds(shortest, if plan.features.busy { shortest } else { 5.0 });
         while world.pause_in_load(interval).await {
             let id = (member.number, self.published.borrow().len());
             self.published.borrow_mut().insert(id, (time(), false));
@@ -134,10 +135,11 @@ impl Mqtt {
         let mut machine = dice::index(plan.machines);
         while world.phase() < Phase::Idle {
             if let Some(agent) = world.agents().into_iter().find(|it| it.machine == machine) {
-                agent.call(Rc::clone(&self).stay_connected(subscriber, Rc::clone(&agent))).await;
+                let stay = Rc::clone(&self).stay_connected(subscriber, Rc::clone(&agent));
+                world.holding(Duty::Session, &agent, agent.call(stay)).await;
             }
             if world.phase() == Phase::Load {
-                world.pause_in_load(seconds(0.1, 20.0)).await;
+                world.pause_client(0.1, 20.0).await;
             }
             if plan.features.mqtt_roaming {
                 machine = dice::index(plan.machines);
@@ -155,7 +157,7 @@ impl Mqtt {
         let now = time();
         self.sessions.borrow_mut()[subscriber].subscribed.push((now, member.number));
         let leave = async {
-            if !self.world.pause_in_load(seconds(0.5, 60.0)).await {
+            if !self.world.pause_client(0.5, 60.0).await {
                 self.world.until(Phase::Idle).await;
             }
         };
@@ -174,10 +176,11 @@ impl Mqtt {
     /// Whether this run's faults or load can make the latest copy of an MQTT session unreachable,
     /// or lose it.
     fn may_miss_latest_copy(&self) -> bool {
-        let Plan { faults, features, .. } = self.world.plan;
+        let plan @ Plan { faults, features, .. } = &self.world.plan;
         let may_move = features.mqtt_roaming || faults.restarts;
         let is_cut = faults.crashes || faults.pauses || faults.partitions || faults.cold_start;
-        let is_strained = self.world.plan.loss > 0.1 || self.world.plan.utilization() > 0.5;
+        let is_strained =
+            !plan.is_in_range() || plan.highest_loss() > 0.1 || plan.utilization() > 0.5;
         may_move && (is_cut || is_strained) || self.may_lose_disk_writes()
     }
 

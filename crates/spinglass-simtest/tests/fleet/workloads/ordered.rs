@@ -9,7 +9,7 @@ use spinglass::{OrderedEvent, OrderedMessage, env};
 use spinglass_agent::{Caller, Result};
 
 use super::{Failure, Probe, Task, Workload};
-use crate::dice::{chance, seconds};
+use crate::dice::chance;
 use crate::findings::Promise;
 use crate::fleet::Fleet;
 use crate::member::Member;
@@ -46,10 +46,12 @@ impl OrderedTopic {
 
     async fn keep_publishing(self: Rc<Self>, member: Rc<Member>) {
         let (world, plan) = (&self.world, &self.world.plan);
-        while world.pause_in_load(seconds(0.2 * plan.machines as f64, 20.0)).await {
-            if let (Err(error), true) = (self.publish(&member).await, plan.is_calm()) {
-                world
-                    .report(Promise::CallsSucceed, format!("{member} publishes in order: {error}"));
+        while world.pause_client(0.2 * plan.machines as f64, 20.0).await {
+            if let Err(error) = self.publish(&member).await {
+                world.on_failed_call(
+                    plan.is_calm(),
+                    format!("{member} publishes in order: {error}"),
+                );
             }
         }
     }

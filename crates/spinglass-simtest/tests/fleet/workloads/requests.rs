@@ -45,10 +45,8 @@ impl Requests {
         let plan = &self.0.plan;
         while self.0.pause_in_load(seconds(0.5, 10.0)).await {
             let topic = topic_of(dice::index(plan.machines));
-            if let Err(error) = self.ask(&member, &topic).await
-                && plan.is_calm()
-            {
-                self.0.report(Promise::CallsSucceed, format!("{member} asks {topic}: {error}"));
+            if let Err(error) = self.ask(&member, &topic).await {
+                self.0.on_failed_call(plan.is_calm(), format!("{member} asks {topic}: {error}"));
             }
         }
     }

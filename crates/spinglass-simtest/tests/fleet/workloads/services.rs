@@ -20,21 +20,21 @@ pub(super) struct Services {
     registered: RefCell<BTreeSet<usize>>,
 }
 
+/// Returns the name of a site's service. Each site has its own, so that other sites must look it up
+/// remotely.
+fn name_at(site: usize) -> String {
+    format!("web{site}")
+}
+
 impl Services {
     pub(super) fn new(world: Rc<World>) -> Self {
         Self { world, registered: RefCell::default() }
     }
 
-    /// Returns the name of the service registered at this machine's site. Each site has its own, so
-    /// that other sites must look it up remotely.
-    fn name_at(&self, machine: usize) -> String {
-        format!("web{}", self.world.plan.site_of(machine))
-    }
-
     async fn register(self: Rc<Self>, member: Rc<Member>) {
         let declaration =
             Declaration { check: Some(Check::new(Kind::None)), ..Declaration::new(80) };
-        let (agent, name) = (member.agent(), self.name_at(member.machine));
+        let (agent, name) = (member.agent(), name_at(self.world.plan.site_of(member.machine)));
         while agent.add_service(&Caller::owner(), &name, declaration.clone()).await.is_err() {
             env::sleep(Duration::from_secs(1)).await;
         }
@@ -57,7 +57,7 @@ impl Workload for Services {
         Box::pin(async move {
             let (plan, agents) = (&self.world.plan, self.world.agents());
             for site in 0..plan.sites {
-                let (agent, name) = (member.agent(), self.name_at(site));
+                let (agent, name) = (member.agent(), name_at(site));
                 let failure = |error| Failure::new(self.promise(), error);
                 let all = agent.instances(&name, Some("/")).await.map_err(failure)?;
                 let near = agent.instances(&name, None).await.map_err(failure)?;

@@ -207,7 +207,7 @@ impl Topics {
                         published_at >= member.started_at.get() + subscription_delay(plan);
                     // The manual promises a gap only if the sender answers a question.
                     let answers = plan.is_undisturbed()
-                        || world.phase() == Phase::Recovery && plan.loss == 0.0;
+                        || world.phase() == Phase::Recovery && plan.highest_loss() == 0.0;
                     if !is_owed || !answers || !publisher.is_running() {
                         return;
                     }
@@ -286,7 +286,7 @@ impl Workload for Topics {
         let subscribe =
             |filter| spawn(Box::pin(Rc::clone(&self).subscribe(Rc::clone(member), filter)));
         let mut topics = BTreeSet::new();
-        if chance(0.5) {
+        if chance(self.load.subscribers) {
             topics.extend(0..self.load.topics);
             subscribe("t/#".into());
         } else if chance(0.7) {

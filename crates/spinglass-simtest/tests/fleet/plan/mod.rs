@@ -1,9 +1,13 @@
-//! The operating range, and the point in it that a seed draws.
+//! The fleet, network, faults and workloads of a run. A seed [draws](draw) a plan, or a scenario
+//! states it. [`range`] says whether progress is promised for it.
+
+mod draw;
+mod range;
 
 use std::fmt;
 use std::time::Duration;
 
-use crate::dice::{self, chance, count, scaled, seconds, sometimes};
+pub(crate) use self::range::KBIT;
 
 /// The limit on streams, topic names or table rows in runs that lower these limits to test reaching
 /// them.
@@ -23,21 +27,26 @@ const LIGHT_RATE: f64 = 3_000.0;
 #[derive(Debug, Clone)]
 pub(crate) struct Plan {
     pub(crate) sites: usize,
-    /// Machine `n` is at site `n % sites`. Each has an agent.
+    /// The number of machines. Each has an agent.
     pub(crate) machines: usize,
     /// The number of programs that run on each machine from its start.
     pub(crate) programs: Vec<usize>,
-    /// Whether each site is a region. If not, all share one.
-    pub(crate) has_regions: bool,
+    pub(crate) layout: Layout,
     pub(crate) round_trip: Duration,
     /// The largest random delay that is added to a packet between sites.
     pub(crate) jitter: Duration,
     /// Each site's link to the others.
     pub(crate) links: Vec<Link>,
+    /// The share of datagrams that are lost at random between sites, and within one.
     pub(crate) loss: f64,
+    pub(crate) local_loss: f64,
     pub(crate) reordering: f64,
     pub(crate) duplication: f64,
     pub(crate) mtu: usize,
+    /// Whether a network outside the promised range is still inside it while the fleet forms.
+    pub(crate) degrades: bool,
+    /// The time within which all machines boot.
+    pub(crate) boot_time: Duration,
     pub(crate) disk_sync: Duration,
     pub(crate) tiny: Tiny,
     /// The length of the phase with load and faults.
@@ -48,6 +57,24 @@ pub(crate) struct Plan {
     pub(crate) cools_down: bool,
     /// The typical seconds between the starts of short-lived programs.
     pub(crate) churn_interval: f64,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Layout {
+    /// Machine `n` is at site `n % sites`, and each site is a region.
+    Regions,
+    /// Likewise, but all sites share one region.
+    OneRegion,
+    /// The last machine is alone in a second site and region. Its agent is a client of the store.
+    LoneClient,
+}
+
+/// Something that a member holds for a while, and that must pass on if the member fails.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Duty {
+    Lock,
+    Job,
+    Session,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -68,8 +95,10 @@ pub(crate) struct Tiny {
     pub(crate) rows: bool,
 }
 
-#[derive(Debug, Clone, Copy, Default, PartialEq)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Faults {
+    /// Crashes, restarts, pauses and partitions strike a member that has this duty, not any.
+    pub(crate) target: Option<Duty>,
     /// Load and faults begin while the machines start, not once the fleet has formed.
     pub(crate) cold_start: bool,
     pub(crate) crashes: bool,
@@ -87,8 +116,10 @@ pub(crate) struct Faults {
     pub(crate) failover: bool,
 }
 
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(crate) struct Features {
+    /// Whether all members compete for the lock and watch keys, and clients pause only briefly.
+    pub(crate) busy: bool,
     pub(crate) topics: Option<TopicLoad>,
     /// The size of each retained message in bytes, or `None` to disable the workload for retained
     /// messages.
@@ -96,6 +127,8 @@ pub(crate) struct Features {
     pub(crate) table: bool,
     pub(crate) services: bool,
     pub(crate) store: bool,
+    /// The size of a large value in the store, which all members read.
+    pub(crate) large_value: Option<usize>,
     pub(crate) ordered: bool,
     pub(crate) items: bool,
     pub(crate) requests: bool,
@@ -115,49 +148,34 @@ pub(crate) struct TopicLoad {
     pub(crate) rate: f64,
     /// The size of the largest message published, in bytes.
     pub(crate) bytes: usize,
+    /// The probability that a member subscribes to all topics. Most others subscribe to a few.
+    pub(crate) subscribers: f64,
     /// The number of brief subscriptions to other topics that each agent opens and closes.
     pub(crate) transient_subscriptions: usize,
 }
 
 impl Plan {
-    pub(crate) fn draw() -> Self {
-        let machines = count(1, 12);
-        let sites = (1 + dice::index(3)).min(machines);
-        let has_programs = chance(0.25);
-        let programs =
-            |_| sometimes(if has_programs { 0.5 } else { 0.0 }, || count(1, PROGRAMS_MAX));
-        let round_trip = if sites > 1 { seconds(0.000_1, 0.7) } else { Duration::ZERO };
-        let links: Vec<Link> = (0..sites).map(|_| Link::draw()).collect();
-        let capacity = links.iter().map(|link| link.up.min(link.down)).fold(f64::MAX, f64::min);
-        let tiny = || Tiny { streams: chance(0.5), names: chance(0.5), rows: chance(0.5) };
-        Self {
-            sites,
-            machines,
-            programs: (0..machines).map(programs).collect(),
-            has_regions: chance(0.75),
-            round_trip,
-            jitter: round_trip.mul_f64(sometimes(0.5, || scaled(0.01, 0.3))),
-            links,
-            loss: sometimes(0.5, || scaled(0.001, 0.2)),
-            reordering: sometimes(0.3, || scaled(0.001, 0.2)),
-            duplication: sometimes(0.3, || scaled(0.001, 0.2)),
-            mtu: if chance(0.5) { 1500 } else { count(1280, 9000) },
-            disk_sync: seconds(0.000_1, 1.0),
-            tiny: sometimes(0.12, tiny),
-            duration: seconds(3.0, 60.0),
-            faults: sometimes(0.7, Faults::draw),
-            features: Features::draw(machines, capacity),
-            cools_down: chance(0.15),
-            churn_interval: scaled(0.1, 3.0),
+    pub(crate) const fn site_of(&self, machine: usize) -> usize {
+        match self.layout {
+            Layout::Regions | Layout::OneRegion => machine % self.sites,
+            Layout::LoneClient => self.is_lone_client(machine) as usize,
         }
     }
 
-    pub(crate) const fn site_of(&self, machine: usize) -> usize {
-        machine % self.sites
+    pub(crate) const fn is_lone_client(&self, machine: usize) -> bool {
+        matches!(self.layout, Layout::LoneClient) && machine + 1 == self.machines
+    }
+
+    /// The number of agents that may vote in the store.
+    pub(crate) fn voters(&self) -> usize {
+        (0..self.machines).filter(|machine| !self.is_lone_client(*machine)).count()
     }
 
     pub(crate) fn region_of(&self, machine: usize) -> String {
-        if self.has_regions { format!("/site{}", self.site_of(machine)) } else { "/".into() }
+        match self.layout {
+            Layout::Regions | Layout::LoneClient => format!("/site{}", self.site_of(machine)),
+            Layout::OneRegion => "/".into(),
+        }
     }
 
     /// Returns the number of agents and long-lived programs, which run from the start.
@@ -182,38 +200,31 @@ impl Plan {
     /// Returns how many copies of a message may cross one link: one per region, or one per member
     /// if all sites share a region.
     fn copies(&self) -> f64 {
-        (if self.has_regions { self.sites } else { self.members() }) as f64
+        (if self.layout == Layout::OneRegion { self.members() } else { self.sites }) as f64
     }
 
-    /// The share of the narrowest link that gossip and the light workloads take, at most.
-    pub(crate) fn idle_utilization(&self) -> f64 {
+    /// The bytes per second that gossip and the light workloads put on a link, at most.
+    fn idle_rate(&self) -> f64 {
         let Features { store, ordered, items, mqtt, .. } = self.features;
         let light = [true, store || ordered, ordered, items, mqtt];
-        let light = light.into_iter().map(f64::from).sum::<f64>();
-        light * LIGHT_RATE * self.members() as f64 / self.capacity()
-    }
-
-    /// Returns the fraction of the slowest link's capacity that background traffic uses when the
-    /// maximum number of short-lived programs is running.
-    pub(crate) fn peak_idle_utilization(&self) -> f64 {
-        let added = if self.faults.churn { SHORT_LIVED_MAX } else { 0 };
-        let members = (self.members() + added).min(self.machines * (1 + PROGRAMS_MAX));
-        self.idle_utilization() * members as f64 / self.members() as f64
+        let members = if self.layout == Layout::LoneClient { 1 } else { self.members() };
+        light.into_iter().map(f64::from).sum::<f64>() * LIGHT_RATE * members as f64
     }
 
     /// Returns the fraction of the narrowest link's capacity that the run needs: the [idle
-    /// utilization](Self::idle_utilization) plus the topic workload.
+    /// rate](Self::idle_rate) plus the topic workload.
     pub(crate) fn utilization(&self) -> f64 {
         let published = self.features.topics.map_or(0.0, |load| load.rate);
-        self.idle_utilization() + published * self.copies() / self.capacity()
+        (self.idle_rate() + published * self.copies()) / self.capacity()
     }
 
     /// Returns the time that the slowest link needs to transmit the workloads' largest burst of
     /// messages.
     pub(crate) fn longest_burst(&self) -> Duration {
-        let Features { topics, retained, mqtt_burst, .. } = self.features;
+        let Features { topics, retained, large_value, mqtt_burst, .. } = self.features;
         let bytes = topics.map_or(0, |load| load.bytes * load.publishers)
             + retained.map_or(0, |bytes| bytes * RETAINED_MESSAGES * self.machines)
+            + large_value.map_or(0, |bytes| bytes * self.members())
             + usize::from(mqtt_burst) * MQTT_BURST.0 * MQTT_BURST.1;
         Duration::from_secs_f64(bytes as f64 * self.copies() / self.capacity())
     }
@@ -225,7 +236,7 @@ impl Plan {
                 (0..self.machines).filter(|it| self.region_of(*it) == self.region_of(first));
             machines.map(|machine| 1 + self.programs[machine]).sum()
         };
-        (0..self.sites).map(size).max().unwrap_or(0)
+        (0..self.machines).map(size).max().unwrap_or(0)
     }
 
     /// Whether a region has more long-lived members than its lowered limit on table rows allows.
@@ -245,19 +256,27 @@ impl Plan {
         self.members() == 2 || machines.iter().all(outvotes)
     }
 
-    /// Whether the run has no disruptive faults, no overfull region and at most 2 % packet loss.
-    /// Short-lived programs may still start and stop.
-    pub(crate) fn is_undisturbed(&self) -> bool {
-        let Faults { wrong_clocks, churn, killed_programs, failover, .. } = self.faults;
-        self.loss <= 0.02
-            && !self.overflows()
-            && !(self.tiny.rows && churn)
-            && self.faults
-                == Faults { wrong_clocks, churn, killed_programs, failover, ..Faults::default() }
+    /// The highest share of datagrams that any path loses at random.
+    pub(crate) fn highest_loss(&self) -> f64 {
+        if self.sites > 1 { self.loss.max(self.local_loss) } else { self.local_loss }
     }
 
-    /// Whether the run has no disruptive faults, little loss, and a load of at most half the link
-    /// capacity. Then no message may be lost and no call refused.
+    /// Whether something other than the network may make calls fail. Short-lived programs and
+    /// wrong clocks may not.
+    pub(crate) fn has_outages(&self) -> bool {
+        let Faults { cold_start, crashes, restarts, pauses, partitions, .. } = self.faults;
+        let Faults { hung_disks, full_disks, churn, .. } = self.faults;
+        let faults = [cold_start, crashes, restarts, pauses, partitions, hung_disks, full_disks];
+        faults.contains(&true) || self.overflows() || self.tiny.rows && churn
+    }
+
+    /// Whether the run is inside the promised range, without outages and with at most 2 % loss.
+    pub(crate) fn is_undisturbed(&self) -> bool {
+        self.is_in_range() && !self.has_outages() && self.highest_loss() <= 0.02
+    }
+
+    /// Whether the run is undisturbed, and its load is at most half the link capacity. Then no
+    /// message may be lost and no call refused.
     pub(crate) fn is_calm(&self) -> bool {
         self.is_undisturbed() && self.utilization() <= 0.5
     }
@@ -280,64 +299,6 @@ impl Plan {
     }
 }
 
-impl Link {
-    fn draw() -> Self {
-        let down = scaled(256e3, 100e6) / 8.0;
-        let up = if chance(0.5) { down } else { (down / scaled(1.0, 10.0)).max(256e3 / 8.0) };
-        let competition = sometimes(0.25, || scaled(0.05, 0.8));
-        Self { up, down, queue: seconds(0.01, 1.0), competition }
-    }
-}
-
-impl Faults {
-    fn draw() -> Self {
-        let churn = chance(0.3);
-        Self {
-            cold_start: chance(0.25),
-            crashes: chance(0.3),
-            restarts: chance(0.3),
-            pauses: chance(0.25),
-            partitions: chance(0.35),
-            hung_disks: chance(0.15),
-            full_disks: chance(0.15),
-            wrong_clocks: chance(0.2),
-            churn,
-            killed_programs: churn && chance(0.5),
-            failover: chance(0.4),
-        }
-    }
-}
-
-impl Features {
-    fn draw(machines: usize, capacity: f64) -> Self {
-        let topics = || {
-            Some(TopicLoad {
-                topics: count(1, 200),
-                publishers: count(1, machines),
-                rate: capacity * scaled(0.001, 4.0),
-                bytes: count(1, 1 << 20),
-                transient_subscriptions: sometimes(0.2, || count(1, 100)),
-            })
-        };
-        let (requests, mqtt) = (chance(0.35), chance(0.3));
-        Self {
-            topics: sometimes(0.65, topics),
-            retained: sometimes(0.15, || Some(count(1, 1 << 20))),
-            table: chance(0.4),
-            services: chance(0.3),
-            store: chance(0.45),
-            items: chance(0.3),
-            requests,
-            new_workers: requests && chance(0.2),
-            jobs: chance(0.25),
-            mqtt,
-            mqtt_roaming: mqtt && chance(0.2),
-            mqtt_burst: mqtt && chance(0.2),
-            ordered: chance(0.25),
-        }
-    }
-}
-
 impl TopicLoad {
     /// Returns the estimated bytes on the wire for a message of this size, which count against the
     /// publishing rate.
@@ -356,15 +317,17 @@ fn switches(all: &impl fmt::Debug) -> String {
 
 impl fmt::Display for Plan {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { sites, machines, loss, disk_sync, duration, .. } = self;
-        let (members, regions) = (self.members(), if self.has_regions { *sites } else { 1 });
-        write!(formatter, "sites={sites} regions={regions} machines={machines} members={members}")?;
+        let Self { sites, machines, loss, local_loss, disk_sync, duration, .. } = self;
+        let (members, range) =
+            (self.members(), if self.is_in_range() { "inside" } else { "outside" });
+        write!(formatter, "{range} sites={sites} machines={machines} members={members}")?;
         if *sites > 1 {
-            let (rtt, kbit) = (self.longest_round_trip().as_millis(), self.capacity() / 125.0);
-            write!(formatter, " rtt={rtt}ms kbit={kbit:.0} utilization={:.2}", self.utilization())?;
+            let (rtt, kbit) = (self.longest_round_trip().as_millis(), self.capacity() / KBIT);
+            write!(formatter, " {:?} rtt={rtt}ms kbit={kbit:.0} loss={loss:.3}", self.layout)?;
+            write!(formatter, " utilization={:.2}", self.utilization())?;
             write!(formatter, " burst={}ms", self.longest_burst().as_millis())?;
         }
-        write!(formatter, " loss={loss:.3} sync={}ms", disk_sync.as_millis())?;
+        write!(formatter, " local_loss={local_loss:.3} sync={}ms", disk_sync.as_millis())?;
         write!(formatter, " duration={}s tiny={}", duration.as_secs(), switches(&self.tiny))?;
         write!(
             formatter,
@@ -372,10 +335,10 @@ impl fmt::Display for Plan {
             switches(&self.faults),
             switches(&self.features)
         )?;
-        self.features
-            .retained
-            .iter()
-            .try_for_each(|bytes| write!(formatter, " retained={bytes}"))?;
+        let Features { retained, large_value, .. } = self.features;
+        self.faults.target.iter().try_for_each(|duty| write!(formatter, " target={duty:?}"))?;
+        retained.iter().try_for_each(|bytes| write!(formatter, " retained={bytes}"))?;
+        large_value.iter().try_for_each(|bytes| write!(formatter, " large_value={bytes}"))?;
         let Some(TopicLoad { topics, publishers, rate, bytes, .. }) = self.features.topics else {
             return Ok(());
         };
