@@ -252,22 +252,15 @@ impl Drop for ProcessGroup {
 
 #[cfg(test)]
 mod tests {
+    use spinglass_testbed::{HANG_LIMIT, wait_until};
+
     use super::*;
 
     async fn run(script: &str, cleanup: Cleanup) -> Output {
         let mut command = shell(script);
         command.stdin(Stdio::piped()).stderr(Stdio::piped());
         let child = Child::spawn(command, cleanup).unwrap();
-        child.finish(&vec![b'x'; 1 << 20], Duration::from_secs(60), 10).await.unwrap()
-    }
-
-    async fn eventually(holds: impl Fn() -> bool) -> bool {
-        let poll = async {
-            while !holds() {
-                tokio::time::sleep(Duration::from_millis(20)).await;
-            }
-        };
-        timeout(Duration::from_secs(20), poll).await.is_ok()
+        child.finish(&vec![b'x'; 1 << 20], HANG_LIMIT, 10).await.unwrap()
     }
 
     #[tokio::test]
@@ -282,21 +275,22 @@ mod tests {
     async fn background_jobs_of_a_successful_child_process_keep_running_and_can_print() {
         let file = std::env::temp_dir().join(format!("spinglass-child-{}", std::process::id()));
         let script = format!(
-            "F={}; (for i in $(seq 600); do [ -e $F ] && break; sleep .1; done
+            "F={}; (for i in $(seq 3000); do [ -e $F ] && break; sleep .1; done
              seq 100000 && rm $F) & echo started",
             file.display()
         );
         assert_eq!(run(&script, Cleanup::OnFailure).await.text(), "started");
         std::fs::write(&file, "").unwrap();
-        assert!(eventually(|| !file.exists()).await);
+        wait_until("the job ends", async || !file.exists()).await;
     }
 
     #[tokio::test]
     async fn background_jobs_of_a_child_process_are_killed_on_failure_or_with_forced_cleanup() {
         for (code, cleanup) in [(1, Cleanup::OnFailure), (0, Cleanup::Always)] {
-            let job = run(&format!("sleep 90 & echo $!; exit {code}"), cleanup).await.text();
+            let job = run(&format!("sleep 600 & echo $!; exit {code}"), cleanup).await.text();
             let stat = || std::fs::read_to_string(format!("/proc/{job}/stat"));
-            assert!(eventually(|| stat().ok().is_none_or(|stat| stat.contains(") Z"))).await);
+            let has_ended = async || stat().ok().is_none_or(|stat| stat.contains(") Z"));
+            wait_until("the job is killed", has_ended).await;
         }
     }
 }

@@ -10,6 +10,7 @@ use spinglass::{Event, Health, NewFunction, Node, Value, Wanted};
 use spinglass_agent::services::{Declaration, read};
 use spinglass_agent::topics::Subscriber;
 use spinglass_agent::{Agent, Caller, ErrorKind, Result};
+use spinglass_testbed::HANG_LIMIT;
 
 async fn start() -> (Arc<Node>, Agent) {
     let address = SocketAddr::from(([127, 0, 0, 1], 0));
@@ -87,7 +88,7 @@ async fn only_the_agents_owner_may_register_commands_or_repair_the_store_and_par
 async fn operations_after_shutdown_fail_with_closed_rather_than_denied() {
     let ((node, agent), owner) = (start().await, &Caller::owner());
     let publisher = agent.publisher(owner, "a").unwrap();
-    node.leave(Duration::from_secs(30)).await.unwrap();
+    node.leave(HANG_LIMIT).await.unwrap();
     assert_eq!(kind(publisher.publish("b").await), Some(ErrorKind::Closed));
     let set = agent.set_attributes(owner, vec![("a", Value::text("b"))]).await;
     assert_eq!(kind(set), Some(ErrorKind::Closed));

@@ -3,11 +3,9 @@
 use std::net::UdpSocket;
 use std::path::PathBuf;
 use std::process::Command;
-use std::thread::sleep;
-use std::time::Duration;
 
 use serde_json::Value;
-use spinglass_testbed::Agent;
+use spinglass_testbed::{Agent, wait_for};
 
 pub(crate) fn start_agent(name: &str, region: &str, seeds: &str) -> Agent {
     start_agent_with(name, region, &["--seeds", seeds])
@@ -78,10 +76,11 @@ fn read_beyond_the_path(first: &Agent, fourth: &Agent) {
     assert_eq!(all["rows"][0]["zone"], "/eu/paris");
     // The summary of the least load rules out every zone, so no zone is asked for a lower one, as
     // soon as each zone's row comes from the function.
-    let none = (0..100).map(|_| query(fourth, "SELECT id FROM hosts WHERE load < -1"));
-    let none = none.inspect(|none| assert_eq!(none["rows"], Value::Array(Vec::new())));
-    let mut none = none.inspect(|_| sleep(Duration::from_millis(50)));
-    assert!(none.any(|none| none["asked"] == 0), "it is looked for where it can't be");
+    wait_for("no zone is asked", || {
+        let none = query(fourth, "SELECT id FROM hosts WHERE load < -1");
+        assert_eq!(none["rows"], Value::Array(Vec::new()));
+        none["asked"] == 0
+    });
     let listed =
         fourth.text(&["query", "SELECT id, load FROM hosts WHERE load = 5", "--zone", "/usa"]);
     assert!(listed.contains("web2") && listed.contains("3 rows"), "{listed}");
@@ -90,10 +89,10 @@ fn read_beyond_the_path(first: &Agent, fourth: &Agent) {
 #[test]
 fn a_query_reports_zones_that_do_not_answer() {
     let first = start_agent("here", "/usa", "127.0.0.1:1");
-    let mut second = start_agent("there", "/eu", &first.address);
+    let second = start_agent("there", "/eu", &first.address);
     first.wait_for("/", "nmembers", "2");
     second.wait_for("/", "nmembers", "2");
-    second.process.kill().expect("the agent is killed");
+    drop(second);
     let output = first.ask(&["query", "SELECT id FROM hosts", "--within", "1"]);
     let (text, error) =
         (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
@@ -133,7 +132,7 @@ fn agents_join_by_host_name_and_rejoin_from_saved_peers() {
     assert!(second.ask(&["leave"]).status.success());
     first.wait_for("/", "nmembers", "1");
     // An agent saves the members that it knows just before it ends.
-    wait_for("it ends", || matches!(second.process.try_wait(), Ok(Some(_))));
+    second.process.finish();
     drop(second);
     let second = start_agent_with("web6", "/usa/boston", &["--state", state]);
     for agent in [&first, &second] {
@@ -298,18 +297,6 @@ fn key_rotation_and_fleet_wide_admin_commands_require_authorization() {
     assert!(String::from_utf8_lossy(&again.stderr).contains("no such directive"), "{again:?}");
     rules_come_and_go(&papers, &first, &second);
     clearing_forgets_functions(&first, &second);
-}
-
-/// Waits until a condition holds.
-pub(crate) fn wait_for(what: &str, mut is_so: impl FnMut() -> bool) {
-    let reached = (0..600).any(|_| {
-        let reached = is_so();
-        if !reached {
-            sleep(Duration::from_millis(100));
-        }
-        reached
-    });
-    assert!(reached, "after a minute it is not so that {what}");
 }
 
 fn rules_come_and_go(papers: &Papers, first: &Agent, second: &Agent) {

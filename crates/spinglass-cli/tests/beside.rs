@@ -11,12 +11,9 @@ use std::time::{Duration, Instant};
 
 use serde_json::Value;
 use spinglass::Node;
-use spinglass_testbed::{Agent, Process};
+use spinglass_testbed::{Agent, HANG_LIMIT, Process, SHELL_WAITS};
 
 use crate::machines::require::{Need, require};
-
-/// How long a test waits for an expected line of output before it fails.
-const PATIENCE: Duration = Duration::from_secs(60);
 
 fn spinglass(socket: &Path) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
@@ -56,7 +53,7 @@ impl Lines {
 
     /// Waits for the next output line that contains any of `words`, and panics on timeout.
     fn next_of(&self, words: &[&str]) -> String {
-        let until = Instant::now() + PATIENCE;
+        let until = Instant::now() + HANG_LIMIT;
         loop {
             let left = until.saturating_duration_since(Instant::now());
             let line = self.0.recv_timeout(left);
@@ -82,7 +79,8 @@ fn recv(socket: &Path, arguments: &[&str]) -> (Process, Lines, Lines) {
 /// Returns its standard error.
 fn send(socket: &Path, members: usize, arguments: &[&str], message: &[u8]) -> String {
     let mut command = spinglass(socket);
-    command.args(["send", "--patience", "60", "--members", &members.to_string()]).args(arguments);
+    command.args(["send", "--patience", &HANG_LIMIT.as_secs().to_string()]);
+    command.args(["--members", &members.to_string()]).args(arguments);
     command.stdin(Stdio::piped()).stderr(Stdio::piped());
     let mut process = command.spawn().expect("the program that cargo built runs");
     let mut input = process.stdin.take().expect("stdin is piped");
@@ -153,7 +151,7 @@ fn clients_of_one_agent_receive_each_others_messages() {
     drop(statements);
 
     frames.next_of(&all[3..]);
-    let output: Vec<_> = std::iter::from_fn(|| notices.0.recv_timeout(PATIENCE).ok()).collect();
+    let output: Vec<_> = std::iter::from_fn(|| notices.0.recv_timeout(HANG_LIMIT).ok()).collect();
     let output = output.join("\n");
     for word in all {
         assert_eq!(output.matches(word).count(), 1, "LISTEN receives {word} once: {output}");
@@ -213,23 +211,20 @@ fn the_send_commands_keep_flag_retains_messages_or_warns_if_no_agent_runs() {
 fn the_recv_command_switches_to_a_new_agent_and_survives_its_restart() {
     let script = r#"
         fail() { echo "$1"; cat said heard; exit 1; }
-        until_says() {
-            for _ in $(seq 600); do grep -q "$1" "$2" && return; sleep 0.1; done
-            fail "no $1 in $2"
-        }
+        until_says() { eventually grep "$1" "$2" || fail "no $1 in $2"; }
         cd "$FOLDER" && export XDG_RUNTIME_DIR=$FOLDER
         spinglass recv logs > heard 2> said &
-        echo alone | spinglass send --patience 60 logs 2> sent || fail "send: $(cat sent)"
+        echo alone | spinglass send --patience $HANG_LIMIT logs 2> sent || fail "send: $(cat sent)"
         until_says alone heard
         spinglass agent --region /usa/ithaca > agent 2>&1 & agent=$!
         until_says 'going on through it' said
-        echo later | spinglass send --members 3 --patience 60 logs
+        echo later | spinglass send --members 3 --patience $HANG_LIMIT logs
         until_says later heard
         kill -9 $agent
         until_says 'the agent is gone' said
         spinglass agent --region /usa/ithaca > agent 2>&1 &
         until_says 'is back' said
-        echo again | spinglass send --members 3 --patience 60 logs
+        echo again | spinglass send --members 3 --patience $HANG_LIMIT logs
         until_says again heard
         [ "$(cat heard)" = "$(printf 'alone\nlater\nagain')" ] || fail "not once each"
     "#;
@@ -288,7 +283,7 @@ fn in_a_network_of_its_own(name: &str, script: &str) {
         Path::new(env!("CARGO_BIN_EXE_spinglass")).parent().expect("the path has a parent");
     let path = std::env::var("PATH").unwrap_or_default();
     let script = format!(
-        "ip link set lo up\n\
+        "{SHELL_WAITS}ip link set lo up\n\
          trap 'kill -9 $(jobs -p) 2> /dev/null; wait 2> /dev/null' EXIT\n{script}"
     );
     let mut command = Command::new("unshare");

@@ -4,11 +4,10 @@ use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::UdpSocket;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
-use std::thread::sleep;
-use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
+use spinglass_testbed::{Process, wait_for};
 
 fn spinglass(arguments: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
@@ -152,31 +151,26 @@ fn an_interrupted_demo_leaves_no_process_behind() {
     assert_eq!(demo.wait().unwrap().code(), Some(130));
     // Members inherit the demo's standard error, so the pipe ends only when all have ended.
     lines.for_each(drop);
-    // A process closes its files a moment before it is seen to have ended: look for 10 s at most.
-    let all_ended = || members.iter().all(|pid| has_ended(pid));
-    let ended = (0..1000).any(|_| all_ended() || (sleep(Duration::from_millis(10)), false).1);
-    assert!(ended, "{members:?}");
+    // A process closes its files a moment before it is seen to have ended.
+    wait_for("all members have ended", || members.iter().all(|pid| has_ended(pid)));
 }
 
 #[test]
 fn sigint_stops_a_running_simulation_with_exit_code_130() {
-    // The whole run would take minutes.
-    let mut lab = spinglass(&["lab", "perturb", "--members", "512"])
-        .stdout(Stdio::null())
-        .stderr(Stdio::null())
-        .spawn()
-        .unwrap();
-    sleep(Duration::from_millis(500));
-    kill_process(Pid::from_child(&lab), Signal::INT).unwrap();
-    let ended = (0..1000).any(|_| {
-        sleep(Duration::from_millis(10));
-        lab.try_wait().unwrap().is_some()
-    });
-    if !ended {
-        lab.kill().unwrap();
-    }
-    assert!(ended, "it computes on");
-    assert_eq!(lab.wait().unwrap().code(), Some(130));
+    // The whole run would take minutes, and end with another code.
+    let mut lab = spinglass(&["lab", "perturb", "--members", "512"]);
+    let mut lab = Process::spawn(lab.stdout(Stdio::null()).stderr(Stdio::null()));
+    wait_for("it handles SIGINT", || handles(&lab, Signal::INT));
+    lab.signal(Signal::INT);
+    assert_eq!(lab.finish().code(), Some(130));
+}
+
+/// Whether `spinglass-lab` runs in this process, and has a handler for a signal.
+fn handles(lab: &Child, signal: Signal) -> bool {
+    let status = std::fs::read_to_string(format!("/proc/{}/status", lab.id())).unwrap_or_default();
+    let caught = status.lines().find_map(|line| line.strip_prefix("SigCgt:\t"));
+    let caught = caught.and_then(|mask| u64::from_str_radix(mask, 16).ok()).unwrap_or(0);
+    status.starts_with("Name:\tspinglass-lab") && caught & (1 << (signal.as_raw() - 1)) != 0
 }
 
 fn children(of: &Child) -> Vec<String> {

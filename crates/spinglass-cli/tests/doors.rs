@@ -6,11 +6,9 @@ use std::ops::Deref;
 use std::os::unix::net::UnixDatagram;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
-use std::thread::sleep;
-use std::time::Duration;
 
 use serde_json::Value;
-use spinglass_testbed::{Agent, Signal};
+use spinglass_testbed::{Agent, HANG_LIMIT, Signal, observe, wait_for};
 
 fn spinglass() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
@@ -81,21 +79,19 @@ impl Configured {
     fn json(&self, path: &str) -> Value {
         let (status, body) = self.get(path, "localhost");
         assert_eq!(status, 200, "{path}: {body}");
-        serde_json::from_str(&body).expect("valid JSON")
+        serde_json::from_str(&observe(body)).expect("valid JSON")
     }
 
     /// Waits until the agent's own table row has the attribute `name`, and returns the row.
     fn own_row(&self, region: &str, name: &str) -> Value {
-        for _ in 0..100 {
+        let mut row = Value::Null;
+        wait_for(&format!("the own row has {name}"), || {
             let zone = self.json(&format!("/v1/zones{region}"));
             let rows = zone["rows"].as_array().cloned().unwrap_or_default();
-            let own = rows.into_iter().find(|row| row["own"] == true);
-            if let Some(row) = own.filter(|row| !row["attributes"][name].is_null()) {
-                return row;
-            }
-            sleep(Duration::from_millis(100));
-        }
-        panic!("the own row never says {name}");
+            row = rows.into_iter().find(|row| row["own"] == true).unwrap_or_default();
+            !row["attributes"][name].is_null()
+        });
+        row
     }
 }
 
@@ -177,7 +173,7 @@ fn late_pattern_subscribers_get_retained_messages_over_http() {
     }
     let door = other.at("http");
     let mut stream = TcpStream::connect(door).expect("connect succeeds");
-    stream.set_read_timeout(Some(Duration::from_secs(30))).expect("the timeout is set");
+    stream.set_read_timeout(Some(HANG_LIMIT)).expect("the timeout is set");
     let path = "/v1/topics/grid%2F+?buffered=true&where=hz%3E40";
     let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
     stream.write_all(request.as_bytes()).expect("the request is sent");
@@ -190,7 +186,7 @@ fn late_pattern_subscribers_get_retained_messages_over_http() {
     assert_eq!(fields, ["data: 49.9", "data: 50.0", "id: grid/nj", "id: grid/ny"]);
     // A second client gets the same messages; as JSON with the details of each.
     let mut stream = TcpStream::connect(door).expect("connect succeeds");
-    stream.set_read_timeout(Some(Duration::from_secs(30))).expect("the timeout is set");
+    stream.set_read_timeout(Some(HANG_LIMIT)).expect("the timeout is set");
     let path = "/v1/topics/grid%2Fny?buffered=true&where=hz%3E40&json=true";
     let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
     stream.write_all(request.as_bytes()).expect("the request is sent");
@@ -205,7 +201,7 @@ fn late_pattern_subscribers_get_retained_messages_over_http() {
 fn the_agent_notifies_its_supervisor_of_readiness() {
     let path = file("supervisor.sock");
     let supervisor = UnixDatagram::bind(&path).expect("the folder for such files is there");
-    supervisor.set_read_timeout(Some(Duration::from_secs(60))).expect("the timeout is set");
+    supervisor.set_read_timeout(Some(HANG_LIMIT)).expect("the timeout is set");
     let to = path.to_str().expect("a UTF-8 path");
     let _agent = Configured::start("notify", "", &[], &[("NOTIFY_SOCKET", to)]);
     let mut said = [0; 64];
@@ -269,12 +265,10 @@ fn the_http_api_serves_the_agents_state() {
     let address = first.at("address");
     let seeds = format!("region = \"/eu\"\nname = \"db1\"\nseeds = [{address:?}]\n");
     let second = Configured::start("second", &seeds, &[], &[]);
-    for _ in 0..150 {
-        if second.get("/readyz", "127.0.0.1").0 == 200 && first.text(&["members"]).contains("usa") {
-            break;
-        }
-        sleep(Duration::from_millis(100));
-    }
+    wait_for("both have met", || {
+        second.get("/readyz", "127.0.0.1").0 == 200 && first.text(&["members"]).contains("usa")
+    });
+    [&first, &second].iter().for_each(|agent| agent.wait_for("/", "nmembers", "2"));
     assert_eq!(second.json("/readyz")["status"], "ready");
     assert_eq!(first.json("/healthz")["status"], "ok");
     let root = second.json("/v1/zones/");
@@ -313,13 +307,11 @@ fn the_http_api_serves_the_agents_state() {
     let long = "/v1/query?sql=SELECT+id+FROM+hosts&within_ms=60000";
     write!(asking, "GET {long} HTTP/1.1\r\nHost: localhost\r\n\r\n").expect("the request is sent");
     assert_eq!(second.text(&["leave"]), "it has left");
-    for _ in 0..50 {
-        if first.json("/v1/zones/")["summary"]["nmembers"] == 1 {
-            break;
-        }
-        sleep(Duration::from_millis(100));
-    }
-    assert_eq!(first.json("/v1/zones/")["summary"]["nmembers"], 1, "it said good-bye");
+    wait_for("it is gone", || first.json("/v1/zones/")["summary"]["nmembers"] == 1);
+    wait_for("it said good-bye", || {
+        let history = first.json("/v1/history");
+        history["events"].as_array().is_some_and(|all| all.iter().any(|it| it["kind"] == "left"))
+    });
 
     // An agent that finds none of its seeds is not ready.
     let alone = Configured::start("alone", "seeds = [\"127.0.0.1:9\"]\n", &[], &[]);
@@ -350,14 +342,9 @@ fn sighup_reloads_the_settings() {
         std::fs::write(file("again.toml"), format!("{head}{settings}"))
             .expect("the file is written");
         agent.process.signal(Signal::HUP);
-        for _ in 0..100 {
-            let lines = std::fs::read_to_string(&log).expect("the file is read");
-            if said(&lines) > before {
-                return lines;
-            }
-            sleep(Duration::from_millis(50));
-        }
-        panic!("the agent never logs the reload");
+        let lines = || std::fs::read_to_string(&log).expect("the file is read");
+        wait_for("the agent logs the reload", || said(&observe(lines())) > before);
+        lines()
     };
     let change = |secret: &str| {
         let headers = format!(
@@ -410,20 +397,10 @@ fn surviving_agents_report_a_failed_machine() {
     let first = start("m1", "127.0.0.1:1");
     let seed = first.at("address");
     let [second, third] = ["m2", "m3"].map(|name| start(name, seed));
-    let wait_for = |what: &str, holds: &dyn Fn() -> bool| {
-        let reached = (0..600).any(|_| {
-            let holds = holds();
-            if !holds {
-                sleep(Duration::from_millis(100));
-            }
-            holds
-        });
-        assert!(reached, "not within a minute: {what}");
-    };
     let fleet = |agent: &Configured| agent.json("/v1/zones/")["rows"][0]["attributes"].clone();
     let cpus = &first.own_row("/eu/paris", "cpus")["attributes"]["cpus"];
     let cpus = cpus.as_i64().expect("a JSON integer");
-    wait_for("the root sums up three machines", &|| fleet(&third)["fleet_cpus"] == 3 * cpus);
+    wait_for("the root sums up three machines", || fleet(&third)["fleet_cpus"] == 3 * cpus);
     assert_eq!(fleet(&third)["fleet_down"], 0);
     let kinds = |agent: &Configured, since: &str| -> Vec<(String, String)> {
         let history = agent.json(&format!("/v1/history{since}"));
@@ -434,11 +411,11 @@ fn surviving_agents_report_a_failed_machine() {
     };
     let is_there =
         |kind: &str, name: &str| kinds(&first, "").contains(&(kind.to_owned(), name.to_owned()));
-    wait_for("the others joined", &|| is_there("joined", "m2") && is_there("joined", "m3"));
+    wait_for("the others joined", || is_there("joined", "m2") && is_there("joined", "m3"));
 
     second.process.signal(Signal::KILL);
     for agent in [&first, &third] {
-        wait_for("it is known to be down", &|| agent.json("/v1/down")[0]["name"] == "m2");
+        wait_for("it is known to be down", || agent.json("/v1/down")[0]["name"] == "m2");
     }
     let down = first.json("/v1/down")[0].clone();
     assert_eq!((&down["zone"], &down["reason"]), (&"/eu/paris".into(), &"failed".into()));
@@ -450,7 +427,7 @@ fn surviving_agents_report_a_failed_machine() {
     assert_eq!(kinds(&first, &since), [("failed".to_owned(), "m2".to_owned())]);
     let (status, said) = first.get("/v1/history?since=yesterday", "localhost");
     assert!(status == 400 && said.contains("2026-01-31"), "{said}");
-    wait_for("the root knows", &|| {
+    wait_for("the root knows", || {
         fleet(&third)["fleet_down"] == 1 && fleet(&third)["fleet_cpus"] == 2 * cpus
     });
 
@@ -462,11 +439,11 @@ fn surviving_agents_report_a_failed_machine() {
 
     // It comes back, as another member.
     let _again = start("m2", seed);
-    wait_for("nothing is down", &|| first.json("/v1/down") == serde_json::json!([]));
-    wait_for("it has restarted", &|| is_there("restarted", "m2") && !is_there("failed", "m2"));
-    wait_for("the root knows that, too", &|| fleet(&first)["fleet_down"] == 0);
+    wait_for("nothing is down", || first.json("/v1/down") == serde_json::json!([]));
+    wait_for("it has restarted", || is_there("restarted", "m2") && !is_there("failed", "m2"));
+    wait_for("the root knows that, too", || fleet(&first)["fleet_down"] == 0);
     assert_eq!(first.text(&["summary", "remove", "fleet"]), "removed; gossip spreads it");
-    wait_for("nobody computes it", &|| fleet(&third)["fleet_cpus"].is_null());
+    wait_for("nobody computes it", || fleet(&third)["fleet_cpus"].is_null());
     let installed = first.text(&["summary", "install", "fleet", "--no-wait"]);
     assert_eq!(installed, "installed; gossip spreads it");
 }

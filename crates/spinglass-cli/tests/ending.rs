@@ -3,10 +3,8 @@
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::process::{Command, Stdio};
-use std::thread::sleep;
-use std::time::Duration;
 
-use spinglass_testbed::Agent;
+use spinglass_testbed::{Agent, observe, wait_for};
 
 /// Exit code of an agent that was interrupted.
 const INTERRUPTED: i32 = 130;
@@ -77,7 +75,7 @@ fn an_agent_exits_even_if_its_log_pipe_is_full() {
 fn an_agent_leaves_gracefully_under_client_load() {
     let stays = start("stays", Stdio::null(), &[]);
     let leaves = start("leaves", Stdio::null(), &["--seeds", &stays.address]);
-    wait_for(&stays, "SELECT kind FROM events WHERE kind = 'up'", "SELECT 1");
+    wait_for_response(&stays, "SELECT kind FROM events WHERE kind = 'up'", "SELECT 1");
     let endless = "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r) \
                    SELECT count(*) FROM r, hosts";
     let many = "SELECT hex(zeroblob(500)) FROM generate_series(1, 15000)";
@@ -87,20 +85,18 @@ fn an_agent_leaves_gracefully_under_client_load() {
         client
     });
     assert_eq!(leaves.process.terminate().code(), Some(INTERRUPTED));
-    let down = wait_for(&stays, "SELECT detail FROM events WHERE kind = 'down'", "SELECT 1");
+    let down =
+        wait_for_response(&stays, "SELECT detail FROM events WHERE kind = 'down'", "SELECT 1");
     assert!(down.contains("Left"), "{down:?}");
     drop(clients);
 }
 
 /// Retries an SQL statement until the response contains the given text, and returns that response.
-fn wait_for(agent: &Agent, sql: &str, expected: &str) -> String {
+fn wait_for_response(agent: &Agent, sql: &str, expected: &str) -> String {
     let mut last = String::new();
-    for _ in 0..600 {
-        (_, last) = ask(agent, sql);
-        if last.contains(expected) {
-            return last;
-        }
-        sleep(Duration::from_millis(100));
-    }
-    panic!("{sql} gives {last:?}, not {expected}");
+    wait_for(&format!("{sql} gives {expected}"), || {
+        last = observe(ask(agent, sql).1);
+        last.contains(expected)
+    });
+    last
 }

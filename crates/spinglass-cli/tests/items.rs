@@ -7,11 +7,11 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Child, Command, Output, Stdio};
 
 use serde_json::{Value, json};
-use spinglass_testbed::Process;
+use spinglass_testbed::{Process, wait_for};
 
 use crate::machines::require::{Need, require};
 use crate::released::Folder;
-use crate::released::running::{HttpAgent, wait_for};
+use crate::released::running::HttpAgent;
 
 fn start_put(agent: &HttpAgent, topic: &str) -> Child {
     let mut command = agent.command(&["item", "put", "--key", "id", "--ttl", "10m", topic]);

@@ -5,12 +5,11 @@
 use std::fs;
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
-use std::time::Duration;
 
 use serde_json::json;
-use spinglass_testbed::Signal;
+use spinglass_testbed::{HANG_LIMIT, Signal, wait_for};
 
-use crate::released::running::{HttpAgent, wait_for};
+use crate::released::running::HttpAgent;
 use crate::released::{Folder, spinglass};
 
 /// Connects with MQTT 3.1.1 and the password `secret`. Returns the connection and the CONNACK
@@ -21,7 +20,7 @@ fn connect(agent: &HttpAgent, name: &str) -> (TcpStream, u8) {
         body.extend([0, text.len() as u8].into_iter().chain(text.bytes()));
     }
     let mut stream = TcpStream::connect(agent.at("mqtt")).unwrap();
-    stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+    stream.set_read_timeout(Some(HANG_LIMIT)).unwrap();
     stream.write_all(&[&[0x10, body.len() as u8], &body[..]].concat()).unwrap();
     let mut connack = [0; 4];
     stream.read_exact(&mut connack).unwrap();

@@ -7,7 +7,7 @@ use std::process::{Command, Output, Stdio};
 
 use rcgen::{CertifiedKey, generate_simple_self_signed};
 use serde_json::Value;
-use spinglass_testbed::{Process, Signal};
+use spinglass_testbed::{HANG_LIMIT, Process, Signal};
 
 /// A temporary directory for one test, removed on drop.
 struct Folder(PathBuf);
@@ -74,8 +74,9 @@ fn a_relay_forwards_a_members_messages_and_reports_its_counters() {
     let receiver_port = UdpPort::free();
     let mut receiver = folder.start(&format!("{topic} 127.0.0.1:{}", receiver_port.0));
     let mut send = folder.command(&format!(
-        "send --group-key group.key --relay {url} --relay-trust tls.crt --patience 20 --seeds \
+        "send --group-key group.key --relay {url} --relay-trust tls.crt --patience {} --seeds \
          127.0.0.1:{} --bind 127.0.0.1:0 logs",
+        HANG_LIMIT.as_secs(),
         receiver_port.0
     ));
     fs::write(folder.0.join("line"), "hello\n").expect("the file is written");

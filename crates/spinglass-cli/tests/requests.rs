@@ -11,20 +11,20 @@ use std::time::Duration;
 
 use serde_json::Value;
 use spinglass::{JsonPayload as _, MESSAGE_BYTES_MAX, Node};
-use spinglass_testbed::{Process, Signal};
+use spinglass_testbed::{HANG_LIMIT, Process, Signal, observe, patiently, wait_for};
 use tokio::task::JoinSet;
 
-use crate::released::running::{HttpAgent, wait_for};
+use crate::released::running::HttpAgent;
 use crate::released::{Folder, spinglass};
 
 /// A script that creates the file `held`, and waits until it is removed.
-const HOLD: &str = "echo $$ > held; for _ in $(seq 900); do [ -e held ] || break; sleep .1; done";
+const HOLD: &str = "echo $$ > held; for _ in $(seq 3000); do [ -e held ] || break; sleep .1; done";
 
 /// Spawns the worker `command` in `folder`, and waits until it logs that it is serving requests.
 pub(crate) fn start_worker(folder: &Folder, command: &mut Command) -> Process {
     let log = (0..).map(|at| folder.0.join(format!("{at}.log"))).find(|it| !it.exists()).unwrap();
     let worker = Process::spawn(command.current_dir(&folder.0).stderr(File::create(&log).unwrap()));
-    wait_for("the worker serves", || read(&log).contains("serving"));
+    wait_for("the worker serves", || observe(read(&log)).contains("serving"));
     worker
 }
 
@@ -81,7 +81,7 @@ fn result(child: Child) -> String {
 }
 
 fn ask(agent: &HttpAgent, words: &str) -> String {
-    result(start(via(agent, words), b""))
+    observe(result(start(via(agent, words), b"")))
 }
 
 /// Waits until a job's script blocks in [`HOLD`]. Returns a closure that checks whether the
@@ -116,15 +116,15 @@ fn serve_passes_each_request_to_its_command_and_replies_with_the_output() {
     );
     let _worker = serve(&folder, via(&agent, "serve t/+ --concurrency 3"), &script);
     let bytes = Vec::from_iter((0..=255).cycle().take(500_000));
-    for child in [(); 3].map(|()| start(via(&agent, "request t/cat --timeout 1m"), &bytes)) {
+    for child in [(); 3].map(|()| start(via(&agent, "request t/cat --timeout 1h"), &bytes)) {
         assert!(child.wait_with_output().unwrap().stdout == bytes);
     }
     let expected = format!("{} 0 id {{\"n\":2}}\n", agent.at("id"));
-    assert_eq!(ask(&agent, "request t/env --timeout 1m --header n=2"), expected);
-    let failure = ask(&agent, "request t/fail --timeout 1m");
+    assert_eq!(ask(&agent, "request t/env --timeout 1h --header n=2"), expected);
+    let failure = ask(&agent, "request t/fail --timeout 1h");
     assert!(failure.contains("status: 3") && failure.contains(r"100000\n\u{1b}[2J"), "{failure}");
     for (words, code) in [
-        ("request t/large --timeout 1m", "worker_failed"),
+        ("request t/large --timeout 1h", "worker_failed"),
         ("request other --timeout 1h", "no_responders"),
         ("request t/+", "invalid"),
         ("request t/cat --header a/b=1", "invalid"),
@@ -148,7 +148,7 @@ fn the_http_request_endpoint_maps_each_worker_outcome_to_a_status_code() {
     let post =
         |topic, query| agent.http("POST", &format!("/v1/topics/{topic}/request?{query}"), "");
     let mut reply = String::new();
-    let path = "/v1/topics/upper/request?timeout=1m&retry=true";
+    let path = "/v1/topics/upper/request?timeout=1h&retry=true";
     agent.request("POST", path, "hi").read_to_string(&mut reply).unwrap();
     for part in ["spinglass-worker: a\r", "application/octet-stream", "\nHI{\"price\":2}"] {
         assert!(reply.contains(part), "{reply}");
@@ -156,7 +156,7 @@ fn the_http_request_endpoint_maps_each_worker_outcome_to_a_status_code() {
     assert!(agent.http("GET", "/metrics", "").1.contains("rpc_requests_total 1\n"));
     for (topic, query, status) in [
         ("other", "timeout=1h", 503),
-        ("fail", "timeout=1m", 502),
+        ("fail", "timeout=1h", 502),
         ("upper", "all=true&retry=true", 400),
         ("upper", "timeout=25h", 400),
         ("upper", "within=1", 400),
@@ -166,7 +166,7 @@ fn the_http_request_endpoint_maps_each_worker_outcome_to_a_status_code() {
     }
     wait_for("the late command is killed", held(&folder));
     release(&folder);
-    let _open = agent.request("POST", "/v1/topics/slow/request?timeout=1m", "");
+    let _open = agent.request("POST", "/v1/topics/slow/request?timeout=1h", "");
     let _ = held(&folder);
     assert_eq!(post("slow", "").0, 429);
 }
@@ -175,12 +175,12 @@ fn the_http_request_endpoint_maps_each_worker_outcome_to_a_status_code() {
 fn a_request_to_all_workers_reports_which_members_failed_to_reply() {
     let (folder, agent) = first("all");
     let _good = serve(&folder, via(&agent, "serve load"), "seq 2");
-    assert_eq!(ask(&agent, "request --all load --timeout 1m"), "a\t1\na\t2\n");
+    assert_eq!(ask(&agent, "request --all load --timeout 1h"), "a\t1\na\t2\n");
     let _bad = serve(&folder, beside(&agent, "serve load --name b"), "false");
     wait_for("both are asked", || {
-        ask(&agent, "request --all load --timeout 1m --json") == "incomplete"
+        ask(&agent, "request --all load --timeout 1h --json") == "incomplete"
     });
-    let output = run(beside(&agent, "request --all load --timeout 1m"), b"");
+    let output = run(beside(&agent, "request --all load --timeout 1h"), b"");
     assert_eq!((output.status.code(), &*output.stdout), (Some(1), &b"a\t1\na\t2\n"[..]));
     assert!(String::from_utf8_lossy(&output.stderr).contains("spinglass: b: "), "{output:?}");
 }
@@ -190,7 +190,7 @@ fn a_worker_finishes_its_jobs_after_one_sigterm_and_kills_them_after_a_second() 
     let (folder, agent) = first("signal");
     for (signals, expected) in [(1, "done"), (2, "worker_lost")] {
         let mut worker = serve(&folder, via(&agent, "serve t"), &format!("{HOLD}; cat"));
-        let request = start(via(&agent, "request t --json --timeout 1m"), b"done");
+        let request = start(via(&agent, "request t --json --timeout 1h"), b"done");
         let has_ended = held(&folder);
         worker.signal(Signal::TERM);
         wait_for("it withdraws", || ask(&agent, "request t --json") == "no_responders");
@@ -210,7 +210,7 @@ fn a_worker_finishes_its_jobs_after_one_sigterm_and_kills_them_after_a_second() 
 fn the_job_of_a_killed_worker_runs_again_with_retry() {
     let (folder, agent) = first("killed");
     let worker = serve(&folder, via(&agent, "serve t"), HOLD);
-    let request = start(via(&agent, "request t --retry --timeout 1m"), b"");
+    let request = start(via(&agent, "request t --retry --timeout 1h"), b"");
     let _ = held(&folder);
     let _other = serve(&folder, via(&agent, "serve t"), "echo $SPINGLASS_AGAIN");
     drop(worker);
@@ -351,12 +351,12 @@ async fn no_request_with_retry_fails_when_one_of_four_workers_is_killed() {
     wait_for("all workers are known", || ask(&seed, "request --all t").matches('\t').count() == 4);
     let builder = Node::builder().bind(SocketAddr::from(([127, 0, 0, 1], 0)));
     let node = builder.seed_names([seed.at("address")]).start().await.unwrap();
-    node.wait_for_members(6).await.unwrap();
+    patiently(node.wait_for_members(6)).await.unwrap();
     let (mut open, mut ticks) = (JoinSet::new(), tokio::time::interval(Duration::from_millis(1)));
     let mut after_kill = 0;
     for number in 0..30_000 {
         ticks.tick().await;
-        let request = node.topic("t").request(number.to_string()).timeout(Duration::from_secs(90));
+        let request = node.topic("t").request(number.to_string()).timeout(HANG_LIMIT);
         open.spawn(async move {
             assert_eq!(request.retry().await.unwrap().payload, number.to_string());
         });

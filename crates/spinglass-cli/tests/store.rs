@@ -5,9 +5,9 @@ use std::process::{Command, Output, Stdio};
 use std::thread;
 
 use serde_json::Value;
-use spinglass_testbed::Agent;
+use spinglass_testbed::{Agent, wait_for};
 
-use crate::agents::{start_agent_with, wait_for};
+use crate::agents::start_agent_with;
 
 fn agents(count: usize) -> Vec<Agent> {
     agents_with("store", count, |_| Vec::new())
@@ -213,10 +213,8 @@ fn the_store_is_accessible_as_a_sql_table() {
     let again = run(&agents[0], &format!("BEGIN; {change}; {change}; COMMIT"));
     assert!(again.contains("changes the key \"a\" twice"), "{again}");
     assert_eq!(run(&agents[1], "SELECT value FROM kv WHERE key = 'a'"), "1");
-    let timed = ["kv", "set", "alive", "yes", "--ttl", "1s"];
-    assert!(agents[0].ask(&timed).status.success());
+    assert!(agents[0].ask(&["kv", "set", "alive", "yes", "--ttl", "1h"]).status.success());
     assert_eq!(agents[2].text(&["kv", "get", "alive"]), "yes");
-    while agents[1].text(&["kv", "get", "alive"]) == "yes" {
-        thread::sleep(std::time::Duration::from_millis(100));
-    }
+    assert!(agents[0].ask(&["kv", "set", "alive", "yes", "--ttl", "1s"]).status.success());
+    wait_for("the key expires", || agents[1].text(&["kv", "get", "alive"]) != "yes");
 }

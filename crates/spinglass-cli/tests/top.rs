@@ -3,7 +3,7 @@
 use std::io::{Read as _, Write as _};
 use std::process::{Command, Stdio};
 
-use spinglass_testbed::Agent;
+use spinglass_testbed::{Agent, HANG_LIMIT};
 
 use crate::machines::require::{Need, require};
 
@@ -24,7 +24,8 @@ fn the_top_command_draws_the_agents_state_until_the_user_quits() {
     let agent = start();
     let top = env!("CARGO_BIN_EXE_spinglass");
     let command = format!(
-        "stty cols 80 rows 24; exec timeout --foreground 60 {top} top --socket {}",
+        "stty cols 80 rows 24; exec timeout --foreground {} {top} top --socket {}",
+        HANG_LIMIT.as_secs(),
         agent.socket.display()
     );
     let mut terminal = Command::new("script")

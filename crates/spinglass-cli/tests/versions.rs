@@ -1,7 +1,9 @@
 //! How commands report a fleet whose agents have different versions.
 
+use spinglass_testbed::wait_for;
+
 use crate::released::Folder;
-use crate::released::running::{HttpAgent, wait_for};
+use crate::released::running::HttpAgent;
 
 #[test]
 fn the_members_and_doctor_commands_show_versions_only_in_a_mixed_version_fleet() {

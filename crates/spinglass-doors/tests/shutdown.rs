@@ -4,11 +4,11 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
 
 use spinglass::Node;
 use spinglass_agent::Agent;
 use spinglass_doors::{http, sql};
+use spinglass_testbed::HANG_LIMIT;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
@@ -17,7 +17,7 @@ use tokio::sync::watch;
 async fn response(serve: impl AsyncFnOnce(TcpListener, Agent), request: &[u8]) -> String {
     let address = SocketAddr::from(([127, 0, 0, 1], 0));
     let node = Arc::new(Node::builder().bind(address).start().await.unwrap());
-    node.leave(Duration::from_secs(30)).await.unwrap();
+    node.leave(HANG_LIMIT).await.unwrap();
     let listener = TcpListener::bind(address).await.unwrap();
     let mut client = TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
     client.write_all(request).await.unwrap();

@@ -5,7 +5,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 use std::sync::{Arc, Mutex};
-use std::time::Duration;
 
 use axum::Router;
 use axum::body::Bytes;
@@ -18,6 +17,7 @@ use opentelemetry_proto::tonic::trace::v1::Span;
 use prost::Message as _;
 use spinglass::{Event, Node};
 use spinglass_doors::traces::{self, Settings};
+use spinglass_testbed::{observe, wait_until};
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
@@ -41,15 +41,10 @@ async fn collect(State(collected): State<Collected>, body: Bytes) -> Vec<u8> {
     ExportTraceServiceResponse::default().encode_to_vec()
 }
 
-/// Waits up to 30 s until the collector has received `spans` spans, and returns them grouped by
-/// trace id.
+/// Waits until the collector has received `spans` spans, and returns them grouped by trace id.
 async fn traces_of(collected: &Collected, spans: usize) -> BTreeMap<Vec<u8>, Vec<(String, Span)>> {
-    for _ in 0..150 {
-        if collected.lock().unwrap().len() >= spans {
-            break;
-        }
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+    wait_until("all spans arrive", async || observe(collected.lock().unwrap().len()) >= spans)
+        .await;
     let mut traces: BTreeMap<Vec<u8>, Vec<(String, Span)>> = BTreeMap::new();
     for (member, span) in collected.lock().unwrap().iter() {
         traces.entry(span.trace_id.clone()).or_default().push((member.clone(), span.clone()));

@@ -15,6 +15,7 @@ use spinglass_relay::{
     ClientTls, Connection, Counters, Credentials, Door, Doorkeeper, Guard, Incoming, Limits,
     Refusal, Relay, RelayError, ServerTls, Settings, Tunnel, Watch, Way, connect,
 };
+use spinglass_testbed::{observe, patiently, wait_until};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::task::JoinSet;
@@ -27,16 +28,6 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::client::IntoClientRequest as _;
 use tokio_tungstenite::{WebSocketStream, client_async};
-
-/// The timeout for each wait in these tests, after which the test fails.
-const PATIENCE: Duration = Duration::from_secs(30);
-
-async fn patiently<T>(what: &str, future: impl Future<Output = T>) -> T {
-    match timeout(PATIENCE, future).await {
-        Ok(done) => done,
-        Err(_) => panic!("{what}: it should not take this long"),
-    }
-}
 
 /// An admission policy with the certificate in this folder, for members of this group.
 fn door(folder: &Path, group: u8) -> Door {
@@ -135,12 +126,7 @@ impl Running {
     }
 
     async fn until(&self, what: &str, fits: impl Fn(&Counters) -> bool) {
-        let until = async {
-            while !fits(&self.watch.counters()) {
-                sleep(Duration::from_millis(5)).await;
-            }
-        };
-        patiently(what, until).await;
+        wait_until(what, async || fits(&observe(self.watch.counters()))).await;
     }
 }
 
@@ -202,12 +188,12 @@ async fn the_relay_rejects_clients_without_a_valid_authentication_proof() {
     let mut other = relay.tls().await;
     other.write_all(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n").await.expect("write should succeed");
     let mut answer = Vec::new();
-    let _ = patiently("to be shut out", other.read_to_end(&mut answer)).await;
+    let _ = patiently(other.read_to_end(&mut answer)).await;
     assert!(answer.len() < 200, "{}", String::from_utf8_lossy(&answer));
     let mut plain = TcpStream::connect(relay.address).await.expect("relay should accept");
     plain.write_all(b"GET / HTTP/1.1\r\nHost: x\r\n\r\n").await.expect("write should succeed");
     answer.clear();
-    let _ = patiently("to be shut out", plain.read_to_end(&mut answer)).await;
+    let _ = patiently(plain.read_to_end(&mut answer)).await;
     assert!(answer.len() < 50, "{answer:?}");
     relay.until("counts", |counters| counters.refused == 3 && counters.failed == 2).await;
     let counters = relay.watch.counters();
@@ -246,8 +232,7 @@ async fn the_relay_forwards_both_ways_but_drops_bad_formats_and_forbidden_destin
     assert!(tunnel.send(&[to, many, to], 100, &run).is_continue());
     let mut buffer = [0; 2000];
     for number in [1, 2, 3, 1, 2, 3] {
-        let got =
-            patiently("a datagram", peer.recv_from(&mut buffer)).await.expect("recv succeeds");
+        let got = patiently(peer.recv_from(&mut buffer)).await.expect("recv succeeds");
         assert_eq!(got.1, address, "from the member's port");
         assert_eq!(buffer[got.0 - 4..got.0], u32::to_be_bytes(number));
     }
@@ -260,7 +245,7 @@ async fn the_relay_forwards_both_ways_but_drops_bad_formats_and_forbidden_destin
     }
     let mut got = Vec::new();
     while got.len() < 1500 {
-        let run = patiently("a run", receive(&tunnel)).await;
+        let run = patiently(receive(&tunnel)).await;
         assert_eq!((run.from, run.segment_bytes), (to, 500));
         got.extend_from_slice(&run.bytes);
     }
@@ -354,7 +339,7 @@ async fn stalled_and_flooding_members_do_not_block_other_members() {
             flooding.try_join_next();
         }
     };
-    patiently("to be served beside them", served).await;
+    patiently(served).await;
     let counters = relay.watch.counters();
     let flooded = u64::from(count) * length as u64;
     assert!(counters.bytes_in < flooded, "the rest was dropped: {counters:?}");
@@ -397,11 +382,10 @@ async fn a_member_connects_through_an_http_proxy_and_reports_its_refusals() {
     let mut way = relay.way(1, 1);
     let proxy = format!("http://Aladdin:open%20sesame@{proxy}");
     way.proxy = Some(proxy.parse().expect("proxy URL should parse"));
-    patiently("to connect", connect(&way, 0)).await.expect("proxy should open a tunnel");
-    let error = patiently("to be refused", connect(&way, 0)).await.expect_err("it forbids it");
+    patiently(connect(&way, 0)).await.expect("proxy should open a tunnel");
+    let error = patiently(connect(&way, 0)).await.expect_err("it forbids it");
     assert!(error.to_string().contains("403"), "{error}");
-    let error =
-        patiently("to be refused", connect(&way, 0)).await.expect_err("it wants another one");
+    let error = patiently(connect(&way, 0)).await.expect_err("it wants another one");
     let error = error.to_string();
     assert!(error.contains("USER:PASSWORD") && !error.contains("sesame"), "{error}");
     assert!("https://proxy/path".parse::<spinglass_relay::Proxy>().is_err());

@@ -2,14 +2,13 @@
 
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
-use std::time::Duration;
-use std::{fs, io, thread};
+use std::{fs, io};
 
 use serde_json::Value;
 
-use crate::Process;
+use crate::{Process, observe, wait_for};
 
-/// A running agent. It is killed when this is dropped.
+/// A running agent. It is [watched](Process::watched), and killed when this is dropped.
 #[derive(Debug)]
 pub struct Agent {
     /// The child process that runs the agent.
@@ -50,6 +49,7 @@ impl Agent {
         else {
             return Err(io::Error::other(format!("unexpected first line: {line}")));
         };
+        let process = process.watched(&format!("the agent at {socket}"));
         let (address, socket) = (address.to_owned(), socket.into());
         let launcher = before_subcommand(command);
         Ok(Self { process, started, address, socket, launcher, files: Files(Vec::new()) })
@@ -86,7 +86,8 @@ impl Agent {
     #[track_caller]
     pub fn ask(&self, words: &[&str]) -> Output {
         let mut command = before_subcommand(&self.launcher);
-        command.args(words).arg("--socket").arg(&self.socket).output().expect("the program runs")
+        command.args(words).arg("--socket").arg(&self.socket);
+        observe(command.output().expect("the program runs"))
     }
 
     /// Runs a CLI command with [`Self::ask`] and returns its trimmed standard output.
@@ -101,16 +102,10 @@ impl Agent {
         self.wait_for_output(&["table", "get", name, "--zone", zone], value);
     }
 
-    /// Repeats a CLI command until it prints `expected`. Panics after trying for at least a minute.
+    /// Repeats a CLI command until it prints `expected`.
     #[track_caller]
     pub fn wait_for_output(&self, words: &[&str], expected: &str) {
-        for _ in 0..600 {
-            if self.text(words) == expected {
-                return;
-            }
-            thread::sleep(Duration::from_millis(100));
-        }
-        assert_eq!(self.text(words), expected, "the output of {words:?} after a minute");
+        wait_for(&format!("{words:?} prints {expected}"), || self.text(words) == expected);
     }
 }
 

@@ -1,5 +1,5 @@
-//! Fixtures that the project's tests share: seeds, processes and agents, and on Linux networks of
-//! namespaces. This crate is not published.
+//! Fixtures that the project's tests share: seeds, waits, processes and agents, and on Linux
+//! networks of namespaces. This crate is not published.
 //!
 //! A fixture panics if it cannot be set up, unless its function returns a `Result`.
 //! `tests/testbed/fixtures.py` has the same fixtures for Python.
@@ -11,6 +11,7 @@ mod link;
 mod network;
 mod process;
 mod seeds;
+mod wait;
 
 pub use agent::Agent;
 #[cfg(target_os = "linux")]
@@ -20,3 +21,6 @@ pub use network::{Interface, Namespace, connect};
 pub use process::Process;
 pub use rustix::process::Signal;
 pub use seeds::{chosen_seeds, seeds};
+pub use wait::{HANG_LIMIT, SHELL_WAITS, observe, wait_for};
+#[cfg(feature = "tokio")]
+pub use wait::{patiently, wait_until};

@@ -1,19 +1,43 @@
 //! A child process that ends with the test.
 
+use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, ErrorKind};
 use std::ops::{Deref, DerefMut};
 use std::path::Path;
 use std::process::{Child, Command, ExitStatus};
-use std::sync::Mutex;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
-use std::thread;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::thread::{self, ThreadId};
 use std::time::{Duration, Instant};
 
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 
-/// The timeout for a child process to print a line or exit. Only a hung process reaches it.
-const PATIENCE: Duration = Duration::from_secs(60);
+use crate::{HANG_LIMIT, wait_for};
+
+/// The watched processes by id, each with its name and the thread of its test.
+type Watched = BTreeMap<u32, (String, ThreadId)>;
+
+fn watched() -> MutexGuard<'static, Watched> {
+    static WATCHED: Mutex<Watched> = Mutex::new(BTreeMap::new());
+    WATCHED.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Describes the failure of a process that this thread watches, if there is one.
+pub(crate) fn failed_process() -> Option<String> {
+    // The status stays for the owner. If the owner has collected it, the call fails.
+    let options = WaitIdOptions::EXITED | WaitIdOptions::NOHANG | WaitIdOptions::NOWAIT;
+    let watched = watched();
+    let mut own = watched.iter().filter(|(_, (_, test))| *test == thread::current().id());
+    own.find_map(|(id, (name, _))| {
+        let status = waitid(WaitId::Pid(Pid::from_raw(id.cast_signed())?), options).ok()??;
+        match status.exit_status() {
+            Some(0) => None,
+            Some(code) => Some(format!("{name} has exited with {code}")),
+            None => Some(format!("{name} was ended by signal {}", status.terminating_signal()?)),
+        }
+    })
+}
 
 /// A [`Child`] that is killed when this is dropped.
 #[derive(Debug)]
@@ -38,9 +62,20 @@ impl Process {
         Self::spawn(command.stdout(open()).stderr(open()))
     }
 
+    /// Makes this thread's waits panic as soon as the process fails, unless the test has ended it
+    /// by [`Self::signal`] or has collected its status.
+    #[must_use]
+    pub fn watched(self, name: &str) -> Self {
+        watched().insert(self.id(), (name.to_owned(), thread::current().id()));
+        self
+    }
+
     /// Sends a Unix signal to the child process, and panics if that fails.
     #[track_caller]
     pub fn signal(&self, signal: Signal) {
+        if ![Signal::STOP, Signal::CONT, Signal::HUP].contains(&signal) {
+            watched().remove(&self.id());
+        }
         kill_process(Pid::from_child(&self.child), signal).expect("the process exists");
     }
 
@@ -61,11 +96,12 @@ impl Process {
         }
     }
 
-    /// Waits for the exit, for at most a minute.
+    /// Waits for the exit.
     #[track_caller]
     pub fn finish(&mut self) -> ExitStatus {
-        let status = self.wait_within(PATIENCE).expect("the child can be waited for");
-        status.expect("the process ends within a minute")
+        watched().remove(&self.id());
+        wait_for("the process ends", || !self.is_running());
+        self.child.wait().expect("the child can be waited for")
     }
 
     /// Sends SIGTERM, as a supervisor does, and waits for the exit.
@@ -75,12 +111,12 @@ impl Process {
         self.finish()
     }
 
-    /// Waits for the next line of the standard output, for at most a minute.
+    /// Waits for the next line of the standard output, until [`HANG_LIMIT`].
     ///
     /// # Errors
     /// As [`Self::line_within`].
     pub fn line(&mut self) -> io::Result<String> {
-        self.line_within(PATIENCE)
+        self.line_within(HANG_LIMIT)
     }
 
     /// Waits for the next line of the standard output, which must be piped. After the first call,
@@ -131,6 +167,7 @@ impl DerefMut for Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
+        watched().remove(&self.id());
         // It may have ended already.
         let _ = self.child.kill();
         let _ = self.child.wait();

@@ -6,3 +6,4 @@ mod link;
 #[path = "../../spinglass/tests/require.rs"]
 #[expect(dead_code, reason = "other crates have other needs")]
 mod require;
+mod wait;

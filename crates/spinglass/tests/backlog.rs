@@ -1,8 +1,9 @@
 //! A member that is behind.
 
 use spinglass::{Event, Node};
+use spinglass_testbed::patiently;
 
-use crate::common::{patiently, subscribe_to};
+use crate::common::subscribe_to;
 
 /// The number of datagrams that the test leaves queued in the receiver's socket; they fit the
 /// smallest usual buffer.

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use spinglass::{Causal, Node};
+use spinglass_testbed::patiently;
 use tokio::time::timeout;
 
-use crate::common::{members, patiently};
+use crate::common::members;
 
 const QUESTIONS: usize = 40;
 const GREETING: &str = "hello";

@@ -13,9 +13,7 @@ use spinglass_core::NodeError;
 use spinglass_core::identity::{Refusal, Scope, SpiffeId, TrustDomain};
 use spinglass_core::table::ZonePath;
 use spinglass_crypto::certificates::{Authority, Lifetime};
-
-/// The timeout for each wait in these tests; exceeding it fails the test.
-const PATIENCE: Duration = Duration::from_secs(20);
+use spinglass_testbed::{patiently, wait_until};
 
 /// The shared encryption key of the test members that are configured with one.
 const GROUP_KEY: [u8; 32] = [7; 32];
@@ -75,10 +73,6 @@ impl Drop for Papers {
     fn drop(&mut self) {
         let _ = fs::remove_dir_all(&self.folder);
     }
-}
-
-async fn patiently<T>(future: impl Future<Output = T>) -> T {
-    tokio::time::timeout(PATIENCE, future).await.expect("the wait timed out")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -249,7 +243,7 @@ async fn access_rules_restrict_who_can_create_vote_in_and_recover_an_ordered_gro
         groups.push(patiently(join(at, Founders::none())).await.expect("all may join"));
     }
     let core: Vec<_> = nodes[..3].iter().map(Node::id).collect();
-    crate::common::until(|| groups[1].status().view.keepers == core).await;
+    wait_until("the core keeps the log", async || groups[1].status().view.keepers == core).await;
     patiently(groups[1].publish("x")).await.expect("all may publish");
     assert_eq!(groups[0].survivors().await, Err(OrderedError::NotLost));
     let refused = groups[4].survivors().await.expect_err("it may not recover it");
@@ -270,12 +264,10 @@ async fn a_write_from_a_region_barred_from_voting_makes_another_region_create_th
 async fn wait_for_epoch(nodes: &[&Node], epoch: u32) {
     for node in nodes {
         let directives = node.directives();
-        let reached = async {
-            while directives.epoch().await.expect("node is up") != epoch {
-                tokio::time::sleep(Duration::from_millis(50)).await;
-            }
-        };
-        patiently(reached).await;
+        wait_until("the node has the epoch", async || {
+            directives.epoch().await.expect("node is up") == epoch
+        })
+        .await;
     }
 }
 
@@ -351,22 +343,12 @@ async fn existing_handles_enforce_access_rules_that_are_updated_at_runtime() {
         .give(NewDirective::Rules(Some(wider)))
         .await
         .expect("the node may change rules");
-    patiently(async {
-        while group.publish("x").await.is_err() {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    })
-    .await;
+    wait_until("it may publish", async || group.publish("x").await.is_ok()).await;
     node.directives()
         .give(NewDirective::Rules(None))
         .await
         .expect("the initial rules allow the reset");
-    patiently(async {
-        while group.publish("x").await.is_ok() {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    })
-    .await;
+    wait_until("it may not publish", async || group.publish("x").await.is_err()).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -391,22 +373,18 @@ async fn running_members_reload_trusted_roots_and_admit_or_drop_peers_accordingl
     // Members do not use roots under which their own certificates are not valid.
     fs::write(root(&old), &new_root).expect("file is writable");
     for node in [&first, &second] {
-        patiently(async {
-            while node.alarms().iter().all(|alarm| alarm.kind != "security_files") {
-                tokio::time::sleep(Duration::from_millis(20)).await;
-            }
+        wait_until("the alarm is raised", async || {
+            node.alarms().iter().any(|alarm| alarm.kind == "security_files")
         })
         .await;
         assert_eq!(node.member_count(), 3);
     }
     fs::write(root(&old), &old_root).expect("file is writable");
     for node in [&first, &second] {
-        let is_alone = async {
-            while node.members().await.iter().any(|member| member.id == later.id()) {
-                tokio::time::sleep(Duration::from_millis(50)).await;
-            }
-        };
-        patiently(is_alone).await;
+        wait_until("the member is gone", async || {
+            node.members().await.iter().all(|member| member.id != later.id())
+        })
+        .await;
     }
 }
 

@@ -5,9 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use spinglass::{Builder, Config, GroupKeys, Node, Seed, StartError, Value, ZonePath};
-
-/// The timeout for agents to discover each other; exceeding it fails the test.
-const PATIENCE: Duration = Duration::from_secs(60);
+use spinglass_testbed::patiently;
 
 fn agent(name: &str) -> Builder {
     let mut config = Config::lan();
@@ -27,7 +25,7 @@ async fn counts(node: &Node, agents: i64) {
             table.changed().await.expect("node is up");
         }
     };
-    tokio::time::timeout(PATIENCE, reached).await.expect("the wait timed out");
+    patiently(reached).await;
 }
 
 /// Creates a temporary directory for one test, and returns its path.

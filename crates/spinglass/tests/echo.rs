@@ -1,8 +1,9 @@
 //! Subscriptions that receive what their own member publishes.
 
 use spinglass::{Draft, Event, Keep, Node, Rating, Subscription, Wanted};
+use spinglass_testbed::patiently;
 
-use crate::common::{members, next_message, patiently, subscribe_to};
+use crate::common::{members, next_message, subscribe_to};
 
 /// Subscribes to a topic with the given options, and waits until the node has registered the
 /// subscription.

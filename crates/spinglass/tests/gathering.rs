@@ -1,6 +1,8 @@
 //! Messages that wait for each other, to share a signature.
 
-use crate::common::{members, next_message, patiently, subscribe_to};
+use spinglass_testbed::patiently;
+
+use crate::common::{members, next_message, subscribe_to};
 
 const MESSAGES: u64 = 4000;
 

@@ -2,6 +2,8 @@
 
 use std::process::{Command, Stdio};
 
+use spinglass_testbed::SHELL_WAITS;
+
 use crate::require::{Need, require};
 
 #[path = "../examples/hello.rs"]
@@ -35,11 +37,7 @@ fn instances_of_the_hello_example_receive_each_others_messages() {
         folder=$(mktemp -d) && cd "$folder" || exit 1
         run() { "$PROGRAM" --exact hello::program --ignored --nocapture > "$1" 2> "$1.err" & }
         receives() { # who, how many
-            for _ in $(seq 400); do
-                [ "$(grep -c 'hello from' "$1")" = "$2" ] && return
-                sleep 0.1
-            done
-            echo "$1 does not receive $2:"; cat "$1" "$1.err"; exit 1
+            eventually prints "$2" grep -c 'hello from' "$1" || { cat "$1" "$1.err"; exit 1; }
         }
         run first; first=$!
         receives first 1
@@ -54,7 +52,7 @@ fn instances_of_the_hello_example_receive_each_others_messages() {
         echo "twice"; cat second; exit 1
     "#;
     let mut shell = Command::new("unshare");
-    shell.args(["-r", "-n", "bash", "-c", script]).stdin(Stdio::null());
+    shell.args(["-r", "-n", "bash", "-c", &[SHELL_WAITS, script].concat()]).stdin(Stdio::null());
     shell.env("PROGRAM", std::env::current_exe().unwrap());
     // The copies must find no agent of this machine.
     shell.env("SPINGLASS_SOCKET", "/nonexistent");

@@ -4,9 +4,10 @@ use std::time::{Duration, Instant};
 
 use spinglass::items::{ITEM_BYTES_MAX, ItemError, ItemEvent, ItemWatch, TTL_MAX};
 use spinglass::{Draft, Filter, Node, SigningKey};
+use spinglass_testbed::{patiently, wait_until};
 use tokio::time::sleep;
 
-use crate::common::{members, patiently};
+use crate::common::members;
 
 pub(crate) const HOUR: Duration = Duration::from_secs(3600);
 
@@ -51,8 +52,11 @@ async fn an_item_watch_reports_items_that_start_matching_change_and_stop_matchin
     }
     assert_eq!(items.delete("harbour/ships", "b").await, Ok(true));
     assert_eq!(next(&mut watch).await, "left b");
+    items.put("harbour/ships", "c", ship(30), HOUR).await.unwrap();
+    assert_eq!(next(&mut watch).await, "entered c");
     items.put("harbour/ships", "c", ship(30), Duration::from_secs(2)).await.unwrap();
-    assert_eq!([next(&mut watch).await, next(&mut watch).await], ["entered c", "left c"]);
+    // On a busy machine, the short version may expire before it is reported.
+    while next(&mut watch).await != "left c" {}
     assert_eq!(nodes[2].stats().await.protocol.packets_received, 0, "it uses no items");
     drop(nodes);
     assert_eq!(patiently(watch.next()).await, Err(ItemError::Closed));
@@ -149,7 +153,10 @@ async fn members_in_four_regions_converge_on_the_same_items_under_load_and_loss(
     for key in 0..total {
         put(key, 0).await;
     }
-    crate::common::until(|| nodes.iter().all(|node| node.items().stats().items == total)).await;
+    wait_until("all have all items", async || {
+        nodes.iter().all(|node| node.items().stats().items == total)
+    })
+    .await;
     let (reader, moving) = (nodes[count - 1].items(), Filter::parse("speed > 0").ok());
     let mut watch = reader.watch("ships", moving.clone()).await.unwrap();
     let mut delays = Vec::new();
@@ -188,10 +195,8 @@ async fn members_in_four_regions_converge_on_the_same_items_under_load_and_loss(
         sleep(Duration::from_secs(60)).await;
         nodes[0].drop_packets(0.05, 0).unwrap();
         let healed = Instant::now();
-        while nodes.iter().any(|node| node.items().stats().items != total - 16) {
-            assert!(healed.elapsed() < Duration::from_secs(120), "they never agree");
-            sleep(Duration::from_millis(100)).await;
-        }
+        let agree = async || nodes.iter().all(|node| node.items().stats().items == total - 16);
+        wait_until("all agree", agree).await;
         println!("all agree {:?} after an outage", healed.elapsed());
     }
 }

@@ -4,7 +4,8 @@ use std::time::{Duration, Instant};
 
 use futures_util::future::join_all;
 use spinglass::{Founders, Node, OrderedEvent, Replicated};
-use tokio::time::{sleep, timeout};
+use spinglass_testbed::patiently;
+use tokio::time::sleep;
 
 use crate::ordered::Words;
 
@@ -64,7 +65,5 @@ async fn run(count: usize) {
 #[tokio::test(flavor = "multi_thread")]
 async fn many_learners_each_get_the_state_snapshot_and_every_ordered_message() {
     let count = std::env::var("FOLLOWERS").map_or(30, |count| count.parse().expect("valid number"));
-    timeout(Duration::from_secs(60 + count as u64 / 2), run(count))
-        .await
-        .expect("the run ends in time");
+    patiently(run(count)).await;
 }

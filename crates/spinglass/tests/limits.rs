@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use spinglass::{Event, Keep, Start, Subscription};
+use spinglass_testbed::patiently;
 
-use crate::common::{members, patiently};
+use crate::common::members;
 
 const TOPICS: usize = 100;
 

@@ -14,8 +14,9 @@ use spinglass::{
 };
 use spinglass_core::Reject;
 use spinglass_core::record::Entry;
+use spinglass_testbed::{HANG_LIMIT, patiently, wait_until};
 
-use crate::common::{members, next_message, patiently, subscribe_to};
+use crate::common::{members, next_message, subscribe_to};
 
 /// Subscribes to the topic `news`, and waits until the node's event loop has registered the
 /// subscription.
@@ -100,12 +101,8 @@ async fn members_exchange_messages_during_a_datagram_flood() {
     let flood = Flood::of(&nodes);
     // Each member notices the flood, and has replies sent to another port.
     for node in &nodes {
-        patiently(async {
-            while node.stats().await.runtime.reply_datagrams == 0 {
-                tokio::time::sleep(Duration::from_millis(20)).await;
-            }
-        })
-        .await;
+        wait_until("it sends replies", async || node.stats().await.runtime.reply_datagrams > 0)
+            .await;
     }
     assert_all_to_all_delivery(&nodes).await;
     drop(flood);
@@ -118,12 +115,8 @@ async fn replies_arrive_on_separate_ports_if_configured() {
     let ports = |index| if index == 0 { ReplyPorts::Always } else { ReplyPorts::Never };
     let nodes = members(3, |index, builder| builder.reply_ports(ports(index))).await;
     assert_all_to_all_delivery(&nodes).await;
-    patiently(async {
-        while nodes[0].stats().await.runtime.reply_datagrams == 0 {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    })
-    .await;
+    wait_until("it sends replies", async || nodes[0].stats().await.runtime.reply_datagrams > 0)
+        .await;
     assert_eq!(nodes[1].stats().await.runtime.reply_datagrams, 0);
 }
 
@@ -181,7 +174,7 @@ async fn only_the_latest_caller_of_follow_messages_receives_message_trace_events
     assert!(matches!(delivered.seen, Seen::Delivered { bytes: 100, .. }), "{delivered:?}");
     assert_eq!((came.stream.sender, came.topic.as_deref()), (nodes[0].id(), Some("news")));
     let late = came.time.duration_since(started).unwrap_or_default();
-    assert!(late < Duration::from_secs(60) && came.time >= started - Duration::from_secs(1));
+    assert!(late < HANG_LIMIT && came.time >= started - Duration::from_secs(1));
     // Sightings that are not read are counted, and delay nothing.
     for _ in 0..6_000 {
         nodes[0].group("news").publish(vec![7; 1_000]).await.unwrap();
@@ -245,10 +238,8 @@ async fn a_slow_subscriber_gets_lagged_events_while_others_lose_nothing() {
         assert_eq!(next_message(&mut healthy).await, number.to_string());
     }
     // The slow subscriber's node has received everything, too; only the subscriber has not read it.
-    patiently(async {
-        while nodes[1].stats().await.protocol.messages_delivered < 1000 {
-            tokio::task::yield_now().await;
-        }
+    wait_until("all is delivered", async || {
+        nodes[1].stats().await.protocol.messages_delivered >= 1000
     })
     .await;
     let (mut received, mut missed) = (0, 0);
@@ -345,7 +336,7 @@ async fn concurrent_leave_calls_all_wait_until_the_nodes_port_is_free() {
     let nodes = members(1, |_, builder| builder).await;
     nodes[0].group("news").publish("the last").await.expect("publish succeeds");
     let leaves = async || {
-        nodes[0].leave(Duration::from_secs(9)).await.expect("everything is sent");
+        nodes[0].leave(HANG_LIMIT).await.expect("everything is sent");
         UdpSocket::bind(nodes[0].local_addr()).is_ok()
     };
     assert_eq!(patiently(async { tokio::join!(leaves(), leaves()) }).await, (true, true));
@@ -451,10 +442,5 @@ async fn traffic_is_counted_per_peer_and_excludes_dropped_datagrams() {
     tokio::time::sleep(Duration::from_millis(500)).await;
     assert_eq!(to_first().await.received_bytes, deaf, "what is dropped is not counted");
     second.drop_packets(0.0, 1).expect("valid probability");
-    patiently(async {
-        while to_first().await.received_bytes == deaf {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    })
-    .await;
+    wait_until("it receives again", async || to_first().await.received_bytes > deaf).await;
 }

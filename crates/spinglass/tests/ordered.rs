@@ -8,8 +8,9 @@ use spinglass::{
     BadState, Builder, Founders, MemberId, Node, Ordered, OrderedError, OrderedEvent,
     OrderedEvents, Position, Replicated, StateMachine,
 };
+use spinglass_testbed::{patiently, wait_until};
 
-use crate::common::{members, patiently, until};
+use crate::common::members;
 
 /// A replicated state machine for tests that counts words.
 #[derive(Debug, Default, Clone, PartialEq, Eq)]
@@ -115,7 +116,7 @@ async fn a_late_member_gets_the_state_and_the_group_survives_the_loss_of_its_lea
     let place = nodes.iter().position(|node| node.id() == sequencer).expect("a founder leads");
     drop(nodes.remove(place));
     assert_eq!(patiently(late.call("word")).await, Ok(22));
-    until(|| joined.status().sequencer != sequencer).await;
+    wait_until("another member leads", async || joined.status().sequencer != sequencer).await;
     let again = Replicated::join(&joined, Words::default()).await;
     assert_eq!(again.unwrap_err(), OrderedError::Started);
 }
@@ -157,12 +158,8 @@ async fn a_member_can_leave_and_join_again() {
     assert_eq!(again.unwrap_err(), OrderedError::Joined);
     patiently(groups[2].publish("before")).await.unwrap();
     drop(groups.pop());
-    let mut view = groups[0].status().view;
-    while view.members.len() > 2 {
-        tokio::time::sleep(Duration::from_millis(20)).await;
-        view = groups[0].status().view;
-    }
-    assert!(!view.members.contains(&nodes[2].id()));
+    wait_until("it has left", async || groups[0].status().view.members.len() <= 2).await;
+    assert!(!groups[0].status().view.members.contains(&nodes[2].id()));
     let joined = patiently(async {
         loop {
             match nodes[2].group("trades").ordered(Founders::none()).join().await {

@@ -5,9 +5,10 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use spinglass::{Builder, Founders, Node, Ordered, Position, Replicated, SigningKey};
+use spinglass_testbed::{patiently, wait_until};
 use tokio::time::sleep;
 
-use crate::common::{members, patiently};
+use crate::common::members;
 use crate::ordered::Words;
 
 const MEMBERS: usize = 3;
@@ -152,11 +153,6 @@ async fn a_cancelled_join_can_be_repeated() {
             node.members().await;
         }
         drop(join);
-        let is_free = async {
-            while !node.ordered_groups().is_empty() {
-                sleep(Duration::from_millis(10)).await;
-            }
-        };
-        patiently(is_free).await;
+        wait_until("the topic is free", async || node.ordered_groups().is_empty()).await;
     }
 }

@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use spinglass::rpc::{Reply, RpcError, SERVED_MAX};
 use spinglass::{Draft, JsonPayload as _, MESSAGE_BYTES_MAX, Node, TryPublishError};
+use spinglass_testbed::{HANG_LIMIT, patiently, wait_until};
 use tokio::time::sleep;
 
-use crate::common::{members, next_message, patiently};
+use crate::common::{members, next_message};
 use crate::items::HOUR;
 
 pub(crate) async fn echo(node: &Node, topics: &str) {
@@ -106,7 +107,7 @@ async fn each_queue_group_and_each_subscriber_gets_a_message_from_a_publisher_th
     for number in 0..100 {
         publisher.topic("orders/eu").publish(vec![number]).await.unwrap();
     }
-    publisher.close_within(Duration::from_secs(20)).await.unwrap();
+    publisher.close_within(HANG_LIMIT).await.unwrap();
     let mut groups = [0, 1, 2].map(|at| {
         std::iter::from_fn(|| workers[at].try_next())
             .map(|job| job.payload[0])
@@ -154,9 +155,8 @@ async fn the_maximum_number_of_workers_can_be_advertised_along_with_topics_and_a
 async fn a_new_publisher_reaches_a_queue_group_in_another_region() {
     let nodes = members(2, |at, builder| builder.region(["/us/a", "/eu/b"][at])).await;
     let mut worker = nodes[1].topic("jobs").subscribe_queue("a").await.unwrap();
-    while !patiently(nodes[0].topic("&queues").has_subscribers()).await {
-        sleep(Duration::from_millis(20)).await;
-    }
+    wait_until("the queue is known", async || nodes[0].topic("&queues").has_subscribers().await)
+        .await;
     // The rows of a new fleet change so often that a publisher would look again by chance.
     sleep(Duration::from_secs(6)).await;
     for number in 0..5 {
@@ -165,7 +165,7 @@ async fn a_new_publisher_reaches_a_queue_group_in_another_region() {
         patiently(publisher.wait_for_members(3)).await.unwrap();
         publisher.wait_until_synchronized().await.unwrap();
         publisher.topic("jobs").publish(vec![number]).await.unwrap();
-        publisher.close_within(Duration::from_secs(20)).await.unwrap();
+        publisher.close_within(HANG_LIMIT).await.unwrap();
         assert_eq!(worker.try_next().map(|job| job.payload[0]), Some(number));
     }
 }

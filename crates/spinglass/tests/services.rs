@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use spinglass::{Catalogue, Health, Node, Service, ServiceError};
+use spinglass_testbed::{observe, patiently, wait_until};
 
-use crate::common::{members, patiently};
+use crate::common::members;
 
 /// Waits until a node sees this many instances of a service that can be used.
 async fn usable(node: &Node, name: &str, count: usize) -> Arc<Catalogue> {
@@ -75,12 +76,7 @@ async fn service_lookup_falls_back_to_the_nearest_region_with_a_usable_instance(
     let port =
         async |at: usize| services[at].pick("web").await.unwrap().map(|it| it.address.port());
     let until = async |at: usize, expected: u16| {
-        patiently(async {
-            while port(at).await != Some(expected) {
-                tokio::time::sleep(std::time::Duration::from_millis(50)).await;
-            }
-        })
-        .await;
+        wait_until("the port is picked", async || observe(port(at).await) == Some(expected)).await;
     };
     until(0, 3).await;
     let _nearer = services[1].offer(Service::new("web", 2)).await.unwrap();
@@ -114,10 +110,8 @@ async fn a_closure_policy_selects_instances_by_the_attributes_of_remote_machines
     let services = nodes[0].services();
     for (policy, port) in [(None, 1), (Some(Arc::new(gpus) as _), 2), (None, 1)] {
         services.set_policy("web", policy);
-        patiently(async {
-            while services.pick("web").await.unwrap().is_none_or(|it| it.service.port != port) {
-                tokio::time::sleep(std::time::Duration::from_millis(50)).await;
-            }
+        wait_until("the policy applies", async || {
+            services.pick("web").await.unwrap().is_some_and(|it| it.service.port == port)
         })
         .await;
     }

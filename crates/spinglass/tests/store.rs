@@ -1,10 +1,9 @@
 //! The fleet's store on real sockets.
 
-use std::time::Duration;
-
 use spinglass::{Builder, Locked, Node, OrderedEvent, Position, Store, StoreError};
+use spinglass_testbed::{observe, patiently, wait_until};
 
-use crate::common::{members, patiently};
+use crate::common::members;
 
 async fn stores(count: usize) -> (Vec<Node>, Vec<Store>) {
     let nodes = members(count, |_, builder: Builder| builder).await;
@@ -14,10 +13,8 @@ async fn stores(count: usize) -> (Vec<Node>, Vec<Store>) {
 
 /// Waits until the store's only lock has a caller in its wait queue.
 async fn until_one_waits(store: &Store) {
-    patiently(async {
-        while store.locks().await.expect("the store serves")[0].1.waiting.is_empty() {}
-    })
-    .await;
+    let locks = async || store.locks().await.expect("the store serves");
+    wait_until("one waits", async || !locks().await[0].1.waiting.is_empty()).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -93,10 +90,8 @@ async fn agents_without_a_replica_use_the_store_through_other_agents() {
     };
     patiently(futures_util::future::join_all(stores.iter().enumerate().map(set))).await;
     // A new store serves without a keeper that is slow to join.
-    patiently(async {
-        while stores.iter().filter_map(Store::status).count() < 5 {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+    wait_until("five agents hold it", async || {
+        stores.iter().filter_map(Store::status).count() >= 5
     })
     .await;
     let guests: Vec<usize> = (0..8).filter(|at| stores[*at].status().is_none()).collect();
@@ -141,13 +136,12 @@ async fn store_clients_fail_over_when_their_replica_dies() {
         let holder = (0..nodes.len()).find(|at| stores[*at].status().is_some()).expect("a replica");
         let dead = nodes[holder].id();
         drop((nodes.remove(holder), stores.remove(holder)));
-        let written = async {
-            // The outcome is unknown if the holder dies during the call.
-            while guest.set("key", number.to_string(), None).await.is_err() {}
-        };
-        let written = tokio::time::timeout(Duration::from_secs(60), written).await;
-        let states: Vec<_> = stores.iter().map(Store::status).collect();
-        assert!(written.is_ok(), "no answer after death {number} of {dead}: {states:?}");
+        // The outcome is unknown if the holder dies during the call.
+        wait_until("the write succeeds", async || {
+            observe(Vec::from_iter(stores.iter().map(Store::status)));
+            guest.set("key", number.to_string(), None).await.is_ok()
+        })
+        .await;
         let entry = patiently(guest.get("key")).await.unwrap().expect("entry exists");
         assert_eq!(entry.value, number.to_string());
         // Otherwise most of them would be dead at once.
@@ -155,17 +149,10 @@ async fn store_clients_fail_over_when_their_replica_dies() {
             let keepers = store.status().map(|status| status.view.keepers);
             keepers.is_some_and(|it| it.contains(&dead) || it.len() < 3 && number < 3)
         };
-        while stores.iter().any(has_it) {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        wait_until("the dead keeper is replaced", async || !stores.iter().any(has_it)).await;
     }
     // Few are left, so the guest takes the place of one that is gone.
-    let holds = async {
-        while guest.status().is_none() {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    };
-    patiently(holds).await;
+    wait_until("the guest holds it", async || guest.status().is_some()).await;
     drop(guest_node);
 }
 

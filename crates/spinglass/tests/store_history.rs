@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use spinglass::{Builder, Node, OrderedError, Position, Store, StoreError};
+use spinglass_testbed::{patiently, wait_until};
 use tokio::time::{sleep, timeout};
 
 use crate::common::history::{Call, KEYS, check};
@@ -59,29 +60,35 @@ async fn the_store_stays_linearizable_while_agents_die_and_packets_are_lost() {
             tokio::spawn(work(store, client, Arc::clone(&history), Arc::clone(&stop)))
         })
         .collect();
+    let serves = async || {
+        let before = history.lock().unwrap().len();
+        wait_until("200 more calls end", async || history.lock().unwrap().len() > before + 200)
+            .await;
+    };
     // Two of five agents die, one after the other; another one comes.
-    sleep(Duration::from_secs(4)).await;
+    serves().await;
+    let keepers = |store: &Store| store.status().map(|status| status.view.keepers.len());
+    wait_until("all keep the store", async || stores.iter().all(|it| keepers(it) == Some(5))).await;
+    serves().await;
     drop(nodes.pop());
-    sleep(Duration::from_secs(2)).await;
+    serves().await;
     let late = lossy(9, Node::builder().seeds([nodes[0].local_addr()])).start().await.unwrap();
     let store = Store::new(&late);
-    assert!(matches!(timeout(PATIENCE, store.get("key0")).await, Ok(Ok(Some(_)))));
+    assert!(matches!(patiently(store.get("key0")).await, Ok(Some(_))));
     drop(nodes.pop());
-    sleep(Duration::from_secs(2)).await;
-    let before = history.lock().unwrap().len();
-    sleep(Duration::from_secs(2)).await;
+    serves().await;
+    serves().await;
     stop.store(true, Ordering::Relaxed);
     for client in clients {
         client.await.unwrap();
     }
     let calls = history.lock().unwrap().clone();
-    assert!(calls.len() > before, "it goes on");
     check(&calls);
     // This agent may get the state just now, which leaves the fate of its calls open.
     let mut absent = Err(StoreError::Group(OrderedError::Unknown));
     while absent == Err(StoreError::Group(OrderedError::Unknown)) {
         let set = store.set("key0", "x", Some(Position(1)));
-        absent = timeout(PATIENCE, set).await.expect("a reply arrives");
+        absent = patiently(set).await;
     }
     assert!(matches!(absent, Err(StoreError::Conflict(_))), "{absent:?}");
 }

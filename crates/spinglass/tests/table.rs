@@ -3,9 +3,7 @@
 use std::time::Duration;
 
 use spinglass::{AskError, Config, Node, ObjectError, SetError, TableError, Value, ZonePath};
-
-/// The timeout for each wait in these tests; exceeding it fails the test.
-const PATIENCE: Duration = Duration::from_secs(60);
+use spinglass_testbed::patiently;
 
 async fn agent(name: &str, region: &str, seed: Option<&Node>) -> Node {
     let mut config = Config::lan();
@@ -26,7 +24,7 @@ async fn root_says(node: &Node, name: &str, value: Value) {
             table.changed().await.expect("node is up");
         }
     };
-    tokio::time::timeout(PATIENCE, reached).await.expect("the wait timed out");
+    patiently(reached).await;
 }
 
 #[tokio::test]
@@ -81,10 +79,10 @@ async fn an_object_is_fetched_from_its_owner() {
             table.changed().await.expect("node is up");
         }
     };
-    let value = tokio::time::timeout(PATIENCE, named).await.expect("the wait timed out");
+    let value = patiently(named).await;
     assert_eq!(value, name.to_value());
-    let fetched = tokio::time::timeout(PATIENCE, other.table().object(&value)).await;
-    assert!(fetched.expect("the wait timed out").unwrap() == content);
+    let fetched = patiently(other.table().object(&value)).await;
+    assert!(fetched.unwrap() == content);
     let none = other.table().object(&Value::text("no object")).await;
     assert!(matches!(none, Err(TableError::NoObject(_))));
     let error = owner.table().put_object("doc", vec![0; (16 << 20) + 1]).await;

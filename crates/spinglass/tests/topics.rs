@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use spinglass::{Draft, Event, Filter, Keep, PublishError, Rating, Start, Subscription, Wanted};
+use spinglass_testbed::{patiently, wait_until};
 
-use crate::common::{members, next_message, patiently, subscribe_to};
+use crate::common::{members, next_message, subscribe_to};
 
 /// A subscriber that asks for a fifth of a topic receives every fifth message, without gaps, while
 /// another receives all of them.
@@ -276,10 +277,5 @@ async fn dropping_a_subscription_unsubscribes_even_if_the_topic_is_idle() {
     let subscription = subscribe_to(&nodes[0], "quiet").await;
     assert!(taken().await);
     drop(subscription);
-    patiently(async {
-        while taken().await {
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    })
-    .await;
+    wait_until("it is no longer taken", async || !taken().await).await;
 }

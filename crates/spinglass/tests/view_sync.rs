@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use spinglass::{Founders, Node, Synchronous, SynchronousEvent};
+use spinglass_testbed::patiently;
 
-use crate::common::{members, patiently};
+use crate::common::members;
 
 /// Collects the messages delivered in each view, until the group shrinks from four members to
 /// three.

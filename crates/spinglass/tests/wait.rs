@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use spinglass::{Node, StartError, WaitError};
+use spinglass_testbed::wait_until;
 
 /// A member bound to loopback can't reach seeds on other machines, so it does not start.
 #[tokio::test]
@@ -21,15 +22,14 @@ async fn a_timeout_waiting_for_members_reports_the_region_mismatch_that_caused_i
     let other = Node::builder().region("/").seeds(seeds).start().await.unwrap();
     // The other member's record arrives, but a member of another region never counts.
     let mut said = String::new();
-    for _ in 0..100 {
+    wait_until("the other region is named", async || {
         let waited = other.wait_for_members_within(2, Duration::from_millis(100)).await;
         let Err(WaitError::Absent(absent)) = waited else { panic!("{waited:?}") };
         assert_eq!((absent.known, absent.wanted, absent.region.as_str()), (1, 2, "/"));
         said = absent.to_string();
-        if said.contains("/usa/ithaca") {
-            break;
-        }
-    }
+        said.contains("/usa/ithaca")
+    })
+    .await;
     assert!(said.contains("in the region /usa/ithaca: take that"), "{said}");
 }
 

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use spinglass::{Builder, Event, Founders, Node, Ordered, OrderedError};
+use spinglass_testbed::{patiently, wait_until};
 
-use crate::common::{members, patiently, subscribe_to, until};
+use crate::common::{members, subscribe_to};
 
 /// The name of the topic on which groups of two request a witness, as it appears on the wire.
 const REQUESTS: &str = "&store/wanted/aaldgeihjl";
@@ -22,7 +23,10 @@ async fn a_group_of_two_gets_a_witness_and_survives_the_loss_of_its_sequencer() 
     let mut nodes = members(6, |at, builder: Builder| builder.region(region(at))).await;
     let _lending: Vec<_> = nodes.iter().map(|node| tokio::spawn(node.serve_as_witness())).collect();
     let mut groups = pair(&nodes[..2]).await;
-    until(|| groups.iter().all(|group| group.status().view.keepers.len() == 3)).await;
+    wait_until("three keepers", async || {
+        groups.iter().all(|group| group.status().view.keepers.len() == 3)
+    })
+    .await;
     let status = groups[0].status();
     assert_eq!(status.view.members.len(), 2);
     assert!(nodes[4..].iter().all(|far| far.ordered_groups().is_empty()));
@@ -37,7 +41,10 @@ async fn a_group_of_two_gets_a_witness_and_survives_the_loss_of_its_sequencer() 
     let left = groups.remove(1 - dead);
     patiently(left.publish("it goes on")).await.unwrap();
     drop(left);
-    until(|| nodes.iter().all(|node| node.ordered_groups().iter().all(|it| !it.1.is_member))).await;
+    wait_until("no member is left", async || {
+        nodes.iter().all(|node| node.ordered_groups().iter().all(|it| !it.1.is_member))
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -46,11 +53,14 @@ async fn a_witness_is_replaced_when_its_node_joins_as_a_member() {
     let groups = pair(&nodes[..2]).await;
     let third = || nodes[2].group("pair").ordered(Founders::none());
     let lent = patiently(third().witness()).await.unwrap();
-    until(|| lent.status().view.keepers.contains(&nodes[2].id())).await;
+    wait_until("the witness is a keeper", async || {
+        lent.status().view.keepers.contains(&nodes[2].id())
+    })
+    .await;
     assert!(lent.status().is_lent);
     let member = patiently(third().join()).await.unwrap();
     patiently(member.publish("hello")).await.unwrap();
-    until(|| groups[0].status().view.members.len() == 3).await;
+    wait_until("three members", async || groups[0].status().view.members.len() == 3).await;
     assert!(!lent.status().is_member && !member.status().is_lent);
 }
 
@@ -61,24 +71,22 @@ async fn a_witness_can_join_as_a_member_right_after_a_member_crashes() {
         let mut groups = pair(&nodes[..2]).await;
         let third = nodes[2].group("pair");
         let _lent = patiently(third.ordered(Founders::none()).witness()).await.unwrap();
-        until(|| groups.iter().all(|group| group.status().view.keepers.len() == 3)).await;
+        wait_until("three keepers", async || {
+            groups.iter().all(|group| group.status().view.keepers.len() == 3)
+        })
+        .await;
         patiently(groups[0].publish("before")).await.unwrap();
         let dead = usize::from((nodes[1].id() == groups[0].status().sequencer) == kills_sequencer);
         drop(nodes.remove(dead));
         let left = groups.remove(1 - dead);
         // A dropped node stops asynchronously. If its last packet answers the leader's roll call,
         // the witness leaves before the death, and the remaining pair rightly pauses.
-        let stopped = async {
-            while groups[0].subscribe().await.is_ok() {
-                tokio::time::sleep(Duration::from_millis(5)).await;
-            }
-            tokio::time::sleep(Duration::from_millis(200)).await;
-        };
-        patiently(stopped).await;
+        wait_until("it has stopped", async || groups[0].subscribe().await.is_err()).await;
+        tokio::time::sleep(Duration::from_millis(200)).await;
         let member = patiently(third.ordered(Founders::none()).join()).await.unwrap();
         let place = patiently(member.publish("after")).await.unwrap();
         assert_eq!(place.0, 2);
-        until(|| left.status().position == place).await;
+        wait_until("the survivor has it", async || left.status().position == place).await;
     }
 }
 
@@ -92,7 +100,7 @@ async fn a_node_is_a_witness_for_at_most_sixteen_groups() {
     };
     let groups = patiently(futures_util::future::try_join_all((0..40).map(join))).await.unwrap();
     let served = || groups.iter().filter(|it| it.status().view.keepers.len() == 3).count() / 2;
-    until(|| served() >= 16).await;
+    wait_until("16 groups have a witness", async || served() >= 16).await;
     // A group repeats its request only if the lender has left the first one unanswered.
     let mut counts = BTreeMap::new();
     while counts.values().filter(|count| **count > 1).count() < 20 - served() {

@@ -123,8 +123,7 @@ async fn of_container(name: &str) -> Result<Finding, Finding> {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Instant;
-
+    use spinglass_testbed::{HANG_LIMIT, patiently, wait_until};
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
     use tokio::net::TcpListener;
     use tokio::task::JoinSet;
@@ -132,7 +131,8 @@ mod tests {
     use super::*;
 
     async fn run_check(check: &str, port: u16) -> (Health, String) {
-        let check: Check = check.parse().unwrap();
+        let mut check: Check = check.parse().unwrap();
+        check.timeout = Some(Span(HANG_LIMIT));
         let Finding { health, reason, .. } = check.probe(&[([127, 0, 0, 1], port).into()]).await;
         (health, reason)
     }
@@ -166,7 +166,8 @@ mod tests {
         assert_eq!(run_check("http:/", strange).await.1, "no answer in HTTP");
         let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let silent_port = silent.local_addr().unwrap().port();
-        assert_eq!(run_check("http:/", silent_port).await.1, "no answer in 1s");
+        let usual: Check = "http:/".parse().unwrap();
+        assert_eq!(usual.probe(&[silent.local_addr().unwrap()]).await.reason, "no answer in 1s");
         drop(silent);
         let refused = run_check("tcp", silent_port).await.1;
         assert_eq!(refused, format!("nobody listens at port {silent_port}"));
@@ -181,7 +182,8 @@ mod tests {
             run_check("run:echo broken >&2; exit 2", 1).await,
             (Health::Failing, "broken".into())
         );
-        assert_eq!(run_check("run:yes", 1).await.0, Health::Failing);
+        let endless: Check = "run:yes".parse().unwrap();
+        assert_eq!(endless.probe(&[]).await.health, Health::Failing);
         assert_eq!(run_check("docker:no-such-container", 1).await.0, Health::Failing);
         assert_eq!(run_check("systemd:no-such-unit.service", 1).await.0, Health::Failing);
     }
@@ -191,17 +193,10 @@ mod tests {
         let mark = format!("{}", 1000 + std::process::id());
         let mut check: Check = format!("run:sleep {mark} & sleep {mark}").parse().unwrap();
         check.timeout = Some(Span(Duration::from_millis(200)));
-        let begun = Instant::now();
-        assert_eq!(check.probe(&[]).await.reason, "no answer in 200ms");
-        assert!(begun.elapsed() < Duration::from_secs(100));
+        assert_eq!(patiently(check.probe(&[])).await.reason, "no answer in 200ms");
         let mut left = std::process::Command::new("pgrep");
         left.args(["-f", &format!("^sleep {mark}")]);
-        // The killed processes may take a moment to go.
-        let is_gone = (0..100).any(|_| {
-            std::thread::sleep(Duration::from_millis(20));
-            left.output().unwrap().stdout.is_empty()
-        });
-        assert!(is_gone);
+        wait_until("they are gone", async || left.output().unwrap().stdout.is_empty()).await;
     }
 
     #[tokio::test]

@@ -276,11 +276,9 @@ mod tests {
     use std::fs;
     use std::path::PathBuf;
 
-    use tokio::time::timeout;
+    use spinglass_testbed::{HANG_LIMIT, wait_until};
 
     use super::*;
-
-    const LONG: Duration = Duration::from_secs(60);
 
     /// A file to which the hooks under test append, to record that they ran.
     struct Log(PathBuf);
@@ -298,15 +296,6 @@ mod tests {
         fn lines(&self) -> Vec<String> {
             fs::read_to_string(&self.0).unwrap_or_default().lines().map(Into::into).collect()
         }
-
-        async fn wait_for(&self, count: usize) {
-            let wait = async {
-                while self.lines().len() < count {
-                    sleep(POLL_INTERVAL).await;
-                }
-            };
-            timeout(LONG, wait).await.expect("the hooks run");
-        }
     }
 
     impl Drop for Log {
@@ -322,16 +311,16 @@ mod tests {
             format!("sleep 0.3; {}", log.append("stop $SPINGLASS_PARTITION $SPINGLASS_TERM"));
         let new = || {
             let watchdog = Watchdog::new("a", &stop, Slots::Partitions(8), Vec::new());
-            assert!(watchdog.extend(Instant::now() + LONG));
+            assert!(watchdog.extend(Instant::now() + HANG_LIMIT));
             watchdog
         };
         let first = new();
-        first.start((2, 20), "true", &[], LONG).await.unwrap();
-        first.start((5, 50), "true", &[], LONG).await.unwrap();
+        first.start((2, 20), "true", &[], HANG_LIMIT).await.unwrap();
+        first.start((5, 50), "true", &[], HANG_LIMIT).await.unwrap();
         first.stop((2, 21), &[("PARTITION", "2".into()), ("TERM", "21".into())]).await.unwrap();
         drop(first);
         let second = new();
-        second.start((5, 51), &log.append("start"), &[], LONG).await.unwrap();
+        second.start((5, 51), &log.append("start"), &[], HANG_LIMIT).await.unwrap();
         second.deactivate(5);
         assert_eq!(log.lines(), ["stop 2 21", "stop 5 50", "start"]);
     }
@@ -341,10 +330,10 @@ mod tests {
         let log = Log::new("lease");
         let watchdog = Watchdog::new("a", &log.append("stop"), Slots::Primary, Vec::new());
         assert!(watchdog.extend(Instant::now() + Duration::from_secs(2)));
-        let started = watchdog.start((0, 1), "sleep 600", &[], LONG).await;
+        let started = watchdog.start((0, 1), "sleep 600", &[], HANG_LIMIT).await;
         assert!(matches!(started, Err(Failure::Failed(why)) if why.contains("SIGKILL")));
-        log.wait_for(1).await;
-        assert!(!watchdog.extend(Instant::now() + LONG));
-        assert!(watchdog.extend(Instant::now() + LONG));
+        wait_until("the stop hook runs", async || !log.lines().is_empty()).await;
+        assert!(!watchdog.extend(Instant::now() + HANG_LIMIT));
+        assert!(watchdog.extend(Instant::now() + HANG_LIMIT));
     }
 }

@@ -11,11 +11,11 @@ use std::time::Instant;
 use serde_json::json;
 use spinglass::adhoc::Spread;
 use spinglass_sim::adhoc::Trial;
-use spinglass_testbed::Process;
+use spinglass_testbed::{Process, wait_for};
 
 use super::{figure, fixes, node};
 use crate::machines::chaos::number;
-use crate::machines::fleet::{Fleet, address, wait_for};
+use crate::machines::fleet::{Fleet, address};
 
 /// Changes which machines are in range of each other. The kernel drops datagrams from a machine to
 /// which it has no route.
@@ -79,9 +79,7 @@ fn mobile_ad_hoc_nodes_receive_all_messages_once_they_are_in_radio_range() {
     });
     println!("\n{report}");
     move_to(&fleet, &mut links, everyone);
-    wait_for("all have all once they meet", 30, || {
-        members.clone().all(|it| fixes(&fleet, it) == sent)
-    });
+    wait_for("all have all once they meet", || members.clone().all(|it| fixes(&fleet, it) == sent));
 }
 
 #[test]

@@ -11,9 +11,9 @@ use std::time::Duration;
 use serde_json::Value;
 use spinglass::GroupKeys;
 use spinglass::adhoc::{AdHoc, Config, Event};
-use spinglass_testbed::{Process, connect};
+use spinglass_testbed::{HANG_LIMIT, Process, connect, patiently, wait_for};
 
-use crate::machines::fleet::{Fleet, wait_for};
+use crate::machines::fleet::Fleet;
 use crate::machines::require::{Need, require};
 
 fn figure(fleet: &Fleet, machine: usize, name: &str) -> Option<u64> {
@@ -24,7 +24,8 @@ fn figure(fleet: &Fleet, machine: usize, name: &str) -> Option<u64> {
 
 fn node(fleet: &Fleet, machine: usize, words: &str) -> Process {
     let node = fleet.start(machine, fleet.ours(machine, &format!("adhoc {words}")));
-    wait_for("the node runs", 20, || figure(fleet, machine, "neighbours").is_some());
+    let node = node.watched(&format!("the node of machine {machine}"));
+    wait_for("the node runs", || figure(fleet, machine, "neighbours").is_some());
     node
 }
 
@@ -70,13 +71,13 @@ fn an_adhoc_node_forwards_stored_messages_when_a_lost_interface_returns() {
             });
         let _reader = fleet.start(3, fleet.ours(3, "adhoc sub positions/#"));
         assert_eq!(feed(&fleet, 1, "adhoc pub positions/a", "fix 1\n"), "");
-        wait_for("it takes two hops", 20, || fixes(&fleet, 3) == ["1"]);
+        wait_for("it takes two hops", || fixes(&fleet, 3) == ["1"]);
         fleet.namespace(2).ip("link delete wlan0");
         feed(&fleet, 1, "adhoc pub positions/a", "fix 2\nfix 3\n");
-        wait_for("the second node has all", 20, || figure(&fleet, 2, "kept_packets") == Some(3));
+        wait_for("the second node has all", || figure(&fleet, 2, "kept_packets") == Some(3));
         drop(first);
         plug();
-        wait_for("it brings them over", 20, || fixes(&fleet, 3) == ["1", "2", "3"]);
+        wait_for("it brings them over", || fixes(&fleet, 3) == ["1", "2", "3"]);
     }
 }
 
@@ -100,10 +101,10 @@ fn adhoc_errors_name_their_cause() {
     assert!(fleet.says(1, "adhoc --key key --interface eth0").contains("runs here already"));
     assert!(feed(&fleet, 1, "adhoc pub t", &"x".repeat(70_000)).contains("at most 68416 bytes"));
     assert!(feed(&fleet, 1, "adhoc pub t/#", "x").contains("no + or #"));
-    wait_for("the key is blamed", 20, || fleet.says(1, "doctor").contains("have another key"));
+    wait_for("the key is blamed", || fleet.says(1, "doctor").contains("have another key"));
     assert!(fleet.http(1, "/metrics").1.contains("spinglass_adhoc_datagrams_heard_total 0"));
     fleet.namespace(1).ip("link set eth0 down");
-    wait_for("the link is blamed", 20, || fleet.says(1, "adhoc status").contains("eth0 fails"));
+    wait_for("the link is blamed", || fleet.says(1, "adhoc status").contains("eth0 fails"));
 }
 
 #[test]
@@ -116,27 +117,27 @@ fn a_bridge_between_fleet_and_adhoc_network_forwards_each_message_once() {
     let words = "--key team --interface eth0 --bridge positions/# --bridge +/a";
     let (bridge, _far) = (node(&fleet, 1, words), node(&fleet, 2, "--key team --interface eth0"));
     let _far_reader = fleet.start(2, fleet.ours(2, "adhoc sub #"));
-    wait_for("the bridge is open", 20, || fleet.log(1).contains("the bridge is open"));
+    wait_for("the bridge is open", || fleet.log(1).contains("the bridge is open"));
     feed(&fleet, 2, "adhoc pub positions/a", "fix air\n");
-    wait_for("the fleet has it", 20, || fixes(&fleet, 1) == ["air"]);
+    wait_for("the fleet has it", || fixes(&fleet, 1) == ["air"]);
     // Topics have no common order, so each message arrives before the next one is published.
-    wait_for("the far reader has it", 20, || fixes(&fleet, 2) == ["air"]);
+    wait_for("the far reader has it", || fixes(&fleet, 2) == ["air"]);
     feed(&fleet, 2, "adhoc pub private", "fix private\n");
-    wait_for("the far reader has both", 20, || fixes(&fleet, 2) == ["air", "private"]);
+    wait_for("the far reader has both", || fixes(&fleet, 2) == ["air", "private"]);
     feed(&fleet, 1, "send positions/a", "fix fleet\n");
-    wait_for("the air has it", 20, || fixes(&fleet, 2) == ["air", "private", "fleet"]);
+    wait_for("the air has it", || fixes(&fleet, 2) == ["air", "private", "fleet"]);
     drop(bridge);
     std::thread::sleep(Duration::from_secs(1));
     let _bridge = node(&fleet, 1, words);
     feed(&fleet, 2, "adhoc pub positions/a", "fix later\n");
-    wait_for("a restart repeats nothing", 20, || fixes(&fleet, 1) == ["air", "fleet", "later"]);
+    wait_for("a restart repeats nothing", || fixes(&fleet, 1) == ["air", "fleet", "later"]);
     assert_eq!(fixes(&fleet, 2).len(), 4);
 }
 
 #[tokio::test]
 async fn a_long_message_is_delivered_over_a_lossy_modem_with_200_byte_frames() {
     let modem = UdpSocket::bind("127.0.0.1:0").unwrap();
-    modem.set_read_timeout(Some(Duration::from_secs(5))).unwrap();
+    modem.set_read_timeout(Some(HANG_LIMIT)).unwrap();
     let [first, second] = [(); 2].map(|()| {
         let builder =
             AdHoc::builder(GroupKeys::from_key([7; 32])).modem(modem.local_addr().unwrap());
@@ -156,7 +157,7 @@ async fn a_long_message_is_delivered_over_a_lossy_modem_with_200_byte_frames() {
     let (mut subscription, text) = (second.subscribe("t").unwrap(), "0123456789".repeat(400));
     first.publish("t", &text).await.unwrap();
     first.flush().await;
-    let event = tokio::time::timeout(Duration::from_secs(60), subscription.next()).await.unwrap();
+    let event = patiently(subscription.next()).await;
     let Some(Event::Message(message)) = event else { panic!("{event:?}") };
     assert_eq!((message.source.origin, message.payload), (first.id(), text.into()));
     assert!(second.stats().packets_repaired > 0);

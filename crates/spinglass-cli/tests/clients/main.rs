@@ -10,18 +10,11 @@ mod values;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
-use std::sync::{Mutex, PoisonError};
-use std::thread::sleep;
-use std::time::Duration;
 
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
-use spinglass_testbed::Agent;
+use spinglass_testbed::{Agent, SHELL_WAITS, observe, wait_for};
 
 use crate::machines::require::{Need, clients, require};
-
-/// A lock that lets only one test run its agents at a time, so that machine load does not affect
-/// these client tests.
-static TURN: Mutex<()> = Mutex::new(());
 
 fn start(name: &str, region: &str, seed: Option<&str>, more: &[&str]) -> Agent {
     let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
@@ -47,10 +40,10 @@ fn fleet() -> [Agent; 3] {
     let second = start("web2", "/usa/ithaca", Some(&seed), &[]);
     let third = start("web3", "/usa/boston", Some(&seed), &[]);
     for agent in [&first, &second, &third] {
-        wait_for(agent, "SELECT count(cpus) FROM hosts WHERE up", "3");
+        wait_for_answer(agent, "SELECT count(cpus) FROM hosts WHERE up", "3");
     }
-    wait_for(&first, "SELECT count(*) FROM members WHERE region = '/usa/ithaca'", "2");
-    wait_for(&first, "SELECT min(kind) FROM events", "up");
+    wait_for_answer(&first, "SELECT count(*) FROM members WHERE region = '/usa/ithaca'", "2");
+    wait_for_answer(&first, "SELECT min(kind) FROM events", "up");
     [first, second, third]
 }
 
@@ -65,16 +58,9 @@ fn answer(agent: &Agent, sql: &str) -> String {
     String::from_utf8_lossy(&[stdout, stderr].concat()).trim().to_owned()
 }
 
-fn wait_for(agent: &Agent, sql: &str, expected: &str) {
-    let mut last = String::new();
-    for _ in 0..200 {
-        last = answer(agent, sql);
-        if last == expected {
-            return;
-        }
-        sleep(Duration::from_millis(150));
-    }
-    panic!("{sql} gives {last}, not {expected}");
+#[track_caller]
+fn wait_for_answer(agent: &Agent, sql: &str, expected: &str) {
+    wait_for(&format!("{sql} gives {expected}"), || observe(answer(agent, sql)) == expected);
 }
 
 fn run(mut command: Command) {
@@ -98,7 +84,6 @@ fn run_python(script: &str, arguments: &[&str]) {
 
 #[test]
 fn psql_can_query_update_and_describe_the_fleet_tables() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let fleet = fleet();
     let [first, second, _] = &fleet;
     let by_zone = "SELECT zone, count(*) FROM hosts GROUP BY zone ORDER BY zone";
@@ -114,10 +99,10 @@ fn psql_can_query_update_and_describe_the_fleet_tables() {
     // A transaction changes all or nothing.
     assert!(answer(first, "UPDATE self SET n = 4, id = 'x'").contains("id"));
     assert_eq!(answer(first, "SELECT n FROM self"), "3");
-    wait_for(second, "SELECT role FROM hosts WHERE id = 'web1'", "db");
+    wait_for_answer(second, "SELECT role FROM hosts WHERE id = 'web1'", "db");
     let install = "SELECT summary_install('/usa', 'most', 'SELECT MAX(n) AS most FROM zone')";
     assert_eq!(answer(first, install), "installed");
-    wait_for(second, "SELECT most FROM \"/usa\" WHERE name = 'ithaca'", "3");
+    wait_for_answer(second, "SELECT most FROM \"/usa\" WHERE name = 'ithaca'", "3");
     assert_eq!(answer(first, "SELECT summary_remove('/usa', 'most')"), "removed");
     for (sql, expected) in [
         ("\\dt", "public|hosts|table"),
@@ -153,7 +138,6 @@ fn psql_can_query_update_and_describe_the_fleet_tables() {
 
 #[test]
 fn password_authenticated_sql_users_get_the_permissions_in_the_users_file() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let file = folder().join("users.toml");
     let mut users = std::fs::File::create(&file).expect("the file is created");
     for (name, more) in [("reader", ""), ("writer", "changes = true\n")] {
@@ -192,14 +176,12 @@ fn password_authenticated_sql_users_get_the_permissions_in_the_users_file() {
 
 #[test]
 fn psycopg_works_with_the_agents_sql_server() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, second, _third] = &fleet();
     run_python("with_psycopg.py", &[first.port("sql"), second.port("sql")]);
 }
 
 #[test]
 fn asyncpg_sqlalchemy_and_odbc_work_with_the_agents_sql_server() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, _second, _third] = &fleet();
     run_python("with_asyncpg.py", &[first.port("sql")]);
     run_python("with_sqlalchemy.py", &[first.port("sql")]);
@@ -208,26 +190,23 @@ fn asyncpg_sqlalchemy_and_odbc_work_with_the_agents_sql_server() {
 
 #[test]
 fn a_browser_shows_the_console() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let file = folder().join("token");
     let file = file.display().to_string();
     std::fs::write(&file, "a-token-of-the-test\n").expect("the file is written");
     let first = start("web1", "/usa/ithaca", None, &[]);
     let more = ["--http-token", &file];
     let second = start("web2", "/usa/ithaca", Some(&first.address), &more);
-    wait_for(&first, "SELECT count(cpus) FROM hosts WHERE up", "2");
+    wait_for_answer(&first, "SELECT count(cpus) FROM hosts WHERE up", "2");
     run_python("with_browser.py", &[first.port("http"), second.port("http"), &file]);
 }
 
 #[test]
 fn a_browser_shows_failed_machines() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     run_python("with_fleet.py", &[env!("CARGO_BIN_EXE_spinglass"), "3", "0"]);
 }
 
 #[test]
 fn a_browser_operates_the_demo_controls() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     run_python("with_demo.py", &[env!("CARGO_BIN_EXE_spinglass")]);
 }
 
@@ -235,18 +214,12 @@ fn a_browser_operates_the_demo_controls() {
 /// given words.
 const EXPECT: &str = r#"
 set -m
-expect() {
-    for _ in $(seq 600); do
-        said=$(eval "$1" 2>&1)
-        missing=
-        for word in $2; do case "$said" in *"$word"*) ;; *) missing=$word ;; esac; done
-        [ -z "$missing" ] && return
-        sleep 0.25
-    done
-    echo "$1 says $said, and not $missing"
-    kill $(jobs -p)
-    exit 1
+says() {
+    local said word
+    said=$(eval "$1" 2>&1)
+    for word in $2; do [[ $said = *"$word"* ]] || { echo "$said"; return 1; }; done
 }
+expect() { eventually says "$@" || { kill $(jobs -p); exit 1; }; }
 "#;
 
 /// Runs every command of docs/start/tutorial.md in one shell, inside a private network namespace.
@@ -282,7 +255,7 @@ fn in_a_network_of_its_own(script: &str) -> Command {
     let folder = program.parent().expect("the path has a parent").display();
     let path = std::env::var("PATH").unwrap_or_default();
     let mut shell = Command::new("unshare");
-    shell.args(["-r", "-n", "bash", "-c"]).arg(format!("ip link set lo up\n{script}"));
+    shell.args(["-r", "-n", "bash", "-c"]).arg(format!("{SHELL_WAITS}ip link set lo up\n{script}"));
     shell.env("PATH", format!("{folder}:{path}")).env_remove("SPINGLASS_SOCKET");
     shell
 }
@@ -301,7 +274,9 @@ spinglass agent --group-key group.key --bind 127.0.0.1:0 --no-http --socket afar
 agent=$!
 ask() { PGPASSWORD=$2 psql -X -w -At "host=10.9.9.9 port=7754 user=alice dbname=x sslmode=$1" \
     -c '\conninfo' -c 'SELECT 1' 2>&1; }
-for _ in $(seq 100); do ask require secret > said && break; sleep 0.1; done
+watched[$agent]=agent
+eventually ask require secret
+ask require secret > said
 shown() { psql -X -w -At "host=10.9.9.9 port=7754 user=$1 dbname=x sslmode=require \
     sslcert=$2.crt sslkey=$2.key" -c 'SELECT 1' 2>&1; }
 failed=
@@ -374,7 +349,6 @@ fn write_clients(folder: &Path) {
 
 #[test]
 fn jdbc_and_isql_work_with_the_agents_sql_server() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     if !require(&[Need::Clients, Need::Program("java"), Need::Program("isql")]) {
         return;
     }

@@ -2,11 +2,10 @@
 //! Calc itself, outside CI.
 
 use std::process::Command;
-use std::sync::PoisonError;
 
 use spinglass_testbed::Agent;
 
-use super::{TURN, answer, fleet, start, wait_for};
+use super::{answer, fleet, start, wait_for_answer};
 
 #[test]
 fn sql_names_may_be_qualified_with_the_database() {
@@ -90,10 +89,9 @@ fn get(agent: &Agent, path: &str, sql: &str) -> String {
 #[test]
 fn csv_output_escapes_formulas_and_is_partial_only_on_request() {
     const OK: &str = "200 text/csv; charset=utf-8; header=present";
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, _second, third] = fleet();
     answer(&third, "UPDATE self SET note = '=\"é\";@a', n = -2");
-    wait_for(&first, "SELECT count(note) FROM hosts WHERE n = -2", "1");
+    wait_for_answer(&first, "SELECT count(note) FROM hosts WHERE n = -2", "1");
     let sql = "SELECT note, n, up FROM hosts ORDER BY id DESC LIMIT 2";
     let csv = "\u{feff}\"note\",\"n\",\"up\"\r\n\"'=\"\"é\"\";'@a\",-2,true\r\n,,true\r\n";
     for path in ["/v1/query", "/v1/sql"] {

@@ -3,16 +3,14 @@
 
 use std::path::Path;
 use std::process::Command;
-use std::sync::PoisonError;
 
 use spinglass_testbed::Agent;
 
-use super::{TURN, answer, fleet, run, run_python, start, wait_for};
+use super::{answer, fleet, run, run_python, start, wait_for_answer};
 use crate::machines::require::{Need, require};
 
 #[test]
 fn sql_timestamp_comparisons_work_with_every_literal_format() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, ..] = &fleet();
     let all = answer(first, "SELECT count(*) FROM events");
     for (condition, finds) in [
@@ -68,7 +66,6 @@ fn sql_timestamp_comparisons_work_with_every_literal_format() {
 
 #[test]
 fn string_literals_are_coerced_to_the_compared_type() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, ..] = &fleet();
     for (sql, expected) in [
         ("SELECT own::text, CAST(own AS text), 'own: ' || own FROM self", "true|true|own: true"),
@@ -85,7 +82,6 @@ fn string_literals_are_coerced_to_the_compared_type() {
 
 #[test]
 fn sql_function_results_match_postgresql() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, ..] = &fleet();
     for (expression, expected) in [
         ("greatest(2, NULL, 10, 9.5)", "10"),
@@ -102,7 +98,6 @@ fn sql_function_results_match_postgresql() {
 
 #[test]
 fn sql_statement_results_match_postgresql() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, ..] = &fleet();
     for (sql, expected) in [
         ("SELECT unnest(ARRAY[1, 2, 3])", "1\n2\n3"),
@@ -136,7 +131,6 @@ fn sql_statement_results_match_postgresql() {
 
 #[test]
 fn drivers_get_correct_timestamps_in_every_time_zone() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, ..] = &fleet();
     run_python("with_times.py", &[first.port("sql")]);
     if !require(&[Need::Clients, Need::Program("java")]) {
@@ -155,7 +149,6 @@ fn drivers_get_correct_timestamps_in_every_time_zone() {
 
 #[test]
 fn quoted_identifiers_are_never_treated_as_strings() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let [first, _, third] = &fleet();
     assert_eq!(answer(third, "UPDATE self SET rack = 'r7', \"disk.free\" = 5"), "UPDATE 1");
     let rows = |sql: &str| {
@@ -163,7 +156,7 @@ fn quoted_identifiers_are_never_treated_as_strings() {
         let lines = said.lines().filter(|it| !it.starts_with("NOTICE"));
         lines.collect::<Vec<_>>().join(" ")
     };
-    wait_for(third, "SELECT count(rack) FROM hosts", "1");
+    wait_for_answer(third, "SELECT count(rack) FROM hosts", "1");
     for (sql, expected) in [
         ("SELECT id FROM hosts WHERE \"rack\" = 'r7'", "web3"),
         ("SELECT id FROM hosts WHERE rack = 'r7'", "web3"),
@@ -192,7 +185,6 @@ fn quoted_identifiers_are_never_treated_as_strings() {
 
 #[test]
 fn selecting_unknown_columns_does_not_add_them_to_the_schema() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let agent = start("web1", "/usa/ithaca", None, &[]);
     let shows = |column: &str| answer(&agent, "\\d self").contains(column);
     for statement in 0..70 {
@@ -225,7 +217,6 @@ fn last_answer(agent: &Agent, options: &str, statements: &[&str]) -> String {
 
 #[test]
 fn session_settings_apply_and_errors_have_sqlstate_codes() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let agent = start("web1", "/usa/ithaca", None, &[]);
     let change = "UPDATE self SET ro = 1";
     let only = "-c default_transaction_read_only=on";
@@ -267,7 +258,6 @@ const IN_PATH: &str = "quote_ident(table_schema) IN (SELECT CASE WHEN trim(s[i])
 
 #[test]
 fn grafana_finds_tables_and_columns() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let agent = start("web1", "/usa/ithaca", None, &[]);
     let hidden = "('information_schema', 'pg_catalog', '_timescaledb_cache')";
     let tables = [
@@ -321,7 +311,6 @@ fn grafana_finds_tables_and_columns() {
 
 #[test]
 fn the_examples_in_the_sql_clients_guide_run_without_errors() {
-    let _turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
     let agent = start("web1", "/usa/ithaca", None, &[]);
     let manual = include_str!("../../../../docs/guides/sql-clients.md");
     let mut statements = 0;

@@ -4,10 +4,10 @@ use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
 
-use spinglass_testbed::Process;
+use spinglass_testbed::{HANG_LIMIT, Process, observe, wait_for};
 
 use super::{documented, run};
-use crate::machines::fleet::{Fleet, wait_for};
+use crate::machines::fleet::Fleet;
 use crate::machines::require::{Need, clients, require};
 
 /// The reverse proxy's example URL, as used in docs/guides/console-proxy.md.
@@ -35,14 +35,14 @@ fn proxy(fleet: &Fleet) -> Process {
     fs::write(fleet.folder.join("nginx.conf"), settings).expect("the file is written");
     let mut nginx = fleet.run_at(1, "nginx");
     nginx.args(["-c", &format!("{folder}/nginx.conf"), "-p", &folder.to_string()]);
-    let nginx = fleet.start(1, nginx);
-    wait_for("nginx answers", 20, || ask(fleet, "/", &[]).0 != 0);
+    let nginx = fleet.start(1, nginx).watched("nginx");
+    wait_for("nginx answers", || ask(fleet, "/", &[]).0 != 0);
     nginx
 }
 
 fn curl(fleet: &Fleet, path: &str, more: &[&str]) -> Command {
     let mut curl = fleet.run_at(1, "curl");
-    curl.args(["-sk", "-m", "20", "-u", "me:secret"]);
+    curl.args(["-sk", "-m", &HANG_LIMIT.as_secs().to_string(), "-u", "me:secret"]);
     curl.args(["--resolve", "fleet.example.org:443:127.0.0.1"]).args(more);
     curl.arg(format!("{SITE}{path}"));
     curl
@@ -55,7 +55,7 @@ fn ask(fleet: &Fleet, path: &str, more: &[&str]) -> (u16, String) {
     let said = output.expect("curl is installed").stdout;
     let said = String::from_utf8_lossy(&said).into_owned();
     let (body, code) = said.rsplit_once('\n').expect("an HTTP status code");
-    (code.parse().unwrap_or(0), body.to_owned())
+    observe((code.parse().unwrap_or(0), body.to_owned()))
 }
 
 #[test]
@@ -67,7 +67,7 @@ fn the_console_is_shown_behind_nginx_under_a_path() {
     fs::write(fleet.folder.join("token"), TOKEN).expect("the file is written");
     let agent = fleet.agent(1, "--http-token token");
     let _nginx = proxy(&fleet);
-    wait_for("the agent answers", 20, || ask(&fleet, "/spin/healthz", &[]).0 == 200);
+    wait_for("the agent answers", || ask(&fleet, "/spin/healthz", &[]).0 == 200);
 
     // All files that the page names are found under the proxy's path.
     let (status, page) = ask(&fleet, "/spin/", &[]);
@@ -90,7 +90,7 @@ fn the_console_is_shown_behind_nginx_under_a_path() {
     assert!(status == 403 && said.contains("--http-origin"), "{said}");
     agent.terminate();
     let _agent = fleet.agent(1, &format!("--http-token token --http-origin {SITE}"));
-    wait_for("the agent is back", 20, || ask(&fleet, "/spin/healthz", &[]).0 == 200);
+    wait_for("the agent is back", || ask(&fleet, "/spin/healthz", &[]).0 == 200);
     assert_eq!(publish(SITE).0, 202);
     assert_eq!(publish("https://evil.example").0, 403);
     let (status, said) = ask(&fleet, "/spin/v1/topics/news", &["-d", "hello"]);

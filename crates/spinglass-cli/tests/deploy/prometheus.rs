@@ -4,10 +4,10 @@ use std::fs;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
-use spinglass_testbed::Process;
+use spinglass_testbed::{Process, observe, wait_for};
 
 use super::{documented, repository, run};
-use crate::machines::fleet::{Fleet, address, wait_for};
+use crate::machines::fleet::{Fleet, address};
 use crate::machines::require::{Need, require};
 
 const ALERTS: &str = include_str!("../../../../deploy/alerts.yml");
@@ -34,7 +34,7 @@ fn prometheus(fleet: &Fleet, machine: usize) -> Process {
     let mut prometheus = fleet.run_at(machine, "prometheus");
     prometheus.args(["--config.file=prometheus.yml", "--storage.tsdb.path=prometheus"]);
     prometheus.arg("--web.listen-address=127.0.0.1:9090");
-    fleet.start(machine, prometheus)
+    fleet.start(machine, prometheus).watched("Prometheus")
 }
 
 /// Requests `path` from the Prometheus HTTP API on `machine`. Returns the JSON response, or null on
@@ -42,8 +42,8 @@ fn prometheus(fleet: &Fleet, machine: usize) -> Process {
 fn ask(fleet: &Fleet, machine: usize, path: &str) -> Value {
     let mut curl = fleet.run_at(machine, "curl");
     let url = format!("http://127.0.0.1:9090/api/v1/{path}");
-    let said = curl.args(["-s", "-m", "5", &url]).output().expect("curl is installed").stdout;
-    serde_json::from_slice(&said).unwrap_or_default()
+    let said = curl.args(["-s", &url]).output().expect("curl is installed").stdout;
+    observe(serde_json::from_slice(&said).unwrap_or_default())
 }
 
 fn is_firing(fleet: &Fleet, machine: usize, alert: &str) -> bool {
@@ -61,21 +61,21 @@ fn a_remote_prometheus_alerts_when_an_agent_is_isolated_or_down() {
     let agent = fleet.agent(1, &format!("--metrics {}:9780", address(1)));
     let _prometheus = prometheus(&fleet, 2);
     let members = || ask(&fleet, 2, "query?query=spinglass_members")["data"]["result"].clone();
-    wait_for("Prometheus knows of the agent", 60, || members()[0]["value"][1] == "1");
-    wait_for("an alert that it is alone", 60, || is_firing(&fleet, 2, "SpinglassAlone"));
+    wait_for("Prometheus knows of the agent", || members()[0]["value"][1] == "1");
+    wait_for("an alert that it is alone", || is_firing(&fleet, 2, "SpinglassAlone"));
     assert!(!is_firing(&fleet, 2, "SpinglassAgentDown"));
 
     // The agent's own alarms reach Prometheus: here one about another group's key.
     fleet.keygen("other");
     let _stranger = fleet.agent(2, "--group-key other");
-    wait_for("an alert of another key", 60, || is_firing(&fleet, 2, "SpinglassAlarm"));
+    wait_for("an alert of another key", || is_firing(&fleet, 2, "SpinglassAlarm"));
     let alarms = ask(&fleet, 2, "query?query=spinglass_alarms")["data"]["result"].clone();
     assert_eq!(alarms[0]["metric"]["kind"], "key", "{alarms}");
 
     // Other machines reach nothing but metrics and health.
     let status = |path: &str| {
         let mut curl = fleet.run_at(2, "curl");
-        curl.args(["-s", "-m", "5", "-o", "said", "-w", "%{http_code} %{content_type}"]);
+        curl.args(["-s", "-o", "said", "-w", "%{http_code} %{content_type}"]);
         run(curl.arg(format!("http://{}:9780{path}", address(1))))
     };
     for path in ["/metrics", "/healthz", "/readyz"] {
@@ -85,7 +85,7 @@ fn a_remote_prometheus_alerts_when_an_agent_is_isolated_or_down() {
         assert_eq!(status(path), "404 application/problem+json", "{path}");
     }
     agent.terminate();
-    wait_for("an alert that it is gone", 60, || is_firing(&fleet, 2, "SpinglassAgentDown"));
+    wait_for("an alert that it is gone", || is_firing(&fleet, 2, "SpinglassAgentDown"));
 }
 
 #[test]
@@ -95,7 +95,7 @@ fn promtool_finds_nothing_wrong_with_the_metrics() {
     }
     let Some(fleet) = Fleet::new("promtool", 1) else { return };
     let _agent = fleet.agent(1, "");
-    wait_for("the agent answers", 20, || fleet.http(1, "/metrics").0 == 200);
+    wait_for("the agent answers", || fleet.http(1, "/metrics").0 == 200);
     let (_, metrics) = fleet.http(1, "/metrics");
     fs::write(fleet.folder.join("metrics"), &metrics).expect("the file is written");
     let metrics = fs::File::open(fleet.folder.join("metrics")).expect("the input file opens");

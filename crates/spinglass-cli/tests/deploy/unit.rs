@@ -6,10 +6,10 @@ use std::os::unix::fs::{PermissionsExt as _, chown};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use spinglass_testbed::Process;
+use spinglass_testbed::{Process, wait_for};
 
 use super::{repository, run};
-use crate::machines::fleet::{Fleet, wait_for};
+use crate::machines::fleet::Fleet;
 use crate::machines::require::{Need, require};
 
 const UNIT: &str = include_str!("../../../../deploy/spinglass.service");
@@ -78,16 +78,12 @@ impl<'a> Root<'a> {
         command.args(["-ec", enter, "sh"]).arg(&self.path).args(environment);
         command.args(["/usr/sbin/chroot", &format!("--userspec={user}:{user}"), "--groups="]);
         command.arg(&self.path).args(line.split_whitespace());
-        self.fleet.start(1, command)
+        self.fleet.start(1, command).watched("the agent")
     }
 
     /// Waits until the agent in the chroot answers over HTTP, and returns its member id.
-    fn id(&self, agent: &mut Process) -> String {
-        let answers = || self.fleet.http(1, "/healthz").0 == 200;
-        wait_for("the agent answers", 30, || {
-            assert!(agent.is_running(), "it ended: {}", self.fleet.log(1));
-            answers()
-        });
+    fn id(&self) -> String {
+        wait_for("the agent answers", || self.fleet.http(1, "/healthz").0 == 200);
         let (_, info) = self.fleet.http(1, "/v1/agent");
         let info: serde_json::Value = serde_json::from_str(&info).expect("valid JSON");
         info["id"].as_str().expect("`id` is a string").to_owned()
@@ -121,8 +117,8 @@ fn the_systemd_service_reads_its_key_and_keeps_its_member_id() {
     // The owner and mode from the unit's first lines, and another usual choice.
     for given in [(USER, USER, 0o400), (0, USER, 0o640)] {
         root.give(key, given);
-        let mut agent = root.start(USER, unit("ExecStart"), &environment);
-        ids.push(root.id(&mut agent));
+        let agent = root.start(USER, unit("ExecStart"), &environment);
+        ids.push(root.id());
         agent.terminate();
     }
     assert_eq!(ids[0], ids[1], "a restart is no new member");
@@ -141,16 +137,15 @@ fn the_systemd_service_reads_its_key_and_keeps_its_member_id() {
     let documented = UNIT.lines().find_map(|line| line.strip_prefix("#   Environment="));
     let variable = documented.expect("the unit documents the variable").replace("%d", credentials);
     let environment = [environment[0].clone(), variable];
-    let mut agent = root.start(USER, unit("ExecStart"), &environment);
-    assert_eq!(root.id(&mut agent), ids[0]);
+    let agent = root.start(USER, unit("ExecStart"), &environment);
+    assert_eq!(root.id(), ids[0]);
     agent.terminate();
 
     // The agent refuses a key that everybody can read. If it can't read the key itself, the error
     // says what helps.
     for (given, says) in [((0, 0, 0o444), "can be read by others"), ((0, 0, 0o400), "chown 7710")] {
         root.give(&credential, given);
-        let mut agent = root.start(USER, unit("ExecStart"), &environment);
-        wait_for("the agent ends", 30, || !agent.is_running());
+        root.start(USER, unit("ExecStart"), &environment).finish();
         assert!(fleet.log(1).contains(says), "{}", fleet.log(1));
     }
 }
@@ -207,8 +202,8 @@ fn the_container_image_runs_with_defaults_and_keeps_its_state() {
     let variables: Vec<String> = variables.split_whitespace().map(str::to_owned).collect();
     let line = [image("ENTRYPOINT"), image("CMD")].concat().join(" ");
     let ids = [(); 2].map(|()| {
-        let mut agent = root.start(NONROOT, &line, &variables);
-        let id = root.id(&mut agent);
+        let agent = root.start(NONROOT, &line, &variables);
+        let id = root.id();
         agent.terminate();
         id
     });

@@ -6,10 +6,10 @@ mod paths;
 
 use std::process::Command;
 use std::thread::sleep;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde_json::Value;
-use spinglass_testbed::{Namespace, Process};
+use spinglass_testbed::{HANG_LIMIT, Namespace, Process, observe, wait_for};
 
 use crate::machines::require::{Need, require};
 use network::{Folder, INSIDE, Network, OUTSIDE, WALL_OUTSIDE};
@@ -25,7 +25,8 @@ fn a_member_limited_to_tcp_443_joins_through_a_relay() {
     assert!(alone.is_err_and(|it| it.contains("reached nobody")), "the firewall passes no UDP");
     let _relay = relay(&folder, outside);
     // The member may choose its path, but the relay is the only one.
-    let by_relay = format!("--relay wss://{OUTSIDE} --relay-trust tls.crt --patience 20");
+    let limit = HANG_LIMIT.as_secs();
+    let by_relay = format!("--relay wss://{OUTSIDE} --relay-trust tls.crt --patience {limit}");
     assert_eq!(folder.send(inside, &by_relay), 2);
     while !receiver.line().expect("a line is printed").contains("hello") {}
 }
@@ -108,14 +109,10 @@ impl Agents {
     /// Waits until an agent outside the firewall lists all three members, one of them at an address
     /// that satisfies `fits`.
     fn wait(&self, what: &str, fits: impl Fn(&str) -> bool) {
-        for _ in 0..600 {
-            let addresses = self.addresses();
-            if addresses.len() == 3 && addresses.iter().any(|address| fits(address)) {
-                return;
-            }
-            sleep(Duration::from_millis(100));
-        }
-        panic!("not {what} after a minute: {:?}", self.addresses());
+        wait_for(what, || {
+            let addresses = observe(self.addresses());
+            addresses.len() == 3 && addresses.iter().any(|address| fits(address))
+        });
     }
 }
 
@@ -148,10 +145,11 @@ fn a_member_behind_a_restrictive_nat_keeps_using_its_relay() {
     let agents = Agents::start(&network, "nat");
     agents.wait("at the relay", is_relays);
     // It still is after several attempts, each of which takes a few seconds.
-    for _ in 0..100 {
+    let begun = Instant::now();
+    while begun.elapsed() < Duration::from_secs(10) {
         let addresses = agents.addresses();
         let inside = addresses.iter().any(|address| is_relays(address));
         assert!(inside && addresses.len() == 3, "{addresses:?}");
-        sleep(Duration::from_millis(100));
+        sleep(Duration::from_millis(250));
     }
 }

@@ -2,10 +2,8 @@
 
 use std::fs::{self, File};
 use std::process::Stdio;
-use std::thread::sleep;
-use std::time::Duration;
 
-use spinglass_testbed::{Agent, Namespace, Process, connect};
+use spinglass_testbed::{Agent, Namespace, Process, connect, wait_for};
 
 use super::network::{Folder, INSIDE, Network, OUTSIDE, WALL_OUTSIDE};
 use super::{MASQUERADE, relay};
@@ -23,21 +21,13 @@ fn start(folder: &Folder, machine: &Namespace, name: &str, options: &str) -> Age
     Agent::start(command.args(options.split_whitespace()).current_dir(&folder.0))
 }
 
-/// Polls `holds` until it is true, and panics after about two minutes.
-#[track_caller]
-fn wait(what: &str, mut holds: impl FnMut() -> bool) {
-    let mut checks = (0..480).map(|_| holds()).inspect(|_| sleep(Duration::from_millis(250)));
-    assert!(checks.any(|holds| holds), "not so after two minutes: {what}");
-}
-
-/// Publishes through the agent `from` repeatedly until a subscriber at `to` receives a message;
-/// panics on timeout.
+/// Publishes through the agent `from` repeatedly until a subscriber at `to` receives a message.
 #[track_caller]
 fn assert_reaches(folder: &Folder, from: &Agent, to: &Agent) {
     let topic = format!("{}-{}", from.process.id(), to.process.id());
     let mut receive = to.command(&["recv", &topic, "--count", "1"]);
     let mut receiver = Process::spawn(receive.stdout(Stdio::null()));
-    wait(&format!("{:?} reaches {:?}", from.socket, to.socket), || {
+    wait_for(&format!("{:?} reaches {:?}", from.socket, to.socket), || {
         let line = File::open(folder.0.join("line")).expect("the input file opens");
         from.command(&["send", &topic]).stdin(line).output().expect("send runs");
         receiver.try_wait().expect("try_wait succeeds").is_some_and(|status| status.success())
@@ -96,7 +86,7 @@ fn agents_behind_the_same_nat_communicate_over_their_local_network() {
     let _seed = start(&folder, &outside, "seed", &format!("--region /outside --bind {OUTSIDE}"));
     let sites = [1, 2].map(|number| Site::start(&folder, &outside, number, ""));
     for (site, outer) in sites.iter().zip(["192.0.2.101:", "192.0.2.102:"]) {
-        wait("both advertise the NAT's address", || {
+        wait_for("both advertise the NAT's address", || {
             site.agents[0].text(&["members", "--json"]).matches(outer).count() == 2
         });
         site.assert_neighbours_talk(&folder);
@@ -118,7 +108,7 @@ fn nat_sites_with_identical_private_addresses_relay_only_traffic_between_sites()
     }
     for log in ["s1-7710.log", "s1-7711.log"] {
         let log = || fs::read_to_string(folder.0.join(log)).expect("the file is read");
-        wait("a local route", || log().contains("reaching a member by its local address"));
+        wait_for("a local route", || log().contains("reaching a member by its local address"));
     }
     sites[0].router.ip("link set out down");
     sites[0].assert_neighbours_talk(&folder);
@@ -142,9 +132,11 @@ fn doctor_reports_a_network_path_with_a_small_mtu() {
     let doctor = || near.text(&["doctor"]);
     let findings =
         |text: &str| text.lines().filter(|line| line.split(' ').any(|it| it == "mtu")).count();
-    wait("doctor names the path", || doctor().contains("region \"/far\" drops datagrams of 1200"));
+    wait_for("doctor names the path", || {
+        doctor().contains("region \"/far\" drops datagrams of 1200")
+    });
     let text = doctor();
     assert!(text.contains("--datagram 11") && findings(&text) == 1, "{text}");
     assert!(network.translate("flush ruleset"));
-    wait("the alarm has ended", || !doctor().contains("drops datagrams"));
+    wait_for("the alarm has ended", || !doctor().contains("drops datagrams"));
 }

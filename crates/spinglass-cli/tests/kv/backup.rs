@@ -2,11 +2,10 @@
 
 use serde_json::Value;
 use spinglass::{Entry, Position, Snapshot, VALUE_BYTES_MAX};
-use spinglass_testbed::Agent;
+use spinglass_testbed::{Agent, wait_for};
 
 use super::http::Http;
 use super::{Scene, failure, set, status, stdout};
-use crate::agents::wait_for;
 
 /// Returns all entries of the agent's store as JSON, with the revisions blanked so that stores can
 /// be compared.

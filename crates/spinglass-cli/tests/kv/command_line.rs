@@ -5,10 +5,9 @@ use std::os::unix::net::UnixStream;
 use std::process::{Command, Output};
 
 use serde_json::Value;
-use spinglass_testbed::Agent;
+use spinglass_testbed::{Agent, wait_for};
 
 use super::{PROGRAM, Scene, failure, set, status, stdout};
-use crate::agents::wait_for;
 
 fn run(line: &str) -> Output {
     let mut command = Command::new(PROGRAM);

@@ -5,11 +5,11 @@ use std::process::Command;
 use std::thread;
 
 use rustix::process::Signal;
-use spinglass_testbed::Agent;
+use spinglass_testbed::{Agent, wait_for};
 
 use super::http::Http;
 use super::{Scene, failure, set, status, stdout};
-use crate::agents::{start_agent_with, wait_for};
+use crate::agents::start_agent_with;
 use crate::machines::require::{Need, require};
 
 /// Returns the finding of `spinglass doctor` about the store, as JSON text.

@@ -3,9 +3,9 @@
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{Ipv4Addr, TcpStream};
 use std::sync::atomic::{AtomicU16, Ordering};
-use std::time::Duration;
 
 use rustix::process::Signal;
+use spinglass_testbed::HANG_LIMIT;
 
 use super::{Scene, set, stdout};
 
@@ -27,7 +27,7 @@ impl Http {
     /// Sends a request. Returns the status, and the connection at the start of the body.
     fn send(&self, version: &str, request: &str, header: &str) -> (u16, BufReader<TcpStream>) {
         let mut stream = TcpStream::connect(&self.0).unwrap();
-        stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+        stream.set_read_timeout(Some(HANG_LIMIT)).unwrap();
         let header = if header.is_empty() { String::new() } else { format!("{header}\r\n") };
         let body = if request.starts_with("PUT") { "new" } else { "" };
         let headers = format!("Host: localhost\r\nContent-Length: {}\r\n{header}", body.len());
@@ -137,9 +137,12 @@ fn a_lock_holders_http_connection_is_closed_when_its_lock_is_lost() {
     assert_eq!((status, http.call("POST /v1/locks/job", "").0), (200, 409));
     second.process.signal(Signal::STOP);
     third.process.signal(Signal::STOP);
-    let mut body = String::new();
-    // The server would close a connection that is merely idle after 30 s.
-    stream.get_ref().set_read_timeout(Some(Duration::from_secs(25))).unwrap();
-    stream.read_to_string(&mut body).unwrap();
+    let chunks = stream.by_ref().lines().map(Result::unwrap);
+    let body: String = chunks.take_while(|line| line != "0").collect();
     assert!(body.contains("\"fence\":") && body.contains("{\"lost\":true}"), "{body}");
+    // A connection that is merely idle would answer. A closed one may also be reset.
+    let _ = stream.get_mut().write_all(b"GET /healthz HTTP/1.1\r\nHost: localhost\r\n\r\n");
+    let mut rest = Vec::new();
+    let _ = stream.read_to_end(&mut rest);
+    assert_eq!(String::from_utf8_lossy(&rest).trim(), "");
 }

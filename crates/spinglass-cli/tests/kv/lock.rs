@@ -5,10 +5,9 @@ use std::os::unix::net::UnixStream;
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
-use spinglass_testbed::{Agent, Process};
+use spinglass_testbed::{Agent, Process, wait_for};
 
 use super::{Scene, failure, set, stdout};
-use crate::agents::wait_for;
 use crate::machines::require::{Need, require};
 
 /// A shell script that resists termination: it and a detached daemon copy both log SIGTERM and keep
@@ -193,7 +192,7 @@ fn lock_passes_through_its_commands_stdio_file_descriptors_and_exit_code() {
     assert_eq!(shell("$SG lock job -- /nowhere; echo $?"), "69\n");
     assert_eq!(shell(r#"$SG lock job -- printf %s "$(printf '\377')" | wc -c"#).trim(), "1");
 
-    let sleeper = ["lock", "job", "--", "sh", "-c", "echo held; exec sleep 100"];
+    let sleeper = ["lock", "job", "--", "sh", "-c", "echo held; exec sleep 600"];
     let mut job = scene.start("job", &mut scene.spinglass(&agent, &sleeper));
     scene.wait_for_text("job", "held");
     job.signal(Signal::TERM);

@@ -17,9 +17,9 @@ use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 
 use serde_json::Value;
-use spinglass_testbed::{Agent, Process};
+use spinglass_testbed::{Agent, Process, observe, wait_for};
 
-use crate::agents::{start_agent_with, wait_for};
+use crate::agents::start_agent_with;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_spinglass");
 
@@ -104,8 +104,9 @@ impl Scene {
         self.folder.join(file).exists()
     }
 
+    #[track_caller]
     fn wait_for_text(&self, file: &str, text: &str) {
-        wait_for(&format!("{file} has {text:?}"), || self.read(file).contains(text));
+        wait_for(&format!("{file} has {text:?}"), || observe(self.read(file)).contains(text));
     }
 }
 

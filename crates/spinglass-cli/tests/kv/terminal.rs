@@ -55,7 +55,7 @@ fn ctrl_c_stops_the_command_its_background_jobs_and_the_script_around_it() {
     let agent = scene.agent(0, &[]);
     let mut terminal = Terminal::open(&scene, &agent);
     // The background job ignores SIGINT, as in every shell without job control.
-    scene.write("work", "sh -c 'echo $$ > job; echo working; exec sleep 100' & exec sleep 100");
+    scene.write("work", "sh -c 'echo $$ > job; echo working; exec sleep 600' & exec sleep 600");
     scene.write("around", "$SG lock job -- sh work; touch went-on");
     terminal.press("bash around\n");
     scene.wait_for_text("screen", "working");

@@ -4,6 +4,7 @@ use std::os::unix::net::UnixStream;
 
 use rustix::process::Signal;
 use serde_json::Value;
+use spinglass_testbed::wait_for;
 
 use super::{Scene, set, stdout};
 
@@ -43,7 +44,7 @@ fn a_watch_misses_and_repeats_nothing_over_restarts_of_its_agent() {
     scene.wait_for_text("seen", "w/0");
     for (key, how) in [("w/1", Signal::TERM), ("w/2", Signal::KILL)] {
         watched.process.signal(how);
-        crate::agents::wait_for("it is gone", || UnixStream::connect(&watched.socket).is_err());
+        wait_for("it is gone", || UnixStream::connect(&watched.socket).is_err());
         drop(watched);
         expected += &format!("{key}\t{}\tv\n{key}\tdeleted\n", set(&writer, key, "v"));
         stdout(writer.ask(&["kv", "delete", key]));

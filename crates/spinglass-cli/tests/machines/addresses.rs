@@ -1,6 +1,8 @@
 //! Addresses that change, vanish and return under a running agent.
 
-use super::fleet::{Fleet, address, wait_for};
+use spinglass_testbed::wait_for;
+
+use super::fleet::{Fleet, address};
 
 /// Runs `ip` with the arguments `does` in the network namespace of `machine`.
 fn interface(fleet: &Fleet, machine: usize, does: &str) {
@@ -11,7 +13,7 @@ fn interface(fleet: &Fleet, machine: usize, does: &str) {
 fn wait_for_addresses(fleet: &Fleet, machine: usize, addresses: &[&str]) {
     let mut expected: Vec<_> = addresses.iter().map(|address| format!("{address}:7710")).collect();
     expected.sort();
-    wait_for(&format!("n{machine} lists {expected:?}"), 90, || {
+    wait_for(&format!("n{machine} lists {expected:?}"), || {
         let mut members = fleet.members(machine);
         members.sort();
         members == expected
@@ -34,14 +36,14 @@ fn an_ip_change_is_followed_with_a_wildcard_bind_but_fails_readiness_with_a_fixe
     }
 
     interface(&fleet, 2, &format!("addr del {bound}/24 dev eth0"));
-    wait_for("n2 reports that its address is gone", 40, || {
+    wait_for("n2 reports that its address is gone", || {
         let (code, says) = fleet.http(2, "/readyz");
         code == 503 && says.contains(&bound)
     });
     wait_for_addresses(&fleet, 1, &[&first, "10.88.0.3"]);
     interface(&fleet, 2, &format!("addr add {bound}/24 dev eth0"));
     wait_for_addresses(&fleet, 1, &[&first, &bound, "10.88.0.3"]);
-    wait_for("n2 is ready again", 40, || fleet.http(2, "/readyz").0 == 200);
+    wait_for("n2 is ready again", || fleet.http(2, "/readyz").0 == 200);
 }
 
 #[test]
@@ -51,13 +53,13 @@ fn an_agent_may_start_before_its_network_is_up() {
     interface(&fleet, 2, "addr flush dev eth0");
     let _first = fleet.agent(1, "");
     let _late = fleet.agent(2, "--bind 0.0.0.0:7710");
-    wait_for("n2 says that it has no address", 40, || {
+    wait_for("n2 says that it has no address", || {
         fleet.http(2, "/v1/alarms").1.contains("\"address\"")
     });
     interface(&fleet, 2, "link set eth0 up");
     interface(&fleet, 2, "addr add 10.88.0.22/24 dev eth0");
     wait_for_addresses(&fleet, 1, &[&address(1), "10.88.0.22"]);
-    wait_for("no alarm stands", 40, || fleet.http(2, "/v1/alarms").1 == "[]");
+    wait_for("no alarm stands", || fleet.http(2, "/v1/alarms").1 == "[]");
 }
 
 #[test]

@@ -1,8 +1,8 @@
 //! Agents move to a second network when the first stays up and carries nothing.
 
-use spinglass_testbed::{Process, connect};
+use spinglass_testbed::{Process, connect, wait_for};
 
-use super::fleet::{Fleet, wait_for};
+use super::fleet::Fleet;
 
 fn start_on_two_networks(fleet: &Fleet) -> [Process; 3] {
     let (switch, machines) = (fleet.namespace(0), [1, 2, 3]);
@@ -22,7 +22,7 @@ fn an_agent_and_the_only_live_seed_reconnect_over_the_backup_network() {
     [1, 3].into_iter().for_each(|at| fleet.wait_for_members(at, 3));
     drop(dead);
     fleet.namespace(0).ip("link set br0 down");
-    wait_for("both meet on the backup network", 90, || {
+    wait_for("both meet on the backup network", || {
         let count = |at| fleet.members(at).iter().filter(|it| it.starts_with("10.89.")).count();
         [1, 3].map(count) == [2; 2]
     });
@@ -37,13 +37,11 @@ fn a_fleet_moves_to_its_backup_network_and_back() {
         [("master br0", "10.88."), ("nomaster", "10.89."), ("master br0", "10.88.")]
     {
         machines.iter().for_each(|at| switch.ip(&format!("link set p{at} {ports}")));
-        wait_for(&format!("all meet on {network}"), 60, || {
+        wait_for(&format!("all meet on {network}"), || {
             let count = |at| fleet.members(at).iter().filter(|it| it.starts_with(network)).count();
             machines.map(count) == [3; 3]
         });
     }
     switch.ip("link set p3 nomaster");
-    wait_for("the isolated agent says so", 60, || {
-        fleet.says(3, "status --json").contains("stranded")
-    });
+    wait_for("the isolated agent says so", || fleet.says(3, "status --json").contains("stranded"));
 }

@@ -13,13 +13,13 @@ use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread::{panicking, scope, sleep};
+use std::thread::{scope, sleep};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
-use spinglass_testbed::{Process, Signal};
+use spinglass_testbed::{Process, Signal, wait_for};
 
-use super::fleet::{Fleet, address, wait_for};
+use super::fleet::{Fleet, address};
 use history::{Call, KEYS, check};
 
 const MACHINES: usize = 6;
@@ -115,16 +115,12 @@ pub(crate) fn plug(fleet: &Fleet, machine: usize, switch: u64) {
     fleet.namespace(0).ip(&format!("link set p{machine} master br{switch}"));
 }
 
-/// A drop guard for a fleet and its machine count that kills leftover processes on each machine,
-/// and prints the logs if the test failed.
+/// A drop guard for a fleet and its machine count that kills leftover processes on each machine.
 pub(crate) struct Teardown<'a>(pub(crate) &'a Fleet, pub(crate) usize);
 
 impl Drop for Teardown<'_> {
     fn drop(&mut self) {
         for machine in 1..=self.1 {
-            if panicking() {
-                eprintln!("--- the log of machine {machine}\n{}", self.0.log(machine));
-            }
             // After SIGQUIT, PostgreSQL frees its shared memory.
             let gentle = [[Signal::CONT, Signal::QUIT]; 5].concat();
             for signal in gentle.into_iter().chain([Signal::KILL; 5]) {
@@ -209,7 +205,7 @@ impl Chaos<'_> {
     fn wait_until_served(&self) {
         let since = Instant::now();
         for Member { machine, .. } in &self.agents {
-            wait_for(&format!("the store serves at machine {machine}"), 60, || {
+            wait_for(&format!("the store serves at machine {machine}"), || {
                 let calls = self.history[machine - 1].lock().expect("no client panics");
                 let recent = calls.iter().rev().take_while(|call| call.ended > since);
                 let recent = recent.filter(|call| call.begun > since);
@@ -217,7 +213,7 @@ impl Chaos<'_> {
                     == 2 * KEYS
             });
             let what = format!("machine {machine} is ready");
-            wait_for(&what, 60, || self.fleet.http(*machine, "/readyz").0 == 200);
+            wait_for(&what, || self.fleet.http(*machine, "/readyz").0 == 200);
         }
     }
 

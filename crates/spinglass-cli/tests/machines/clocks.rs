@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::process::Command;
 
-use spinglass_testbed::Process;
+use spinglass_testbed::{Process, wait_for};
 
-use super::fleet::{Fleet, address, wait_for};
+use super::fleet::{Fleet, address};
 use super::require::{Need, require};
 
 /// The library of Debian's package `faketime`, which makes a program see another time.
@@ -46,11 +46,11 @@ fn machines_with_clock_skew_stay_members_and_raise_an_alarm() {
     let _behind = agent_at(&fleet, 5, "-2h", "");
     (1..=5).for_each(|machine| fleet.wait_for_members(machine, 5));
     for (machine, what) in [(4, "5 min ahead"), (5, "2 h behind")] {
-        wait_for("it says so", 40, || says_clock(&fleet, machine));
+        wait_for("it says so", || says_clock(&fleet, machine));
         let doctor = fleet.says(machine, "doctor");
         assert!(doctor.contains(what), "{doctor}");
         assert!(fleet.log(machine).contains(what), "{}", fleet.log(machine));
-        wait_for("it is ready all the same", 40, || fleet.http(machine, "/readyz").0 == 200);
+        wait_for("it is ready all the same", || fleet.http(machine, "/readyz").0 == 200);
         let metrics = fleet.http(machine, "/metrics").1;
         assert!(metrics.contains("spinglass_alarms{kind=\"clock\"} 1"), "{metrics}");
     }

@@ -1,6 +1,8 @@
 //! Agents that die where few can see it, and machines that are cut off.
 
-use super::fleet::{Fleet, wait_for};
+use spinglass_testbed::wait_for;
+
+use super::fleet::Fleet;
 
 fn counted(fleet: &Fleet, machine: usize) -> String {
     fleet.says(machine, "table get nmembers --zone /").trim().to_owned()
@@ -14,14 +16,12 @@ fn failures_in_regions_of_one_or_two_machines_are_detected() {
     let third = fleet.agent(3, "--region /usa/boston");
     let fourth = fleet.agent(4, "--region /usa/boston");
     for machine in 1..=4 {
-        wait_for("all are counted", 60, || counted(&fleet, machine) == "4");
+        wait_for("all are counted", || counted(&fleet, machine) == "4");
     }
-    // These limits are loose, since other processes may have the processor; tests in simulated time
-    // measure the delay. Before agents beyond a region looked for deaths, it took 240 s, and 108 s.
     drop(fourth);
-    wait_for("three are left", 60, || counted(&fleet, 1) == "3" && counted(&fleet, 3) == "3");
+    wait_for("three are left", || counted(&fleet, 1) == "3" && counted(&fleet, 3) == "3");
     drop(third);
-    wait_for("two are left", 60, || counted(&fleet, 1) == "2" && counted(&fleet, 2) == "2");
+    wait_for("two are left", || counted(&fleet, 1) == "2" && counted(&fleet, 2) == "2");
 }
 
 #[test]
@@ -31,14 +31,14 @@ fn a_machine_whose_link_is_down_reports_its_isolation() {
     (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
     let link = |state| fleet.namespace(3).ip(&format!("link set eth0 {state}"));
     link("down");
-    wait_for("n3 is not ready", 40, || {
+    wait_for("n3 is not ready", || {
         let (code, says) = fleet.http(3, "/readyz");
         code == 503 && says.contains("lost contact")
     });
     assert!(fleet.says(3, "doctor").contains("lost contact"));
-    wait_for("the others miss it", 40, || fleet.members(1).len() == 2);
+    wait_for("the others miss it", || fleet.members(1).len() == 2);
     assert_eq!(fleet.http(1, "/readyz").0, 200);
     link("up");
-    wait_for("n3 is ready again", 60, || fleet.http(3, "/readyz").0 == 200);
+    wait_for("n3 is ready again", || fleet.http(3, "/readyz").0 == 200);
     (1..=3).for_each(|machine| fleet.wait_for_members(machine, 3));
 }

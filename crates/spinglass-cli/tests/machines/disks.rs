@@ -4,9 +4,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use spinglass_testbed::Process;
+use spinglass_testbed::{Process, wait_for};
 
-use super::fleet::{Fleet, wait_for};
+use super::fleet::Fleet;
 
 /// A 64 KiB tmpfs mount for simulating a full disk, unmounted on drop.
 struct Disk(PathBuf);
@@ -60,7 +60,7 @@ fn has_alarm(fleet: &Fleet, machine: usize) -> bool {
 
 fn start(fleet: &Fleet) -> Process {
     let agent = fleet.agent(1, "--state disk/state");
-    wait_for("the agent answers", 40, || fleet.http(1, "/readyz").0 == 200);
+    wait_for("the agent answers", || fleet.http(1, "/readyz").0 == 200);
     agent
 }
 
@@ -87,9 +87,9 @@ fn an_agent_starts_on_a_full_disk_and_reports_it_until_space_is_freed() {
     let doctor = fleet.says(1, "doctor");
     assert!(doctor.contains("disk/state") && doctor.contains("free space"), "{doctor}");
     disk.make_room();
-    wait_for("the alarm ends", 40, || !has_alarm(&fleet, 1));
+    wait_for("the alarm ends", || !has_alarm(&fleet, 1));
     assert!(incarnation(&state).unwrap() > first);
-    wait_for("it remembers whom it knows", 40, || disk.0.join("state.peers").exists());
+    wait_for("it remembers whom it knows", || disk.0.join("state.peers").exists());
     agent.terminate();
     assert!(!disk.0.join("state.new").exists());
 }

@@ -6,10 +6,9 @@ use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 use std::sync::LazyLock;
-use std::thread::sleep;
-use std::time::{Duration, Instant};
+use std::thread::panicking;
 
-use spinglass_testbed::{Namespace, Process, connect};
+use spinglass_testbed::{HANG_LIMIT, Namespace, Process, connect, observe, wait_for};
 
 use super::require::{Need, require};
 
@@ -19,7 +18,7 @@ const BUILT: &str = env!("CARGO_BIN_EXE_spinglass");
 static MEASURED: LazyLock<Option<String>> = LazyLock::new(|| env::var("MEASURED_PROGRAM").ok());
 
 /// A test fixture of machines (network namespaces) on one virtual switch, with a shared directory.
-/// Dropping it removes both.
+/// Dropping it removes both, and prints the machines' logs if the test has failed.
 pub(crate) struct Fleet {
     /// The network namespaces of the test: first the virtual switch's, then one per machine.
     namespaces: Vec<Namespace>,
@@ -79,7 +78,7 @@ impl Fleet {
     pub(crate) fn says(&self, machine: usize, words: &str) -> String {
         let Output { stdout, stderr, .. } =
             self.ours(machine, words).output().expect("spinglass runs");
-        String::from_utf8_lossy(&[stdout, stderr].concat()).into_owned()
+        observe(String::from_utf8_lossy(&[stdout, stderr].concat()).into_owned())
     }
 
     /// Starts a machine's agent. Unless `more` says otherwise, it has the name `nMACHINE`, the
@@ -98,7 +97,7 @@ impl Fleet {
                 words += &format!(" {option} {value}");
             }
         }
-        self.start(machine, self.ours(machine, &words))
+        self.start(machine, self.ours(machine, &words)).watched(&format!("agent n{machine}"))
     }
 
     /// Starts a command on a machine; its output goes into the machine's log.
@@ -119,16 +118,18 @@ impl Fleet {
 
     /// The addresses of all members that a machine's agent knows.
     pub(crate) fn members(&self, machine: usize) -> Vec<String> {
-        let output = self.ours(machine, "members --json").output().expect("spinglass runs");
+        let output =
+            observe(self.ours(machine, "members --json").output().expect("spinglass runs"));
         let said: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
         let members = said.as_array().cloned().unwrap_or_default();
         members.iter().filter_map(|member| Some(member["address"].as_str()?.to_owned())).collect()
     }
 
     /// Waits until a machine's agent knows this many members.
+    #[track_caller]
     pub(crate) fn wait_for_members(&self, machine: usize, count: usize) {
         let what = format!("n{machine} knows {count} members");
-        wait_for(&what, 40, || self.members(machine).len() == count);
+        wait_for(&what, || self.members(machine).len() == count);
     }
 
     /// Sends an HTTP GET for `path` to the agent on `machine`. Returns the status code, or 0
@@ -136,16 +137,21 @@ impl Fleet {
     pub(crate) fn http(&self, machine: usize, path: &str) -> (u16, String) {
         let url = format!("http://127.0.0.1:7780{path}");
         let mut curl = self.run_at(machine, "curl");
-        curl.args(["-s", "-m", "5", "-w", "\n%{http_code}", &url]);
+        curl.args(["-s", "-m", &HANG_LIMIT.as_secs().to_string(), "-w", "\n%{http_code}", &url]);
         let said = curl.output().expect("curl is installed").stdout;
         let said = String::from_utf8_lossy(&said).into_owned();
         let (body, code) = said.rsplit_once('\n').expect("an HTTP status code");
-        (code.parse().unwrap_or(0), body.to_owned())
+        observe((code.parse().unwrap_or(0), body.to_owned()))
     }
 }
 
 impl Drop for Fleet {
     fn drop(&mut self) {
+        if panicking() {
+            for machine in 1..self.namespaces.len() {
+                eprintln!("--- the log of machine {machine}\n{}", self.log(machine));
+            }
+        }
         let _ = fs::remove_dir_all(&self.folder);
     }
 }
@@ -153,15 +159,6 @@ impl Drop for Fleet {
 /// Returns the IP address of test machine number `machine`, where numbering starts at 1.
 pub(crate) fn address(machine: usize) -> String {
     format!("10.88.0.{machine}")
-}
-
-/// Polls a condition until it is true, and panics after the given number of seconds.
-pub(crate) fn wait_for(what: &str, seconds: u64, mut holds: impl FnMut() -> bool) {
-    let begun = Instant::now();
-    while !holds() {
-        assert!(begun.elapsed() < Duration::from_secs(seconds), "not after {seconds} s: {what}");
-        sleep(Duration::from_millis(200));
-    }
 }
 
 /// Returns whether `program`, which the calling test needs, is installed. See [`require`] for how a

@@ -2,7 +2,9 @@
 
 use std::fs::{self, File};
 
-use super::fleet::{Fleet, address, is_installed, wait_for};
+use spinglass_testbed::wait_for;
+
+use super::fleet::{Fleet, address, is_installed};
 
 #[test]
 fn item_list_over_a_slow_link_finishes_and_never_succeeds_with_partial_results() {
@@ -27,8 +29,11 @@ fn item_list_over_a_slow_link_finishes_and_never_succeeds_with_partial_results()
         });
         is_complete == [true; 5]
     };
-    std::thread::sleep(std::time::Duration::from_secs(10));
+    // The reader must fetch the items, rather than get them by the repair of recent messages.
+    let shows = |machine, metric| fleet.http(machine, "/metrics").1.lines().any(|it| it == metric);
+    wait_for("the holder has all items", || shows(2, "spinglass_items 2020"));
+    wait_for("all streams are quiet", || (1..=2).all(|it| shows(it, "spinglass_streams_active 0")));
     let limit = "qdisc add dev p3 root tbf rate 128kbit burst 4k latency 3s";
     assert!(fleet.run_at(0, "tc").args(limit.split(' ')).status().unwrap().success());
-    wait_for("the slow reader has all items", 180, || has_all_at(3));
+    wait_for("the slow reader has all items", || has_all_at(3));
 }

@@ -6,9 +6,9 @@ use std::process::Stdio;
 use std::thread::sleep;
 use std::time::Duration;
 
-use spinglass_testbed::Process;
+use spinglass_testbed::{Process, wait_for};
 
-use super::fleet::{Fleet, address, wait_for};
+use super::fleet::{Fleet, address};
 
 /// Starts an agent with its own copy of a key file, and with all three machines as seeds.
 fn agent(fleet: &Fleet, machine: usize, key: &str) -> Process {
@@ -35,13 +35,13 @@ fn a_group_key_mismatch_is_reported_on_both_sides() {
             said.contains("another group's key")
                 && said.contains(&format!("{}:7710", address(other)))
         };
-        wait_for("the log names the key", 40, || names_it(&fleet.log(machine)));
+        wait_for("the log names the key", || names_it(&fleet.log(machine)));
         let doctor = fleet.says(machine, "doctor");
         assert!(names_it(&doctor), "{doctor}");
     }
     // The third machine did not contact the second one.
     assert_eq!(fleet.http(2, "/v1/alarms"), (200, "[]".into()));
-    wait_for("it is ready all the same", 40, || fleet.http(1, "/readyz").0 == 200);
+    wait_for("it is ready all the same", || fleet.http(1, "/readyz").0 == 200);
 }
 
 #[test]
@@ -75,7 +75,7 @@ fn rotating_the_group_key_by_rolling_restarts_loses_no_messages() {
         }
         sent
     });
-    wait_for("messages flow", 30, || fleet.log(5).contains("line "));
+    wait_for("messages flow", || fleet.log(5).contains("line "));
 
     let said = fleet.says(1, "keygen --group key --drop-old");
     assert!(said.contains("epoch 1"), "{said}");
@@ -85,7 +85,7 @@ fn rotating_the_group_key_by_rolling_restarts_loses_no_messages() {
         fleet.wait_for_members(machine, 5);
     }
     let received = fleet.log(5).lines().count();
-    wait_for("messages still flow", 30, || fleet.log(5).lines().count() > received + 10);
+    wait_for("messages still flow", || fleet.log(5).lines().count() > received + 10);
     drop(sender);
     lines.join().expect("the thread does not panic");
     let log = fleet.log(5);
@@ -97,11 +97,11 @@ fn rotating_the_group_key_by_rolling_restarts_loses_no_messages() {
     // others report it.
     drop(agents.pop());
     let late = agent(&fleet, 3, "both");
-    wait_for("it is let in", 40, || fleet.members(3).len() >= 3);
+    wait_for("it is let in", || fleet.members(3).len() >= 3);
     late.terminate();
     let _latest = agent(&fleet, 3, "old");
     let warning = "the older key of epoch 0, which is not held here, is in use at 10.88.0.3:7710";
-    wait_for("the others report it", 40, || fleet.says(1, "doctor").contains(warning));
+    wait_for("the others report it", || fleet.says(1, "doctor").contains(warning));
 }
 
 /// Performs a rolling restart of the agents with another key file, waiting for each to rejoin
@@ -111,7 +111,7 @@ fn restart_all(fleet: &Fleet, agents: &mut Vec<Process>, key: &str) {
         agents.remove(0).terminate();
         agents.push(agent(fleet, machine, key));
         let seed = if machine == 1 { 2 } else { 1 };
-        wait_for("it is back", 40, || {
+        wait_for("it is back", || {
             fleet.members(machine).iter().any(|member| member.starts_with(&address(seed)))
         });
     }

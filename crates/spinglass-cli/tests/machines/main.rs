@@ -20,6 +20,7 @@ mod twins;
 mod words;
 
 use fleet::Fleet;
+use spinglass_testbed::wait_for;
 
 #[test]
 fn two_machines_join_without_alarms() {
@@ -29,7 +30,7 @@ fn two_machines_join_without_alarms() {
     fleet.wait_for_members(1, 2);
     let (code, body) = fleet.http(2, "/v1/alarms");
     assert_eq!((code, body.as_str()), (200, "[]"));
-    fleet::wait_for("n2 is ready", 40, || fleet.http(2, "/readyz").0 == 200);
+    wait_for("n2 is ready", || fleet.http(2, "/readyz").0 == 200);
     let (code, body) = fleet.http(2, "/readyz");
     assert!(code == 200 && !body.contains("alarms"), "{body}");
 }

@@ -10,10 +10,10 @@ use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use spinglass_testbed::{Process, Signal};
+use spinglass_testbed::{Process, Signal, wait_for};
 
 use super::chaos::{ask, number};
-use super::fleet::{Fleet, address, wait_for};
+use super::fleet::{Fleet, address};
 
 const MACHINES: usize = 5;
 const VALUE_BYTES: u64 = 4_096;
@@ -116,7 +116,7 @@ fn the_store_goes_on_accepting_writes_after_its_leader_or_a_follower_is_killed()
     let mut pauses = [Vec::new(), Vec::new()];
     for death in 0..2 * deaths {
         let watcher = death % MACHINES + 1;
-        wait_for("all keep the store", 40, || {
+        wait_for("all keep the store", || {
             let keepers = group(&fleet, watcher)["keepers"].as_array().map_or(0, Vec::len);
             keepers == MACHINES && sequencer(&fleet, watcher).is_some()
         });

@@ -1,7 +1,9 @@
 //! Agents return to the store promptly after they were cut off or restarted.
 
+use spinglass_testbed::wait_for;
+
 use super::chaos::{Teardown, plug};
-use super::fleet::{Fleet, address, wait_for};
+use super::fleet::{Fleet, address};
 
 #[test]
 fn an_isolated_agent_counts_towards_the_store_quorum_as_soon_as_it_reconnects() {
@@ -14,7 +16,7 @@ fn an_isolated_agent_counts_towards_the_store_quorum_as_soon_as_it_reconnects() 
         fleet.wait_for_members(machine, 3);
         assert!(kv(machine, "set last 0").starts_with("revision"));
     }
-    wait_for("three keepers", 30, || {
+    wait_for("three keepers", || {
         kv(1, "status --json").replace(' ', "").contains(r#"failures":1"#)
     });
     for (cut, back, stays) in [(1, 3, 2), (2, 1, 3), (3, 2, 1)] {
@@ -23,8 +25,8 @@ fn an_isolated_agent_counts_towards_the_store_quorum_as_soon_as_it_reconnects() 
         assert_eq!(kv(back, "get last").trim(), (cut - 1).to_string());
         fleet.wait_for_members(stays, 2);
         assert!(kv(stays, &format!("set last {cut}")).starts_with("revision"));
-        wait_for("the cut agent is not ready", 30, || fleet.http(cut, "/readyz").0 == 503);
-        wait_for("the other is ready", 30, || fleet.http(back, "/readyz").0 == 200);
+        wait_for("the cut agent is not ready", || fleet.http(cut, "/readyz").0 == 503);
+        wait_for("the other is ready", || fleet.http(back, "/readyz").0 == 200);
     }
 }
 
@@ -34,7 +36,7 @@ fn a_sole_seed_agent_becomes_ready_alone_and_rejoins_the_store_after_a_restart()
     let _teardown = Teardown(&fleet, 2);
     let start = |machine: usize| {
         let agent = fleet.agent(machine, &format!("--seeds {}", address(1)));
-        wait_for("it is ready", 30, || fleet.http(machine, "/readyz").0 == 200);
+        wait_for("it is ready", || fleet.http(machine, "/readyz").0 == 200);
         agent
     };
     let first = start(1);

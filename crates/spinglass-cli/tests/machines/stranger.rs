@@ -4,9 +4,9 @@
 use std::process::{Command, Stdio};
 use std::time::Instant;
 
-use spinglass_testbed::Process;
+use spinglass_testbed::{Process, wait_for};
 
-use super::fleet::{Fleet, wait_for};
+use super::fleet::Fleet;
 
 /// Returns the command lines of the README's first shell block that contains `holding`, with the
 /// test's addresses substituted.
@@ -54,11 +54,11 @@ fn the_readme_quick_start_works_on_one_machine_and_then_on_two() {
         }
     }
     let [send, row] = asked.as_slice() else { panic!("a message and a row: {asked:?}") };
-    wait_for("the message is received", 60, || {
+    wait_for("the message is received", || {
         says(1, send);
         fleet.log(1).lines().any(|line| line == "hello")
     });
-    wait_for("a row by SQL", 30, || says(1, row).contains("(1 row)"));
+    wait_for("a row by SQL", || says(1, row).contains("(1 row)"));
     let (code, page) = fleet.http(1, "/");
     assert!(code == 200 && page.contains("<html"), "{page}");
     println!("MEASURED one {:.1}", begun.elapsed().as_secs_f64());
@@ -70,7 +70,7 @@ fn the_readme_quick_start_works_on_one_machine_and_then_on_two() {
         if typed.starts_with("spinglass agent") {
             running.push(fleet.start(machine, terminal(&fleet, machine, &format!("exec {typed}"))));
         } else if typed.starts_with("spinglass members") {
-            wait_for("each machine knows the other", 60, || {
+            wait_for("each machine knows the other", || {
                 [1, 2]
                     .into_iter()
                     .all(|machine| says(machine, &typed).matches(":7710").count() == 2)
@@ -84,7 +84,7 @@ fn the_readme_quick_start_works_on_one_machine_and_then_on_two() {
     // Messages from one machine reach the other.
     let mut receiver = terminal(&fleet, 2, "exec spinglass recv logs --count 1");
     let mut receiver = Process::spawn(receiver.stdout(Stdio::piped()));
-    wait_for("the other machine receives the message", 60, || {
+    wait_for("the other machine receives the message", || {
         says(1, send);
         !receiver.is_running()
     });

@@ -2,7 +2,9 @@
 
 use std::fs;
 
-use super::fleet::{Fleet, wait_for};
+use spinglass_testbed::wait_for;
+
+use super::fleet::Fleet;
 
 #[test]
 fn duplicate_names_raise_an_alarm_and_commands_ask_for_an_id() {
@@ -10,11 +12,11 @@ fn duplicate_names_raise_an_alarm_and_commands_ask_for_an_id() {
     let _first = fleet.agent(1, "--set role=web");
     let second = fleet.agent(2, "--name n1 --set role=db");
     for (machine, other) in [(1, "10.88.0.2:7710"), (2, "10.88.0.1:7710")] {
-        wait_for("each reports the other", 60, || {
+        wait_for("each reports the other", || {
             let says = fleet.says(machine, "doctor");
             says.contains("same name") && says.contains(other)
         });
-        wait_for("it is ready all the same", 40, || fleet.http(machine, "/readyz").0 == 200);
+        wait_for("it is ready all the same", || fleet.http(machine, "/readyz").0 == 200);
     }
     assert!(fleet.log(1).contains("same name") && fleet.log(2).contains("same name"));
     let asks = fleet.says(1, "table get role --of n1");
@@ -22,7 +24,7 @@ fn duplicate_names_raise_an_alarm_and_commands_ask_for_an_id() {
     let id = id.rsplit(' ').next().expect("an id precedes the address");
     assert_eq!(fleet.says(1, &format!("table get role --of {id}")).trim(), "db");
     drop(second);
-    wait_for("the alarm is over", 90, || !fleet.http(1, "/v1/alarms").1.contains("same name"));
+    wait_for("the alarm is over", || !fleet.http(1, "/v1/alarms").1.contains("same name"));
 }
 
 #[test]
@@ -48,7 +50,7 @@ fn two_agents_with_a_cloned_identity_both_raise_an_alarm() {
     }
     let _copy = fleet.agent(3, "--identity 3/identity --state 3/state");
     for (machine, other) in [(2, "10.88.0.3"), (3, "10.88.0.2")] {
-        wait_for(&format!("n{machine} reports {other}"), 90, || {
+        wait_for(&format!("n{machine} reports {other}"), || {
             let alarms = fleet.http(machine, "/v1/alarms").1;
             alarms.contains("\"identity\"") && alarms.contains(other)
         });

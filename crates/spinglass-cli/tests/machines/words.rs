@@ -2,7 +2,9 @@
 
 use std::process::Command;
 
-use super::fleet::{Fleet, address, wait_for};
+use spinglass_testbed::wait_for;
+
+use super::fleet::{Fleet, address};
 
 #[test]
 fn control_characters_in_remote_names_are_escaped() {
@@ -12,7 +14,7 @@ fn control_characters_in_remote_names_are_escaped() {
     second.args(["--name", "x\nroot \x1b[31m\u{202e}red", "--set", "note=a\x1b[32m\u{200b}green"]);
     let _second = fleet.start(2, second);
     fleet.wait_for_members(1, 2);
-    wait_for("the row is here", 20, || fleet.says(1, "table").contains("green"));
+    wait_for("the row is here", || fleet.says(1, "table").contains("green"));
     let query = ["query", "SELECT id, note FROM hosts"];
     let asked = fleet.run_at(1, env!("CARGO_BIN_EXE_spinglass")).args(query).output();
     let asked = String::from_utf8_lossy(&asked.expect("spinglass runs").stdout).into_owned();
@@ -41,7 +43,7 @@ fn addresses_may_omit_the_port_or_name_an_interface() {
     fleet.namespace(4).ip(&format!("route add default via {}", address(1)));
     let _fourth = fleet.agent(4, "--bind [::] --seeds 10.88.0.1,nobody.invalid");
     let all = ["10.88.0.1:7710", "10.88.0.2:7710", "10.88.0.3:7720", "10.88.0.4:7710"];
-    wait_for("all know all", 40, || {
+    wait_for("all know all", || {
         (1..=4).all(|machine| {
             let mut members = fleet.members(machine);
             members.sort();

@@ -10,6 +10,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
+use spinglass_testbed::SHELL_WAITS;
+
 use crate::machines::require::{Need, require};
 
 const NOT_RUN: &str = "<!-- not run by the tests: ";
@@ -53,7 +55,7 @@ export HOME=$PWD XDG_RUNTIME_DIR=$PWD/run LESS= PAGER=cat
 mkdir run
 failed=0
 running=()
-fails() { echo "FAILS: $1"; failed=1; }
+report() { echo "FAILS: $1"; failed=1; }
 beside() { # runs a command in the background, and stops it with the page
     "$@" > "beside-${#running[@]}" 2>&1 < /dev/null &
     running+=($!)
@@ -61,12 +63,12 @@ beside() { # runs a command in the background, and stops it with the page
 agent() { spinglass agent "$@"; }
 two_regions() {
     agent --region /usa/ithaca; agent --region /eu/paris --socket paris.sock
-    until [ "$(spinglass table get nmembers --zone /)" = 2 ]; do sleep 0.1; done
+    eventually prints 2 spinglass table get nmembers --zone /
 }
 web_server() {
     mkdir www; echo well > www/healthz
     beside python3 -m http.server 8080 --directory www
-    until (: < /dev/tcp/127.0.0.1/8080) 2> /dev/null; do sleep 0.1; done
+    eventually bash -c ': < /dev/tcp/127.0.0.1/8080'
 }
 spinglass() {
     local kind=$1
@@ -74,23 +76,20 @@ spinglass() {
     case "$kind" in
     agent | join | relay | serve)
         beside command spinglass "$@"
-        for _ in $(seq 100); do
-            grep -qE 'commands at|listening|guarding|serving' "beside-$((${#running[@]} - 1))" &&
-                return
-            sleep 0.1
-        done
-        return 1 ;;
+        watched=([$!]=$kind)
+        eventually matches 'commands at|listening|guarding|serving' \
+            cat "beside-$((${#running[@]} - 1))" ;;
     recv | sub)
         if [ -p /dev/stdout ]; then timeout 3 spinglass "$@" || [ $? = 124 ]
         else beside command spinglass "$@"; fi ;;
     leave) command spinglass "$@" && wait "${running[-1]}" && unset 'running[-1]' ;;
     top) timeout 2 script -qec "command spinglass $*" /dev/null > /dev/null || [ $? = 124 ] ;;
-    *) command timeout 60 spinglass "$@" ;;
+    *) command timeout $HANG_LIMIT spinglass "$@" ;;
     esac
 }
 tail() { timeout 2 tail "$@" || [ $? = 124 ]; }
 curl() { timeout 3 curl --fail-with-body "$@" || [ $? = 124 ]; }
-trap 'fails "$BASH_COMMAND"' ERR
+trap 'report "$BASH_COMMAND"' ERR
 "#;
 
 /// The shell epilogue for a documentation page's commands. It checks that background commands are
@@ -98,7 +97,7 @@ trap 'fails "$BASH_COMMAND"' ERR
 const AFTER: &str = r#"
 trap - ERR
 for index in "${!running[@]}"; do
-    kill -0 "${running[$index]}" 2>/dev/null || fails "it has ended: $(cat "beside-$index")"
+    kill -0 "${running[$index]}" 2>/dev/null || report "it has ended: $(cat "beside-$index")"
 done
 kill "${running[@]}" 2>/dev/null
 wait
@@ -155,7 +154,8 @@ fn run(name: &str) {
     let pages = pages();
     let page = pages.get(name).expect("the page is there");
     let given = GIVEN.iter().find(|(page, _)| *page == name).map_or("agent", |(_, given)| given);
-    let script = format!("{AROUND}\n{given}\n{}\n{AFTER}", blocks(name, page).join("\n"));
+    let script =
+        format!("{SHELL_WAITS}{AROUND}\n{given}\n{}\n{AFTER}", blocks(name, page).join("\n"));
     let folder = format!("spinglass-{}-{}", std::process::id(), name.replace('/', "-"));
     let folder = std::env::temp_dir().join(folder);
     fs::create_dir_all(&folder).expect("a folder can be made");

@@ -1,9 +1,10 @@
 //! The HTTP reference, generated from `openapi.json`, and that document beside a real agent.
 
 use serde_json::Value;
+use spinglass_testbed::wait_for;
 
 use super::schema::{entries, field_rows, items, text, type_name, violations};
-use super::{Folder, HttpAgent, check_page, populated_agent, wait_for};
+use super::{Folder, HttpAgent, check_page, populated_agent};
 use crate::requests::start_worker;
 
 /// The HTTP status codes whose responses have no body.

@@ -8,7 +8,9 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use crate::released::running::{HttpAgent, wait_for};
+use spinglass_testbed::wait_for;
+
+use crate::released::running::HttpAgent;
 use crate::released::{Folder, spinglass};
 
 /// Asserts that the repository file `name` equals the generated `text`, first overwriting it if

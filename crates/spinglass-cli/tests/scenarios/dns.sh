@@ -47,15 +47,16 @@ test_classes_opcodes_and_edns_follow_the_rfcs() {
 test_other_machines_need_permission_and_have_a_rate() {
     add_machine
     ip -n far addr add 10.77.0.9/24 dev eth0
-    matches dns-allow timeout 20 spinglass agent --dns 0.0.0.0
+    matches dns-allow timeout "$HANG_LIMIT" spinglass agent --dns 0.0.0.0
     agent a --dns 0.0.0.0 --dns-allow 10.77.0.0/30 --dns-rate 2
-    from() { far dig +short +time=2 +tries=1 @10.77.0.1 -p 7753 -b "$@" a.node.spinglass; }
+    # from TIMEOUT SOURCE OPTION...
+    from() { far dig +short +time="$1" +tries=1 @10.77.0.1 -p 7753 -b "${@:2}" a.node.spinglass; }
     prints 127.0.0.1 lookup +short a.node.spinglass
     for protocol in +notcp +tcp; do
-        prints 127.0.0.1 from 10.77.0.2 $protocol
-        fails from 10.77.0.9 $protocol
+        prints 127.0.0.1 from "$HANG_LIMIT" 10.77.0.2 $protocol
+        fails from 2 10.77.0.9 $protocol
     done
-    matches 'timed out' from 10.77.0.2 {1..6}.service.spinglass
+    matches 'timed out' from 2 10.77.0.2 {1..6}.service.spinglass
 }
 
 test_coredns_forwards_as_documented() {

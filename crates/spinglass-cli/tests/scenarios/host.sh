@@ -57,7 +57,7 @@ test_other_users_can_neither_read_nor_lock_the_agents_files() {
     prints '' find fresh/data -perm /077
     # A release made the lock file readable for all.
     chmod 644 data/state.lock
-    job holder stranger flock data/state.lock sleep 300
+    job holder stranger flock data/state.lock sleep infinity
     eventually fails flock -n data/state.lock true
     agent a --state data/state
     prints 600 stat -c %a data/state.lock

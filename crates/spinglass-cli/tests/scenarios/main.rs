@@ -53,6 +53,7 @@ macro_rules! scenarios {
             if require(&[Need::Program("shellcheck")]) {
                 let mut lint = Command::new("shellcheck");
                 lint.args(["run.sh", "../../../../deploy/postgresql/pack"]).current_dir(FOLDER);
+                lint.arg("../../../spinglass-testbed/src/wait.sh");
                 lint.args([$(concat!(stringify!($file), ".sh")),*]);
                 assert!(lint.status().expect("shellcheck runs").success());
             }

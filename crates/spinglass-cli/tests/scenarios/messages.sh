@@ -7,7 +7,7 @@ test_each_reader_gets_the_latest_value_of_each_key() {
     agent a
     agent b --seeds 127.0.0.1
     for line in a=1 b=1 c=1 a=2; do echo $line | send --keep-latest = t; done
-    latest() { timeout 30 spinglass recv --socket "$1.sock" --buffered "${@:2}" | xargs; }
+    latest() { timeout "$HANG_LIMIT" spinglass recv --socket "$1.sock" --buffered "${@:2}" | xargs; }
     prints 'b=1 c=1 a=2' latest a --latest = --count 3 t
     # Until then, the superseded value is held for subscribers that were not known yet.
     sleep 11

@@ -11,7 +11,7 @@ test_machines_have_names_and_services_are_seen_everywhere() {
     at distant service add web --port 1
     eventually matches 'web +0 +1' spinglass service list
     matches 'BAD +services +no working instance: web' spinglass doctor
-    job holder spinglass lock --socket distant.sock job -- sleep 300
+    job holder spinglass lock --socket distant.sock job -- sleep infinity
     eventually matches 'job .* distant' spinglass lock
     matches " (a|distant|$(hostname))\$" spinglass ordered
     stop unnamed KILL
@@ -190,7 +190,7 @@ test_failures_have_codes_and_a_frozen_agent_is_reported() {
     matches '"code":"invalid"' spinglass kv import backup.json --json
     matches '"code":"not_found"' spinglass service show absent --json
     matches '"code":"conflict"' spinglass agent --json
-    job holder spinglass lock l --json -- sh -c 'touch held; sleep 100'
+    job holder spinglass lock l --json -- sh -c 'touch held; sleep infinity'
     eventually test -e held
     signal a STOP
     matches 'paused or overloaded' spinglass doctor

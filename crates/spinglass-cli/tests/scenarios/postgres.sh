@@ -3,7 +3,7 @@
 
 as() { setpriv --reuid postgres --regid postgres --init-groups "$@"; }
 port() { if [ "$1" = A ]; then echo 5441; else echo 5442; fi; }
-sql() { timeout "${3:-20}" psql -h 127.0.0.1 -p "$(port "$1")" -U postgres -AtqXc "$2"; }
+sql() { timeout "${3:-$HANG_LIMIT}" psql -h 127.0.0.1 -p "$(port "$1")" -U postgres -AtqXc "$2"; }
 # hook SERVER HOOK [PRIMARY]
 hook() {
     PGDATA=$PWD/data/$1 PGPORT=$(port "$1") SPINGLASS_NAME=$1 SPINGLASS_PRIMARY=127.0.0.1 \
@@ -152,7 +152,7 @@ test_a_standby_is_not_listed_while_synchronous_commit_is_off() {
         matches 'synchronous_commit is off or local' hook A check
         prints A spinglass kv get postgres/ledger
         if [ "$scope" = 'ROLE app' ]; then
-            job session psql -h 127.0.0.1 -p 5441 -U app -Xc 'SELECT pg_sleep(300)' postgres
+            job session psql -h 127.0.0.1 -p 5441 -U app -Xc 'SELECT pg_sleep(3600)' postgres
             eventually prints 1 sql A "SELECT count(*) FROM pg_stat_activity WHERE usename = 'app'"
         fi
         sql A "ALTER $scope RESET synchronous_commit"

@@ -7,7 +7,7 @@ servers() {
         location /healthz { if (-f $PWD/sick\$server_port) { return 500; } return 200; } }"
 }
 offer() { at "${2:-a}" service add web --port "$1" --check http:/healthz --every 1s "${@:3}"; }
-answers() { curl -s -m 20 'http://127.0.0.1:8000/[1-60]' | sort -u | xargs; }
+answers() { curl -s -m "$HANG_LIMIT" 'http://127.0.0.1:8000/[1-60]' | sort -u | xargs; }
 
 # The argument starts the proxy.
 follows_the_catalogue() {

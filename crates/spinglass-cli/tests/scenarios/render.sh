@@ -44,7 +44,7 @@ test_a_pipe_is_refused_as_the_output() {
     agent a
     echo new >template
     mkfifo out
-    matches 'not a regular file' timeout -s KILL 20 spinglass service render template out --once
+    matches 'not a regular file' timeout -s KILL "$HANG_LIMIT" spinglass service render template out --once
 }
 
 test_a_reload_is_limited_and_retried() {

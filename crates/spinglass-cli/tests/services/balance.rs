@@ -5,11 +5,11 @@
 use std::fs;
 
 use serde_json::{Value, json};
-use spinglass_testbed::Process;
+use spinglass_testbed::{Process, wait_for};
 
 use super::proxies::{envoy, haproxy, through_envoy, under_load};
 use crate::machines::chaos::number;
-use crate::machines::fleet::{Fleet, wait_for};
+use crate::machines::fleet::Fleet;
 use crate::machines::require::{Need, require};
 
 /// Returns the mean service time of the test server on `machine`: 10 ms on even-numbered machines
@@ -27,7 +27,7 @@ fn worker(fleet: &Fleet, machine: usize) -> Process {
 
 fn offer(fleet: &Fleet, machine: usize, more: &str) {
     let words = format!("service add web --port 8080 {more}");
-    wait_for("the server works", 20, || fleet.says(machine, &words).contains("passing"));
+    wait_for("the server works", || fleet.says(machine, &words).contains("passing"));
 }
 
 #[test]
@@ -51,7 +51,7 @@ fn load_based_weighting_gives_slower_servers_a_lower_weight() {
         let of = |name: &str| shown.iter().find(|it| it["agent"] == name)?["weight"].as_u64();
         (of("n2"), of("n3"))
     };
-    wait_for("the faster one weighs more", 60, || {
+    wait_for("the faster one weighs more", || {
         under_load(&fleet, rate, if is_full { 40 } else { 4 }, || ());
         matches!(weights(), (Some(fast), Some(slow)) if fast > slow)
     });
@@ -90,7 +90,7 @@ fn envoy_sends_a_busy_regions_excess_traffic_to_another_region() {
         let run = under_load(&fleet, 30, 1, || ());
         ["n1", "n2"].map(|name| run["servers"][name].as_u64().unwrap_or(0))
     };
-    wait_for("the near server gets all", 30, || matches!(served(), [(20..), 0]));
+    wait_for("the near server gets all", || matches!(served(), [(20..), 0]));
     fs::write(fleet.folder.join("load"), "1.5").unwrap();
-    wait_for("both get some", 30, || matches!(served(), [(1..), (1..)]));
+    wait_for("both get some", || matches!(served(), [(1..), (1..)]));
 }

@@ -3,9 +3,10 @@
 use std::fs;
 use std::process::{Command, Stdio};
 
+use spinglass_testbed::wait_for;
+
 use super::folder;
 use crate::agents::start_agent_with;
-use crate::machines::fleet::wait_for;
 
 /// A Serf-style handler script that logs the event from its environment, and the payload or member
 /// details from standard input.
@@ -38,11 +39,9 @@ fn handlers_get_serf_compatible_environment_and_input() {
     let has =
         |line: &str| fs::read_to_string(&log).unwrap_or_default().lines().any(|it| it == line);
     let third = start_agent_with("comes", "/", &["--seeds", &first.address, "--set", "role=db"]);
-    wait_for("the new machine is reported", 20, || {
-        has("member-join comes 127.0.0.1 db by handles")
-    });
+    wait_for("the new machine is reported", || has("member-join comes 127.0.0.1 db by handles"));
     let present = "member-join handles 127.0.0.1 lb by handles";
-    wait_for("present machines are reported, too", 20, || has(present));
+    wait_for("present machines are reported, too", || has(present));
     first.wait_for("/", "nmembers", "3");
 
     let mut on = Command::new(env!("CARGO_BIN_EXE_spinglass"));
@@ -52,11 +51,11 @@ fn handlers_get_serf_compatible_environment_and_input() {
     let mut send = Command::new("sh");
     send.args(["-c", &format!("echo v2 | {} send deploy", env!("CARGO_BIN_EXE_spinglass"))]);
     assert!(send.env("SPINGLASS_SOCKET", &second.socket).status().expect("send runs").success());
-    wait_for("the message is reported", 20, || has("deploy: v2"));
+    wait_for("the message is reported", || has("deploy: v2"));
     assert!(third.ask(&["leave"]).status.success());
-    wait_for("the good-bye is reported", 20, || has("member-leave comes 127.0.0.1 db by handles"));
+    wait_for("the good-bye is reported", || has("member-leave comes 127.0.0.1 db by handles"));
     let once = || fs::read_to_string(format!("{folder}/once")).unwrap_or_default();
-    wait_for("one of both runs it", 30, || once() == "once\n");
+    wait_for("one of both runs it", || once() == "once\n");
     drop((first, second));
     let output = on.wait_with_output().expect("the command exits");
     assert_eq!(String::from_utf8_lossy(&output.stdout), "comes\n");

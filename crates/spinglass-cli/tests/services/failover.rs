@@ -7,10 +7,10 @@ use std::fs;
 use std::thread::sleep;
 use std::time::Duration;
 
-use spinglass_testbed::{Process, Signal};
+use spinglass_testbed::{Process, Signal, wait_for};
 
 use crate::machines::chaos::{Teardown, plug};
-use crate::machines::fleet::{Fleet, address, wait_for};
+use crate::machines::fleet::{Fleet, address};
 use crate::machines::require::{Need, require};
 
 const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/services/holder");
@@ -97,7 +97,7 @@ fn agent(fleet: &Fleet, machine: usize, seeds: &[usize]) -> Process {
 
 /// Waits until the agent on `machine` reports `count` voting replicas (keepers) of the store.
 fn wait_for_keepers(fleet: &Fleet, machine: usize, count: usize) {
-    wait_for("the store has all its keepers", 90, || {
+    wait_for("the store has all its keepers", || {
         fleet.says(machine, "kv get nothing");
         let groups = serde_json::from_str(&fleet.says(machine, "ordered --json"));
         let groups: serde_json::Value = groups.unwrap_or_default();
@@ -130,9 +130,9 @@ fn declare_all(fleet: &Fleet, machines: &[usize]) {
         let (start, stop) = (hook("start", machine), hook("stop", machine));
         let pack = format!("port = 1\npack = {{ promote = {start}, demote = {stop} }}");
         declare(fleet, *machine, "ledger", &pack);
-        wait_for("there is a primary", 90, || Journal::read(fleet).primary().is_some());
+        wait_for("there is a primary", || Journal::read(fleet).primary().is_some());
     }
-    wait_for("every machine has both services, and partitions", 90, || {
+    wait_for("every machine has both services, and partitions", || {
         let journal = Journal::read(fleet);
         let is_ready = |machine: &usize| {
             journal.served_by(&[*machine]) > PARTITIONS / 6
@@ -147,13 +147,13 @@ fn declare_all(fleet: &Fleet, machines: &[usize]) {
 /// Publishes events until the `once` handler runs on the machine that will fail (`VICTIM`), where
 /// it hangs while the others wait for its lock.
 fn start_handler(fleet: &Fleet) {
-    wait_for("the handler runs at the victim", 120, || {
+    wait_for("the handler runs at the victim", || {
         let before = Journal::read(fleet).runs.len();
         let mut send = fleet.run_at(VICTIM, "sh");
         let program = env!("CARGO_BIN_EXE_spinglass");
         send.args(["-c", r#"echo event | "$0" send work"#, program]);
         assert!(send.output().expect("send runs").status.success());
-        wait_for("the handler runs", 60, || Journal::read(fleet).runs.len() > before);
+        wait_for("the handler runs", || Journal::read(fleet).runs.len() > before);
         Journal::read(fleet).count("hung") == 1
     });
 }
@@ -169,20 +169,20 @@ fn start(fleet: &Fleet) -> Vec<Process> {
 }
 
 fn wait_until_served_by(fleet: &Fleet, machines: &[usize]) {
-    wait_for(&format!("{machines:?} serve everything"), 120, || {
+    wait_for(&format!("{machines:?} serve everything"), || {
         Journal::read(fleet).served_by(machines) == PARTITIONS + 1
     });
 }
 
 fn wait_until_handled(fleet: &Fleet) {
-    wait_for("the event is handled", 120, || Journal::read(fleet).count("done") > 0);
+    wait_for("the event is handled", || Journal::read(fleet).count("done") > 0);
 }
 
 /// Waits until the failed machine (`VICTIM`) serves partitions again, and checks that the `once`
 /// handler completed exactly once.
 fn wait_until_back(fleet: &Fleet) {
     fs::remove_file(fleet.folder.join("slow")).expect("the file is removed");
-    wait_for("the victim serves partitions again", 120, || {
+    wait_for("the victim serves partitions again", || {
         let journal = Journal::read(fleet);
         journal.served_by(&[VICTIM]) > 1 && journal.served_by(&[1, 2, 3]) == PARTITIONS + 1
     });
@@ -257,7 +257,7 @@ fn service_roles_fail_over_when_their_holder_can_send_but_not_receive() {
 /// Waits until `machines` serve every partition and the primary role, each in a higher term than in
 /// `before`.
 fn wait_for_new_terms(fleet: &Fleet, before: &Journal, machines: &[usize]) {
-    wait_for("everything is served in a new term", 120, || {
+    wait_for("everything is served in a new term", || {
         let now = Journal::read(fleet);
         let is_new = |(what, start): (&String, &(usize, u64))| before.terms[what].1 < start.1;
         now.terms.iter().all(is_new) && now.served_by(machines) == PARTITIONS + 1
@@ -274,7 +274,7 @@ fn restart_at_once(test: &str, kill: impl FnOnce(&Fleet, &Process)) {
     let term = Journal::read(&fleet).terms["primary"].1;
     kill(&fleet, &agents[VICTIM - 1]);
     restart(&fleet, &mut agents[VICTIM - 1]);
-    wait_for("a primary is elected", 120, || Journal::read(&fleet).terms["primary"].1 > term);
+    wait_for("a primary is elected", || Journal::read(&fleet).terms["primary"].1 > term);
     wait_until_handled(&fleet);
     wait_until_back(&fleet);
 }
@@ -301,12 +301,12 @@ fn primaries_and_partition_owners_stop_without_a_quorum_and_resume_when_it_retur
     let before = Journal::read(&fleet);
     plug(&fleet, 1, 1);
     plug(&fleet, 2, 2);
-    wait_for("nothing is served", 60, || Journal::read(&fleet).served_by(&[1, 2, 3]) == 0);
+    wait_for("nothing is served", || Journal::read(&fleet).served_by(&[1, 2, 3]) == 0);
     // Longer than a handler may run: those that only wait must not give up.
     sleep(Duration::from_secs(25));
     plug(&fleet, 1, 0);
     plug(&fleet, 2, 0);
-    wait_for("a primary is elected", 120, || {
+    wait_for("a primary is elected", || {
         Journal::read(&fleet).terms["primary"].1 > before.terms["primary"].1
     });
     wait_until_handled(&fleet);
@@ -329,7 +329,7 @@ fn a_service_role_never_has_two_holders_when_its_store_key_is_deleted_or_rolled_
 
     fs::remove_file(fleet.folder.join("slow")).expect("the file is removed");
     assert!(fleet.says(VICTIM, "service drain orders").contains("drained"));
-    wait_for("the others serve all partitions", 120, || {
+    wait_for("the others serve all partitions", || {
         let journal = Journal::read(&fleet);
         journal.served_by(&[1, 2]) + usize::from(journal.primary() == Some(VICTIM)) > PARTITIONS
     });
@@ -337,7 +337,7 @@ fn a_service_role_never_has_two_holders_when_its_store_key_is_deleted_or_rolled_
     // The backup names the victim as an owner.
     change(&["set", "&partitions/orders", backup.trim()]);
     fleet.says(VICTIM, "service undrain orders");
-    wait_for("the victim serves partitions again", 120, || {
+    wait_for("the victim serves partitions again", || {
         let journal = Journal::read(&fleet);
         journal.served_by(&[VICTIM]) > 1 && journal.served_by(&[1, 2, 3]) == PARTITIONS + 1
     });
@@ -363,7 +363,7 @@ fn primary_and_partition_owners_get_new_terms_when_the_store_is_replaced() {
     start_handler(&fleet);
     let before = Journal::read(&fleet);
     small.iter().for_each(|machine| plug(&fleet, *machine, 0));
-    wait_for("the small store gives way", 120, || fleet.says(4, "kv get store") == "large\n");
+    wait_for("the small store gives way", || fleet.says(4, "kv get store") == "large\n");
     wait_for_new_terms(&fleet, &before, &small);
     wait_until_handled(&fleet);
 }
@@ -375,12 +375,12 @@ fn a_failed_demotion_of_a_primary_raises_an_alarm_and_is_retried() {
     let _agent = agent(&fleet, 1, &[1]);
     let hooks = format!("promote = 'sh {SCRIPT} start 1', demote = 'sh {SCRIPT} stop 1'");
     declare(&fleet, 1, "ledger", &format!("port = 1\npack = {{ {hooks} }}"));
-    wait_for("there is a primary", 60, || Journal::read(&fleet).primary().is_some());
+    wait_for("there is a primary", || Journal::read(&fleet).primary().is_some());
     let stuck = fleet.folder.join("stuck-1");
     fs::write(&stuck, "").expect("the folder is writable");
     fleet.says(1, "service drain ledger --no-wait");
     let has_alarm = || fleet.http(1, "/v1/alarms").1.contains("ledger may still be a primary");
-    wait_for("the alarm is raised", 60, has_alarm);
+    wait_for("the alarm is raised", has_alarm);
     fs::remove_file(stuck).expect("the file is removed");
-    wait_for("it is demoted", 60, || Journal::read(&fleet).primary().is_none() && !has_alarm());
+    wait_for("it is demoted", || Journal::read(&fleet).primary().is_none() && !has_alarm());
 }

@@ -14,10 +14,9 @@ use std::net::TcpListener;
 use std::process::Command;
 
 use serde_json::Value;
-use spinglass_testbed::Agent;
+use spinglass_testbed::{Agent, HANG_LIMIT, wait_for};
 
 use crate::agents::{start_agent, start_agent_with};
-use crate::machines::fleet::wait_for;
 use crate::machines::require::{Need, require};
 
 fn folder(name: &str) -> String {
@@ -50,23 +49,23 @@ fn services_registered_by_command_are_visible_on_all_machines() {
         let shown: Value = serde_json::from_str(&shown).unwrap_or_default();
         shown[0].clone()
     };
-    wait_for("the other agent knows it", 10, || shown(&second)["used"] == true);
+    wait_for("the other agent knows it", || shown(&second)["used"] == true);
     assert_eq!(shown(&second)["agent"], "offers");
     assert!(refusal(&second, &["service", "remove", "web"]).contains("offers no service"));
     assert!(refusal(&first, &["service", "report", "web", "pass"]).contains("ttl"));
     assert!(refusal(&first, &["service", "add", "web", "--port", "0"]).contains("its port"));
 
     drop(web);
-    wait_for("its failure is known", 10, || shown(&second)["state"] == "failing");
+    wait_for("its failure is known", || shown(&second)["state"] == "failing");
     assert_eq!(shown(&second)["why"], format!("nobody listens at port {port}"));
     let _web = TcpListener::bind(format!("127.0.0.1:{port}")).expect("the port is free again");
-    wait_for("it works again", 10, || shown(&second)["state"] == "passing");
+    wait_for("it works again", || shown(&second)["state"] == "passing");
     assert!(first.ask(&["service", "drain", "web", "--no-wait"]).status.success());
-    wait_for("it is drained", 10, || shown(&second)["state"] == "draining");
+    wait_for("it is drained", || shown(&second)["state"] == "draining");
 
     drop(first);
     let first = start();
-    wait_for("it is kept, and stays drained", 10, || shown(&first)["state"] == "draining");
+    wait_for("it is kept, and stays drained", || shown(&first)["state"] == "draining");
     assert!(first.ask(&["service", "undrain", "web"]).status.success());
     assert!(first.ask(&["service", "remove", "web"]).status.success());
     assert_eq!(first.text(&["service", "list", "--own", "--json"]), "[]");
@@ -82,23 +81,26 @@ fn files_declare_services_and_invalid_edits_change_nothing() {
     let web = format!("{files}/web.toml");
     let states = || agent.text(&["service", "list", "--own"]);
     fs::write(&web, "[service.web]\nport = 81\ncheck = \"none\"\n").expect("the file is written");
-    wait_for("the file is read", 10, || states().contains("web"));
+    wait_for("the file is read", || states().contains("web"));
     assert!(refusal(&agent, &["service", "remove", "web"]).contains("web.toml declares it"));
     fs::write(&web, "[service.web]\nport = 81\nprot = 81\n").expect("the file is written");
     let alarm = r#"web.toml: line 3: there is no setting "prot"; do you mean "port"?"#;
-    wait_for("the mistake is reported", 10, || agent.text(&["doctor"]).contains(alarm));
+    wait_for("the mistake is reported", || agent.text(&["doctor"]).contains(alarm));
     assert!(states().contains("passing"), "{}", states());
     let mut check = Command::new(env!("CARGO_BIN_EXE_spinglass"));
     let checked = check.args(["service", "check", &web]).output().expect("spinglass runs");
     assert!(!checked.status.success());
     assert!(String::from_utf8_lossy(&checked.stdout).contains("line 3: there is no setting"));
-    fs::write(&web, "[service.web]\nport = 81\ncheck = \"ttl:1s\"\n").expect("the file is written");
-    wait_for("the file is read again", 10, || states().contains("no report yet"));
+    fs::write(&web, "[service.web]\nport = 81\ncheck = \"ttl:1h\"\n").expect("the file is written");
+    wait_for("the file is read again", || states().contains("no report yet"));
     assert!(agent.ask(&["service", "report", "web", "warn", "low disk"]).status.success());
-    wait_for("the report is shown", 10, || states().contains("low disk"));
-    wait_for("the report is too old", 10, || states().contains("no report for 1s"));
+    wait_for("the report is shown", || states().contains("low disk"));
+    fs::write(&web, "[service.web]\nport = 82\ncheck = \"ttl:1s\"\n").expect("the file is written");
+    wait_for("the port has changed", || states().contains("82") && !states().contains("low disk"));
+    assert!(agent.ask(&["service", "report", "web", "pass"]).status.success());
+    wait_for("the report is too old", || states().contains("no report for 1s"));
     fs::remove_file(&web).expect("the file is removed");
-    wait_for("the service is gone", 10, || !states().contains("web"));
+    wait_for("the service is gone", || !states().contains("web"));
     fs::remove_dir_all(files).expect("the folder is removed");
 }
 
@@ -107,7 +109,13 @@ fn files_declare_services_and_invalid_edits_change_nothing() {
 fn dig(at: &str, words: &str) -> Vec<String> {
     let (ip, port) = at.rsplit_once(':').expect("an address with a port");
     let output = Command::new("dig")
-        .args([&format!("@{ip}"), "-p", port, "+time=2", "+tries=1"])
+        .args([
+            &format!("@{ip}"),
+            "-p",
+            port,
+            &format!("+time={}", HANG_LIMIT.as_secs()),
+            "+tries=1",
+        ])
         .args(words.split(' '))
         .output()
         .expect("dig is installed");
@@ -139,7 +147,7 @@ fn service_names_resolve_over_dns() {
         assert!(agent.ask(&words).status.success());
     }
     let short = |words: &str| dig(agent.at("dns"), &format!("+short {words}"));
-    wait_for("all are there", 10, || short("+tcp web.service.consul SRV").len() == 40);
+    wait_for("all are there", || short("+tcp web.service.consul SRV").len() == 40);
     assert_eq!(short("web.service.consul").len(), 8);
     let mut tagged = short("v2.WEB.service.consul");
     tagged.sort();

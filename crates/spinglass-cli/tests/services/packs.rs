@@ -13,10 +13,10 @@ use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use spinglass_testbed::{Process, Signal};
+use spinglass_testbed::{Process, Signal, wait_for};
 
 use crate::machines::chaos::{Stop, Teardown, number};
-use crate::machines::fleet::{Fleet, address, wait_for};
+use crate::machines::fleet::{Fleet, address};
 use crate::machines::require::{Need, require};
 
 const MACHINES: usize = 3;
@@ -211,7 +211,7 @@ fn after_postgresql_failover_the_new_primary_has_every_acknowledged_row() {
     let mut agents: Vec<Process> = (1..=MACHINES).map(|it| agent(&fleet, &programs, it)).collect();
     (1..=MACHINES).for_each(|machine| fleet.wait_for_members(machine, MACHINES));
     assert!(fleet.ours(VOTER, "kv set postgres/ledger n2").status().expect("kv runs").success());
-    wait_for("there is a primary", 60, || primary(&fleet).is_some());
+    wait_for("there is a primary", || primary(&fleet).is_some());
     let ready = |machine: usize| {
         let both = fleet.says(VOTER, "kv get postgres/ledger");
         let groups: Value =
@@ -225,9 +225,9 @@ fn after_postgresql_failover_the_new_primary_has_every_acknowledged_row() {
             && primary(&fleet) == Some(machine)
             && !(1..=MACHINES).any(is_paused)
     };
-    wait_for("the standby has all", 60, || ready(2));
+    wait_for("the standby has all", || ready(2));
     let create = "SET client_min_messages = error; CREATE TABLE IF NOT EXISTS rows (number int)";
-    wait_for("the table is created", 60, || sql(&fleet, 2, create).is_some());
+    wait_for("the table is created", || sql(&fleet, 2, create).is_some());
 
     let ended = AtomicBool::new(false);
     let (mut pauses, failures) = (Vec::new(), number("PACKS_FAILURES", 2));
@@ -252,17 +252,17 @@ fn after_postgresql_failover_the_new_primary_has_every_acknowledged_row() {
                     signal_server(fleet, old, "-STOP");
                 }
             }
-            wait_for("the other one takes writes", 60, || {
+            wait_for("the other one takes writes", || {
                 sql(fleet, new, "INSERT INTO rows VALUES (0)").is_some()
             });
             let taken = Instant::now();
-            wait_for("clients find it", 40, || primary(fleet) == Some(new));
+            wait_for("clients find it", || primary(fleet) == Some(new));
             pauses.push(begun.elapsed().as_secs_f64());
             eprintln!("failure {failure}: {:?}", begun.elapsed());
             link("up");
             signal_server(fleet, old, "-CONT");
             agents[old - 1].signal(Signal::CONT);
-            wait_for("the former primary follows", 120, || ready(new));
+            wait_for("the former primary follows", || ready(new));
             sleep(Duration::from_secs(1));
             refusals.push((old, taken..Instant::now()));
         }
@@ -271,7 +271,7 @@ fn after_postgresql_failover_the_new_primary_has_every_acknowledged_row() {
     });
     let last = primary(&fleet).expect("a primary is elected");
     let mut rows = None;
-    wait_for("the primary answers", 60, || {
+    wait_for("the primary answers", || {
         rows = sql(&fleet, last, "SELECT number FROM rows");
         rows.is_some()
     });

@@ -4,8 +4,9 @@
 use std::fs;
 
 use serde_json::Value;
+use spinglass_testbed::wait_for;
 
-use crate::machines::fleet::{Fleet, address, is_installed, wait_for};
+use crate::machines::fleet::{Fleet, address, is_installed};
 
 const PARTITIONS: usize = 12;
 
@@ -35,7 +36,7 @@ fn roles(fleet: &Fleet) -> Vec<Vec<(String, String)>> {
 /// Waits until these machines own all partitions. Returns the owner of each.
 fn owners(fleet: &Fleet, machines: &[usize]) -> Vec<String> {
     let (expected, mut owners) = (machines.iter().map(|it| address(*it)), Vec::new());
-    wait_for(&format!("{machines:?} own all partitions"), 60, || {
+    wait_for(&format!("{machines:?} own all partitions"), || {
         let all = roles(fleet).into_iter().flatten();
         owners = all.filter(|(role, _)| role == "owner").map(|(_, at)| at).collect();
         owners.len() == PARTITIONS
@@ -46,7 +47,7 @@ fn owners(fleet: &Fleet, machines: &[usize]) -> Vec<String> {
 }
 
 fn settle(fleet: &Fleet) {
-    wait_for("nothing moves", 60, || {
+    wait_for("nothing moves", || {
         let mut trial = fleet.ours(1, "service policy try orders");
         let tried = trial.arg("SELECT * FROM instances").output().expect("spinglass runs").stdout;
         String::from_utf8_lossy(&tried).contains("\n0 partitions get another owner")
@@ -101,7 +102,7 @@ fn partition_data_follows_ownership_as_servers_join_drain_and_fail() {
     }
     declare(&fleet, 1, PARTITIONS);
     declare(&fleet, 2, 16);
-    wait_for("the mistake is reported", 20, || {
+    wait_for("the mistake is reported", || {
         fleet.http(2, "/v1/alarms").1.contains("12 partitions, not 16")
     });
     declare(&fleet, 2, PARTITIONS);

@@ -3,11 +3,10 @@
 use std::fs;
 
 use serde_json::Value;
-use spinglass_testbed::Agent;
+use spinglass_testbed::{Agent, wait_for};
 
 use super::{folder, refusal};
 use crate::agents::start_agent_with;
-use crate::machines::fleet::wait_for;
 
 /// Returns the load-balancing weight of each instance of the service `web` at `agent`, with 0 for
 /// instances that clients do not use.
@@ -33,7 +32,7 @@ fn a_sql_load_balancing_policy_can_be_previewed_and_then_applies_on_all_agents()
     let second = start_agent_with("sql2", "/", &["--seeds", &first.address, "--set", "build=3"]);
     offer(&first, "81");
     offer(&second, "82");
-    wait_for("both are known", 10, || weights(&first) == [100, 100]);
+    wait_for("both are known", || weights(&first) == [100, 100]);
     let policy = |verb, sql| ["service", "policy", verb, "web", sql];
     let tried = first.text(&policy("try", "SELECT build AS weight FROM instances"));
     assert!(tried.contains("50.0 %  25.0 %") && tried.contains("50.0 %  75.0 %"), "{tried}");
@@ -45,20 +44,22 @@ fn a_sql_load_balancing_policy_can_be_previewed_and_then_applies_on_all_agents()
 
     let newer = "SELECT build AS weight FROM instances WHERE build > 1";
     assert!(first.ask(&policy("set", newer)).status.success());
-    wait_for("it holds at the other agent", 10, || weights(&second) == [0, 3]);
+    wait_for("it holds at the other agent", || weights(&second) == [0, 3]);
     assert!(second.text(&["service", "show", "web"]).contains("the policy leaves it out"));
     assert!(second.text(&["service", "policy", "list"]).contains(newer));
     assert!(!second.text(&["summary", "list"]).contains(newer));
     assert!(second.ask(&["table", "set", "build", "1"]).status.success());
-    wait_for("it leaves none, and is ignored", 10, || weights(&first) == [100, 100]);
+    wait_for("it leaves none, and is ignored", || weights(&first) == [100, 100]);
     assert!(first.text(&["doctor"]).contains("the policy of the service web is ignored"));
     assert_eq!(second.text(&["service", "policy", "remove", "web"]), "removed");
     assert!(refusal(&second, &["service", "policy", "remove", "web"]).contains("no policy"));
 
     let brief = policy("set", "SELECT 7 AS weight FROM instances");
-    assert!(second.ask(&[&brief[..], &["--for", "3s"]].concat()).status.success());
-    wait_for("it holds", 10, || weights(&second) == [7, 7]);
-    wait_for("it lapses", 10, || weights(&second) == [100, 100]);
+    let set_for = |time| second.ask(&[&brief[..], &["--for", time]].concat()).status.success();
+    assert!(set_for("1h"));
+    wait_for("it holds", || weights(&second) == [7, 7]);
+    assert!(set_for("2s"));
+    wait_for("it lapses", || weights(&second) == [100, 100]);
 }
 
 #[test]
@@ -70,13 +71,13 @@ fn load_balancing_keeps_the_last_weights_when_the_policy_program_fails() {
     let agent = start_agent_with("program", "/", &words);
     offer(&agent, "81");
     offer(&agent, "82");
-    wait_for("its answer holds", 10, || weights(&agent) == [1, 9]);
+    wait_for("its answer holds", || weights(&agent) == [1, 9]);
     let trial = ["service", "policy", "try", "web", "--run", &program];
     assert!(agent.text(&trial).contains("90.0 %  90.0 %"));
     fs::write(&answer, "nonsense").expect("the file is written");
     assert!(refusal(&agent, &trial).contains("it must print"));
     assert!(agent.ask(&["table", "set", "rack", "1"]).status.success());
-    wait_for("an alarm is raised", 10, || agent.text(&["doctor"]).contains("policy program"));
+    wait_for("an alarm is raised", || agent.text(&["doctor"]).contains("policy program"));
     assert_eq!(weights(&agent), [1, 9]);
     fs::remove_dir_all(files).expect("the folder is removed");
 }

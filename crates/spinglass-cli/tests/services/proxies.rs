@@ -11,10 +11,10 @@ use std::thread::sleep;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
-use spinglass_testbed::{Process, Signal};
+use spinglass_testbed::{Process, Signal, wait_for};
 
 use crate::machines::chaos::number;
-use crate::machines::fleet::{Fleet, address, wait_for};
+use crate::machines::fleet::{Fleet, address};
 use crate::machines::require::{Need, clients, require};
 
 /// The number of the machine that runs the proxy. The backend servers run on the higher-numbered
@@ -117,7 +117,7 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
     all.clone().for_each(|machine| fleet.wait_for_members(machine, count + 1));
     let mut servers: Vec<Process> = all.skip(1).map(|machine| server(&fleet, machine)).collect();
     let offer = |machine: usize| {
-        wait_for("the server works", 10, || {
+        wait_for("the server works", || {
             let words = "service add web --port 8080 --check http:/ --every 500ms --drain 1s";
             fleet.says(machine, words).contains("passing")
         });
@@ -127,15 +127,14 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
     let ask = || fleet.run_at(PROXY, "curl").args(["-s", &format!("127.0.0.1:{PORT}")]).output();
     let answers =
         || String::from_utf8_lossy(&ask().expect("curl is installed").stdout).into_owned();
-    wait_for("the proxy has servers", 20, || answers().starts_with('n'));
-    sleep(Duration::from_secs(1));
+    let uses = |machine: usize| (0..3 * count).any(|_| answers() == format!("n{machine}\n"));
+    wait_for("the proxy has all servers", || (2..=count + 1).all(uses));
 
     // Retries would hide a server that is not taken out, unless it keeps its port open.
     assert!(fleet.says(2, "service add web --port 8080 --check ttl:1s").contains("failing"));
-    let uses_it = || (0..3 * count).any(|_| answers() == "n2\n");
-    wait_for("a failing server gets no request", 20, || !uses_it());
+    wait_for("a failing server gets no request", || !uses(2));
     offer(2);
-    wait_for("it gets requests again", 20, uses_it);
+    wait_for("it gets requests again", || uses(2));
 
     let mut died = 0.0;
     let death = under_load(&fleet, rate, seconds, || {
@@ -150,7 +149,7 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
         let shown: Value = serde_json::from_slice(&shown).unwrap_or_default();
         shown.as_array().map_or(0, |all| all.iter().filter(|it| it["used"] == true).count())
     };
-    wait_for("the server is back", 20, || used() == count);
+    wait_for("the server is back", || used() == count && uses(2));
     let (rounds, duration) = if is_full { (3, 100) } else { (1, 11) };
     let restarts = under_load(&fleet, rate, duration, || {
         for machine in (0..rounds).flat_map(|_| 2..=count + 1) {
@@ -159,10 +158,10 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
             old.signal(Signal::QUIT);
             old.wait().expect("the server exits");
             *old = server(&fleet, machine);
-            wait_for("it works again", 10, || {
+            wait_for("it works again", || {
                 fleet.says(machine, "service undrain web").contains("may come")
             });
-            sleep(Duration::from_millis(700));
+            wait_for("the proxy uses it again", || uses(machine));
         }
     });
     let agent = under_load(&fleet, rate, 4, || {
@@ -170,14 +169,12 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
         agents.push(fleet.agent(PROXY, &format!("--no-sql --seeds {}", address(2))));
     });
     assert_eq!(agent["failed"], 0, "while the proxy's agent restarts: {agent}");
-    wait_for("all are in use", 20, || used() == count);
+    wait_for("all are in use", || used() == count);
     let mut gone = Duration::ZERO;
     let machine = under_load(&fleet, rate, seconds.max(8), || {
         let cut = Instant::now();
         fleet.namespace(0).ip("link set p3 down");
-        while used() == count {
-            sleep(Duration::from_millis(50));
-        }
+        wait_for("the machine is out of use", || used() < count);
         gone = cut.elapsed();
     });
     let report = json!({

@@ -2,27 +2,9 @@
 
 pub(crate) mod history;
 
-use std::time::Duration;
-
 use bytes::Bytes;
 use spinglass::{Builder, Event, Node, Subscription};
-
-/// The timeout for each wait in these tests; exceeding it fails the test.
-const PATIENCE: Duration = Duration::from_secs(20);
-
-pub(crate) async fn patiently<T>(future: impl Future<Output = T>) -> T {
-    tokio::time::timeout(PATIENCE, future).await.expect("the wait timed out")
-}
-
-/// Polls until `is_true` holds, and fails the test after `PATIENCE`.
-pub(crate) async fn until(is_true: impl Fn() -> bool) {
-    let looks = async {
-        while !is_true() {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    patiently(looks).await;
-}
+use spinglass_testbed::patiently;
 
 /// Starts `count` members and waits until all know one another; `describe` customizes each one's
 /// builder.

@@ -16,21 +16,13 @@ use spinglass_core::Reject;
 use spinglass_core::record::Entry;
 use spinglass_relay::{Door, Doorkeeper, Guard, Limits, Refusal, Relay, Settings, Watch};
 use spinglass_sim::replay::replay;
+use spinglass_testbed::{observe, patiently, wait_until};
 use tokio::task::JoinSet;
 
 use papers::{Papers, Tls};
 
-/// The timeout for each wait in these tests; exceeding it fails the test.
-const PATIENCE: Duration = Duration::from_secs(60);
 /// The shared secret that encrypts the test members' traffic and admits them to the relay.
 const GROUP: [u8; 32] = [7; 32];
-
-async fn patiently<T>(what: &str, future: impl Future<Output = T>) -> T {
-    match tokio::time::timeout(PATIENCE, future).await {
-        Ok(done) => done,
-        Err(_) => panic!("{what}: it should not take this long"),
-    }
-}
 
 /// A relay on loopback. It stops when this is dropped.
 struct Running {
@@ -121,7 +113,7 @@ async fn talk(nodes: &[&Node], count: u32) {
             }
         }
     };
-    patiently("to receive everything", async { tokio::join!(publish, receive) }).await;
+    patiently(async { tokio::join!(publish, receive) }).await;
 }
 
 /// Sets a table attribute at each node, and waits until every node sees all of them.
@@ -144,7 +136,7 @@ async fn set_and_see(nodes: &[&Node]) {
                 table.changed().await.expect("node is up");
             }
         };
-        patiently("to see all rows", seen).await;
+        patiently(seen).await;
     }
 }
 
@@ -162,7 +154,7 @@ async fn a_member_behind_a_relay_exchanges_messages_and_attributes_with_direct_m
     let inside = loss(relayed(&relay, &tls).seeds(seeds), 5).start().await.expect("node starts");
     let nodes: Vec<_> = direct.iter().chain([&inside]).collect();
     for node in &nodes {
-        patiently("to meet", node.wait_for_members(5)).await.expect("node is up");
+        patiently(node.wait_for_members(5)).await.expect("node is up");
     }
     talk(&nodes, 200).await;
     set_and_see(&nodes).await;
@@ -185,13 +177,13 @@ async fn a_store_client_reads_a_large_value_over_a_connection_through_a_relay() 
     let server = member().start().await.expect("node starts");
     let store = Store::with_options(&server, StoreOptions::default().expect(1));
     let value = vec![7; 1_000_000];
-    patiently("to write", store.set("large", value.clone(), None)).await.expect("write succeeds");
+    patiently(store.set("large", value.clone(), None)).await.expect("write succeeds");
     let inside =
         relayed(&relay, &tls).seeds([server.local_addr()]).start().await.expect("node starts");
     let client = Store::with_options(&inside, StoreOptions::default().role(VotingRole::Client));
-    patiently("to connect", client.get("small")).await.expect("read succeeds");
+    patiently(client.get("small")).await.expect("read succeeds");
     let before = server.stats().await.protocol.packets_published;
-    let entry = patiently("to read", client.get("large")).await.expect("read succeeds");
+    let entry = patiently(client.get("large")).await.expect("read succeeds");
     assert!(entry.expect("entry exists").value == value);
     let published = server.stats().await.protocol.packets_published - before;
     assert!(published < 400, "the value has come on a topic, in {published} packets");
@@ -200,12 +192,7 @@ async fn a_store_client_reads_a_large_value_over_a_connection_through_a_relay() 
 
 /// Waits until a member's address meets a condition.
 async fn is_at(node: &Node, fits: impl Fn(SocketAddr) -> bool) {
-    let until = async {
-        while !fits(node.local_addr()) {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    patiently("to be reached elsewhere", until).await;
+    wait_until("it is reached elsewhere", async || fits(observe(node.local_addr()))).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -218,17 +205,12 @@ async fn a_member_that_reconnects_to_its_relay_keeps_its_address_or_announces_a_
     let inside = relayed(&relay, &tls).seeds(seeds).start().await.expect("node starts");
     let nodes = [&first, &second, &inside];
     for node in nodes {
-        patiently("to meet", node.wait_for_members(3)).await.expect("node is up");
+        patiently(node.wait_for_members(3)).await.expect("node is up");
     }
     talk(&nodes, 20).await;
     let before = inside.local_addr();
     let relay = relay.replace(&tls).await;
-    let connected = async {
-        while relay.watch.counters().admitted == 0 {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    patiently("to connect again", connected).await;
+    wait_until("it connects again", async || relay.watch.counters().admitted > 0).await;
     assert_eq!(inside.local_addr(), before, "it has its port again");
     talk(&nodes, 20).await;
     // Now another socket takes the port before the member comes back.
@@ -243,7 +225,7 @@ async fn a_member_that_reconnects_to_its_relay_keeps_its_address_or_announces_a_
             }
         }
     };
-    let squatter = patiently("to take its port", squat).await;
+    let squatter = patiently(squat).await;
     let relay = relay.replace(&tls).await;
     is_at(&inside, |address| address != before).await;
     talk(&nodes, 20).await;
@@ -259,7 +241,7 @@ async fn a_member_that_reconnects_to_its_relay_keeps_its_address_or_announces_a_
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }
         };
-        patiently("to learn of the new address", seen).await;
+        patiently(seen).await;
     }
     assert!(inside.stats().await.relay.connections >= 3);
     assert!(relay.watch.counters().admitted >= 1);
@@ -293,7 +275,7 @@ async fn certificates_and_rules_decide_who_may_use_a_relay() {
     let outside = papers.member("/usa/ithaca/n3").seeds([inside.local_addr()]);
     let outside = outside.start().await.expect("node starts");
     for node in [&inside, &outside] {
-        patiently("to meet", node.wait_for_members(2)).await.expect("node is up");
+        patiently(node.wait_for_members(2)).await.expect("node is up");
     }
     talk(&[&inside, &outside], 10).await;
     assert_eq!(relay.watch.counters().refused, 3);
@@ -313,24 +295,14 @@ async fn a_revoked_member_reconnects_to_the_relay_with_a_renewed_certificate() {
     let mut verifier = papers.verifier();
     verifier.add_revocations(papers.revoke("/usa/n1")).expect("the revocation list fits");
     // A file that can't be used raises an alarm, which ends when a good one has been read.
-    let wait_for_alarm = async |expected: bool| {
-        let is_raised = || inside.alarms().iter().any(|alarm| alarm.kind == "security_files");
-        while is_raised() != expected {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
+    let is_raised = || inside.alarms().iter().any(|alarm| alarm.kind == "security_files");
     std::fs::write(papers.certificate("/usa/n1"), "no certificate").expect("file is writable");
-    patiently("to report the invalid file", wait_for_alarm(true)).await;
+    wait_until("the invalid file is reported", async || is_raised()).await;
     let _ = papers.member_with("/usa/n1", &key);
-    patiently("to read the new one", wait_for_alarm(false)).await;
+    wait_until("the new file is read", async || !is_raised()).await;
     let guard = Guard::Certified { verifier, policy: None };
     relay.keeper.change(Door { tls: tls.server(), guard });
-    let is_back = async {
-        while relay.watch.counters().admitted < 2 {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
-    };
-    patiently("to come back", is_back).await;
+    wait_until("it is back", async || relay.watch.counters().admitted >= 2).await;
     assert_eq!((relay.watch.counters().refused, inside.local_addr()), (0, address));
 }
 
@@ -379,7 +351,7 @@ async fn datagrams_that_a_relay_alters_replays_or_forges_are_rejected() {
     let inside = inside.start().await.expect("the relay lets in everybody");
     let nodes = [&first, &second, &inside];
     for node in nodes {
-        patiently("to meet", node.wait_for_members(3)).await.expect("node is up");
+        patiently(node.wait_for_members(3)).await.expect("node is up");
     }
     // Checks that each message comes once, whole, in order, and from its true sender.
     talk(&nodes, 200).await;
@@ -409,7 +381,7 @@ async fn a_directly_reachable_member_leaves_its_relay() {
     let by_relay = inside.local_addr();
     let nodes = [&first, &second, &inside];
     for node in nodes {
-        patiently("to meet", node.wait_for_members(3)).await.expect("node is up");
+        patiently(node.wait_for_members(3)).await.expect("node is up");
     }
     talk(&nodes, 20).await;
     is_at(&inside, |address| address != by_relay).await;
@@ -432,7 +404,7 @@ async fn a_directly_reachable_member_leaves_its_relay() {
             tokio::time::sleep(Duration::from_millis(50)).await;
         }
     };
-    replays(&patiently("to be written", written).await);
+    replays(&patiently(written).await);
     // A member that is set to be direct does not use the relay.
     let relay = Running::for_group(&tls).await;
     let direct = auto(&relay, &tls).path(PathChoice::Direct).start().await.expect("node starts");
@@ -475,7 +447,7 @@ async fn a_certified_member_switches_from_its_relay_to_a_direct_path() {
     let by_relay = inside.local_addr();
     let nodes = [&first, &second, &inside];
     for node in nodes {
-        patiently("to meet", node.wait_for_members(3)).await.expect("node is up");
+        patiently(node.wait_for_members(3)).await.expect("node is up");
     }
     is_at(&inside, |address| address != by_relay).await;
     talk(&nodes, 20).await;
