@@ -23,7 +23,7 @@ eventually() {
         if ((SECONDS - begun < 2)); then sleep 0.1; else sleep 0.5; fi
     done
     rm "$observed"
-    [ -z "$reason" ]
+    [ -z "$reason" ] || return 1
 }
 
 fails() { ! "$@" || { echo "succeeded: $*"; return 1; }; }

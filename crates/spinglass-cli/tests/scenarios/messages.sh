@@ -3,27 +3,44 @@
 
 send() { spinglass send --members 1 "$@"; }
 
-test_each_reader_gets_the_latest_value_of_each_key() {
+declare -A http=([a]=7780 [b]=7781)
+# Starts the agents `a` and `b`, the latter with these options.
+pair() {
     agent a
-    agent b --seeds 127.0.0.1
+    agent b --seeds 127.0.0.1 --http "127.0.0.1:${http[b]}" "$@"
+}
+# metric AGENT NAME
+metric() { curl -sS "http://127.0.0.1:${http[$1]}/metrics" | sed -n "s/^spinglass_$2 \([0-9]*\).*/\1/p"; }
+reaches() { test "$(metric "$1" "$2")" -ge "$3"; }
+# await_rounds COUNT AGENT...: agents count the age of a message in gossip rounds. These take 0.1 s,
+# or longer on a busy machine.
+await_rounds() {
+    local name
+    local -A ends
+    for name in "${@:2}"; do ends[$name]=$(($(metric "$name" gossip_rounds_total) + $1)); done
+    for name in "${@:2}"; do eventually reaches "$name" gossip_rounds_total "${ends[$name]}"; done
+}
+
+test_each_reader_gets_the_latest_value_of_each_key() {
+    pair
     for line in a=1 b=1 c=1 a=2; do echo $line | send --keep-latest = t; done
     latest() { timeout "$HANG_LIMIT" spinglass recv --socket "$1.sock" --buffered "${@:2}" | xargs; }
     prints 'b=1 c=1 a=2' latest a --latest = --count 3 t
     # Until then, the superseded value is held for subscribers that were not known yet.
-    sleep 11
+    await_rounds 110 a b
     for topic in t t '#'; do
         prints 'b=1 c=1 a=2' latest b --count 3 "$topic"
-        sleep 2
+        await_rounds 20 a b
     done
 }
 
 test_a_short_lived_sender_reaches_a_new_reader_after_many_departures() {
     agent a
-    for _ in $(seq 18); do spinglass send --seeds 127.0.0.1 other </dev/null; done
+    for _ in $(seq 18); do spinglass send --patience "$HANG_LIMIT" --seeds 127.0.0.1 other </dev/null; done
     job reader spinglass recv --seeds 127.0.0.1 --count 200 t
     fleet_has 2
-    sleep 1
-    seq 200 | spinglass send --seeds 127.0.0.1 t
+    await_rounds 10 a
+    seq 200 | spinglass send --patience "$HANG_LIMIT" --seeds 127.0.0.1 t
     eventually prints "$(seq 200)" grep -x '[0-9]*' reader.log
 }
 
@@ -85,8 +102,7 @@ probe_arrives() { echo probe | at b send t && grep -q probe recv.log; }
 
 # Starts an agent `b` with these options, and a subscriber at another agent that `b` knows of.
 sender_and_subscriber() {
-    agent a
-    agent b --seeds 127.0.0.1 "$@"
+    pair "$@"
     job recv spinglass recv t
     eventually probe_arrives
 }
@@ -127,7 +143,7 @@ test_send_fails_if_the_agent_stops_before_its_backlog_is_sent() {
     sender_and_subscriber --pace 20k --datagram 1200
     printf '%01000000d\n' 7 >line
     job send sh -c 'spinglass send --socket b.sock t <line'
-    sleep 1
+    eventually reaches b buffered_bytes 10000
     stop b
     agent b --seeds 127.0.0.1
     fails finish send
@@ -142,22 +158,20 @@ test_a_handler_runs_for_a_pattern() {
 }
 
 test_a_reader_gets_the_retained_messages_of_many_topics() {
-    agent a
-    agent b --seeds 127.0.0.1
+    pair
     curl -sS -d value 'http://127.0.0.1:7780/v1/topics/many%2F[1-100]?keep=1' >/dev/null
-    sleep 12
+    await_rounds 110 a b
     job recv spinglass recv --socket b.sock --buffered 'many/#'
     eventually prints 100 grep -c value recv.log
 }
 
 # The outage is longer than repair lasts, but too short to remove an agent of a pair.
 test_a_retained_message_arrives_after_a_short_outage() {
-    agent a
-    agent b --seeds 127.0.0.1
+    pair
     job recv spinglass recv --socket b.sock --buffered t
     echo one | spinglass send --keep 1 t
     eventually grep one recv.log
-    sleep 14
+    await_rounds 140 a b
     nft 'add table inet cut; add chain inet cut in { type filter hook input priority 0; }'
     nft add rule inet cut in meta l4proto udp drop
     echo two | spinglass send --keep 1 t
