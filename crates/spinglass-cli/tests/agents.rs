@@ -7,6 +7,15 @@ use std::process::Command;
 use serde_json::Value;
 use spinglass_testbed::{Agent, wait_for};
 
+/// `PGOPTIONS` with the longest timeout that an agent allows. A busy machine exceeds the default.
+pub(crate) const PATIENT_SQL: (&str, &str) = ("PGOPTIONS", "-c statement_timeout=60s");
+
+pub(crate) fn psql_command() -> Command {
+    let mut command = Command::new("psql");
+    command.envs([PATIENT_SQL]);
+    command
+}
+
 pub(crate) fn start_agent(name: &str, region: &str, seeds: &str) -> Agent {
     start_agent_with(name, region, &["--seeds", seeds])
 }

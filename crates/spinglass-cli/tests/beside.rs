@@ -13,6 +13,7 @@ use serde_json::Value;
 use spinglass::Node;
 use spinglass_testbed::{Agent, HANG_LIMIT, Process, SHELL_WAITS};
 
+use crate::agents::psql_command;
 use crate::machines::require::{Need, require};
 
 fn spinglass(socket: &Path) -> Command {
@@ -102,7 +103,7 @@ fn request(door: &str, head: &str, body: &str) -> TcpStream {
 
 /// Starts psql. Returns its input, for statements, and the lines that it prints.
 fn psql(port: &str) -> (Process, ChildStdin, Lines) {
-    let mut command = Command::new("psql");
+    let mut command = psql_command();
     command.args(["-X", "-At", "-h", "127.0.0.1", "-U", "me", "-d", "spinglass", "-p", port]);
     command.stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut process = command.spawn().expect("psql is installed");

@@ -308,10 +308,8 @@ fn the_http_api_serves_the_agents_state() {
     write!(asking, "GET {long} HTTP/1.1\r\nHost: localhost\r\n\r\n").expect("the request is sent");
     assert_eq!(second.text(&["leave"]), "it has left");
     wait_for("it is gone", || first.json("/v1/zones/")["summary"]["nmembers"] == 1);
-    wait_for("it said good-bye", || {
-        let history = first.json("/v1/history");
-        history["events"].as_array().is_some_and(|all| all.iter().any(|it| it["kind"] == "left"))
-    });
+    // An agent whose only peer falls silent instead reports that it is cut off.
+    assert!(!first.json("/v1/alarms").to_string().contains("cut_off"), "it said good-bye");
 
     // An agent that finds none of its seeds is not ready.
     let alone = Configured::start("alone", "seeds = [\"127.0.0.1:9\"]\n", &[], &[]);

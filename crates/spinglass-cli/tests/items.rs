@@ -4,11 +4,12 @@
 
 use std::fs::{self, File};
 use std::io::{BufRead as _, BufReader, Write as _};
-use std::process::{Child, Command, Output, Stdio};
+use std::process::{Child, Output, Stdio};
 
 use serde_json::{Value, json};
 use spinglass_testbed::{Process, wait_for};
 
+use crate::agents::psql_command;
 use crate::machines::require::{Need, require};
 use crate::released::Folder;
 use crate::released::running::HttpAgent;
@@ -35,7 +36,7 @@ fn ships(speeds: &[(u32, u32)]) -> String {
 /// errors.
 fn psql(agent: &HttpAgent, sql: &str) -> String {
     let url = format!("postgresql://{}", agent.at("sql"));
-    let output = Command::new("psql").args(["-XAtq", "-c", sql, &url]).output().unwrap();
+    let output = psql_command().args(["-XAtq", "-c", sql, &url]).output().unwrap();
     String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
 }
 

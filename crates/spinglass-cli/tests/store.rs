@@ -7,7 +7,7 @@ use std::thread;
 use serde_json::Value;
 use spinglass_testbed::{Agent, wait_for};
 
-use crate::agents::start_agent_with;
+use crate::agents::{psql_command, start_agent_with};
 
 fn agents(count: usize) -> Vec<Agent> {
     agents_with("store", count, |_| Vec::new())
@@ -167,7 +167,7 @@ fn the_store_survives_a_restart_of_all_agents() {
 fn the_store_is_accessible_as_a_sql_table() {
     let agents = agents_with("table", 3, |_| Vec::new());
     let run = |agent: &Agent, sql: &str| {
-        let mut psql = Command::new("psql");
+        let mut psql = psql_command();
         psql.args([
             "-h",
             "127.0.0.1",

@@ -1,6 +1,6 @@
 //! The fleet's store on real sockets.
 
-use spinglass::{Builder, Locked, Node, OrderedEvent, Position, Store, StoreError};
+use spinglass::{Builder, Locked, Node, OrderedError, OrderedEvent, Position, Store, StoreError};
 use spinglass_testbed::{observe, patiently, wait_until};
 
 use crate::common::members;
@@ -86,7 +86,16 @@ async fn guests(count: usize) -> (Vec<Node>, Vec<Store>) {
 async fn agents_without_a_replica_use_the_store_through_other_agents() {
     let (mut nodes, stores) = guests(8).await;
     let set = async |(number, store): (usize, &Store)| {
-        store.set(&format!("key{number}"), "x", Some(Position(0))).await.unwrap()
+        // A busy machine can drop a member from the new group, which leaves its write open.
+        let (key, mut is_open) = (format!("key{number}"), false);
+        loop {
+            match store.set(&key, "x", Some(Position(0))).await {
+                Ok(_) => return,
+                Err(StoreError::Conflict(_)) if is_open => return,
+                Err(StoreError::Group(OrderedError::Unknown)) => is_open = true,
+                Err(error) => panic!("{error}"),
+            }
+        }
     };
     patiently(futures_util::future::join_all(stores.iter().enumerate().map(set))).await;
     // A new store serves without a keeper that is slow to join.

@@ -14,6 +14,7 @@ use std::process::{Command, Output, Stdio};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use spinglass_testbed::{Agent, SHELL_WAITS, observe, wait_for};
 
+use crate::agents::{PATIENT_SQL, psql_command};
 use crate::machines::require::{Need, clients, require};
 
 fn start(name: &str, region: &str, seed: Option<&str>, more: &[&str]) -> Agent {
@@ -48,7 +49,7 @@ fn fleet() -> [Agent; 3] {
 }
 
 fn psql(agent: &Agent, user: &str, arguments: &[&str]) -> Output {
-    let mut command = Command::new("psql");
+    let mut command = psql_command();
     command.args(["-X", "-h", "127.0.0.1", "-p", agent.port("sql"), "-U", user, "-d", "spinglass"]);
     command.env_remove("PGPASSWORD").args(arguments).output().expect("psql is installed")
 }
@@ -159,7 +160,7 @@ fn password_authenticated_sql_users_get_the_permissions_in_the_users_file() {
     let agent = start("guarded", "/", None, &["--sql-users", &file]);
     let ask = |user: &str, password: &str, sql: &str| {
         let at = format!("host=127.0.0.1 port={} dbname=spinglass user={user}", agent.port("sql"));
-        let mut command = Command::new("psql");
+        let mut command = psql_command();
         command.args(["-X", "-w", "-At", "-d", &at, "-c", sql]).env("PGPASSWORD", password);
         let Output { stdout, stderr, .. } = command.output().expect("psql is installed");
         String::from_utf8_lossy(&[stdout, stderr].concat()).trim().to_owned()
@@ -257,6 +258,7 @@ fn in_a_network_of_its_own(script: &str) -> Command {
     let mut shell = Command::new("unshare");
     shell.args(["-r", "-n", "bash", "-c"]).arg(format!("{SHELL_WAITS}ip link set lo up\n{script}"));
     shell.env("PATH", format!("{folder}:{path}")).env_remove("SPINGLASS_SOCKET");
+    shell.envs([PATIENT_SQL]);
     shell
 }
 

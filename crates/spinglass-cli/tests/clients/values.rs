@@ -7,6 +7,7 @@ use std::process::Command;
 use spinglass_testbed::Agent;
 
 use super::{answer, fleet, run, run_python, start, wait_for_answer};
+use crate::agents::PATIENT_SQL;
 use crate::machines::require::{Need, require};
 
 #[test]
@@ -206,7 +207,8 @@ fn selecting_unknown_columns_does_not_add_them_to_the_schema() {
 fn last_answer(agent: &Agent, options: &str, statements: &[&str]) -> String {
     let mut psql = Command::new("psql");
     psql.args(["-X", "-At", "-v", "VERBOSITY=verbose", "-h", "127.0.0.1", "-p", agent.port("sql")]);
-    psql.args(["-U", "me", "-d", "spinglass"]).env("PGOPTIONS", options);
+    psql.args(["-U", "me", "-d", "spinglass"])
+        .env("PGOPTIONS", format!("{} {options}", PATIENT_SQL.1));
     for statement in statements {
         psql.args(["-c", statement]);
     }

@@ -1,6 +1,7 @@
 //! Transactions on the table `kv`.
 
 use super::{Scene, set};
+use crate::agents::PATIENT_SQL;
 use crate::machines::require::{Need, require};
 
 #[test]
@@ -17,6 +18,7 @@ fn a_transaction_does_not_overwrite_a_change_since_it_read_the_key() {
             for (changed, expected) in [("a", "theirs"), ("b", "ours")] {
                 set(&agent, "a", "old");
                 let mut psql = scene.program(&agent, "psql");
+                psql.envs([PATIENT_SQL]);
                 psql.args(["-h", "127.0.0.1", "-p", agent.port("sql"), "-v", "VERBOSITY=verbose"]);
                 let other = format!("\\! \"$SG\" kv set {changed} theirs");
                 psql.args(["BEGIN", read, &other, write, "COMMIT"].map(|it| ["-c", it]).concat());

@@ -29,10 +29,15 @@ fn item_list_over_a_slow_link_finishes_and_never_succeeds_with_partial_results()
         });
         is_complete == [true; 5]
     };
-    // The reader must fetch the items, rather than get them by the repair of recent messages.
-    let shows = |machine, metric| fleet.http(machine, "/metrics").1.lines().any(|it| it == metric);
-    wait_for("the holder has all items", || shows(2, "spinglass_items 2020"));
-    wait_for("repair has ended", || (1..=2).all(|it| shows(it, "spinglass_buffered_bytes 0.0")));
+    let metric = |machine, name: &str| {
+        let (_, metrics) = fleet.http(machine, "/metrics");
+        metrics.lines().find_map(|line| line.strip_prefix(name)?.trim().parse::<u64>().ok())
+    };
+    wait_for("the holder has all items", || metric(2, "spinglass_items") == Some(2020));
+    // The reader must fetch the items. For 100 gossip rounds, repair would bring recent ones.
+    let rounds = || metric(1, "spinglass_gossip_rounds_total").unwrap();
+    let published = rounds();
+    wait_for("repair has ended", || rounds() >= published + 100);
     let limit = "qdisc add dev p3 root tbf rate 128kbit burst 4k latency 3s";
     assert!(fleet.run_at(0, "tc").args(limit.split(' ')).status().unwrap().success());
     wait_for("the slow reader has all items", || has_all_at(3));

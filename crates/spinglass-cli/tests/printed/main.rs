@@ -12,6 +12,7 @@ use std::process::{Command, Output, Stdio};
 
 use spinglass_testbed::SHELL_WAITS;
 
+use crate::agents::PATIENT_SQL;
 use crate::machines::require::{Need, require};
 
 const NOT_RUN: &str = "<!-- not run by the tests: ";
@@ -169,6 +170,7 @@ fn run(name: &str) {
     let mut shell = Command::new("unshare");
     shell.args(["-r", "-n", "bash", "-c", &script]).current_dir(&folder).stdin(Stdio::null());
     shell.env("PATH", format!("{}:{path}", program.display())).env_remove("SPINGLASS_SOCKET");
+    shell.envs([PATIENT_SQL]);
     let Output { status, stdout, stderr } = shell.output().expect("unshare starts");
     let said = String::from_utf8_lossy(&[stdout, stderr].concat()).into_owned();
     fs::remove_dir_all(&folder).expect("the folder can be removed");

@@ -7,7 +7,7 @@ sql() { timeout "${3:-$HANG_LIMIT}" psql -h 127.0.0.1 -p "$(port "$1")" -U postg
 # hook SERVER HOOK [PRIMARY]
 hook() {
     PGDATA=$PWD/data/$1 PGPORT=$(port "$1") SPINGLASS_NAME=$1 SPINGLASS_PRIMARY=127.0.0.1 \
-        SPINGLASS_PRIMARY_PORT=$(port "${3:-A}") pack "$2"
+        SPINGLASS_PRIMARY_PORT=$(port "${3:-A}") PATH=$PWD/patient:$PATH pack "$2"
 }
 control() { as pg_ctl -s -D "data/$1" -l "data/$1/test.log" -o "-p $(port "$1")" -m immediate "$2"; }
 lists() { hook "${1%% *}" check && prints "$1" spinglass kv get postgres/ledger; }
@@ -15,6 +15,13 @@ prepare() {
     install "${PACK_SCRIPT:-${repository:?}/deploy/postgresql/pack}" bin/pack
     for folder in /usr/lib/postgresql/*/bin; do PATH=$folder:$PATH; done
     install -d -o postgres data data/B /run/postgresql
+    # A check gives each command about a second. Only a store that is slow on purpose may exceed that.
+    install -D /dev/stdin patient/timeout <<END
+#!/bin/sh
+case \$(command -v "\$2") in */slow/*) limit=\$1 ;; *) limit=$HANG_LIMIT ;; esac
+shift
+exec $(command -v timeout) "\$limit" "\$@"
+END
 }
 create() {
     as initdb -D "$1" -A trust -N >/dev/null

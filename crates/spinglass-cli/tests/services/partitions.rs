@@ -6,6 +6,7 @@ use std::fs;
 use serde_json::Value;
 use spinglass_testbed::wait_for;
 
+use crate::agents::PATIENT_SQL;
 use crate::machines::fleet::{Fleet, address, is_installed};
 
 const PARTITIONS: usize = 12;
@@ -74,6 +75,7 @@ fn assert_all_apis_agree(fleet: &Fleet, owners: &[String]) {
                 .run_at(2, program)
                 .args(words.split(' '))
                 .arg(last)
+                .envs([PATIENT_SQL])
                 .output()
                 .expect("the program runs");
             assert_eq!(String::from_utf8_lossy(&said.stdout).trim(), owner, "{said:?}");

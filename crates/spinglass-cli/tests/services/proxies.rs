@@ -33,7 +33,7 @@ fn documented(language: &str, words: &str) -> String {
     blocks.find(|block| block.contains(words)).expect("the manual has the block").to_owned()
 }
 
-/// Starts a web server that answers with its machine's name.
+/// Starts a server that answers with its machine's name, and logs the load generator's requests.
 fn server(fleet: &Fleet, machine: usize) -> Process {
     let folder = fleet.folder.join(format!("www{machine}"));
     fs::create_dir_all(&folder).expect("mkdir succeeds");
@@ -41,8 +41,9 @@ fn server(fleet: &Fleet, machine: usize) -> Process {
     // A process without workers: none outlives it. It ends what is under way before it stops.
     let settings = format!(
         "daemon off;\nmaster_process off;\nuser root;\npid {at}/pid;\nerror_log stderr;\n\
-         events {{}}\nhttp {{\naccess_log off;\nserver {{ listen 8080; location / {{ return 200 \
-         'n{machine}\\n'; }} }}\n}}\n"
+         events {{}}\nhttp {{\nmap $host $is_load {{ web 1; }}\n\
+         access_log {at}/load combined if=$is_load;\n\
+         server {{ listen 8080; location / {{ return 200 'n{machine}\\n'; }} }}\n}}\n"
     );
     fs::write(folder.join("nginx.conf"), settings).expect("the file is written");
     let mut nginx = fleet.run_at(machine, "nginx");
@@ -138,6 +139,8 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
 
     let mut died = 0.0;
     let death = under_load(&fleet, rate, seconds, || {
+        let log = fleet.folder.join("www2/load");
+        wait_for("n2 serves the load", || fs::metadata(&log).is_ok_and(|it| it.len() > 0));
         died = now();
         servers[0].signal(Signal::KILL);
     });
