@@ -11,7 +11,8 @@ eventually() {
     observed=$(mktemp -p "${XDG_RUNTIME_DIR:-/tmp}" observed.XXXXXX)
     until "$@" >"$observed" 2>&1; do
         for pid in "${!watched[@]}"; do
-            kill -0 "$pid" 2>/dev/null || wait "$pid" || reason="${watched[$pid]} has exited with $?"
+            kill -0 "$pid" 2>/dev/null || wait "$pid" ||
+                reason="${watched[$pid]} has exited with $?"
         done
         ((SECONDS - begun <= HANG_LIMIT)) || reason='the test hangs'
         if [ -n "$reason" ]; then

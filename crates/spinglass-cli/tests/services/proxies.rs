@@ -11,7 +11,7 @@ use std::thread::sleep;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use serde_json::{Value, json};
-use spinglass_testbed::{Process, Signal, wait_for};
+use spinglass_testbed::{HANG_LIMIT, Process, Signal, wait_for};
 
 use crate::machines::chaos::number;
 use crate::machines::fleet::{Fleet, address};
@@ -177,8 +177,12 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
     let machine = under_load(&fleet, rate, seconds.max(8), || {
         let cut = Instant::now();
         fleet.namespace(0).ip("link set p3 down");
-        wait_for("the machine is out of use", || used() < count);
+        // The report has this time, so it polls more often than `wait_for` would.
+        while used() == count && cut.elapsed() < HANG_LIMIT {
+            sleep(Duration::from_millis(50));
+        }
         gone = cut.elapsed();
+        assert!(gone < HANG_LIMIT, "the machine stays in use");
     });
     let report = json!({
         "proxy": name,
