@@ -67,7 +67,9 @@ fn faults(package: &Value) -> Vec<String> {
     }
     for needed in package["dependencies"].as_array().into_iter().flatten() {
         let (used, version) = (&needed["name"], needed["req"].as_str().unwrap_or_default());
-        if needed["kind"] != "dev" && (version.starts_with('=') || version == "*") {
+        // Our own crates need each other's exact version, for their `internal` modules.
+        let is_foreign = needed["kind"] != "dev" && needed["path"].is_null();
+        if is_foreign && (version.starts_with('=') || version == "*") {
             faults.push(format!(
                 "{name} asks for {used} in version {version}, which others can't share"
             ));
