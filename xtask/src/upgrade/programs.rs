@@ -8,6 +8,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value;
 
 use super::options::Scenario;
+use crate::profile::Profile;
 use crate::shell::{cargo, root, run_quietly, run_shown};
 
 /// The earlier releases from which upgrades are tested, oldest first.
@@ -138,8 +139,7 @@ pub(crate) fn target() -> Result<PathBuf> {
 }
 
 fn build_today(target: &Path) -> Result<PathBuf> {
-    let words = ["build", "--quiet", "--package", "spinglass-cli", "--bins"];
-    ensure!(run_shown(&mut cargo(&words))?.success, "the program does not build");
+    ensure!(run_shown(&mut Profile::Dev.programs())?.success, "the program does not build");
     Ok(target.join("debug/spinglass"))
 }
 

@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 use serde_json::Value as Json;
+use spinglass_testbed::wait_for;
 
-use super::running::{HttpAgent, wait_for};
+use super::running::HttpAgent;
 use super::{Folder, hold, shape, spinglass};
 
 /// The HTTP path of a query for all hosts with all their attributes.

@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
 
+use spinglass_testbed::wait_for;
+
 use super::answers::metrics;
-use super::running::{HttpAgent, wait_for};
+use super::running::HttpAgent;
 use super::{Folder, hold, shape};
 
 /// The HTTP requests about items, workers, MQTT and store status to check against earlier releases,

@@ -3,18 +3,12 @@
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpStream;
 use std::ops::Deref;
-use std::thread::sleep;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use serde_json::Value as Json;
-use spinglass_testbed::Agent;
+use spinglass_testbed::{Agent, HANG_LIMIT};
 
 use super::{Folder, said, spinglass};
-
-/// The timeout for HTTP reads and for conditions that these tests wait for.
-const PATIENCE: Duration = Duration::from_secs(60);
-/// The interval at which `wait_for` rechecks its condition.
-const INTERVAL: Duration = Duration::from_millis(100);
 
 /// An agent that serves HTTP and SQL, with an HTTP client for it.
 pub(crate) struct HttpAgent(Agent);
@@ -57,7 +51,7 @@ impl HttpAgent {
 
     /// Opens the server-sent event stream at `path`, and returns the data of its first event.
     pub(crate) fn event(&self, path: &str) -> String {
-        let end = Instant::now() + PATIENCE;
+        let end = Instant::now() + HANG_LIMIT;
         let lines = BufReader::new(self.request("GET", path, "")).lines().map_while(Result::ok);
         // Quiet streams have comments.
         let mut lines = lines.take_while(|_| Instant::now() < end);
@@ -69,7 +63,7 @@ impl HttpAgent {
     /// Sends a request, and returns the open connection.
     pub(crate) fn request(&self, method: &str, path: &str, body: &str) -> TcpStream {
         let mut stream = TcpStream::connect(self.at("http")).expect("connect succeeds");
-        stream.set_read_timeout(Some(PATIENCE)).expect("the timeout is set");
+        stream.set_read_timeout(Some(HANG_LIMIT)).expect("the timeout is set");
         let kind = if body.starts_with('{') { "application/json" } else { "text/plain" };
         let length = body.len();
         // HTTP 1.0 has the answer end with the connection.
@@ -86,15 +80,5 @@ impl HttpAgent {
         let (status, body) = self.http("GET", path, "");
         assert_eq!(status, 200, "{path}: {body}");
         serde_json::from_str(&body).unwrap_or_else(|error| panic!("{path}: {error}: {body}"))
-    }
-}
-
-/// Waits until a condition holds.
-pub(crate) fn wait_for(what: &str, mut holds: impl FnMut() -> bool) {
-    let mut looks = PATIENCE.as_millis() / INTERVAL.as_millis();
-    while !holds() {
-        assert!(looks > 0, "not within {} s: {what}", PATIENCE.as_secs());
-        looks -= 1;
-        sleep(INTERVAL);
     }
 }

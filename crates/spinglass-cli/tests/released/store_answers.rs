@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader};
 
 use serde_json::Value as Json;
+use spinglass_testbed::wait_for;
 
 use super::answers::metrics;
-use super::running::{HttpAgent, wait_for};
+use super::running::HttpAgent;
 use super::{Folder, hold, shape};
 
 /// The HTTP requests about the store, locks and services to check against earlier releases, in

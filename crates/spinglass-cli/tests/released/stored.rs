@@ -3,8 +3,9 @@
 use std::fs;
 
 use serde_json::Value as Json;
+use spinglass_testbed::wait_for;
 
-use super::running::{HttpAgent, wait_for};
+use super::running::HttpAgent;
 use super::{Folder, for_releases_since, lines, said, spinglass};
 
 /// The secret fixture files written by an earlier release: keys, a token, SQL users and agent

@@ -7,8 +7,9 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use serde_json::Value as Json;
+use spinglass_testbed::wait_for;
 
-use super::running::{HttpAgent, wait_for};
+use super::running::HttpAgent;
 use super::{Folder, for_releases_since, read, released, said};
 
 /// A copy of the on-disk state of a fleet run by an earlier release, with the responses that its
