@@ -18,7 +18,7 @@ pub use agent::Agent;
 pub use link::{Link, Shape};
 #[cfg(target_os = "linux")]
 pub use network::{Interface, Namespace, connect};
-pub use process::Process;
+pub use process::{Process, raise_priority};
 pub use rustix::process::Signal;
 pub use seeds::{chosen_seeds, sample_or_full, seeds, sweep};
 pub use wait::{HANG_LIMIT, SHELL_WAITS, observe, wait_for};

@@ -14,6 +14,10 @@ fn run(file: &str, scenario: &str, programs: &[&str]) {
     if !require(&programs.chain([Need::Namespaces]).collect::<Vec<_>>()) {
         return;
     }
+    if file == "postgres" {
+        // A primary whose health check times out steps down.
+        spinglass_testbed::raise_priority();
+    }
     let mut command = Command::new("bash");
     command.arg(Path::new(FOLDER).join("run.sh")).stdin(Stdio::null());
     command.args([env!("CARGO_BIN_EXE_spinglass"), file, scenario]);

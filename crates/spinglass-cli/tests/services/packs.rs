@@ -13,7 +13,7 @@ use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
-use spinglass_testbed::{Process, Signal, wait_for};
+use spinglass_testbed::{Process, Signal, raise_priority, wait_for};
 
 use crate::machines::chaos::{Stop, Teardown, number};
 use crate::machines::fleet::{Fleet, address};
@@ -188,6 +188,8 @@ fn after_postgresql_failover_the_new_primary_has_every_acknowledged_row() {
         return;
     }
     let programs = programs.expect("PostgreSQL is installed");
+    // A primary whose health check times out steps down.
+    raise_priority();
     let Some(fleet) = Fleet::new("packs", MACHINES) else { return };
     let open = Command::new("chmod").args(["a+rx"]).arg(&fleet.folder).status();
     assert!(open.expect("chmod runs").success());
