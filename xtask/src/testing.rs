@@ -18,8 +18,8 @@ use crate::selection::{Crate, Selection};
 use crate::shell::{build_tool, run_beside, run_for_data, run_shown};
 use crate::{checks, clients, console, python, runner};
 
-/// The tasks that `cargo xtask test --check` runs beside the tests, with their arguments. These bars
-/// do not depend on how fast or busy the machine is.
+/// The tasks that `cargo xtask test --check` runs beside the tests, with their arguments. These
+/// bars do not depend on how fast or busy the machine is.
 pub(crate) const CI_TASKS: [(&str, &str); 2] = [
     (
         "quick bars",

@@ -12,8 +12,8 @@ fn assert_good(report: &Report) {
         report;
     assert!(
         report.is_good(),
-        "seed {seed}: whole after {whole_seconds:?} s, {returned} back, {violations:?}, {differences:#?}\n\
-         {knobs}\n{replay}"
+        "seed {seed}: whole after {whole_seconds:?} s, {returned} back, {violations:?}, \
+         {differences:#?}\n{knobs}\n{replay}"
     );
 }
 

@@ -1,8 +1,8 @@
 //! Whole agents and programs under seeds. The production `Node` and `Agent` run with all their
 //! layers; only sockets, disks, clocks and signatures are simulated.
 //!
-//! A seed draws a [`plan`], or one of the [`scenarios`] states it. [`run`] starts its [`fleet`] on a
-//! [`network`], applies [`faults`] while [`workloads`] use it, and collects [`findings`].
+//! A seed draws a [`plan`], or one of the [`scenarios`] states it. [`run`] starts its [`fleet`] on
+//! a [`network`], applies [`faults`] while [`workloads`] use it, and collects [`findings`].
 //!
 //! `SEEDS=0..2000` chooses the seeds. With a single seed, the members' logs are printed.
 //! `ONLY=mqtt,crashes` skips the seeds whose printed plan lacks one of these words.

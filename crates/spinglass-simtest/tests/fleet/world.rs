@@ -143,7 +143,8 @@ impl World {
         self.members.borrow().iter().filter(|member| member.is_running()).cloned().collect()
     }
 
-    /// Whether this is the oldest running member, which makes the probes that one member suffices for.
+    /// Whether this is the oldest running member, which makes the probes that one member suffices
+    /// for.
     pub(crate) fn is_first(&self, member: &Member) -> bool {
         self.running().first().is_some_and(|first| first.number == member.number)
     }

@@ -1,6 +1,7 @@
 //! Runs whose plan is stated, not drawn. Each checks all that is promised for its plan.
 //!
-//! The seed only decides what the plan leaves open, so a change of timing changes no test's subject.
+//! The seed only decides what the plan leaves open, so a change of timing changes no test's
+//! subject.
 
 mod duties;
 mod outside_the_range;

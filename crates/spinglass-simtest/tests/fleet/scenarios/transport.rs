@@ -103,8 +103,8 @@ fn a_distant_member_joins_a_busy_ordered_topic() {
     check_inside(&Plan { round_trip: 700 * MS, loss: 0.01, features, ..plan });
 }
 
-/// If congestion control mistakes this loss for a full link, low-rate streams wait in queues, and no
-/// item query ever completes.
+/// If congestion control mistakes this loss for a full link, low-rate streams wait in queues, and
+/// no item query ever completes.
 #[test]
 fn all_documented_guarantees_hold_under_high_random_packet_loss() {
     let topics = topics(20, 4, 100.0, 20);
@@ -119,7 +119,8 @@ fn all_documented_guarantees_hold_under_high_random_packet_loss() {
     });
 }
 
-/// A link with a short queue drops many acknowledgments in a row while a large message waits for it.
+/// A link with a short queue drops many acknowledgments in a row while a large message waits for
+/// it.
 #[test]
 fn lost_acknowledgments_do_not_count_as_an_outage() {
     let features = Features { topics: topics(3, 2, 1.0, 824_000), ..Features::default() };

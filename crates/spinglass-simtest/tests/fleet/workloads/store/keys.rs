@@ -39,7 +39,7 @@ pub(crate) struct Keys {
     calls: RefCell<Vec<Call>>,
     successions: RefCell<Vec<Succession>>,
     writes: Cell<usize>,
-    /// What the watch of each member that has one has reported.
+    /// The last revisions that each member's watch has reported.
     watched: RefCell<BTreeMap<usize, Revisions>>,
 }
 
@@ -77,8 +77,8 @@ impl Keys {
         Ok(revision.0)
     }
 
-    /// Writes keys in one transaction, and returns its revision. Each key may have the revision that
-    /// it is expected to have.
+    /// Writes keys in one transaction, and returns its revision. Each key may have the revision
+    /// that it is expected to have.
     async fn write(&self, member: &Member, keys: &[(usize, Option<u64>)]) -> Result<u64> {
         let (begun, number) = (time(), self.writes.replace(self.writes.get() + 1));
         let mut value = format!("{number:0ID_BYTES$}").into_bytes();
