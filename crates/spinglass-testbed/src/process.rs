@@ -15,8 +15,8 @@ use rustix::process::{Pid, Signal, WaitId, WaitIdOptions, kill_process, waitid};
 
 use crate::{HANG_LIMIT, wait_for};
 
-/// Lets this thread, and all that it starts, run before other tests. For tests in which a timeout of
-/// the manual's configuration must not expire. Without root, it does nothing.
+/// Lets this thread, and all that it starts, run before other tests. For tests in which a timeout
+/// of the manual's configuration must not expire. Without root, it does nothing.
 pub fn raise_priority() {
     rustix::process::setpriority_process(None, -10).ok();
 }

@@ -98,11 +98,12 @@ fn adhoc_errors_name_their_cause() {
     fleet.keygen("other");
     let _first = node(&fleet, 1, "--key key --interface eth0 --metrics 127.0.0.1:7780");
     let _second = node(&fleet, 2, "--key other --interface eth0");
-    assert!(fleet.says(1, "adhoc --key key --interface eth0").contains("runs here already"));
     assert!(feed(&fleet, 1, "adhoc pub t", &"x".repeat(70_000)).contains("at most 68416 bytes"));
     assert!(feed(&fleet, 1, "adhoc pub t/#", "x").contains("no + or #"));
     wait_for("the key is blamed", || fleet.says(1, "doctor").contains("have another key"));
     assert!(fleet.http(1, "/metrics").1.contains("spinglass_adhoc_datagrams_heard_total 0"));
+    // This node may send a datagram before it finds the first one, so it comes after the count.
+    assert!(fleet.says(1, "adhoc --key key --interface eth0").contains("runs here already"));
     fleet.namespace(1).ip("link set eth0 down");
     wait_for("the link is blamed", || fleet.says(1, "adhoc status").contains("eth0 fails"));
 }
