@@ -309,7 +309,7 @@ fn the_http_api_serves_the_agents_state() {
     assert_eq!(second.text(&["leave"]), "it has left");
     wait_for("it is gone", || first.json("/v1/zones/")["summary"]["nmembers"] == 1);
     // An agent whose only peer falls silent instead reports that it is cut off.
-    assert!(!first.json("/v1/alarms").to_string().contains("cut_off"), "it said good-bye");
+    assert!(!first.json("/v1/alarms").to_string().contains("cut_off"), "it left in order");
 
     // An agent that finds none of its seeds is not ready.
     let alone = Configured::start("alone", "seeds = [\"127.0.0.1:9\"]\n", &[], &[]);

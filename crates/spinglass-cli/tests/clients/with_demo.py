@@ -29,7 +29,7 @@ def children(process: int) -> list[int]:
 
 
 class Demo(BrowserTest):
-    def told(self) -> dict:
+    def demo_status(self) -> dict:
         """The experiment, as the agent tells it."""
         with urllib.request.urlopen(f"{self.site}v1/experiment", timeout=HANG_LIMIT) as answer:
             return json.load(answer)
@@ -64,13 +64,13 @@ class Demo(BrowserTest):
         page.get_by_role("button", name="More").click()
         expect(page.get_by_role("link", name="Experiment")).to_have_attribute("aria-current", "page")
         page.keyboard.press("Escape")
-        self.assertEqual(self.told()["sleepers"], 2, "a quarter of them")
+        self.assertEqual(self.demo_status()["sleepers"], 2, "a quarter of them")
 
         def turn(keys: dict[str, list[str]], knobs: dict[str, float]) -> None:
             for slider, pressed in keys.items():
                 for key in pressed:
                     page.get_by_role("slider", name=slider).press(key)
-            wait(lambda: self.told()["knobs"], knobs)
+            wait(lambda: self.demo_status()["knobs"], knobs)
 
         sliders = ("Members that sleep", "Of the time, they sleep", "Packets lost")
         turn({slider: ["Home"] for slider in sliders}, {"sleepers": 0, "asleep": 0, "loss": 0})
@@ -80,11 +80,11 @@ class Demo(BrowserTest):
         turn({slider: ["ArrowRight"] * many for slider, many in steps}, {"sleepers": 0.5, "asleep": 0.5, "loss": 0.05})
 
         def goes_on() -> bool:
-            told = self.told()
-            self.assertEqual(told["knobs"]["loss"], 0.05, "it has not been turned since")
-            now = told["moments"][-1]
+            reported = self.demo_status()
+            self.assertEqual(reported["knobs"]["loss"], 0.05, "it has not been turned since")
+            now = reported["moments"][-1]
             is_steady = now["healthy"] > 0.9 * now["offered"] and (now["sleeping"] or 0) > 0
-            return is_steady and now["repairs"] > 0 and told["sleepers"] == MEMBERS / 2
+            return is_steady and now["repairs"] > 0 and reported["sleepers"] == MEMBERS / 2
 
         wait(goes_on)
         self.assert_fits(page)

@@ -53,7 +53,7 @@ fn handlers_get_serf_compatible_environment_and_input() {
     assert!(send.env("SPINGLASS_SOCKET", &second.socket).status().expect("send runs").success());
     wait_for("the message is reported", || has("deploy: v2"));
     assert!(third.ask(&["leave"]).status.success());
-    wait_for("the good-bye is reported", || has("member-leave comes 127.0.0.1 db by handles"));
+    wait_for("the leave is reported", || has("member-leave comes 127.0.0.1 db by handles"));
     let once = || fs::read_to_string(format!("{folder}/once")).unwrap_or_default();
     wait_for("one of both runs it", || once() == "once\n");
     drop((first, second));
