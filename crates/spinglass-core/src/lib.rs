@@ -95,6 +95,20 @@ pub use time::{Instant, Now};
 pub use trace::{Seen, Sighting};
 pub use wire::{frame, link};
 
+/// Items for the project's own crates, which may change in any release.
+#[doc(hidden)]
+pub mod internal {
+    /// Returns the other members of the region that subscribe to an internal topic, and the number
+    /// of members in the other zones in which any does. Rows may state too much interest.
+    #[must_use]
+    pub fn subscribers(
+        node: &crate::Node,
+        topic: crate::TopicId,
+    ) -> (alloc::vec::Vec<crate::MemberId>, usize) {
+        node.table().subscribers(topic)
+    }
+}
+
 #[doc(hidden)]
 #[deprecated(note = "renamed to `handshake`")]
 pub mod knock {

@@ -11,8 +11,10 @@ use super::gossip::{GONE_MAX, REJOIN_ROUNDS};
 use super::level::{Level, Line};
 use super::row::{Kind, RowKey, TableRow, Version};
 use crate::event::{DownReason, Event, Member};
-use crate::id::{Incarnation, MemberId};
+use crate::id::{Incarnation, MemberId, TopicId};
 use crate::interest;
+use crate::interest::pattern::Matching;
+use crate::interest::share::Rating;
 
 /// Maximum number of addresses remembered for the representatives of zones whose rows were dropped
 /// from the membership table.
@@ -60,6 +62,18 @@ impl Table {
         };
         let far = self.levels.iter().zip(self.zone_keys.iter().skip(1)).map(beside);
         far.fold(near, usize::saturating_add)
+    }
+
+    /// See [`crate::internal::subscribers`]. No pattern matches an internal topic.
+    pub(crate) fn subscribers(&self, topic: TopicId) -> (Vec<MemberId>, usize) {
+        let subscribes = |row: &&Arc<TableRow>| {
+            let said = interest::said(row.attributes()).map(AsRef::as_ref);
+            interest::share_in(said, topic, &Matching::Tags(Vec::new())).rating > Rating::NONE
+        };
+        let near = self.agents().filter(|row| row.key() != self.own).filter(subscribes);
+        let far = (0..self.levels.len()).flat_map(|depth| self.child_zones(depth));
+        let far = far.filter(subscribes).map(|row| row.members()).fold(0, usize::saturating_add);
+        (near.map(|row| row.member()).collect(), far)
     }
 
     /// Number of agents in the region, this one included.

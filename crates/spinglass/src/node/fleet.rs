@@ -5,10 +5,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use spinglass_core::{Incarnation, Node as CoreNode};
+use spinglass_core::{Incarnation, MemberId, Node as CoreNode, internal};
 
 use crate::net::seed::HostPort;
 use crate::node::Shared;
+use crate::pubsub::topics::id_of;
+use crate::store::WANTED;
 
 /// A node's view of its fleet at one moment.
 #[derive(Debug, Clone, Default)]
@@ -19,6 +21,12 @@ pub(crate) struct Fleet {
     pub(crate) size: usize,
     /// Whether the node knows other members, but has received nothing from them for some seconds.
     pub(crate) is_cut_off: bool,
+    /// Whether the others accept another host with this member's identity, and refuse this one.
+    pub(crate) is_displaced: bool,
+    /// The other members of the region that run the store.
+    pub(crate) near_stores: Vec<MemberId>,
+    /// The number of members in the other zones in which some member runs the store.
+    pub(crate) far_stores: usize,
     /// The longest round-trip time measured to any other member.
     pub(crate) round_trip: Duration,
 }
@@ -38,12 +46,18 @@ impl Shared {
         if crate::env::simulated::is_active() {
             return crate::env::simulated::fleet();
         }
-        self.inspect(|node: &CoreNode| Fleet {
-            incarnation: node.incarnation(),
-            region: node.table().region().to_string(),
-            size: node.member_count(),
-            is_cut_off: node.is_isolated(),
-            round_trip: node.longest_rtt(),
+        self.inspect(|node: &CoreNode| {
+            let (near_stores, far_stores) = internal::subscribers(node, id_of(WANTED));
+            Fleet {
+                incarnation: node.incarnation(),
+                region: node.table().region().to_string(),
+                size: node.member_count(),
+                is_cut_off: node.is_isolated(),
+                is_displaced: node.duplicate_incarnation().is_some(),
+                near_stores,
+                far_stores,
+                round_trip: node.longest_rtt(),
+            }
         })
         .await
     }
@@ -84,6 +98,11 @@ impl Seeds {
         let is_usual = |port| port == crate::PORT || self.own.iter().any(|own| own.port() == port);
         let others = remembered.iter().filter(|it| !given.contains(it) && !is_usual(it.port()));
         Self { incidental: others.copied().collect(), ..self }
+    }
+
+    /// The number of remembered addresses that belonged to programs, and not to agents.
+    pub(crate) const fn incidental_count(&self) -> usize {
+        self.incidental.len()
     }
 
     /// Whether this seed address is worth probing for newly started programs, as opposed to a

@@ -26,8 +26,6 @@ const BEACON_BYTES_MAX: usize = 8 << 10;
 /// The maximum number of agents whose latest store status announcement (beacon) is remembered. The
 /// oldest are evicted.
 const PEERS_MAX: usize = 256;
-/// How long a polled agent's store status announcement (beacon) counts as current.
-pub(super) const FRESH: Duration = Duration::from_secs(3);
 
 /// Selects the agents that should reply to a store status announcement (beacon) with their own.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -126,6 +124,9 @@ pub(super) struct Beacon {
     /// The store revision of the agent's replica, or of the copy of the state that the agent saved.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) revision: u64,
+    /// The store's number of recoveries, from an agent that has no replica to show it.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(super) recoveries: u16,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(super) absorbed: Vec<Absorbed>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -204,8 +205,8 @@ impl Beacon {
 pub(super) struct Peers(BTreeMap<MemberId, (Instant, Beacon)>);
 
 impl Peers {
-    pub(super) fn note(&mut self, from: MemberId, beacon: Beacon) {
-        self.0.insert(from, (Instant::now(), beacon));
+    pub(super) fn note(&mut self, from: MemberId, beacon: Beacon, now: Instant) {
+        self.0.insert(from, (now, beacon));
         if self.0.len() > PEERS_MAX {
             let oldest = self.0.iter().min_by_key(|(_, (at, beacon))| (beacon.stage, *at));
             let oldest = oldest.map(|(id, _)| *id);
@@ -222,8 +223,11 @@ impl Peers {
     }
 
     /// Returns the agents' store status announcements (beacons) received within the last `age`.
-    pub(super) fn within(&self, age: Duration) -> impl Iterator<Item = (MemberId, &Beacon)> {
-        let now = Instant::now();
+    pub(super) fn within(
+        &self,
+        now: Instant,
+        age: Duration,
+    ) -> impl Iterator<Item = (MemberId, &Beacon)> {
         let young = self.0.iter().filter(move |(_, (at, _))| now.since(*at) < age);
         young.map(|(id, (_, beacon))| (*id, beacon))
     }

@@ -7,7 +7,7 @@ use bytes::{Buf as _, Bytes};
 use spinglass_order::Generation;
 
 use super::codec;
-use super::identity::{Absorbed, StoreId};
+use super::identity::{Absorbed, Identity, StoreId};
 use super::snapshot::Snapshot;
 use super::state::State;
 
@@ -46,10 +46,14 @@ impl Copy {
 
     /// Builds the record of the superseded store that this saved copy came from, for the current
     /// store's metadata. Returns `None` if the copy is just an older state of the current store.
-    pub(super) fn former(&self, present: &State, generation: Generation) -> Option<Absorbed> {
+    pub(super) fn former(
+        &self,
+        identity: Option<&Identity>,
+        generation: Generation,
+    ) -> Option<Absorbed> {
         let recoveries = generation.number.saturating_sub(1).into();
         let generation = StoreId::of(generation);
-        let (own, identity) = (self.state.identity.as_ref(), present.identity.as_ref());
+        let own = self.state.identity.as_ref();
         let (id, kept) = if self.id() == identity.map_or(generation, |it| it.id) {
             let (own, present) = (own?.recovered, identity?.recovered_by(recoveries));
             // The two generations agree up to the recovery that parted them.

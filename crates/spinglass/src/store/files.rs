@@ -25,7 +25,7 @@ const COPY: &str = ".copy";
 
 /// The agent's persistent record of the store that it belongs to, kept in the file
 /// `state.store.id`.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Record {
     /// The id of the store that the agent knows of. `None` if the agent has begun to create a
     /// store, but has not served a request.
@@ -36,6 +36,9 @@ pub(super) struct Record {
     /// an alarm.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) was_replicated: bool,
+    /// The keepers, if the log must not vote because another host has run with this identity.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) stale_log_keepers: Option<Vec<u128>>,
 }
 
 /// The store's state as found on disk at an agent's start: its id record, whether a log exists, and
@@ -92,8 +95,9 @@ impl Files {
 
     /// Writes the store's id record to disk. Returns `true` if that succeeds or the agent has no
     /// disk.
-    pub(super) async fn save_record(&self, record: Record) -> bool {
-        let save = move |log: &Path| fs::replace(&beside(log, ID), &codec::json(&record));
+    pub(super) async fn save_record(&self, record: &Record) -> bool {
+        let json = codec::json(record);
+        let save = move |log: &Path| fs::replace(&beside(log, ID), &json);
         self.work(save).await.is_some() || self.log.is_none()
     }
 

@@ -26,7 +26,7 @@ const TAG: &str = "store";
 
 /// The facts about other agents that the store's control message filter (gate) collects for the
 /// supervisor task.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub(super) struct Observed {
     /// The properties that decide this agent's eligibility to vote; the store's supervisor task
     /// keeps them up to date.
@@ -50,7 +50,7 @@ pub(super) struct Observed {
     /// When an agent of an earlier release was last seen leading another store.
     pub(super) released_leader_at: Option<Instant>,
     /// Whether an agent of an earlier release is about to create another store.
-    pub(super) sees_released_founder: bool,
+    sees_released_founder: bool,
     /// When a message was last seen from a member of a separate store that uses the current format.
     pub(super) foreign_at: Option<Instant>,
     /// The store id and generation of an observed consensus group that takes precedence over this
@@ -78,6 +78,11 @@ impl StoreGate {
 
     pub(super) fn observed(&self) -> MutexGuard<'_, Observed> {
         self.observed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether a released agent was about to found another store since the last call.
+    pub(super) fn take_released_founder(&self) -> bool {
+        std::mem::take(&mut self.observed().sees_released_founder)
     }
 }
 

@@ -77,6 +77,13 @@ pub(super) struct Absorbed {
     pub(super) is_alarming: bool,
 }
 
+impl Absorbed {
+    /// A store that an operator has declared lost, and of which nothing was kept.
+    pub(super) const fn presumed_lost(id: StoreId) -> Self {
+        Self { id, has_ended: false, writes_kept: 0, is_alarming: false }
+    }
+}
+
 /// The replicated metadata of a store, such as its id and the stores that it has superseded. Legacy
 /// stores have none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -141,6 +148,13 @@ impl Identity {
 
     pub(super) fn find(&self, id: StoreId) -> Option<&Absorbed> {
         self.absorbed.iter().find(|absorbed| absorbed.id == id)
+    }
+
+    /// Whether this store has a record of `former` that says all that matters of it.
+    pub(super) fn has_recorded(&self, former: &Absorbed) -> bool {
+        self.find(former.id).is_some_and(|it| {
+            it.has_ended || !former.has_ended && (it.is_alarming || !former.is_alarming)
+        })
     }
 
     pub(super) fn absorb(&mut self, former: Absorbed) {

@@ -120,8 +120,8 @@ impl LegacyPeers {
     }
 
     /// The store members that run an earlier release and answered a discovery request within `age`.
-    pub(super) fn members(&self, age: Duration) -> impl Iterator<Item = MemberId> {
-        self.members.iter().filter(move |(_, at)| at.elapsed() < age).map(|(id, _)| *id)
+    pub(super) fn members(&self, now: Instant, age: Duration) -> impl Iterator<Item = MemberId> {
+        self.members.iter().filter(move |(_, at)| now.since(**at) < age).map(|(id, _)| *id)
     }
 
     pub(super) fn forget(&mut self, member: MemberId) {

@@ -9,7 +9,6 @@
 
 mod backend;
 mod beacon;
-mod bootstrap;
 mod client;
 mod codec;
 mod command;
@@ -331,24 +330,31 @@ impl Store {
     /// The store works, another agent has more of it, or this one is a client.
     pub async fn survivors(&self) -> Result<Survivors, StoreError> {
         self.check_may_vote()?;
-        match self.replica() {
-            Some(replica) => Ok(replica.group().survivors().await?),
-            None => self.recover_from_outside(false).await,
+        if let Some(replica) = self.replica() {
+            match replica.group().survivors().await {
+                Err(OrderedError::NotLost) => (),
+                result => return Ok(result?),
+            }
         }
+        self.replace_lost_store(false).await
     }
 
     /// Recovers from quorum loss with the [survivors](Self::survivors) alone: see
     /// [`Ordered::recover`](crate::Ordered::recover). An agent outside the consensus group creates
-    /// a new store from the copy that it saved when it left, or an empty one.
+    /// a new store from the copy that it saved when it left, or an empty one. A store that
+    /// works takes over the agents that still wait for a lost one.
     ///
     /// # Errors
     /// As [`survivors`](Self::survivors).
     pub async fn recover(&self) -> Result<(), StoreError> {
         self.check_may_vote()?;
         if let Some(replica) = self.replica() {
-            return Ok(replica.group().recover().await?);
+            match replica.group().recover().await {
+                Err(OrderedError::NotLost) => (),
+                result => return Ok(result?),
+            }
         }
-        self.recover_from_outside(true).await?;
+        self.replace_lost_store(true).await?;
         let backend = env::timeout(RECOVER_WITHIN, self.backend_in(&mut None)).await;
         backend.ok_or(OrderedError::NotRecovered)?.map(drop)
     }
@@ -357,9 +363,9 @@ impl Store {
         if self.0.role == VotingRole::Client { Err(StoreError::ClientRole) } else { Ok(()) }
     }
 
-    async fn recover_from_outside(&self, recovers: bool) -> Result<Survivors, StoreError> {
+    async fn replace_lost_store(&self, is_confirmed: bool) -> Result<Survivors, StoreError> {
         let (answer, answered) = oneshot::channel();
-        let request = Request::Recover { recovers, answer };
+        let request = Request::Recover { is_confirmed, answer };
         self.0.requests.send(request).await.map_err(|_| OrderedError::Closed)?;
         answered.await.map_err(|_| OrderedError::NotRecovered)?
     }

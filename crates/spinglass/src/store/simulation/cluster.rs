@@ -197,6 +197,28 @@ impl Cluster {
         machine.agent = Some(Agent { id, process, client, shared, host });
     }
 
+    /// Copies a running agent's disk to a new machine, and returns that.
+    pub(super) fn copy_machine(&mut self, original: usize) -> usize {
+        note(format_args!("copy the disk of {original}"));
+        let Machine { region, role, .. } = self.machines[original];
+        let (copy, key) = (self.add(true, region, false), self.machines[original].key.clone());
+        (self.machines[copy].role, self.machines[copy].key) = (role, key);
+        for path in Self::disk(original, |disk| disk.paths()) {
+            let bytes = Self::disk(original, |disk| disk.read(&path)).unwrap();
+            Self::disk(copy, |disk| disk.replace(&path, &bytes));
+        }
+        copy
+    }
+
+    /// Starts a copy of a running agent, which the fleet then accepts in place of the original.
+    pub(super) fn start_copy(&mut self, original: usize, copy: usize) {
+        self.machines[copy].starts = self.machines[original].starts;
+        // One incarnation is the copy's, and with the next the original takes over.
+        self.machines[original].starts += 2;
+        self.start(copy, true);
+        self.network.displace(self.agent(original).host, self.agent(copy).host);
+    }
+
     /// Spawns a task in a simulated agent's process.
     pub(super) fn begin_at<T: 'static, F: Future<Output = T> + 'static>(
         &self,

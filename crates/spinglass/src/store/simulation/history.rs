@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use super::cluster::{Cluster, note};
 use super::dice::{below, between, chance, shuffled};
+use super::network::TAKES_OVER_AFTER;
 use crate::env::simulated::time;
 use crate::env::{self, sleep};
 use crate::store::placement::KEEPERS;
@@ -179,7 +180,7 @@ impl History {
 
     async fn step(&mut self) {
         sleep(between(0, if chance(30) { 20_000 } else { 3_000 })).await;
-        let kind = below(13);
+        let kind = below(15);
         if kind >= 6 || chance(50) {
             self.settle().await;
         }
@@ -212,7 +213,9 @@ impl History {
             9 => self.shrink(&some[..some.len().min(all.len() - 1)]).await,
             10 => self.destroy(all[0], duration).await,
             11 => self.replace_crashed(some).await,
-            _ => self.kill_holder(&all).await,
+            12 => self.kill_holder(&all).await,
+            13 => self.restart_fleet(&all, duration).await,
+            _ => self.run_copy(all[0], duration).await,
         }
     }
 
@@ -255,6 +258,37 @@ impl History {
             self.cluster.start(machine, true);
             sleep(between(0, 1_500)).await;
         }
+    }
+
+    /// Takes all agents down at once, if the keepers have disks.
+    async fn restart_fleet(&mut self, all: &[usize], duration: Duration) {
+        let (durable, others): (Vec<usize>, Vec<usize>) =
+            all.iter().partition(|at| self.cluster.machines[**at].is_durable);
+        if !self.cluster.keepers().iter().all(|keeper| durable.contains(keeper)) {
+            return;
+        }
+        // Agents without a disk return last, since they may found a store while they are alone.
+        self.cluster.crash(&others).await;
+        self.outage(&durable, duration).await;
+        others.into_iter().for_each(|machine| self.cluster.start(machine, true));
+    }
+
+    /// Runs a copy of an agent's disk beside it for a while, if the store can do without both.
+    async fn run_copy(&mut self, original: usize, duration: Duration) {
+        if !self.cluster.machines[original].is_durable || !self.tolerates(original) {
+            return;
+        }
+        let copy = self.cluster.copy_machine(original);
+        sleep(between(0, if chance(50) { 20_000 } else { 100 })).await;
+        self.cluster.start_copy(original, copy);
+        sleep(duration).await;
+        if chance(50) {
+            self.cluster.crash(&[copy]).await;
+        } else {
+            self.cluster.stop_as(&[copy], chance(70)).await;
+        }
+        sleep(TAKES_OVER_AFTER).await;
+        self.settle().await;
     }
 
     async fn start_until_ready(&mut self, machine: usize) {

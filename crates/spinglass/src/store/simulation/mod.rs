@@ -7,6 +7,7 @@ mod cluster;
 mod datagrams;
 mod dice;
 mod history;
+mod identities;
 mod ledger;
 mod mixed_fleet;
 mod network;

@@ -32,6 +32,8 @@ const CUT_OFF_AFTER: Duration = Duration::from_secs(8);
 /// Messages that a network partition has blocked for less than this are delivered when it heals;
 /// older ones are lost.
 const REPAIRED_WITHIN: Duration = Duration::from_secs(3);
+/// How long after the end of a host with its identity a displaced one takes a later incarnation.
+pub(super) const TAKES_OVER_AFTER: Duration = Duration::from_secs(3);
 
 /// One incarnation of an agent on the simulated network.
 pub(super) struct Host {
@@ -45,6 +47,7 @@ pub(super) struct Host {
 
 struct Entry {
     host: Host,
+    runs_store: bool,
     /// The simulated member's subscriptions, each with the time at which other members learn of it.
     subscriptions: Vec<(TopicId, Duration, SharedQueue)>,
     /// The hosts that this host considers fleet members, and when it last saw each.
@@ -55,6 +58,8 @@ struct Entry {
     /// The time at which the member's simulated network link finishes transmitting its queued
     /// datagrams.
     busy_until: Duration,
+    /// The host with the same identity that others accept instead, and when it was last running.
+    displaced_by: Option<(usize, Duration)>,
 }
 
 /// A message blocked by a network partition, with the time it was blocked, its sender and its
@@ -84,9 +89,37 @@ struct State {
 #[derive(Clone, Default)]
 pub(super) struct Network(Rc<(RefCell<State>, Notify)>);
 
+impl Entry {
+    fn new(host: Host) -> Self {
+        let (subscriptions, members, datagrams, busy_until, displaced_by) = Default::default();
+        Self {
+            host,
+            runs_store: false,
+            subscriptions,
+            members,
+            datagrams,
+            busy_until,
+            displaced_by,
+        }
+    }
+}
+
 impl State {
     fn is_open(&self, from: usize, to: usize) -> bool {
-        !self.blocked.contains(&(self.hosts[from].host.machine, self.hosts[to].host.machine))
+        let (from, to) = (&self.hosts[from], &self.hosts[to]);
+        from.displaced_by.or(to.displaced_by).is_none()
+            && !self.blocked.contains(&(from.host.machine, to.host.machine))
+    }
+
+    fn follow_twin(&mut self, at: usize, now: Duration) {
+        let Some((twin, seen_at)) = self.hosts[at].displaced_by else { return };
+        let Host { process, incarnation, .. } = self.hosts[twin].host;
+        let entry = &mut self.hosts[at];
+        if !process.is_dead() {
+            entry.displaced_by = Some((twin, now));
+        } else if now - seen_at >= TAKES_OVER_AFTER {
+            (entry.displaced_by, entry.host.incarnation) = (None, Incarnation(incarnation.0 + 1));
+        }
     }
 
     fn notify(&self, to: usize, event: &Event, topic: Option<TopicId>) {
@@ -145,6 +178,7 @@ impl State {
         let now = simulated::time();
         let is_up = |it: &Entry| !it.host.process.is_dead() && !it.host.process.is_paused();
         let up: Vec<usize> = (0..self.hosts.len()).filter(|it| is_up(&self.hosts[*it])).collect();
+        up.iter().for_each(|at| self.follow_twin(*at, now));
         for (a, b) in up.iter().flat_map(|a| up.iter().map(move |b| (*a, *b))) {
             if a == b || !self.is_open(a, b) || !self.is_open(b, a) {
                 continue;
@@ -156,8 +190,10 @@ impl State {
                 one.host.has_seeds || other.host.has_seeds || has_met(one) && has_met(other)
             };
             if is_known || can_meet() && self.dice.chance(85) {
-                let is_earlier =
-                    |it: &usize| *it < b && self.hosts[*it].host.id == self.hosts[b].host.id;
+                let is_earlier = |it: &usize| {
+                    let Host { id, incarnation, .. } = self.hosts[*it].host;
+                    id == other.host.id && incarnation < other.host.incarnation
+                };
                 let earlier = (!is_known).then(|| one.members.keys().copied().find(is_earlier));
                 earlier
                     .flatten()
@@ -176,7 +212,9 @@ impl State {
             if members.values().any(|last_seen| *last_seen == now) {
                 silent.into_iter().for_each(|gone| self.remove(at, gone, DownReason::Silent));
             }
-            let Entry { host, members, subscriptions, .. } = &mut self.hosts[at];
+            let others = self.hosts[at].members.keys().map(|it| &self.hosts[*it]);
+            let near_stores = others.filter(|it| it.runs_store).map(|it| it.host.id).collect();
+            let Entry { host, members, subscriptions, displaced_by, .. } = &mut self.hosts[at];
             subscriptions.retain(|(.., queue)| !queue.is_closed());
             let (incarnation, region, size) =
                 (host.incarnation, host.region.clone(), members.len() + 1);
@@ -185,6 +223,8 @@ impl State {
                 region,
                 size,
                 is_cut_off,
+                is_displaced: displaced_by.is_some(),
+                near_stores,
                 ..Fleet::default()
             });
         }
@@ -232,8 +272,7 @@ impl Network {
         let mut state = self.0.0.borrow_mut();
         let (sender, receiver) = mpsc::unbounded_channel();
         let datagrams = (!state.is_mixed || chance(50)).then_some(sender);
-        let (subscriptions, members, busy_until) = Default::default();
-        state.hosts.push(Entry { host, subscriptions, members, datagrams, busy_until });
+        state.hosts.push(Entry { runs_store: true, datagrams, ..Entry::new(host) });
         let number = state.hosts.len() - 1;
         let driver = datagrams::drive(self.clone(), number, (Arc::clone(&shared), clock), receiver);
         process.enter(|| {
@@ -243,9 +282,23 @@ impl Network {
         number
     }
 
+    /// Attaches a member that does not run the store, and returns its host index.
+    pub(super) fn attach_sender(&self, host: Host) -> usize {
+        let hosts = &mut self.0.0.borrow_mut().hosts;
+        hosts.push(Entry::new(host));
+        hosts.len() - 1
+    }
+
+    /// Makes all hosts refuse `original` in favour of a later one with its identity.
+    pub(super) fn displace(&self, original: usize, twin: usize) {
+        self.0.0.borrow_mut().hosts[original].displaced_by = Some((twin, simulated::time()));
+    }
+
     /// Returns the host index of a member's latest incarnation.
     pub(super) fn host_of(&self, member: MemberId) -> Option<usize> {
-        self.0.0.borrow().hosts.iter().rposition(|it| it.host.id == member)
+        let hosts = &self.0.0.borrow().hosts;
+        let own = (0..hosts.len()).filter(|at| hosts[*at].host.id == member);
+        own.max_by_key(|at| hosts[*at].host.incarnation)
     }
 
     pub(super) fn send_datagram(&self, from: usize, to: usize, bytes: Vec<u8>) {

@@ -45,7 +45,7 @@ pub(super) async fn keys(cluster: &Cluster, machine: usize, prefix: &'static str
     list.into_iter().map(|(key, _)| key).collect()
 }
 
-async fn recover(cluster: &Cluster, machine: usize) -> Result<(), StoreError> {
+pub(super) async fn recover(cluster: &Cluster, machine: usize) -> Result<(), StoreError> {
     let recover = |it: Client| async move {
         it.store.survivors().await?;
         it.store.recover().await

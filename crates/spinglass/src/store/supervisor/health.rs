@@ -1,34 +1,21 @@
-//! The leader's assessment of its keepers, and the alarms that follow from it.
+//! The leader's assessment of its keepers, and the number of failures that the store tolerates.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::{repeat, repeat_n};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use spinglass_core::MemberId;
 use spinglass_order::Index;
 use spinglass_order::placement::tolerated_failures;
 
+use super::facts::{Facts, Member, number};
+use super::leader::Leadership;
 use super::profiles::host;
-use super::routing::{ALARM_AFTER, has_lasted};
-use super::{Member, Supervisor};
-use crate::alarms::Alarm;
-use crate::env::{self, Instant};
+use super::timing::{FRESH, POLL, REPORT, SILENCE, TICK};
+use crate::env::Instant;
 use crate::ordered::Progress;
-use crate::store::beacon::{FRESH, Leader, Traits};
-use crate::store::report::StoreReport;
-
-/// The assumed maximum time from a voter's acknowledgement of a membership change to its commit. A
-/// voter seen since the start of that window counts as present.
-const VIEW_ACKNOWLEDGED_WITHIN: Duration = Duration::from_millis(100);
-/// The time that a voting replica may take to confirm a log entry, beyond twice the time that a
-/// quorum took.
-const CONFIRM_MARGIN: Duration = Duration::from_secs(4);
-/// The cap on the commit latency from which the timeout for slow voters is derived. Without it, one
-/// outage would delay the next alarm until after requests had timed out.
-const COMMIT_TIME_MAX: Duration = Duration::from_secs(2);
-
-const KEEPER: &str = "store_keeper";
-const SINGLE: &str = "store_single";
+use crate::store::beacon::{Leader, Traits};
 
 /// The index of a log entry whose confirmation is outstanding, and when the wait began.
 type Awaited = Option<(Index, Instant)>;
@@ -47,13 +34,18 @@ pub(super) struct Confirmations {
 }
 
 impl Confirmations {
-    pub(super) fn update(&mut self, Progress { last, committed, confirmed }: &Progress) {
+    pub(super) fn update(
+        &mut self,
+        Progress { last, committed, confirmed }: &Progress,
+        now: Instant,
+    ) {
         let advance = |awaited: &mut Awaited, reached: Index| {
             let done = awaited.take_if(|(entry, _)| reached >= *entry);
-            *awaited = awaited.or_else(|| (reached < *last).then(|| (*last, Instant::now())));
-            done.map(|(_, since)| since.elapsed())
+            *awaited = awaited.or_else(|| (reached < *last).then(|| (*last, now)));
+            done.map(|(_, since)| now.since(since))
         };
-        let measured = advance(&mut self.quorum, *committed).map(|it| it.min(COMMIT_TIME_MAX));
+        // Without a cap, one outage would delay the next alarm until requests have timed out.
+        let measured = advance(&mut self.quorum, *committed).map(|it| it.min(POLL));
         self.commit_time = measured.unwrap_or(self.commit_time);
         self.keepers.retain(|id, _| confirmed.iter().any(|(keeper, _)| keeper == id));
         if confirmed.is_empty() {
@@ -76,29 +68,39 @@ impl Confirmations {
     /// Heartbeats are not enough: a keeper whose disk hangs still sends them, but adds nothing to a
     /// quorum. The limit grows with the commit time, so that uniformly slow disks or links do not
     /// make healthy keepers count as failing.
-    fn is_overdue(&self, keeper: MemberId) -> bool {
+    fn is_overdue(&self, keeper: MemberId, now: Instant) -> bool {
         let awaited = self.keepers.get(&keeper).copied().flatten();
-        let limit = CONFIRM_MARGIN + 2 * self.commit_time;
-        awaited.is_some_and(|(_, since)| since.elapsed() > limit)
+        awaited.is_some_and(|(_, since)| now.since(since) > REPORT + 2 * self.commit_time)
             || self.unproven.as_ref().is_none_or(|unproven| unproven.contains(&keeper))
     }
 }
 
-/// The state behind the alarms about failing voters and a single remaining voter, including when
-/// each condition began.
 #[derive(Debug, Default)]
 pub(super) struct Health {
-    failing_since: Option<Instant>,
-    single_since: Option<Instant>,
-    /// The number of fleet members on each machine; kept only to estimate fault tolerance when the
-    /// leader does not report it.
-    pub(super) crowds: Vec<usize>,
-    /// Whether the store has ever had several voting replicas, in which case having only one raises
-    /// an alarm.
+    /// Since when the leader has reported too many silent keepers to commit writes.
+    pub(super) stalled_since: Option<Instant>,
+    /// Whether the store has ever had several keepers, so that a single one raises an alarm.
     pub(super) was_replicated: bool,
+    /// The number of members on each machine, for an estimate under a released leader.
+    crowds: Vec<usize>,
 }
 
-impl Supervisor {
+impl Health {
+    pub(super) fn count_crowds(&mut self, members: Vec<SocketAddr>) {
+        let mut crowds = BTreeMap::<_, usize>::new();
+        members.into_iter().for_each(|address| *crowds.entry(host(address)).or_default() += 1);
+        self.crowds = crowds.into_values().collect();
+    }
+}
+
+impl Facts {
+    pub(super) fn update_health(&mut self) {
+        let is_stalled = self.leader(SILENCE).is_some_and(|it| 2 * it.silent_keepers >= it.keepers);
+        self.health.stalled_since =
+            is_stalled.then_some(self.health.stalled_since.unwrap_or(self.now));
+        self.health.was_replicated |= self.keeper().is_some_and(|it| is_replicated(it, &self.host));
+    }
+
     /// Assesses the voting replicas for the leader's status announcement: which are failing or
     /// lost, and how many machine failures are tolerated.
     ///
@@ -106,30 +108,30 @@ impl Supervisor {
     /// first doubt, since operators stop machines by that figure. A *lost* keeper is also left out
     /// when replacements are planned, so it must have been silent for all of `FRESH` under this
     /// leader.
-    pub(super) fn assess(
-        &self,
-        member: &Member,
-        (leads_since, view_since): (Instant, Instant),
-        confirmations: &Confirmations,
-    ) -> Leader {
-        let (view, observed) = (&member.status.view, member.gate.observed());
+    pub(super) fn assess(&self, member: &Member, leadership: &Leadership) -> Leader {
+        let view = &member.status.view;
         let traits = |id: &MemberId| member.profiles.traits(*id).unwrap_or_default();
-        let last_seen_at = |id: &MemberId| observed.last_seen_at.get(id).copied();
-        // Keepers have just acknowledged a new view, and report once a second.
-        let lately = FRESH.min(view_since.elapsed() + VIEW_ACKNOWLEDGED_WITHIN);
-        let is_failing = |id: &&MemberId| {
+        let last_seen_at = |id: &MemberId| member.observed.last_seen_at.get(id).copied();
+        // Keepers have acknowledged a new view just before it began.
+        let view_since = member.view_since.max(leadership.since).unwrap_or(self.now);
+        let lately = FRESH.min(self.now.since(view_since) + TICK);
+        let is_silent = |id: &&MemberId| {
             let is_absent =
-                !env::is_within(last_seen_at(id), lately) || member.profiles.is_restarting(**id);
-            traits(id).is_stalled || confirmations.is_overdue(**id) || **id != self.own && is_absent
+                !self.is_within(last_seen_at(id), lately) || member.profiles.is_restarting(**id);
+            leadership.confirmations.is_overdue(**id, self.now) || **id != self.own && is_absent
         };
+        let is_failing = |id: &&MemberId| traits(id).is_stalled || is_silent(id);
         let is_lost = |id: &&MemberId| {
-            **id != self.own && !env::is_within(last_seen_at(id).max(Some(leads_since)), FRESH)
+            **id != self.own && !self.is_within(last_seen_at(id).max(leadership.since), FRESH)
         };
-        let number = |id: &MemberId| u128::from_le_bytes(id.0);
         let failing: Vec<u128> = view.keepers.iter().filter(is_failing).map(number).collect();
+        // Agents take a silent half for a lost quorum. Keepers that only miss each other still
+        // commit writes.
+        let minority = view.keepers.len().saturating_sub(1) / 2;
+        let silent_max = minority.max(view.keepers.iter().filter(is_silent).count());
         // A leader that stops counts no more than any other keeper that does.
         let works = |id: &MemberId| {
-            !failing.contains(&number(id)) && (*id != self.own || self.handover.is_none())
+            !failing.contains(&number(id)) && (*id != self.own || self.shutdown.is_none())
         };
         let keepers = || view.keepers.iter().map(|id| (traits(id).machine, works(id)));
         let machines = keepers().map(|(machine, _)| machine).collect::<BTreeSet<_>>().len();
@@ -139,7 +141,7 @@ impl Supervisor {
             keepers: view.keepers.len(),
             durable_keepers: view.keepers.iter().filter(|id| traits(id).is_durable).count(),
             view: view.number,
-            silent_keepers: failing.len(),
+            silent_keepers: failing.len().min(silent_max.max(1)),
             machines,
             tolerated_failures: Some(tolerated_failures(keepers())),
             voting_machines: working.filter(|_| machines >= 3).collect(),
@@ -149,25 +151,10 @@ impl Supervisor {
         }
     }
 
-    /// Counts the other members on each machine, to estimate fault tolerance when a leader of an
-    /// earlier release does not report it.
-    pub(super) async fn count_crowds(&mut self) {
-        let leader = self.known.and_then(|known| self.peers.leader(known));
-        if self.member.is_some() || leader.is_none_or(|(_, it)| it.tolerated_failures.is_some()) {
-            return self.health.crowds.clear();
-        }
-        let count = |node: &spinglass_core::Node| {
-            let mut crowds = BTreeMap::<_, usize>::new();
-            node.members().skip(1).for_each(|it| *crowds.entry(host(it.address)).or_default() += 1);
-            crowds.into_values().collect()
-        };
-        self.health.crowds = self.node.shared().inspect(count).await.unwrap_or_default();
-    }
-
     /// Estimates the number of voters' machines and how many may fail, under a leader of an earlier
     /// release, which at most reports how many voters are silent.
     pub(super) fn estimate_tolerance(&self, keepers: usize, silent: usize) -> (usize, usize) {
-        let machines: Vec<u64> = match self.member.as_ref().filter(|member| member.is_inside) {
+        let machines: Vec<u64> = match self.inside() {
             Some(Member { status, profiles, .. }) => {
                 let traits = status.view.keepers.iter().filter_map(|id| profiles.traits(*id));
                 traits.map(|traits| traits.machine).collect()
@@ -176,43 +163,6 @@ impl Supervisor {
         };
         let tolerated = tolerated_failures(machines.iter().map(|machine| (*machine, true)));
         (machines.iter().collect::<BTreeSet<_>>().len(), tolerated.saturating_sub(silent))
-    }
-
-    /// If this agent votes, raises or clears the alarms about failing voters and about being the
-    /// only voter left.
-    pub(super) fn raise_keeper_alarms(&mut self, report: &StoreReport) {
-        let (alarms, own) = (&self.node.shared().alarms, self.traits());
-        let is_keeper = |it: &&Member| it.is_inside && it.status.view.keepers.contains(&self.own);
-        let member = self.member.as_ref().filter(is_keeper);
-        let health = &mut self.health;
-        let has_failing = member.is_some() && !report.failing_keepers.is_empty();
-        if has_lasted(&mut health.failing_since, has_failing, ALARM_AFTER) {
-            let name = |id: &MemberId| match member.and_then(|it| it.profiles.address(*id)) {
-                Some(address) => format!("{id} at {address}"),
-                None => id.to_string(),
-            };
-            let names = report.failing_keepers.iter().map(name).collect::<Vec<_>>().join(", ");
-            alarms.raise(Alarm::new(
-                KEEPER,
-                format!("keepers of the store are silent, or do not confirm writes: {names}"),
-                "start them, or check their disks and their network; if they are gone for good, \
-                 start replacements. Until then the store tolerates fewer failures",
-            ));
-        } else {
-            alarms.clear(KEEPER);
-        }
-        health.was_replicated |= member.is_some_and(|member| is_replicated(member, &own));
-        let is_single = member.is_some() && report.keepers == 1 && health.was_replicated;
-        if has_lasted(&mut health.single_since, is_single, ALARM_AFTER) {
-            alarms.raise(Alarm::new(
-                SINGLE,
-                "the store has shrunk to one keeper, this agent: it is lost with this machine",
-                "start the other agents, or new ones; if one keeper is intended, run `spinglass kv \
-                 dismiss` here",
-            ));
-        } else {
-            alarms.clear(SINGLE);
-        }
     }
 }
 
@@ -250,8 +200,8 @@ mod tests {
         let (keeper, mut confirmations) = (MemberId([1; 16]), Confirmations::default());
         for (last, reached, is_overdue) in [(5, 4, true), (6, 4, true), (7, 5, false)] {
             let (last, confirmed) = (Index(last), vec![(keeper, Index(reached))]);
-            confirmations.update(&Progress { last, committed: last, confirmed });
-            assert_eq!(confirmations.is_overdue(keeper), is_overdue);
+            confirmations.update(&Progress { last, committed: last, confirmed }, Instant::now());
+            assert_eq!(confirmations.is_overdue(keeper, Instant::now()), is_overdue);
         }
     }
 }

@@ -6,13 +6,14 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use spinglass_core::MemberId;
+use spinglass_order::placement::Profile;
 
-use super::{Member, Supervisor};
-use crate::env::{self, Instant};
-use crate::store::beacon::{Beacon, FRESH, Traits};
+use super::facts::{Facts, Member};
+use super::timing::FRESH;
+use crate::env::Instant;
+use crate::store::beacon::{Beacon, Peers, Traits};
 use crate::store::options::machine_number;
 use crate::store::placement::{self, Agent};
-use crate::store::replica::LeaseTerms;
 
 /// How long an unreplaced voter with a disk keeps its vote after announcing a restart; servers get
 /// `SERVER_RETURNS_WITHIN`. Without a limit, dead voters would lower fault tolerance for ever.
@@ -42,9 +43,9 @@ struct Stop {
 }
 
 impl Profiles {
-    pub(super) fn on_beacon(&mut self, from: MemberId, beacon: &Beacon) {
+    pub(super) fn on_beacon(&mut self, from: MemberId, beacon: &Beacon, now: Instant) {
         if beacon.is_leaving && self.agents.contains_key(&from) {
-            let stop = Stop { announced_at: Instant::now(), is_restart: beacon.is_restarting };
+            let stop = Stop { announced_at: now, is_restart: beacon.is_restarting };
             self.stopping.insert(from, stop);
         } else {
             self.stopping.remove(&from);
@@ -100,87 +101,73 @@ impl Profiles {
     }
 }
 
-impl Supervisor {
-    /// The voting properties assumed for an agent of the earlier release `13de4b8a`, which does not
-    /// report any.
+impl Facts {
+    /// The traits assumed for an agent of the release `13de4b8a`, which reports none.
     pub(super) fn presumed_traits(&self) -> Traits {
-        let failure_domain = self.fleet.failure_domain();
+        let failure_domain = self.host.failure_domain;
         Traits { may_keep: true, is_durable: true, failure_domain, ..Traits::default() }
     }
+}
 
-    /// Gives the consensus group the member profiles by which it chooses voters, and reads how far
-    /// each voter has confirmed the log.
-    pub(super) async fn place(&mut self) {
-        let Some(mut member) = self.member.take() else { return };
-        self.learn_traits(&mut member);
-        self.learn_paths(&mut member).await;
-        self.resolve_machines(&mut member);
-        let profile = |(id, traits): (&MemberId, &Traits)| {
-            let mut profile = placement::profile(traits);
-            profile.keeps_vote = keeps_vote(&member, *id, traits);
-            (*id, profile)
-        };
-        let profiles = member.profiles.agents.iter().map(profile).collect();
-        member.progress = member.replica.group().place(profiles).await;
-        self.member = Some(member);
-    }
-
-    fn learn_traits(&self, member: &mut Member) {
-        let (members, observed) = (&member.status.view.members, member.gate.observed());
-        let Profiles { sent, stopping, addresses, .. } = &mut member.profiles;
-        sent.retain(|id, _| members.contains(id));
-        addresses.retain(|id, _| members.contains(id));
+impl Member {
+    pub(super) fn update_profiles(
+        &mut self,
+        (own, presumed): (Agent, Traits),
+        peers: &Peers,
+        addresses: Vec<(MemberId, SocketAddr)>,
+        now: Instant,
+    ) {
+        let (view, observed, profiles) = (&self.status.view, &self.observed, &mut self.profiles);
+        profiles.sent.retain(|id, _| view.members.contains(id));
+        profiles.addresses.retain(|id, _| view.members.contains(id));
+        profiles.addresses.extend(addresses);
         // A member that is seen well after its announcement is back, even if its beacon was lost.
-        let is_back = |id: &MemberId, since: Instant| {
-            observed.last_seen_at.get(id).is_some_and(|at| at.since(since) > FRESH)
-        };
-        stopping.retain(|id, stop| members.contains(id) && !is_back(id, stop.announced_at));
-        for id in members {
-            let is_recently_seen = env::is_within(observed.last_seen_at.get(id).copied(), FRESH);
+        profiles.stopping.retain(|id, stop| {
+            let seen_at = observed.last_seen_at.get(id);
+            view.members.contains(id)
+                && seen_at.is_none_or(|at| at.since(stop.announced_at) <= FRESH)
+        });
+        for id in &view.members {
             let tagged = observed.senders.get(id).copied();
-            let announced = self.peers.get(*id).map(|beacon| beacon.traits);
             // Followers receive each other's beacons, but few of their control messages.
-            let traits = match is_recently_seen {
-                true => tagged.or_else(|| Some(self.presumed_traits())),
-                false => announced.or(tagged),
+            let traits = match observed.last_seen_at.get(id) {
+                Some(at) if now.since(*at) < FRESH => tagged.or(Some(presumed)),
+                _ => peers.get(*id).map(|beacon| beacon.traits).or(tagged),
             };
-            sent.extend(traits.map(|traits| (*id, traits)));
+            profiles.sent.extend(traits.map(|traits| (*id, traits)));
         }
-        sent.insert(self.own, observed.own);
-    }
-
-    /// Looks up the members' addresses and the voters' round-trip times, and updates the inputs
-    /// that determine lease lengths.
-    async fn learn_paths(&self, member: &mut Member) {
-        let view = &member.status.view;
-        let (members, keepers) = (view.members.clone(), view.keepers.clone());
-        let look_up = move |node: &spinglass_core::Node| {
-            let addresses = members.into_iter().filter_map(|id| Some((id, node.address_of(id)?)));
-            let round_trips = keepers.into_iter().filter_map(|id| Some(node.rtt(id)?.smoothed()));
-            (addresses.collect::<Vec<_>>(), round_trips.max().unwrap_or_default())
-        };
-        let (addresses, round_trip) = self.node.shared().inspect(look_up).await.unwrap_or_default();
-        member.profiles.addresses.extend(addresses);
-        let upgraded = view.members.iter().filter(|id| member.profiles.is_upgraded(**id));
-        let terms = LeaseTerms { round_trip, extending: upgraded.copied().collect() };
-        member.replica.lease_terms.send_replace(terms);
-    }
-
-    fn resolve_machines(&self, member: &mut Member) {
-        let (profiles, status) = (&member.profiles, &member.status);
+        profiles.sent.extend([own]);
         // A keeper that was never seen is taken to be like the leader, on a machine of its own.
-        let leader = profiles.sent.get(&status.sequencer).copied().unwrap_or_default();
-        let presumed = |id: &MemberId| Traits {
+        let leader = profiles.sent.get(&self.status.sequencer).copied().unwrap_or_default();
+        let like_leader = |id: &MemberId| Traits {
             machine: if leader.machine == 0 { 0 } else { machine_number(&id.0) },
             is_server: leader.is_server,
             is_transient: leader.is_transient,
             is_durable: !leader.is_transient,
-            ..self.presumed_traits()
+            ..presumed
         };
-        let keepers = status.view.keepers.iter().map(|id| (*id, presumed(id)));
+        let keepers = view.keepers.iter().map(|id| (*id, like_leader(id)));
         let all = keepers.chain(profiles.sent.iter().map(|(id, traits)| (*id, *traits)));
-        let agents = all.map(|(id, traits)| (id, profiles.with_machine(id, traits))).collect();
-        member.profiles.agents = agents;
+        profiles.agents = all.map(|(id, traits)| (id, profiles.with_machine(id, traits))).collect();
+    }
+
+    /// The profiles by which the group chooses its keepers.
+    pub(super) fn placement(&self, now: Instant) -> Vec<(MemberId, Profile)> {
+        // Only the leader receives messages from all members.
+        let leads_since = self.leadership.as_ref().and_then(|it| it.since).or(Some(now));
+        let profile = |(id, traits): (&MemberId, &Traits)| {
+            let seen_at = self.observed.last_seen_at.get(id).copied().max(leads_since);
+            let (absent_since, limit) = match traits.is_server {
+                true => (seen_at, SERVER_RETURNS_WITHIN),
+                false => (self.profiles.restart_announced_at(*id), RESTART_WITHIN),
+            };
+            let is_expected = absent_since.is_some_and(|since| now.since(since) < limit);
+            let mut profile = placement::profile(traits);
+            // In a legacy store, only a view without its agent frees a lock.
+            profile.keeps_vote = is_expected && traits.is_durable && self.identity.is_some();
+            (*id, profile)
+        };
+        self.profiles.agents.iter().map(profile).collect()
     }
 }
 
@@ -188,19 +175,6 @@ impl Supervisor {
 pub(super) fn host(address: SocketAddr) -> IpAddr {
     let ip = address.ip().to_canonical();
     if ip.is_loopback() { IpAddr::from([127, 0, 0, 1]) } else { ip }
-}
-
-/// Whether a store member that goes down is expected to restart with its log intact.
-fn keeps_vote(member: &Member, id: MemberId, traits: &Traits) -> bool {
-    // Only the leader receives messages from all members.
-    let leads_since = member.leadership.as_ref().map_or_else(Instant::now, |it| it.since);
-    let last_seen_at = member.gate.observed().last_seen_at.get(&id).copied();
-    let is_expected = match traits.is_server {
-        true => env::is_within(last_seen_at.max(Some(leads_since)), SERVER_RETURNS_WITHIN),
-        false => env::is_within(member.profiles.restart_announced_at(id), RESTART_WITHIN),
-    };
-    // In a legacy store, only a view without its agent frees a lock.
-    is_expected && traits.is_durable && member.identity.is_some()
 }
 
 #[cfg(test)]

@@ -4,181 +4,146 @@
 //! also ready if there is no working store to wait for. Otherwise an operator who starts agents one
 //! by one would wait forever for the first.
 
-use std::time::Duration;
-
-use super::leader::KEEPERS_WITHIN;
-use super::routing::WORKS_FOR;
-use super::{Member, Supervisor};
-use crate::env::{self, Instant};
-use crate::ordered::Position;
-use crate::store::beacon::{FRESH, Leader, Stage, Traits};
+use super::facts::{Facts, Log, Member, Phase, number};
+use super::timing::{FRESH, LIVE, POLL, SETTLE, SILENCE};
+use crate::env::Instant;
+use crate::store::beacon::{Leader, Stage};
 use crate::store::placement::{KEEPERS, keepers_among};
-use crate::store::{REPLICAS_MAX, StoreId, VotingRole};
+use crate::store::{REPLICAS_MAX, StoreId};
 
-/// The time after its start for which an agent waits to meet others before it counts as ready.
-const MEET_WITHIN: Duration = Duration::from_secs(5);
-/// How long a starting agent listens for an existing store after meeting other members. A leader of
-/// an earlier release sends a message once a second.
-const PROBE_FOR: Duration = Duration::from_millis(1_600);
-/// How long after meeting other members an agent waits for the store's leader to appear, which it
-/// should if there is a quorum.
-const LEADER_WITHIN: Duration = Duration::from_secs(10);
+/// An agent's search for a store after its start. The times are when it first met another member.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+enum Probe {
+    #[default]
+    AwaitingPeers,
+    /// It expects no other member, or has stopped waiting for one.
+    Alone,
+    Polling(Instant),
+    Done(Instant),
+}
 
 #[derive(Debug, Default)]
 pub(super) struct Readiness {
-    /// When this agent first saw another member. `has_probed` says whether its initial search for a
-    /// store has finished.
-    met_at: Option<Instant>,
-    has_probed: bool,
-    /// When this agent was last cut off from all other members.
+    probe: Probe,
     cut_off_at: Option<Instant>,
-    /// Whether, since this agent's start, the store has been seen to have all the voters that it
-    /// needs without this agent.
+    /// Whether the store has been seen to have all the keepers that it needs without this agent.
     is_spare: bool,
+    /// Whether the replica votes, or enough other keepers respond. Until then it may have to
+    /// replace one that has crashed.
+    has_role: bool,
 }
 
-/// Whether an agent would never be chosen as a store voter, even to replace a failing one.
-fn is_passed_over(own: &Traits, leader: &Leader) -> bool {
-    own.is_client || leader.prefers_others_to(own) || leader.voting_machines.contains(&own.machine)
-}
-
-impl Supervisor {
-    /// Whether this agent has just started, and asks the others whether there is a store.
+impl Facts {
     pub(super) const fn is_probing(&self) -> bool {
-        !self.readiness.has_probed && self.readiness.met_at.is_some()
+        matches!(self.readiness.probe, Probe::Polling(_))
     }
 
     pub(super) fn is_ready(&self) -> bool {
-        let Readiness { met_at, has_probed, cut_off_at, is_spare } = self.readiness;
-        if !has_probed || self.handover.is_some() {
-            return false;
-        }
-        if self.failure.is_some() {
+        let met_at = match self.readiness.probe {
+            Probe::Alone if self.shutdown.is_none() => None,
+            Probe::Done(met_at) if self.shutdown.is_none() => Some(met_at),
+            _ => return false,
+        };
+        if matches!(self.phase, Phase::Failed(_)) {
             return true;
         }
-        if !env::is_within(self.live_at, WORKS_FOR) {
+        if !self.is_within(self.live_at, LIVE) {
             // An election may be under way, or the others have not readmitted this agent yet.
-            let has_store = self.known.is_some()
-                || self.peers.within(LEADER_WITHIN).any(|(_, it)| it.stage > Stage::Outside);
-            return !(has_store && env::is_within(met_at.max(cut_off_at), LEADER_WITHIN));
+            let has_store =
+                self.known.is_some() || self.beacons(SILENCE).any(|it| it.1.stage > Stage::Outside);
+            return !(has_store && self.is_within(met_at.max(self.readiness.cut_off_at), SILENCE));
         }
-        match &self.member {
-            Some(member) => member.has_role && !member.is_lagging(),
-            None => is_spare || !self.traits().may_keep,
+        match (&self.member, &self.log) {
+            (Some(_), _) => self.readiness.has_role && !self.is_lagging(),
+            (None, Log::Stale(_)) => false,
+            (None, _) => self.readiness.is_spare || !self.host.may_keep,
         }
     }
 
     pub(super) fn update_readiness(&mut self) {
         if self.fleet.is_cut_off && self.member.as_ref().is_none_or(|it| !it.is_live()) {
-            self.readiness.cut_off_at = Some(Instant::now());
+            self.readiness.cut_off_at = Some(self.now);
         }
-        self.probe();
-        self.compare_with_peers();
-        self.note_spare();
-        self.note_role();
-    }
-
-    fn probe(&mut self) {
-        // An agent whose seeds answer late has not looked yet.
-        if self.readiness.has_probed && self.readiness.met_at.is_some() {
-            return;
+        self.readiness.probe = self.probe();
+        let has_probed = matches!(self.readiness.probe, Probe::Alone | Probe::Done(_));
+        if has_probed && self.log == Log::Unconfirmed {
+            self.log = Log::Current;
         }
-        let shared = self.node.shared();
-        let expects = shared.seeds.has_any() || shared.remembered > 0 || self.options.expect > 1;
-        if self.fleet.size == 1 {
-            self.readiness.has_probed = !expects || self.started.elapsed() > MEET_WITHIN;
-            return;
-        }
-        let met = self.readiness.met_at.get_or_insert_with(Instant::now).elapsed();
-        let has_leader = self.known.is_some_and(|known| self.peers.leader(known).is_some());
-        let are_unused = self.peers.within(FRESH).filter(|(_, it)| it.store.is_none()).count();
-        // The fleet's size is right some rounds after the first meeting.
-        let have_answered = are_unused + 1 >= self.fleet.size && met > PROBE_FOR / 3;
-        // A large fleet has enough other keepers, and all its agents would receive the poll.
-        let is_large = self.is_one_of_many() && self.member.is_none();
-        let is_serving = self.member.as_ref().is_some_and(Member::is_serving);
-        let is_first = self.readiness.has_probed && !expects;
-        self.readiness.has_probed =
-            is_first || is_serving || has_leader || have_answered || met > PROBE_FOR || is_large;
+        self.readiness.is_spare |= self.is_spare();
+        // A member that was without a leader may have been removed meanwhile.
+        let keeps_role = self.phase == Phase::Active && self.is_within(self.live_at, LIVE);
+        self.readiness.has_role = self.readiness.has_role && keeps_role
+            || self.is_current() && self.inside().is_some_and(|member| self.has_role(member));
     }
 
-    fn is_one_of_many(&self) -> bool {
-        self.fleet.size > REPLICAS_MAX && self.options.role != VotingRole::Server
-    }
-
-    /// Updates, from other agents' announcements, whether this replica is lagging, and whether the
-    /// store was recovered without it.
-    fn compare_with_peers(&mut self) {
-        let Some(member) = &mut self.member else { return };
-        let live =
-            || self.peers.within(FRESH).map(|(_, it)| it).filter(|it| it.stage >= Stage::Live);
-        let applied = member.replica.read(|state| state.applied);
-        let latest =
-            live().filter(|it| it.store == self.known).map(|it| Position(it.revision)).max();
-        let latest = latest.filter(|it| *it > applied && self.known != Some(StoreId::LEGACY));
-        // Under load a follower always trails the newest revision. So lag is measured as the time
-        // to reach one fixed revision, and the next target is set only after that.
-        member.behind.take_if(|(revision, _)| *revision <= applied || member.leadership.is_some());
-        member.behind = member.behind.or_else(|| Some((latest?, Instant::now())));
-        member.is_unconfirmed &= !self.readiness.has_probed;
-        let mut formers = live().filter(|it| it.store != self.known).flat_map(|it| &it.absorbed);
-        member.is_superseded = formers.any(|former| Some(former.id) == self.known)
-            || latest.is_some_and(|latest| latest.recoveries() > applied.recoveries());
-    }
-
-    /// Marks this agent as spare if the store does not need it as a voter. Ignores leader reports
-    /// from just after this agent's start, which may not yet show a recently crashed voter.
-    fn note_spare(&mut self) {
-        let own = self.traits();
-        self.readiness.is_spare |= match self.known.and_then(|known| self.peers.leader(known)) {
-            _ if self.is_one_of_many() => true,
-            Some((at, leader)) => {
-                let is_full = (leader.keepers, leader.silent_keepers) == (KEEPERS, 0);
-                // With fewer than five machines, five members are enough for fewer keepers.
-                let has_enough = leader.members >= KEEPERS
-                    && leader.silent_keepers == 0
-                    && !leader.invited.contains(&u128::from_le_bytes(self.own.0))
-                    && at.since(self.started) > FRESH + KEEPERS_WITHIN;
-                has_enough
-                    || at.since(self.started) > FRESH && (is_full || is_passed_over(&own, leader))
-            }
-            // A released leader sends no beacon.
-            None => self.known == Some(StoreId::LEGACY),
+    fn probe(&self) -> Probe {
+        let census = &self.census;
+        let expects = census.has_seeds || census.remembered.0 > 0 || self.options.expect > 1;
+        let has_waited = !expects || !self.is_within(Some(self.started), SETTLE);
+        let met_at = match self.readiness.probe {
+            Probe::Done(_) => return self.readiness.probe,
+            _ if self.fleet.size == 1 && has_waited => return Probe::Alone,
+            _ if self.fleet.size == 1 => return Probe::AwaitingPeers,
+            Probe::Alone if !expects => return Probe::Done(self.now),
+            Probe::Polling(met_at) => met_at,
+            Probe::AwaitingPeers | Probe::Alone => self.now,
         };
+        let unused = self.beacons(FRESH).filter(|(_, it)| it.store.is_none()).count();
+        // The fleet's size is right some rounds after the first meeting.
+        let wait = if unused + 1 >= self.fleet.size { POLL / 4 } else { POLL };
+        let is_done = self.is_serving()
+            || self.remote_leader().is_some()
+            || self.now.since(met_at) > wait
+            // A large fleet has enough other keepers, and all its agents would receive the poll.
+            || self.is_one_of_many() && self.member.is_none() && self.log == Log::Absent;
+        if is_done { Probe::Done(met_at) } else { Probe::Polling(met_at) }
     }
 
-    /// Records whether the replica's role is final: either it votes, or enough other voters
-    /// respond. Until then, it may have to replace a crashed voter.
-    fn note_role(&mut self) {
-        let (leader, traits) = (self.known.and_then(|it| self.peers.leader(it)), self.traits());
-        let Some(member) = &mut self.member else { return };
-        let view = &member.status.view;
-        member.view_since.take_if(|(number, _)| *number != view.number);
-        let (_, since) = member.view_since.get_or_insert_with(|| (view.number, Instant::now()));
+    const fn is_one_of_many(&self) -> bool {
+        self.fleet.size > REPLICAS_MAX && !self.host.is_server
+    }
+
+    /// Whether this agent would never be chosen as a keeper, even to replace a failing one.
+    fn is_passed_over(&self, leader: &Leader) -> bool {
+        let own = &self.host;
+        own.is_client
+            || leader.prefers_others_to(own)
+            || leader.voting_machines.contains(&own.machine)
+    }
+
+    /// Ignores reports from just after this agent's start, which may not yet show a crashed keeper.
+    fn is_spare(&self) -> bool {
+        let Some((at, leader)) = self.remote_leader().filter(|_| !self.is_one_of_many()) else {
+            // A released leader sends no beacon.
+            return self.is_one_of_many() || self.known == Some(StoreId::LEGACY);
+        };
+        let is_full = (leader.keepers, leader.silent_keepers) == (KEEPERS, 0);
+        // With fewer than five machines, five members are enough for fewer keepers.
+        let has_enough = leader.members >= KEEPERS
+            && leader.silent_keepers == 0
+            && !leader.invited.contains(&number(&self.own));
+        let uptime = at.since(self.started);
+        has_enough && uptime > 2 * FRESH
+            || (is_full || self.is_passed_over(leader)) && uptime > FRESH
+    }
+
+    fn has_role(&self, member: &Member) -> bool {
+        let (view, remote) = (&member.status.view, self.remote_leader().map(|it| it.1));
         // The other members may be ineligible as keepers.
-        let is_late = since.elapsed() > KEEPERS_WITHIN;
-        let is_current = |(_, it): &(Instant, &Leader)| it.view == view.number;
-        let own = member.leadership.as_ref().map(|it| &it.announced);
-        let report = own.or_else(|| Some(leader.filter(is_current)?.1));
+        let is_late = !self.is_within(member.view_since, FRESH);
+        let own = self.leadership().map(|it| &it.report);
+        let report = own.or_else(|| remote.filter(|it| it.view == view.number));
         // A released leader sends no beacon.
-        let is_released = leader.is_none() && member.identity.is_none();
+        let is_released = remote.is_none() && member.identity.is_none();
         let are_reachable = report.map_or(is_late && is_released, |it| it.silent_keepers == 0);
         let agents = member.profiles.agents();
         let wanted = (agents.len() == view.members.len()).then(|| keepers_among(agents.iter()));
         let are_enough = is_late || wanted.unwrap_or(KEEPERS) == view.keepers.len();
-        let is_unneeded = is_late
-            && !view.keepers.contains(&self.own)
-            && report.is_some_and(|report| is_passed_over(&traits, report));
-        // If all members are keepers, none can replace a silent one.
-        let is_complete = view.keepers.contains(&self.own)
-            && (is_late || view.keepers.len() == view.members.len());
-        let has_role = is_unneeded || are_enough && (are_reachable || is_complete);
-        // A member that was without a leader may have been removed meanwhile.
-        let is_reconciled =
-            member.reconciled_at.is_some() && member.is_live() && !member.is_in_doubt();
-        let stays = member.has_role
-            && member.reconciled_at.is_some()
-            && env::is_within(self.live_at, WORKS_FOR);
-        member.has_role = stays || is_reconciled && has_role;
+        let is_settled = match view.keepers.contains(&self.own) {
+            // If all members are keepers, none can replace a silent one.
+            true => is_late || view.keepers.len() == view.members.len(),
+            false => is_late && report.is_some_and(|report| self.is_passed_over(report)),
+        };
+        member.is_live() && are_enough && (are_reachable || is_settled)
     }
 }
