@@ -165,6 +165,8 @@ scenarios! {
         only_servers_vote_through_a_rolling_restart
         a_keeper_keeps_its_vote_at_a_signal_and_gives_it_up_when_it_leaves
         a_report_of_kv_recover_changes_nothing
+        new_servers_restore_a_backup_for_running_and_returning_clients
+        senders_do_not_keep_a_lone_agent_from_founding_its_store
         no_failure_is_promised_while_a_follower_does_not_hear_another_keeper
     }
 }

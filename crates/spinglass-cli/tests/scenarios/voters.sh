@@ -67,6 +67,34 @@ test_a_report_of_kv_recover_changes_nothing() {
     eventually at a kv set colour red
 }
 
+test_new_servers_restore_a_backup_for_running_and_returning_clients() {
+    three --store-role server --store-expect 3
+    for name in d e; do
+        member $name --store-role client
+        eventually prints blue at $name kv get colour
+    done
+    at d kv export >backup.json
+    stop e
+    for name in a b c; do
+        stop $name KILL
+        rm -r $name
+    done
+    for name in a b c; do member $name --store-role server --store-expect 3; done
+    eventually reports a availability unreachable
+    eventually at a kv recover --yes
+    eventually at a kv import backup.json
+    member e --store-role client
+    for name in d e; do eventually prints blue at $name kv get colour; done
+    eventually reports a tolerated_failures 1
+}
+
+test_senders_do_not_keep_a_lone_agent_from_founding_its_store() {
+    agent a --data-dir a
+    echo hello | spinglass send --bind 127.0.0.1:0 --seeds 127.0.0.1 news
+    # A call fails after 15 s, and a missing member would count for 60 s.
+    at a kv set colour blue
+}
+
 # The simulated network forwards nothing by way of a third member, so these need real agents.
 test_no_failure_is_promised_while_a_follower_does_not_hear_another_keeper() {
     three --store-role server

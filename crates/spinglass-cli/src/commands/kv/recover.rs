@@ -38,6 +38,11 @@ fn describe(survivors: &SurvivorsInfo, own_copy: Option<u64>, is_done: bool) -> 
             ),
             "the store continues from this agent's copy",
         ),
+        None if left == members => (
+            "this store works, but some agents wait for an earlier one, of which no keeper answers"
+                .into(),
+            "they continue with this store",
+        ),
         None if survivors.complete => (
             format!("{left} of {members} agents are left: they have everything that was written"),
             "the store goes on with them",
