@@ -12,7 +12,7 @@ use super::dice::{below, between, chance, shuffled};
 use super::history::SERVICE_WITHIN;
 use super::mixed_fleet::PLACED_WITHIN;
 use super::network::Host;
-use super::scenarios::{keys, leader, recover, set};
+use super::scenarios::{fleet, keys, leader, recover, set};
 use super::voters::{expect_keepers, grow, servers};
 use crate::env::simulated::{Process, time};
 use crate::env::{sleep, timeout};
@@ -160,7 +160,8 @@ fn an_agent_that_has_lost_sight_of_most_agents_founds_no_store_though_clients_re
 fn a_server_votes_again_after_a_copy_of_its_disk_has_run() {
     check(sweep(0..4, 0..60), || async {
         let count = [1, 2, 3, 5][below(4)];
-        let mut cluster = servers(count).await;
+        let mut cluster = if count == 1 { fleet(1, true).await } else { servers(count).await };
+        set(&cluster, 0, "key/kept").await;
         let (all, original) = (cluster.up(), below(count));
         let copy = cluster.copy_machine(original);
         cluster.start_copy(original, copy);

@@ -152,8 +152,8 @@ impl Facts {
     }
 
     /// A stale log could form a quorum that lacks a committed write. So the agent joins as a new
-    /// member if the others have a quorum without it. Otherwise it resumes only once all keepers
-    /// answer, and no agent has writes that their election could lose.
+    /// member if the others have a quorum without it. It resumes only where they never can: beside
+    /// a second keeper, which has all committed writes, or alone if no agent has later ones.
     fn start_after_twin(&self, keepers: &[MemberId]) -> Option<Start> {
         if let Some(leader) = self.leader(FRESH) {
             let is_counted =
@@ -162,13 +162,14 @@ impl Facts {
                 return Some(Start::Rejoin);
             }
         }
-        let members = || self.beacons(FRESH).filter(|(_, it)| it.store == self.known);
-        let answers = |id: &MemberId| *id == self.own || members().any(|(other, _)| other == *id);
-        // Of two keepers, each has all committed writes.
-        let is_safe =
-            keepers.len() == 2 || members().all(|(_, it)| it.revision <= self.copied_revision().0);
-        let has_waited = !self.is_within(self.grown_at.max(Some(self.phase_since)), LIVE);
-        (has_waited && is_safe && keepers.iter().all(answers)).then_some(Start::Join)
+        let mut members = self.beacons(FRESH).filter(|(_, it)| it.store == self.known);
+        let is_safe = match keepers.len() {
+            0 | 1 => members.all(|(_, it)| it.revision <= self.copied_revision().0),
+            2 => members.any(|(id, it)| keepers.contains(&id) && it.stage > Stage::Outside),
+            _ => false,
+        };
+        let has_polled = !self.is_within(self.grown_at.max(Some(self.phase_since)), LIVE);
+        (has_polled && is_safe).then_some(Start::Join)
     }
 
     fn should_join(&self, known: StoreId) -> bool {
