@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
-use clap::Args;
+use clap::{ArgGroup, Args};
 use rustix::termios::{LocalModes, OptionalActions, tcgetattr, tcsetattr};
 use serde::Serialize;
 use spinglass_crypto::{GroupKeys, SigningKey};
@@ -14,11 +14,14 @@ use crate::output::{Format, Verdict};
 
 /// Command-line options of `spinglass keygen`, which generates keys and password hashes.
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("derived").args(["public", "relay"]).multiple(true)))]
+#[command(group(ArgGroup::new("source").args(["identity", "of"]).multiple(true)))]
 #[command(after_help = "\
 Examples:
   spinglass keygen --group group.key          once; copy it to every member over a secure channel
   spinglass keygen --identity me.key          on each member, where it stays
   spinglass keygen --identity me.key --public me.pub    me.pub goes to the authority
+  spinglass keygen --public me.pub --of state.key       the same for an identity that exists
   spinglass keygen --group g.key --identity a.key --force
   spinglass keygen --relay relay.key --of group.key    what a relay needs, and no more
   spinglass keygen --sql-password alice >> users.toml  for `spinglass agent --sql-users users.toml`
@@ -32,7 +35,7 @@ the group key can take part in the group; the identity key signs what its member
 pub(crate) struct Keygen {
     /// Write a new group key to this file
     #[arg(long, value_name = "FILE")]
-    #[arg(required_unless_present_any = ["identity", "relay", "sql_password", "mqtt_password"])]
+    #[arg(required_unless_present_any = ["identity", "derived", "sql_password", "mqtt_password"])]
     group: Option<PathBuf>,
     /// Add the next key to the group key file, beside the one in use
     #[arg(long, requires = "group",
@@ -45,14 +48,14 @@ pub(crate) struct Keygen {
     #[arg(long, value_name = "FILE")]
     identity: Option<PathBuf>,
     /// Write the identity key's public key to this file, in PEM, for `spinglass ca issue`
-    #[arg(long, value_name = "FILE", requires = "identity")]
+    #[arg(long, value_name = "FILE", requires = "source")]
     public: Option<PathBuf>,
     /// Write the relay key that is derived from a group's key: by it `spinglass relay` recognises
     /// the group's members, but can't read their messages
     #[arg(long, value_name = "FILE", requires = "of")]
     relay: Option<PathBuf>,
-    /// The group key file from which the relay key is derived
-    #[arg(long, value_name = "FILE", requires = "relay", conflicts_with = "group")]
+    /// The existing key file: the group key for --relay, or else the identity key for --public
+    #[arg(long, value_name = "FILE", requires = "derived", conflicts_with = "group")]
     of: Option<PathBuf>,
     /// Read a password, and print the user's entry for the file of `agent --sql-users`
     #[arg(long, value_name = "USER", exclusive = true)]
@@ -120,6 +123,13 @@ pub(crate) fn run(options: &Keygen, format: Format) -> Result<Verdict> {
     if let (Some(path), true) = (&options.group, options.next || options.drop_old) {
         return change(path, options.drop_old, format);
     }
+    if options.public.is_some() {
+        let has_existing = options.of.is_some() && options.relay.is_none();
+        ensure!(
+            options.identity.is_some() != has_existing,
+            "--public needs one identity key: a new one by --identity, or an existing one by --of"
+        );
+    }
     let paths = [&options.group, &options.identity, &options.public, &options.relay];
     let paths: Vec<&Path> = paths.into_iter().filter_map(Option::as_deref).collect();
     ca::check_distinct(paths.iter().copied().chain(options.of.as_deref()))?;
@@ -130,20 +140,23 @@ pub(crate) fn run(options: &Keygen, format: Format) -> Result<Verdict> {
     if let (Some(path), Some(of)) = (&options.relay, &options.of) {
         GroupKeys::load(of)?.relay_keys().store(path, options.force)?;
     }
-    let mut member = None;
-    if let Some(path) = &options.identity {
-        let key = SigningKey::generate();
-        key.store(path, options.force)?;
-        if let Some(public) = &options.public {
-            ca::write(public, &key.public_pem(), options.force)?;
+    let key = match (&options.identity, &options.public, &options.of) {
+        (Some(path), ..) => {
+            let key = SigningKey::generate();
+            key.store(path, options.force)?;
+            Some(key)
         }
-        member = Some(key.member_id().to_string());
+        (None, Some(_), Some(of)) => Some(SigningKey::load(of)?),
+        _ => None,
+    };
+    if let (Some(path), Some(key)) = (&options.public, &key) {
+        ca::write(path, &key.public_pem(), options.force)?;
     }
     let made = Created {
         group: options.group.clone(),
         identity: options.identity.clone(),
         relay: options.relay.clone(),
-        member,
+        member: key.map(|key| key.member_id().to_string()),
     };
     format.print(&made, |made| {
         let mut text = String::new();
@@ -155,6 +168,9 @@ pub(crate) fn run(options: &Keygen, format: Format) -> Result<Verdict> {
         }
         if let (Some(path), Some(member)) = (&made.identity, &made.member) {
             text += &format!("identity key: {} (member {member})\n", path.display());
+        }
+        if let (Some(path), Some(member)) = (&options.public, &made.member) {
+            text += &format!("public key:   {} (member {member})\n", path.display());
         }
         if let Some(path) = &made.relay {
             let path = path.display();
