@@ -63,7 +63,7 @@ pub(crate) struct Join {
     #[arg(long, requires = "state", help_heading = heading::STORAGE)]
     keep_identity: bool,
     /// Whether the member runs as an agent (daemon). An agent persists its identity key as with
-    /// `keep_identity`, but starts even if the key file is unusable.
+    /// `keep_identity`, but starts even if the key file is unusable, unless it has a store log.
     #[arg(skip)]
     is_agent: bool,
     /// This member's certificate chain, from `spinglass ca issue`; members without a certificate
@@ -241,12 +241,13 @@ impl Join {
         self.state_sibling("").iter().for_each(|state| warn_if_exposed(state));
         let kept = match (&self.identity, &self.state_path()) {
             (None, Some(state)) if self.keep_identity => identity::kept_beside(state)?,
-            (None, Some(state)) if self.is_agent => {
-                identity::kept_beside(state).unwrap_or_else(|error| {
+            (None, Some(state)) if self.is_agent => match identity::kept_beside(state) {
+                Err(error) if !error.is::<StartError>() => {
                     tracing::warn!("the store is kept in memory only: {error:#}");
                     None
-                })
-            }
+                }
+                kept => kept?,
+            },
             _ => None,
         };
         let identity = self.identity.as_deref().or(kept.as_deref());

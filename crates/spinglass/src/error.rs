@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use spinglass_core::object::{Failure, ObjectError, ObjectName};
 use spinglass_core::query::AskError;
 use spinglass_core::table::{PathError, SetError, Value, ZonePath};
-use spinglass_core::{ConfigError, Denied, Draft, NodeError, TooLarge};
+use spinglass_core::{ConfigError, Denied, Draft, MemberId, NodeError, TooLarge};
 use spinglass_crypto::KeyError;
 use spinglass_relay::{RelayError, UrlError};
 
@@ -121,6 +121,23 @@ pub enum StartError {
          own, and with certificates a certificate of its own"
     )]
     IdentityInUse(PathBuf),
+    /// The store's log beside the state file was written under another identity key. No file was
+    /// changed.
+    #[error(
+        "the store's log {path} belongs to another identity, {owner}, and nothing was changed. \
+         Start with the identity key that wrote it, which is state.key beside it unless \
+         --identity was given. To turn on certificates, certify that key: see `spinglass keygen \
+         --public FILE --of KEY` and `spinglass ca issue --public-key FILE`. If the key is lost \
+         or revoked, check with `spinglass kv status` at another server that the store is \
+         available, then move the log away: this member will get the store from the others"
+    )]
+    #[non_exhaustive]
+    ForeignLog {
+        /// The path of the log.
+        path: PathBuf,
+        /// The member that wrote the log.
+        owner: MemberId,
+    },
     /// The file with this member's last incarnation can't be used.
     #[error("{path}: {source}; this file stores this member's last incarnation")]
     State {

@@ -165,6 +165,12 @@ pub use runtime::record::RecordingCrypto;
 #[doc(hidden)]
 pub use services::{SERVICES_ATTRIBUTE, drawn, needs_others, usable, weighed};
 
+/// Items for this project's own crates, which may change in any release.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::builder::store_owner::check_store_owner;
+}
+
 // Former names, which released programs may use.
 #[doc(hidden)]
 pub use error::OrderError;

@@ -25,7 +25,7 @@ use anyhow::Result;
 use futures_util::future::OptionFuture;
 use sd_notify::NotifyState;
 use serde::Serialize;
-use spinglass::{Node, Store, Table, Value};
+use spinglass::{Node, StartError, Store, Table, Value};
 use spinglass_agent::broker::Broker;
 use spinglass_agent::events::{keep_logging_with_names, subscribe};
 use spinglass_agent::services::{Registry, RegistryError};
@@ -41,6 +41,7 @@ use self::fleet::Fleet;
 use self::options::AgentOptions;
 use self::reload::Reload;
 use self::settings::GivenValues;
+use crate::error::Code;
 use crate::output::{Format, Verdict};
 use crate::socket::protocol::Started;
 use crate::socket::server::Server;
@@ -110,7 +111,14 @@ pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verd
     }
     let mut interrupted = pin!(ending::interruption(!options.reloads()));
     let (server, parts) = tokio::select! {
-        running = start(options, format) => running?,
+        running = start(options, format) => match running {
+            // Another start would fail alike, and this status keeps systemd from trying.
+            Err(error) if matches!(error.downcast_ref(), Some(StartError::ForeignLog { .. })) => {
+                Code::Usage.with(crate::running::describe(&error)).print();
+                return Ok(Verdict::Ended(crate::WRONG_USAGE));
+            }
+            running => running?,
+        },
         interrupted = &mut interrupted => return Ok(interrupted.map(|()| Verdict::Interrupted)?),
     };
     let verdict = tokio::select! {

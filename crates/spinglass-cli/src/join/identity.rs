@@ -5,6 +5,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
+use spinglass::internal::check_store_owner;
 use spinglass_crypto::{KeyError, SigningKey, beside};
 
 /// Resolves `state` to the state file: the path itself, or the file `state` inside it if it is a
@@ -17,15 +18,22 @@ pub(crate) fn file_of(state: &Path) -> PathBuf {
 /// be written, logs a warning and returns `None`, so each start gets a new identity.
 ///
 /// # Errors
-/// The file exists, and can't be read.
+/// The file exists and can't be read, or the key with which the store's log was written is gone.
 pub(crate) fn kept_beside(state: &Path) -> Result<Option<PathBuf>> {
-    let path = beside(&file_of(state), ".key");
-    match SigningKey::load(&path) {
-        Ok(_) => return Ok(Some(path)),
-        Err(KeyError::Io { source, .. }) if source.kind() == io::ErrorKind::NotFound => (),
+    let state = file_of(state);
+    let path = beside(&state, ".key");
+    let Err(error) = SigningKey::load(&path) else { return Ok(Some(path)) };
+    check_store_owner(&state, None).with_context(|| match &error {
+        // Their advice is to make a new key.
+        KeyError::Empty(_) | KeyError::Line { .. } => format!("{} holds no key", path.display()),
+        KeyError::Io { source, .. } => format!("{error}: {source}"),
+        _ => error.to_string(),
+    })?;
+    match error {
+        KeyError::Io { source, .. } if source.kind() == io::ErrorKind::NotFound => (),
         // The disk was full when the file was written.
-        Err(KeyError::Empty(_)) => tracing::warn!("{} is empty: it gets a new key", path.display()),
-        Err(error) => return Err(error).context("this member's kept identity can't be used"),
+        KeyError::Empty(_) => tracing::warn!("{} is empty: it gets a new key", path.display()),
+        error => return Err(error).context("this member's kept identity can't be used"),
     }
     if let Err(error) = SigningKey::generate().store(&path, true) {
         let error = anyhow::Error::from(error);

@@ -8,6 +8,7 @@ mod deaths;
 mod descriptors;
 mod disks;
 pub(crate) mod fleet;
+pub(crate) mod identities;
 mod item_links;
 mod keys;
 mod pauses;

@@ -3,7 +3,8 @@
 //!
 //! A block that can't run here has a comment above it, which readers of the page do not see:
 //! `<!-- not run by the tests: REASON -->`. The tutorial also prints the output of its commands, so
-//! a test among the clients runs it.
+//! a test among the clients runs it. The guide to identities needs several machines, so a test
+//! among those runs it.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -192,7 +193,7 @@ macro_rules! pages {
             assert!(pages.contains_key("lab/simulating.md"), "pages in folders count, too");
             pages.retain(|name, page| !blocks(name, page).is_empty());
             let names: Vec<String> = pages.into_keys().collect();
-            let mut tested = vec!["start/tutorial.md", $($name),*];
+            let mut tested = vec!["start/tutorial.md", "guides/identities.md", $($name),*];
             tested.sort_unstable();
             assert_eq!(names, tested);
         }

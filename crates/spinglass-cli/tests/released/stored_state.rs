@@ -7,10 +7,11 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use serde_json::Value as Json;
-use spinglass_testbed::wait_for;
+use spinglass_testbed::{Process, wait_for};
 
 use super::running::HttpAgent;
 use super::{Folder, for_releases_since, read, released, said};
+use crate::machines::identities::files_in;
 
 /// A copy of the on-disk state of a fleet run by an earlier release, with the responses that its
 /// agents gave before stopping.
@@ -139,6 +140,25 @@ impl Stored {
 #[test]
 fn store_and_services_are_restored_from_a_single_agent_of_an_earlier_release() {
     for_releases_since("13de4b8a", open_lone_agent);
+}
+
+#[test]
+fn the_log_of_an_earlier_release_is_left_untouched_under_another_identity() {
+    for_releases_since("13de4b8a", |release| {
+        let stored = Stored::restore(release, "lone", "identity");
+        let state = &stored.folders[0].1.0;
+        let other = Folder::new(&format!("{release}-other-identity"));
+        let key = other.0.join("other.key");
+        spinglass::SigningKey::generate().store(&key, true).expect("the key is written");
+        let before = files_in(state);
+        let mut agent = super::spinglass();
+        agent.args(["agent", "--bind", "127.0.0.1:0", "--no-http", "--no-sql", "--no-dns"]);
+        agent.arg("--socket").arg(key.with_extension("sock")).arg("--identity").arg(&key);
+        let status = Process::spawn(agent.arg("--state").arg(state)).finish();
+        assert_eq!(status.code(), Some(2));
+        assert!(files_in(state) == before, "the state directory has changed");
+        stored.assert_keys(&stored.start()[0]);
+    });
 }
 
 fn open_lone_agent(release: &str) {

@@ -2,6 +2,7 @@
 
 mod agent;
 mod local;
+pub(crate) mod store_owner;
 
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
 use std::path::{Path, PathBuf};
@@ -14,7 +15,7 @@ use spinglass_core::{
     Config, Dissemination, Driver, Identity, MulticastConfig, Node as CoreNode, Reliability,
 };
 use spinglass_crypto::certificates::Verifier;
-use spinglass_crypto::{GroupKeys, KeyError, RealCrypto, SigningKey, beside};
+use spinglass_crypto::{GroupKeys, KeyError, RealCrypto, SigningKey};
 
 pub(crate) use self::local::AGENT_KEY;
 use crate::alarms::Alarms;
@@ -276,7 +277,8 @@ impl Builder {
     ///
     /// With a [signing key](Self::signing_key_file) that stays the same, files with `.store` after
     /// its name have the fleet's [`Store`](crate::Store). A lock on the file with `.lock` keeps a
-    /// second member from starting with the same state.
+    /// second member from starting with the same state. A member with another key than the one that
+    /// wrote the store's log [does not start](StartError::ForeignLog).
     ///
     /// Without it, a member with its own key waits at its start until the next second of the wall
     /// clock begins, so that each start has another incarnation.
@@ -465,9 +467,10 @@ impl Builder {
         let is_forgetful = self.signing_key.is_some() && self.state.is_none();
         // A node whose identity changes at each start cannot resume from its stored log.
         let store_file = self.state.as_deref().filter(|_| self.signing_key.is_some());
-        let store_file = store_file.map(|state| beside(state, ".store"));
+        let store_file = store_file.map(store_owner::log_beside);
         let dropper = self.dropper()?;
         self.choose_path()?;
+        let signing_key = self.load_signing_key()?;
         let state_lock = match &self.state {
             Some(state) => state_lock::acquire(state).await?,
             None => None,
@@ -476,7 +479,7 @@ impl Builder {
         let loaded = self.load_credentials()?;
         let watched = loaded.as_ref().map(|loaded| (loaded.marks.clone(), loaded.holds));
         let rules = Rulebook::new(loaded.as_ref().and_then(Loaded::rules));
-        let (group_keys, signing_key) = self.load_keys()?;
+        let group_keys = self.load_group_keys()?;
         self.choose_epoch(&group_keys);
         let config = std::mem::take(&mut self.config).check()?;
         let way = self.relay.way(config.get(), &signing_key, &group_keys)?;
@@ -680,19 +683,27 @@ impl Builder {
         Ok(Some(loaded))
     }
 
-    fn load_keys(&mut self) -> Result<(GroupKeys, SigningKey), KeyError> {
-        let group = match self.group_key.take() {
+    fn load_group_keys(&mut self) -> Result<GroupKeys, KeyError> {
+        Ok(match self.group_key.take() {
             Some(Source::Value(keys)) => keys,
             Some(Source::File(path)) => GroupKeys::load(&path)?,
             None if self.credentials.is_certified() => GroupKeys::generate(),
             None => GroupKeys::development(),
+        })
+    }
+
+    /// Loads the member's identity, and checks that the store's log is not another's. It must run
+    /// before anything is written to the state directory.
+    fn load_signing_key(&self) -> Result<SigningKey, StartError> {
+        let key = match &self.signing_key {
+            Some(Source::Value(key)) => key.clone(),
+            Some(Source::File(path)) => SigningKey::load(path)?,
+            None => return Ok(env::crypto::generate_key()),
         };
-        let signing = match self.signing_key.take() {
-            Some(Source::Value(key)) => key,
-            Some(Source::File(path)) => SigningKey::load(&path)?,
-            None => env::crypto::generate_key(),
-        };
-        Ok((group, signing))
+        if let Some(state) = &self.state {
+            store_owner::check_store_owner(state, Some(key.member_id()))?;
+        }
+        Ok(key)
     }
 
     /// Selects the key generation (epoch) to encrypt with: the configured one if `keys` has it,

@@ -76,7 +76,7 @@ pub use self::replicated::{BadState, Replicated, StateMachine};
 pub(crate) use self::rights::{may_keep, may_recover};
 pub use self::snapshot_transfer::STATE_BYTES_MAX;
 use self::task::{Command, Committed};
-pub(crate) use self::wal_writer::ALARM as DISK_ALARM;
+pub(crate) use self::wal_writer::{ALARM as DISK_ALARM, log_owner};
 pub use self::witness::Witness;
 use crate::env::Instant;
 

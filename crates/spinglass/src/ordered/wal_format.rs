@@ -91,6 +91,13 @@ pub(super) struct Content {
     pub(super) intact: u64,
 }
 
+impl Content {
+    /// The member that wrote the log; `None` if it has not been in a group yet.
+    pub(super) fn owner(&self) -> Option<spinglass_core::MemberId> {
+        self.saved.incarnation().map(|it| spinglass_core::MemberId(it.member.0))
+    }
+}
+
 /// The reason why a file cannot be read as a write-ahead log.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Unreadable {

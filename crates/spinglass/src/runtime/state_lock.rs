@@ -55,6 +55,12 @@ pub(crate) async fn acquire(state: &Path) -> Result<Option<Arc<File>>, StartErro
     Err(StartError::StateInUse(state.into()))
 }
 
+/// Whether a process holds the lock on `STATE.lock`. Unlike [`acquire`], it changes no file.
+pub(crate) fn is_held(state: &Path) -> bool {
+    let file = File::open(beside(state, ".lock"));
+    file.is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
+}
+
 /// Replaces the lock file with a new one that is already locked, and that only its owner can open.
 fn replace(path: &Path, former: &Metadata) -> io::Result<File> {
     let new = beside(path, ".new");
