@@ -7,6 +7,7 @@ mod direct;
 mod fragments;
 mod links;
 mod queues;
+mod twins;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::net::SocketAddr;
@@ -131,6 +132,8 @@ struct Group {
     downlinks: Vec<usize>,
     /// The queues in front of nodes that have a slow link.
     queues: BTreeMap<usize, queues::Queue>,
+    /// Two nodes that cannot reach each other.
+    cut: Option<[usize; 2]>,
 }
 
 fn address(index: usize) -> SocketAddr {
@@ -166,6 +169,7 @@ impl Group {
             uplink: usize::MAX,
             downlinks: vec![usize::MAX; count],
             queues: BTreeMap::new(),
+            cut: None,
         }
     }
 
@@ -188,6 +192,10 @@ impl Group {
                 }
             };
             for receiver in receivers {
+                if self.cut.is_some_and(|cut| cut == [index, receiver] || cut == [receiver, index])
+                {
+                    continue;
+                }
                 if index == 0 {
                     let Some(left) = self.uplink.checked_sub(bytes.len()) else { continue };
                     self.uplink = left;

@@ -5,6 +5,7 @@ use std::fs;
 use spinglass_testbed::wait_for;
 
 use super::fleet::Fleet;
+use super::identities::Servers;
 
 #[test]
 fn duplicate_names_raise_an_alarm_and_commands_ask_for_an_id() {
@@ -55,4 +56,23 @@ fn two_agents_with_a_cloned_identity_both_raise_an_alarm() {
             alarms.contains("\"identity\"") && alarms.contains(other)
         });
     }
+}
+
+#[test]
+fn a_server_serves_again_once_a_copy_of_its_disk_has_stopped() {
+    let Some(mut servers) = Servers::new("copy") else { return };
+    servers.shell(4, "cp -a lib3/. lib4");
+    servers.start(4);
+    for (machine, verdict) in [(3, "others accept that one"), (4, "others accept this one")] {
+        wait_for(&format!("the alarm at n{machine} names both addresses"), || {
+            let alarms = servers.fleet.http(machine, "/v1/alarms").1;
+            ["10.88.0.3:7710", "10.88.0.4:7710", verdict].iter().all(|it| alarms.contains(it))
+        });
+    }
+    wait_for("the copy writes", || servers.fleet.says(4, "kv set by copy").starts_with("revision"));
+    servers.stop(4);
+    servers.assert_whole();
+    wait_for("the original is ready", || servers.fleet.http(3, "/readyz").0 == 200);
+    servers.stop(1);
+    wait_for("the original votes", || servers.fleet.says(3, "kv get by") == "copy\n");
 }

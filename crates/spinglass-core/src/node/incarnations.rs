@@ -10,14 +10,15 @@
 //!  a, incarnation 43 ── record ─────────────────────────▶ b
 //! ```
 //!
-//! If two hosts have one key, the one that others no longer accept sends the other one its address,
-//! so that both can report it ([`Node::twin`]).
+//! If two hosts have one key, the one that others no longer accept probes the other one with its
+//! record, so that both can report it ([`Node::twin`]). When the answers stop, it takes over.
 //!
-//! Invariants: a member moves to a later incarnation only once after a start, so that two hosts
-//! with one key don't push each other out for ever; it keeps its salt and begins a new generation,
-//! so no key is used with the same counter twice; its streams are named by its incarnation, so they
-//! begin anew.
+//! Invariants: a member moves to a later incarnation once after a start, and otherwise only while
+//! the other host is silent, so that two hosts with one key don't keep displacing each other; it
+//! keeps its salt and begins a new generation, so no key is used with the same counter twice; its
+//! streams are named by its incarnation, so they begin anew.
 
+use alloc::boxed::Box;
 use alloc::sync::Arc;
 use core::net::SocketAddr;
 use core::time::Duration;
@@ -38,6 +39,22 @@ const YOUNG: Duration = Duration::from_secs(60);
 /// Rounds for which another host with this member's key counts as present after its last record:
 /// two minutes.
 const TWIN_ROUNDS: u32 = 1200;
+
+/// Rounds between probes of another host with this member's key, and between answers to them.
+const PROBE_ROUNDS: u32 = 5;
+/// The number of unanswered probes after which a displaced member first takes over: 3 s.
+const UNANSWERED_MAX: u16 = 6;
+/// How often that number doubles, once for each takeover: to 13 minutes. The other host may be
+/// running but unreachable from here, and then takes over in turn.
+const DOUBLINGS_MAX: u8 = 8;
+
+/// The probes by which a displaced member finds out whether the host that displaced it still runs.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct TwinProbes {
+    unanswered: u16,
+    doublings: u8,
+    is_answer_due: bool,
+}
 
 /// Another running host that has this member's key.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -76,12 +93,13 @@ impl Node {
         self.duplicate_incarnation()
     }
 
-    /// The address of another host that uses this member's key, if it was detected in the last two
-    /// minutes.
+    /// The address of another host that uses this member's key, if it has displaced this one or
+    /// was detected in the last two minutes.
     #[must_use]
     pub fn twin(&self) -> Option<SocketAddr> {
         let rounds = |twin: &Twin| self.multicast.round().saturating_sub(twin.round);
-        let twin = self.twin.filter(|twin| rounds(twin) < TWIN_ROUNDS);
+        let is_displaced = self.duplicate_incarnation().is_some();
+        let twin = self.twin.as_deref().filter(|twin| is_displaced || rounds(twin) < TWIN_ROUNDS);
         twin.map(|twin| twin.address)
     }
 
@@ -122,13 +140,36 @@ impl Node {
         }
         let address = record.address;
         if speaks || self.duplicate_incarnation().is_some() {
-            self.twin = Some(Twin { address, round: self.multicast.round() });
+            self.twin = Some(Box::new(Twin { address, round: self.multicast.round() }));
         }
-        if self.duplicate_incarnation().is_some() && address != self.own.address {
-            let record = Arc::clone(&self.own);
-            self.outbox.post(None).later(address, Content::LaterIncarnation(record));
+        if speaks {
+            (self.twin_probes.unanswered, self.twin_probes.is_answer_due) = (0, true);
         }
         Ok(())
+    }
+
+    /// Probes or answers another host with this member's key, and takes over from a silent one.
+    ///
+    /// A probe and its answer are the same message, so an immediate answer would echo for ever.
+    pub(super) fn on_twin_round(&mut self, now: Now) {
+        if self.has_left || !self.multicast.round().is_multiple_of(PROBE_ROUNDS) {
+            return;
+        }
+        let (displaced_by, probes) = (self.duplicate_incarnation(), &mut self.twin_probes);
+        let is_due = core::mem::take(&mut probes.is_answer_due) || displaced_by.is_some();
+        if let Some(incarnation) = displaced_by {
+            if probes.unanswered >= UNANSWERED_MAX << probes.doublings {
+                (probes.unanswered, probes.doublings) =
+                    (0, DOUBLINGS_MAX.min(probes.doublings + 1));
+                return self.move_past(incarnation, now);
+            }
+            probes.unanswered += 1;
+        }
+        let twin = self.twin.as_deref().filter(|twin| is_due && twin.address != self.own.address);
+        if let Some(twin) = twin {
+            let record = Arc::clone(&self.own);
+            self.outbox.post(None).later(twin.address, Content::LaterIncarnation(record));
+        }
     }
 
     /// Checks whether a received table row is this member's own from a higher incarnation, and
@@ -151,16 +192,18 @@ impl Node {
         let is_young = now.monotonic.since(self.made.monotonic) < YOUNG;
         let is_former = is_young || !self.members.was_answered();
         if self.later != Later::Unknown || !is_former {
-            self.later = Later::Elsewhere(incarnation);
+            let known = self.duplicate_incarnation().unwrap_or(incarnation);
+            self.later = Later::Elsewhere(known.max(incarnation));
             return;
         }
-        self.later = Later::Outlived;
-        self.live_on(Incarnation(incarnation.0.saturating_add(1)), now);
+        self.move_past(incarnation, now);
     }
 
-    /// Switches this member to `incarnation`, renewing its encryption key, record, streams and
-    /// table row.
-    fn live_on(&mut self, incarnation: Incarnation, now: Now) {
+    /// Switches this member to the incarnation after `other`, renewing its encryption key, record,
+    /// streams and table row.
+    fn move_past(&mut self, other: Incarnation, now: Now) {
+        let incarnation = Incarnation(other.0.saturating_add(1));
+        self.later = Later::Outlived;
         self.identity.incarnation = incarnation;
         self.link.renew(&mut *self.crypto);
         self.renew_record();

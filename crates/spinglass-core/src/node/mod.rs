@@ -210,7 +210,8 @@ pub struct Node {
     /// Whether peers have reported a higher incarnation of this member, and how that was resolved.
     later: incarnations::Later,
     /// Another host with this member's key, if one was detected.
-    twin: Option<incarnations::Twin>,
+    twin: Option<Box<incarnations::Twin>>,
+    twin_probes: incarnations::TwinProbes,
     /// The per-stream rate ceiling last published in this member's table row; `None` if its
     /// subscriptions have changed since.
     published_ceiling: Option<Load>,
@@ -305,6 +306,7 @@ impl Node {
             clock: Clock::default(),
             later: incarnations::Later::default(),
             twin: None,
+            twin_probes: incarnations::TwinProbes::default(),
             published_ceiling: None,
             has_left: false,
             config,
@@ -407,6 +409,7 @@ impl Node {
                 Timer::Round => {
                     self.on_round(monotonic);
                     self.rotate_if_due(now);
+                    self.on_twin_round(now);
                 }
                 Timer::Solicit => self.multicast.on_solicit_due(&mut cx!(self, monotonic)),
                 Timer::Tail => self.multicast.on_tail_due(&mut cx!(self, monotonic)),

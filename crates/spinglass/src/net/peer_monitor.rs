@@ -35,6 +35,7 @@ struct PeerStatus {
     is_clock_disputed: bool,
     has_lossy_link: bool,
     usage: Usage,
+    address: SocketAddr,
     /// The address of another host with this member's identity, and whether others accept that host
     /// instead.
     twin: Option<(SocketAddr, bool)>,
@@ -71,6 +72,7 @@ fn observe(node: &CoreNode, known: Option<u64>) -> PeerStatus {
         is_clock_disputed: node.is_clock_disputed(),
         has_lossy_link: node.has_lossy_link(),
         usage: Usage::of(node),
+        address: node.address(),
         twin: node.twin().map(|address| (address, node.duplicate_incarnation().is_some())),
         others: node.member_count().saturating_sub(1),
         revision,
@@ -141,12 +143,13 @@ impl PeerStatus {
         let which =
             if is_accepted { "that one, and not this one" } else { "this one, and not that one" };
         let says = format!(
-            "another machine has this agent's identity, as after a disk was cloned: {address}; \
-             others accept {which}"
+            "another machine has this agent's identity, as after a disk was cloned: that one is at \
+             {address}, and this one at {}; others accept {which}",
+            self.address
         );
-        let advice = "on one of the two stop the agent, delete its --identity and --state files, \
-                      and start it with an identity of its own: `spinglass keygen --identity \
-                      FILE`";
+        let advice = "stop the agent on the copy, and the original resumes by itself. Before the \
+                      copy starts again, empty its state directory, and replace any --identity: \
+                      `spinglass keygen --identity FILE`";
         let alarm = Alarm::new(IDENTITY, says, advice);
         shared.alarms.raise(if is_accepted { alarm.severe() } else { alarm });
     }
