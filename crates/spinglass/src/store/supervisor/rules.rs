@@ -155,9 +155,12 @@ impl Facts {
     /// member if the others have a quorum without it. It resumes only where they never can: beside
     /// a second keeper, which has all committed writes, or alone if no agent has later ones.
     fn start_after_twin(&self, keepers: &[MemberId]) -> Option<Start> {
+        let has_polled = !self.is_within(self.grown_at.max(Some(self.phase_since)), LIVE);
         if let Some(leader) = self.leader(FRESH) {
-            let is_counted =
-                keepers.contains(&self.own) && !leader.failing_keepers.contains(&number(&self.own));
+            // After that long, the leader lists this agent as failing, or it is no keeper any more.
+            let is_counted = !has_polled
+                && keepers.contains(&self.own)
+                && !leader.failing_keepers.contains(&number(&self.own));
             if 2 * (leader.failing_keepers.len() + usize::from(is_counted)) < leader.keepers {
                 return Some(Start::Rejoin);
             }
@@ -168,7 +171,6 @@ impl Facts {
             2 => members.any(|(id, it)| keepers.contains(&id) && it.stage > Stage::Outside),
             _ => false,
         };
-        let has_polled = !self.is_within(self.grown_at.max(Some(self.phase_since)), LIVE);
         (has_polled && is_safe).then_some(Start::Join)
     }
 
