@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use spinglass::{Builder, Founders, Node, Ordered, OrderedError, Position, Replicated, SigningKey};
+use spinglass::{Builder, Founders, Node, Ordered, Position, Replicated, SigningKey};
 use spinglass_testbed::{patiently, wait_until};
 use tokio::time::sleep;
 
@@ -107,23 +107,6 @@ async fn a_restarted_member_rejoins_with_or_without_its_log_file() {
         members.push(join(&nodes[2], &folder.file(2)).await);
         assert_eq!(call(&members[2].1, "word").await, 3 + 2 * round as u64);
     }
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn a_log_of_another_identity_is_refused_and_left_for_its_owner() {
-    let folder = Folder::new("identity");
-    let join = async |seed: u8| {
-        let node = Node::builder().signing_key(SigningKey::from_seed([seed; 32])).start().await;
-        let node = node.unwrap();
-        let group = node.group("words").ordered(Founders::of(1)).on_disk(folder.file(0));
-        let group = patiently(group.join()).await?;
-        let words = Replicated::join(&group, Words::default()).await?;
-        Ok::<_, OrderedError>(call(&words, "word").await)
-    };
-    assert_eq!(join(1).await.unwrap(), 1);
-    let error = join(2).await.unwrap_err().to_string();
-    assert!(error.contains("belongs to another identity"), "{error}");
-    assert_eq!(join(1).await.unwrap(), 2);
 }
 
 /// A majority of the voting replicas is lost with its disks, and an operator forces the group to

@@ -91,9 +91,6 @@ impl OrderedBuilder {
     /// that stays the same. A member that is dropped does not leave the group, but goes on from its
     /// file at its next start. A group with a [`Replicated`](crate::Replicated) state must have it
     /// from the beginning.
-    ///
-    /// A file that was written under another key is left as it is, and joining fails with
-    /// [`OrderedError::File`].
     #[must_use]
     pub fn on_disk(mut self, file: impl Into<PathBuf>) -> Self {
         self.file = Some(file.into());

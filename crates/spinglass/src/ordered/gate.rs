@@ -21,7 +21,8 @@ pub(crate) trait Gate: Debug + Send + Sync + RefUnwindSafe {
     /// Called when the last admitted message came from a competing group whose `generation` takes
     /// precedence over this one's.
     fn on_outranked(&self, generation: Generation);
-    /// Called after a damaged write-ahead log has been renamed. `description` names both paths.
+    /// Called after a write-ahead log that was damaged, or another member's, has been renamed.
+    /// `description` says why.
     fn on_set_aside(&self, description: &str);
 }
 

@@ -29,7 +29,8 @@ const RESERVED_BYTES: u64 = 1 << 20;
 const AGAIN_AFTER: Duration = Duration::from_secs(1);
 /// The alarm kind raised while writes to an ordered group's write-ahead log fail.
 pub(crate) const ALARM: &str = "group_file";
-/// The alarm kind raised after a damaged write-ahead log is renamed to `.old`.
+/// The alarm kind raised after a write-ahead log that was damaged, or another member's, is renamed
+/// to `.old`.
 const SET_ASIDE_ALARM: &str = "group_log";
 /// The maximum number of unusable write-ahead logs that are kept under `.old` names.
 const SET_ASIDE_MAX: u32 = 100;
@@ -59,11 +60,11 @@ struct Done {
 }
 
 impl WalWriter {
-    /// Opens a write-ahead log, starts its writer thread, and returns its contents. A damaged log
-    /// is renamed to `.old`.
+    /// Opens a write-ahead log, starts its writer thread, and returns its contents. A damaged log,
+    /// or another member's, is renamed to `.old`.
     ///
     /// # Errors
-    /// The file is something else, belongs to another member, or can't be read.
+    /// The file is something else, or can't be read.
     pub(super) fn open(path: &Path, owner: &Owner) -> io::Result<(Self, Content)> {
         let content = load(path, owner)?;
         let (finished, done) = mpsc::unbounded_channel();
@@ -142,26 +143,18 @@ fn load(path: &Path, owner: &Owner) -> io::Result<Content> {
     let bytes = Bytes::from(fs::read(path)?.unwrap_or_default());
     // The user chose the path of a group without a gate, and may have named some other file.
     let must_be_log = owner.gate.is_some() && !is_of_later_version(&bytes);
-    match read(&bytes) {
-        Ok(content) => {
-            let Some(other) = content.owner().filter(|it| *it != owner.id) else {
-                return Ok(content);
-            };
-            let what = format!(
-                "it belongs to another identity, {other}, and is left as it is: start with the \
-                 signing key that wrote it, or move it away to join as a new member"
-            );
-            return Err(io::Error::new(ErrorKind::InvalidData, what));
-        }
+    let reason = match read(&bytes) {
+        Ok(content) if content.owner().is_none_or(|it| it == owner.id) => return Ok(content),
+        Ok(_) => "belongs to another member",
         Err(Unreadable::Foreign) if !must_be_log => {
             let what = "it is not the log of an ordered group, or is of a later version, and is \
                         left as it is: choose another path, or upgrade";
             return Err(io::Error::new(ErrorKind::InvalidData, what));
         }
-        Err(_) => (),
-    }
+        Err(_) => "is damaged",
+    };
     let aside = set_aside(path)?;
-    let says = format!("{} is damaged, and was set aside as {}", path.display(), aside.display());
+    let says = format!("{} {reason}, and was set aside as {}", path.display(), aside.display());
     match &owner.gate {
         Some(gate) => gate.on_set_aside(&says),
         None => owner.alarms.raise(Alarm::new(
