@@ -164,7 +164,7 @@ fn the_shipped_unit_file_passes_systemd_analyze_verify() {
 }
 
 /// Runs the Debian package's `postinst` script twice, as for an install and an upgrade, on a copy
-/// of this machine's `/etc`.
+/// of this machine's `/etc`. Then runs it where only the group exists.
 #[test]
 fn the_debian_postinst_script_creates_the_service_user_idempotently() {
     let Some(fleet) = Fleet::new("package", 0) else { return };
@@ -172,6 +172,7 @@ fn the_debian_postinst_script_creates_the_service_user_idempotently() {
     let etc = fleet.folder.join("etc");
     run(Command::new("cp").args(["-a", "/etc"]).arg(&etc));
     let steps = "mount --bind \"$1\" /etc && sh \"$2\" configure && sh \"$2\" configure 0.1.0 && \
+                 userdel spinglass && groupadd -f spinglass && sh \"$2\" configure && \
                  getent passwd spinglass && getent group spinglass";
     let mut unshare = Command::new("unshare");
     unshare.args(["--mount", "sh", "-ec", steps, "sh"]).arg(&etc).arg(script);
