@@ -161,6 +161,7 @@ const WRONG_USAGE: u8 = 2;
 /// Runs the program `spinglass`. Returns its exit code.
 pub fn run() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().collect();
+    daemon::early_hang_up::catch(&arguments);
     if lock::is_supervisor(&arguments) {
         return lock::supervise(&arguments);
     }
@@ -186,6 +187,13 @@ pub fn run() -> ExitCode {
     ) && let Some(code) = init::supervise(&arguments)
     {
         return code;
+    }
+    if matches!(cli.command, Command::Agent(_)) {
+        // SAFETY: the first threads start with the runtime, below.
+        #[expect(unsafe_code, reason = "the environment is changed before any thread starts")]
+        unsafe {
+            daemon::notify::take_from_environment();
+        }
     }
     let format = Format::new(cli.json);
     if let Command::Lock(lock) = &cli.command

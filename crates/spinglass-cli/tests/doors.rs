@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::process::{Command, Stdio};
 
 use serde_json::Value;
-use spinglass_testbed::{Agent, HANG_LIMIT, Signal, observe, wait_for};
+use spinglass_testbed::{Agent, HANG_LIMIT, Process, Signal, observe, wait_for};
 
 fn spinglass() -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
@@ -208,6 +208,56 @@ fn the_agent_notifies_its_supervisor_of_readiness() {
     let length = supervisor.recv(&mut said).expect("a notification arrives");
     assert_eq!(said.split_at(length).0.trim_ascii_end(), b"READY=1");
     let _ = std::fs::remove_file(&path);
+}
+
+#[cfg(target_os = "linux")]
+#[test]
+fn an_abstract_notify_socket_works_and_children_do_not_inherit_it() {
+    use std::os::linux::net::SocketAddrExt as _;
+
+    let name = format!("spinglass-doors-{}", std::process::id());
+    let address = std::os::unix::net::SocketAddr::from_abstract_name(&name).unwrap();
+    let supervisor = UnixDatagram::bind_addr(&address).unwrap();
+    supervisor.set_read_timeout(Some(HANG_LIMIT)).unwrap();
+    let environment = [("NOTIFY_SOCKET", &*format!("@{name}"))];
+    let agent = Configured::start("abstract", "", &[], &environment);
+    let mut message = [0; 64];
+    let length = supervisor.recv(&mut message).expect("a notification arrives");
+    assert_eq!(&message[..length], b"READY=1\n");
+
+    let seen = file("abstract.env");
+    let check = format!("run:echo ${{NOTIFY_SOCKET-unset}} >>{}", seen.display());
+    let added = agent.ask(&["service", "add", "web", "--port", "80", "--check", &check]);
+    assert!(added.status.success(), "{added:?}");
+    let lines = || std::fs::read_to_string(&seen).unwrap_or_default();
+    wait_for("the check has run", || lines().contains('\n'));
+    assert!(lines().starts_with("unset\n"), "{}", lines());
+    std::fs::remove_file(&seen).unwrap();
+}
+
+/// The settings come through a pipe, which holds up the agent's start until the signal is sent.
+#[test]
+fn sighup_during_start_up_reloads_the_settings_afterwards() {
+    let (path, next, log) = (file("early.toml"), file("early.next"), file("early.log"));
+    assert!(Command::new("mkfifo").arg(&path).status().unwrap().success());
+    let socket = file("early.sock");
+    let mut command = spinglass();
+    command.args(["agent", "--bind", "127.0.0.1:0", "--seeds", "127.0.0.1:1", "--config"]);
+    command.arg(&path).arg("--socket").arg(&socket).stdout(Stdio::null());
+    let agent = Process::spawn(command.stderr(std::fs::File::create(&log).unwrap()));
+    let mut pipe = std::fs::File::options().write(true).open(&path).unwrap();
+    std::fs::write(&next, "[attributes]\nrole = \"new\"\n").unwrap();
+    std::fs::rename(&next, &path).unwrap();
+    agent.signal(Signal::HUP);
+    pipe.write_all(b"[attributes]\nrole = \"old\"\n").expect("the agent lives");
+    drop(pipe);
+    wait_for("the new settings apply", || {
+        let mut query = spinglass();
+        query.args(["query", "SELECT role FROM hosts", "--socket"]).arg(&socket);
+        String::from_utf8_lossy(&observe(query.output().unwrap()).stdout).contains("new")
+    });
+    agent.terminate();
+    [path, log].iter().for_each(|path| std::fs::remove_file(path).unwrap());
 }
 
 #[test]

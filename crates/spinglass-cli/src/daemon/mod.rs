@@ -2,6 +2,7 @@
 //! a local socket, and other programs by HTTP, SQL and MQTT.
 
 mod access;
+pub(crate) mod early_hang_up;
 pub(crate) mod events;
 pub(crate) mod facts;
 pub(crate) mod fleet;
@@ -9,6 +10,7 @@ pub(crate) mod handlers;
 mod http_options;
 mod mqtt;
 mod mqtt_options;
+pub(crate) mod notify;
 pub(crate) mod options;
 pub(crate) mod reachability;
 mod reload;
@@ -23,7 +25,6 @@ use std::time::Duration;
 
 use anyhow::Result;
 use futures_util::future::OptionFuture;
-use sd_notify::NotifyState;
 use serde::Serialize;
 use spinglass::{Node, StartError, Store, Table, Value};
 use spinglass_agent::broker::Broker;
@@ -109,7 +110,7 @@ pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verd
         format.print(&Checked { good: true }, |_| String::from("the settings can be read\n"))?;
         return Ok(Verdict::Good);
     }
-    let mut interrupted = pin!(ending::interruption(!options.reloads()));
+    let mut interrupted = pin!(interruption(options));
     let (server, parts) = tokio::select! {
         running = start(options, format) => match running {
             // Another start would fail alike, and this status keeps systemd from trying.
@@ -137,6 +138,16 @@ pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verd
     verdict
 }
 
+/// Waits for a signal that stops the agent. SIGHUP does so if there is nothing to reload.
+async fn interruption(options: &AgentOptions) -> std::io::Result<()> {
+    let ends_at_hang_up = !options.reloads();
+    tokio::select! {
+        biased;
+        interrupted = ending::interruption(ends_at_hang_up) => interrupted,
+        true = async { ends_at_hang_up && early_hang_up::has_arrived() } => Ok(()),
+    }
+}
+
 /// The longest time for which systemd is kept waiting while the store and MQTT catch up.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// The interval between readiness checks.
@@ -152,7 +163,7 @@ async fn notify_ready(store: Store, broker: Option<Broker>) {
         }
     };
     let _ = tokio::time::timeout(READY_TIMEOUT, caught_up).await;
-    if let Err(error) = sd_notify::notify(&[NotifyState::Ready]) {
+    if let Err(error) = notify::ready().await {
         tracing::warn!(%error, "cannot notify the service manager that the agent is ready");
     }
 }

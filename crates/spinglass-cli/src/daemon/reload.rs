@@ -69,7 +69,8 @@ impl Reload {
 
     /// Reloads the settings on each SIGHUP, and logs the outcome.
     pub(super) async fn on_hang_up(mut self) {
-        while self.hang_up.recv().await.is_some() {
+        let mut is_pending = super::early_hang_up::has_arrived();
+        while std::mem::take(&mut is_pending) || self.hang_up.recv().await.is_some() {
             match self.reload().await {
                 Ok(()) => tracing::info!("the settings were read again"),
                 Err(error) => tracing::error!("the settings stay as they were: {error:#}"),

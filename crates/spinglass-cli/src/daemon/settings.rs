@@ -23,7 +23,7 @@ use toml::de::DeTable;
 use crate::error::exit_with_usage;
 
 /// The name of the `agent` subcommand and its alias.
-const NAMES: [&str; 2] = ["agent", "join"];
+pub(super) const NAMES: [&str; 2] = ["agent", "join"];
 /// The name of the settings file's TOML table of initial attributes, the equivalent of `--set`.
 const ATTRIBUTES: &str = "attributes";
 /// The settings key for event handlers, which may also be written as `[[on]]` TOML tables.
