@@ -1,12 +1,10 @@
 //! Events about members, for logs and clients.
 
-use std::collections::BTreeMap;
-use std::time::Duration;
-
+use futures_util::future::OptionFuture;
 use spinglass::env;
-use spinglass::{DownReason, Event, Node, Subscription, Table};
+use spinglass::internal::current_member_names;
+use spinglass::{Event, Node, Subscription, Table};
 
-use crate::machines;
 use crate::types::iso_8601;
 
 /// A topic without publishers, subscribed to only for membership events. One of the store's topics
@@ -15,9 +13,6 @@ const TOPIC: &str = "&events";
 /// The `tracing` target of membership log lines. It stays as in earlier releases, because operators
 /// filter by it.
 const LOG_TARGET: &str = "spinglass_doors::events";
-/// How often the membership table is reread while some machine's name is unknown. This is shorter
-/// than failure detection takes.
-const NAME_REFRESH: Duration = Duration::from_secs(1);
 
 /// A membership event for logs and clients: a member came up, went down or misbehaved.
 #[derive(Debug, Clone)]
@@ -50,17 +45,15 @@ pub async fn keep_logging_with_names(subscription: Subscription, table: Table) {
 }
 
 async fn log(mut subscription: Subscription, table: Option<Table>) {
-    let (mut names, mut events) = (BTreeMap::new(), Vec::new());
-    loop {
-        // Names are kept, since a machine's row is gone when its departure is logged.
-        if let Some(table) = &table {
-            names.extend(machines::near(table).await.into_iter().map(|it| (it.id, it.name)));
-        }
+    let mut events = Vec::new();
+    while subscription.next_batch(&mut events).await > 0 {
+        let names = OptionFuture::from(table.as_ref().map(current_member_names)).await;
         for event in events.drain(..) {
             let Some(MemberEvent { kind, member, detail, .. }) = MemberEvent::of(&event) else {
                 continue;
             };
-            let name = names.get(&member).map(String::as_str);
+            let name = names.as_ref().and_then(|names| names.get_by_hex(&member));
+            let name = name.as_deref();
             match event {
                 Event::MemberUp(_) | Event::MemberDown { .. } => {
                     tracing::info!(target: LOG_TARGET, member, detail, name, "a member is {kind}");
@@ -71,19 +64,6 @@ async fn log(mut subscription: Subscription, table: Option<Table>) {
                     );
                 }
             }
-            if let Event::MemberDown { reason: DownReason::Left | DownReason::Silent, .. } = event {
-                names.remove(&member);
-            }
-        }
-        // A machine's first row may not have its host name yet.
-        let lacks_name = names.iter().any(|(id, name)| id.starts_with(name.as_str()));
-        let next = subscription.next_batch(&mut events);
-        let count = match lacks_name {
-            true => env::timeout(NAME_REFRESH, next).await,
-            false => Some(next.await),
-        };
-        if count == Some(0) {
-            return;
         }
     }
 }

@@ -22,6 +22,8 @@ pub mod escape;
 pub mod events;
 pub mod hex;
 pub mod history;
+#[doc(hidden)]
+pub mod internal;
 pub mod items;
 pub mod json;
 pub mod kv;

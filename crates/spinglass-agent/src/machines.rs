@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use serde::{Deserialize, Serialize};
 use spinglass::env::{Instant, timeout_at};
+use spinglass::internal::current_member_names;
 use spinglass::{Node, RowKind, Table, TableRow, Value, ZonePath};
 
 use crate::history::FailedMachineInfo;
@@ -110,17 +111,13 @@ async fn everywhere(table: &Table, limit: Duration) -> (Vec<Machine>, bool) {
     }
 }
 
-/// The names of live machines, by member id.
+/// The names of live machines, and the last known names of others, by member id.
 pub async fn names(node: &Node) -> BTreeMap<String, String> {
-    let (machines, _) = everywhere(&node.table(), NAMES_TIMEOUT).await;
-    let mut names: BTreeMap<_, _> = machines.into_iter().map(|it| (it.id, it.name)).collect();
-    // An agent's own row enters the table only in its first round.
-    if let Ok(own) = node.table().own().await {
-        let (id, text) = (node.id().to_string(), |key| own.get(key).and_then(Value::as_text));
-        let name = display_name(&id, text("id").unwrap_or_default(), text("hostname")).into();
-        names.entry(id).or_insert(name);
-    }
-    names
+    let table = node.table();
+    let (live, _) = everywhere(&table, NAMES_TIMEOUT).await;
+    let remembered = current_member_names(&table).await.all();
+    let remembered = remembered.into_iter().map(|(id, name)| (id.to_string(), name));
+    remembered.chain(live.into_iter().map(|it| (it.id, it.name))).collect()
 }
 
 impl Agent {

@@ -79,8 +79,11 @@ pub mod env;
 mod error;
 #[doc(hidden)]
 pub mod gateway;
+#[doc(hidden)]
+pub mod internal;
 pub mod items;
 mod json;
+mod member_names;
 mod net;
 mod node;
 mod ordered;
@@ -164,12 +167,6 @@ pub use node::Absent;
 pub use runtime::record::RecordingCrypto;
 #[doc(hidden)]
 pub use services::{SERVICES_ATTRIBUTE, drawn, needs_others, usable, weighed};
-
-/// Items for this project's own crates, which may change in any release.
-#[doc(hidden)]
-pub mod internal {
-    pub use crate::builder::store_owner::check_store_owner;
-}
 
 // Former names, which released programs may use.
 #[doc(hidden)]

@@ -109,6 +109,10 @@ impl Table {
         Self { shared, node_status, seen }
     }
 
+    pub(crate) fn shared(&self) -> &Shared {
+        &self.shared
+    }
+
     /// Checks whether an attribute of this name can be set.
     ///
     /// # Errors

@@ -1,6 +1,6 @@
 //! `spinglass members`, and the names of machines for other commands.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use clap::Args;
@@ -115,9 +115,27 @@ impl Client {
         }
     }
 
-    /// Returns a function that maps member ids to machine names. Other regions are queried only if
-    /// one of `ids` is not found in the local region.
+    /// Returns a function that maps member ids to the last known machine names. Other regions are
+    /// queried only if one of `ids` is not known otherwise.
     pub(super) async fn names(&self, ids: &[&str]) -> impl Fn(&str) -> String + use<> {
+        let names = self.known_names(ids).await;
+        move |id| names.get(id).map_or("-", String::as_str).to_owned()
+    }
+
+    /// Returns the last known machine names of those of `ids` that have one.
+    pub(super) async fn known_names(&self, ids: &[&str]) -> BTreeMap<String, String> {
+        if ids.is_empty() {
+            return BTreeMap::new();
+        }
+        let distinct: BTreeSet<&str> = ids.iter().copied().collect();
+        let request = Request::MemberNames { ids: distinct.into_iter().map(Into::into).collect() };
+        match self.call(&request).await {
+            Ok(Answer::MemberNames(names)) => names,
+            _ => self.names_at_older_agent(ids).await,
+        }
+    }
+
+    async fn names_at_older_agent(&self, ids: &[&str]) -> BTreeMap<String, String> {
         let mut names = BTreeMap::new();
         for within_ms in [None, Some(NAMES_TIMEOUT.as_millis() as u16)] {
             if ids.iter().any(|id| !names.contains_key(*id)) {
@@ -125,6 +143,6 @@ impl Client {
                 names.extend(machines.into_iter().map(|it| (it.id, it.name)));
             }
         }
-        move |id| names.get(id).map_or("-", String::as_str).to_owned()
+        names
     }
 }

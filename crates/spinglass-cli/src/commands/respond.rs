@@ -180,7 +180,8 @@ fn listed(directives: &[DirectiveInfo]) -> String {
         let left =
             left.map_or_else(String::new, |left| format!(", {} left", duration::shown(left)));
         // Other members may have written these texts.
-        let (says, given_by) = (plain(&directive.says), plain(&directive.given_by));
+        let given_by = directive.given_by_name.as_ref().unwrap_or(&directive.given_by);
+        let (says, given_by) = (plain(&directive.says), plain(given_by));
         text += &format!("{says}\n    by {given_by} at {}{left}\n", directive.given);
     }
     text

@@ -1,5 +1,6 @@
 //! A subscription's events, as a command prints them and as an agent sends them to a command.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::io::{self, Write};
 use std::ops::Deref;
@@ -8,6 +9,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
+use spinglass::internal::member_names;
 use spinglass::{Event, Node, Offence, StreamId};
 use spinglass_agent::escape::{plain, plain_lines};
 use spinglass_agent::json::{MessageJson, row_to_json};
@@ -132,11 +134,17 @@ pub(crate) enum DeliveryKind {
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         for_all: bool,
         packets: u64,
+        /// The member's name, if it is known.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        name: Option<String>,
     },
     Lagged {
         topic: SharedText,
         from: SharedText,
         messages: u64,
+        /// The member's name, if it is known.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        name: Option<String>,
     },
     MemberUp {
         id: String,
@@ -150,10 +158,16 @@ pub(crate) enum DeliveryKind {
     Quarantined {
         id: String,
         offence: String,
+        /// The member's name, if it is known.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        name: Option<String>,
     },
     FalseSummary {
         zone: String,
         issuer: String,
+        /// The member's name, if it is known.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        name: Option<String>,
     },
 }
 
@@ -183,12 +197,14 @@ impl Delivery {
                     first: gap.from.0,
                     for_all: gap.stream.topic.is_for_all(),
                     packets: gap.packets,
+                    name: member_names(names.node).get(gap.stream.sender),
                 }
             }
             Event::Lagged(lagged) => DeliveryKind::Lagged {
                 topic: names.of(&lagged.stream).0.clone(),
                 from: names.of(&lagged.stream).1.clone(),
                 messages: lagged.messages,
+                name: member_names(names.node).get(lagged.stream.sender),
             },
             Event::MemberUp(member) => DeliveryKind::MemberUp {
                 id: member.id.to_string(),
@@ -199,12 +215,16 @@ impl Delivery {
                 let reason = format!("{reason:?}").to_lowercase();
                 DeliveryKind::MemberDown { id: id.to_string(), reason }
             }
-            Event::Quarantined { id, offence } => {
-                DeliveryKind::Quarantined { id: id.to_string(), offence: describe(*offence).into() }
-            }
-            Event::FalseSummary { zone, issuer } => {
-                DeliveryKind::FalseSummary { zone: zone.clone(), issuer: issuer.to_string() }
-            }
+            Event::Quarantined { id, offence } => DeliveryKind::Quarantined {
+                id: id.to_string(),
+                offence: describe(*offence).into(),
+                name: member_names(names.node).get(*id),
+            },
+            Event::FalseSummary { zone, issuer } => DeliveryKind::FalseSummary {
+                zone: zone.clone(),
+                issuer: issuer.to_string(),
+                name: member_names(names.node).get(*issuer),
+            },
         };
         Self { what, incarnation, payload }
     }
@@ -250,17 +270,21 @@ impl Delivery {
     pub(crate) fn as_text(&self, form: Form, out: &mut impl Write) -> io::Result<()> {
         let notice = match &self.what {
             DeliveryKind::Message { .. } => return form.write(&self.payload, out),
-            DeliveryKind::Gap { from, packets, .. } => {
-                format!("gap: {packets} packets of {from} are lost")
+            DeliveryKind::Gap { from, packets, name, .. } => {
+                format!("gap: {packets} packets of {} are lost", name_or_id(name.as_deref(), from))
             }
-            DeliveryKind::Lagged { from, messages, .. } => {
-                format!("gap: {messages} messages of {from} were not read in time")
+            DeliveryKind::Lagged { from, messages, name, .. } => {
+                format!(
+                    "gap: {messages} messages of {} were not read in time",
+                    name_or_id(name.as_deref(), from)
+                )
             }
-            DeliveryKind::Quarantined { id, offence } => {
-                format!("quarantined: {id} signed {offence}")
+            DeliveryKind::Quarantined { id, offence, name } => {
+                format!("quarantined: {} signed {offence}", name_or_id(name.as_deref(), id))
             }
-            DeliveryKind::FalseSummary { zone, issuer } => format!(
-                "false summary: {issuer} speaks for {} and does not say what is there",
+            DeliveryKind::FalseSummary { zone, issuer, name } => format!(
+                "false summary: {} speaks for {} and does not say what is there",
+                name_or_id(name.as_deref(), issuer),
                 plain(zone)
             ),
             DeliveryKind::MemberUp { .. } | DeliveryKind::MemberDown { .. } => return Ok(()),
@@ -269,6 +293,10 @@ impl Delivery {
         eprintln!("{notice}");
         Ok(())
     }
+}
+
+fn name_or_id<'a>(name: Option<&'a str>, id: &'a str) -> Cow<'a, str> {
+    plain(name.unwrap_or(id))
 }
 
 /// Returns a description of the misbehaviour for which a member was quarantined.

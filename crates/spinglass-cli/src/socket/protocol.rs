@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use spinglass::Route;
+use spinglass::internal::MemberNames;
 use spinglass_agent::bans::BanInfo;
 use spinglass_agent::broker::BrokerStats;
 use spinglass_agent::history::FailedMachineInfo;
@@ -28,7 +29,7 @@ use super::requests::{Call, JobInfo, Jobs, Offer};
 use super::server::streams::Publication;
 use super::subscription::SubscribeOptions;
 use crate::daemon::events::{EventKind, HandlerEvent, Machine};
-use crate::error::Failure;
+use crate::error::{Code, Failure};
 
 /// A request from a CLI command to the agent, sent as a JSON line on its Unix socket.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -72,6 +73,8 @@ pub(crate) enum Request {
     /// List the region's machines with their names. If the timeout `within_ms` is given, also
     /// include failed machines and all other regions.
     Machines { within_ms: Option<u16> },
+    /// Get the last known names of members, by id.
+    MemberNames { ids: Vec<String> },
     /// Raise the `proxy` alarm, which reports an outdated proxy configuration, until this
     /// connection closes.
     ProxyAlarm { text: String },
@@ -382,6 +385,7 @@ pub(crate) enum Answer {
         is_complete: bool,
     },
     Names(Vec<String>),
+    MemberNames(BTreeMap<String, String>),
     /// The agent has just started, and its list of services or instances may still be incomplete.
     Starting,
     Counters(BTreeMap<String, u64>),
@@ -476,9 +480,9 @@ pub(crate) struct Envelope<R> {
 
 impl Answer {
     /// Converts `error` into a response: `Failure` if the request in `line` asked for error codes,
-    /// and otherwise `Error`.
-    pub(crate) fn failure(error: &anyhow::Error, line: &str) -> Self {
-        let failure = Failure::of(error);
+    /// and otherwise `Error`. Member ids in its text are replaced by names.
+    pub(crate) fn failure(error: &anyhow::Error, line: &str, names: &MemberNames) -> Self {
+        let failure = Code::of(error).with(names.substitute(&format!("{error:#}")));
         match serde_json::from_str::<Envelope<IgnoredAny>>(line) {
             Ok(Envelope { error_codes: true, .. }) => Self::Failure(failure),
             _ => Self::Error(failure.to_string()),
@@ -519,6 +523,8 @@ pub(crate) struct DirectiveInfo {
     pub(crate) name: String,
     pub(crate) says: String,
     pub(crate) given_by: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) given_by_name: Option<String>,
     pub(crate) given: String,
     /// Seconds until the directive ends; `None` if it stays until it is lifted or replaced.
     pub(crate) seconds_left: Option<u64>,
@@ -550,6 +556,13 @@ pub(crate) struct StoreStatus {
     /// Whether all replicas run a release that supports leases.
     pub(crate) upgraded: bool,
     pub(crate) revision: u64,
+    #[serde(default)]
+    pub(crate) keeper_list: Vec<spinglass_agent::internal::KeeperInfo>,
+    /// The size that counts against the limit; `None` without a replica.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) size_bytes: Option<usize>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) limit_bytes: Option<usize>,
 }
 
 /// A request to test, set, list or remove a service's load-balancing policy. The CLI, not the

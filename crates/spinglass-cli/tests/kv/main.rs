@@ -7,6 +7,7 @@ mod command_line;
 mod daemon;
 mod http;
 mod lock;
+mod monitoring;
 mod sql;
 mod terminal;
 mod watch;

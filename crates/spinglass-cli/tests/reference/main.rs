@@ -109,7 +109,9 @@ fn the_metrics_reference_page_matches_the_exported_metrics() {
         rows.insert(format!("| `{name}` | {kind} | {} | {help} |\n", labels.join(", ")));
     }
     let head = "An agent serves these metrics at `/metrics`. A metric with labels is absent while \
-        it has no sample.\nThose of MQTT are absent without `--mqtt`.\n\n\
+        it has no sample.\nThose of MQTT are absent without `--mqtt`. The store's gauges are \
+        absent while it is unused,\nits size without a replica, and the certificate's expiry \
+        without a certificate.\n\n\
         In a fleet with several regions, four more gauges describe the path to each other `zone`:\n\
         `spinglass_path_rtt_seconds`, `spinglass_path_loss_ratio`, `spinglass_path_queued_bytes`\n\
         and `spinglass_path_rate_bytes`, the highest recent delivery rate per second.\n\n\

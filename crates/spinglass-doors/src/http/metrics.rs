@@ -269,6 +269,7 @@ pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
     registry.register("dns_answers", "Answers by DNS, by response code", answers);
     register_items_and_guard(&mut registry, agent);
     register_requests(&mut registry, agent);
+    super::store_metrics::register(&mut registry, agent);
     register_limits(&mut registry, limits);
     register_paths(&mut registry, paths);
     let mut text = String::new();
@@ -536,7 +537,7 @@ mod tests {
         let mut exposed = Vec::new();
         for ((name, help), (typed, kind)) in rendered("# HELP ").zip(rendered("# TYPE ")) {
             assert!(name == typed && help.len() > 10, "{name} is not described: {help}");
-            assert!(kind == "counter" || kind == "gauge", "{name}: {kind}");
+            assert!(["counter", "gauge", "histogram"].contains(&kind), "{name}: {kind}");
             let total = if kind == "counter" { "_total" } else { "" };
             exposed.push(format!("{name}{total}"));
         }

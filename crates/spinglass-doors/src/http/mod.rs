@@ -34,6 +34,7 @@ mod sse;
 mod standalone;
 mod store;
 mod store_browse;
+mod store_metrics;
 mod store_watch;
 mod streams;
 mod web_socket;

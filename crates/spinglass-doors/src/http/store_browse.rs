@@ -4,7 +4,9 @@ use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use serde::{Deserialize, Serialize};
-use spinglass::{Entry, StoreRole};
+use spinglass::internal::store_details;
+use spinglass::{Entry, STORE_BYTES_MAX, StoreRole};
+use spinglass_agent::internal::{KeeperInfo, keepers};
 use spinglass_agent::types::EntryInfo;
 
 use super::store::NoParameters;
@@ -25,19 +27,27 @@ pub(super) struct Status {
     replica: bool,
     keepers: usize,
     tolerated_failures: usize,
+    keeper_list: Vec<KeeperInfo>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    size_bytes: Option<usize>,
+    limit_bytes: usize,
 }
 
 pub(super) async fn status(
     State(api): State<Api>,
     query: Result<Query<NoParameters>, QueryRejection>,
 ) -> Result<Json<Status>, Problem> {
-    let (report, _) = (api.agent.store()?.report(), query?);
+    let (details, _) = (store_details(api.agent.store()?), query?);
+    let (node, report) = (api.agent.node()?, &details.report);
     Ok(Json(Status {
         availability: report.availability.name(),
         detail: report.availability.to_string(),
         replica: matches!(report.role, StoreRole::Keeper | StoreRole::Replica),
         keepers: report.keepers,
         tolerated_failures: report.tolerated_failures,
+        keeper_list: keepers(&node, &details).await,
+        size_bytes: details.bytes,
+        limit_bytes: STORE_BYTES_MAX,
     }))
 }
 

@@ -7,10 +7,11 @@ pub(crate) mod link;
 pub(crate) mod mismatch;
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
 use crate::env;
+use crate::member_names::MemberNames;
 
 /// A problem at this member that a person can solve.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -51,6 +52,7 @@ pub(crate) struct Alarms {
     active: Mutex<BTreeMap<&'static str, Alarm>>,
     /// The number of live `AlarmGuard`s for each alarm kind.
     holders: Mutex<BTreeMap<&'static str, usize>>,
+    pub(crate) member_names: Arc<MemberNames>,
 }
 
 /// Keeps an alarm raised. Dropping the last guard of an alarm kind clears the alarm.
@@ -68,8 +70,9 @@ impl Drop for AlarmGuard<'_> {
 
 impl Alarms {
     /// Raises an alarm, or replaces the one of its kind and keeps its start time. Logs it if it is
-    /// new or its text has changed.
+    /// new or its text has changed. Member ids in its text are replaced by names.
     pub(crate) fn raise(&self, alarm: Alarm) {
+        let alarm = Alarm { says: self.member_names.substitute(&alarm.says), ..alarm };
         let Alarm { kind, says, advice, .. } = &alarm;
         let mut active = self.lock();
         let former = active.get(kind);

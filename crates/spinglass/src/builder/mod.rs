@@ -22,6 +22,7 @@ use crate::alarms::Alarms;
 use crate::connection::{ConnectionLayer, Connections};
 use crate::env::{self, Scoped};
 use crate::error::{SeedError, StartError};
+use crate::member_names::NamesFile;
 use crate::net::address_monitor::{self, AddressMonitor};
 use crate::net::borrowed_port::Bound;
 use crate::net::interfaces::loopback_mtu;
@@ -564,6 +565,9 @@ impl Builder {
         monitors::spawn(address, self.reached(bound), seeds, (&shared, &mut background));
         background
             .push(Scoped::spawn(clock::watch(node_status.clone(), Arc::clone(&shared.alarms))));
+        let names_file =
+            self.state.as_ref().and_then(|it| NamesFile::open(it, &shared.member_names));
+        background.extend(names_file.map(|file| Scoped::spawn(file.keep_saved())));
         if let Some((marks, holds)) = watched {
             let credentials = self.credentials.clone();
             background.push(Scoped::spawn(security::watch(

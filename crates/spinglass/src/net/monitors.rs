@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use crate::alarms::mismatch;
 use crate::env::Scoped;
+use crate::member_names;
 use crate::net::address_monitor::{self, AddressMonitor};
 use crate::net::seed::{HostPort, Seed};
 use crate::net::{paths, peer_monitor, resolver};
@@ -41,5 +42,6 @@ pub(crate) fn spawn(
         Reachability::Either => tasks.push(Scoped::spawn(paths::choose(Arc::clone(shared)))),
         Reachability::ByRelay => (),
     }
+    tasks.push(Scoped::spawn(member_names::watch(Arc::clone(shared))));
     tasks.push(Scoped::spawn(peer_monitor::watch(Arc::clone(shared))));
 }

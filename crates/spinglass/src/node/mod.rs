@@ -216,6 +216,10 @@ impl Node {
         Self { shared, node_status, known, store: StoreSlot::default(), items }
     }
 
+    pub(crate) fn shared(&self) -> &Shared {
+        &self.shared
+    }
+
     pub(crate) fn handle(&self) -> NodeHandle {
         NodeHandle::new(&self.shared)
     }

@@ -6,10 +6,14 @@ use std::panic::RefUnwindSafe;
 use spinglass_core::{Draft, MemberId, Message};
 use spinglass_order::{Generation, Index};
 
+use super::Measurements;
+
 /// An admission policy that filters an ordered group's control messages. Such a group never
 /// dissolves by itself, and changes its voting replicas only according to the owner's
 /// [profiles](super::Ordered::place).
 pub(crate) trait Gate: Debug + Send + Sync + RefUnwindSafe {
+    /// Where the group records its elections and the sync times of its log.
+    fn measurements(&self) -> &Measurements;
     /// Adds to an outgoing control message the headers that the receiver's admission policy checks.
     fn stamp(&self, draft: Draft) -> Draft;
     /// Whether the ordered group should process this incoming control message instead of dropping

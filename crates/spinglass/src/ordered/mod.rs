@@ -33,6 +33,7 @@ mod control;
 mod engine;
 mod gate;
 mod legacy;
+mod measurements;
 mod outgoing;
 mod payloads;
 mod pending;
@@ -68,6 +69,7 @@ pub(crate) use self::builder::LOG;
 pub use self::builder::OrderedBuilder;
 pub(crate) use self::control::ControlMessage;
 pub(crate) use self::gate::{Gate, Progress};
+pub use self::measurements::{Histogram, Measurements};
 pub use self::position::Position;
 pub use self::readers::OrderedEvents;
 pub use self::recovery::Survivors;
@@ -217,6 +219,9 @@ pub struct OrderedStatus {
     /// The members that answered [`Ordered::survivors`].
     pub survivors: Option<Survivors>,
     pub(crate) generation: Generation,
+    /// The keepers by the newest entries of this member's log, which are those that elect a leader.
+    /// After a restart, `view` is older until there is one. Updates do not notify watchers.
+    pub(crate) voters: Vec<MemberId>,
     /// When a leader was last seen while this member has not yet been admitted. Updates do
     /// not notify watchers.
     pub(crate) leader_seen: Option<Instant>,

@@ -761,11 +761,16 @@ impl Task {
     fn publish_status(&self) {
         let protocol = self.engine.member().protocol();
         let sequencer = core_id(protocol.latest().opened.1);
+        if let Some(gate) = self.engine.gate().filter(|_| protocol.is_inside()) {
+            gate.measurements().observe_term(protocol.latest().opened.0);
+        }
         let lag = protocol.committed().since(protocol.delivered().at.index);
         let now = (sequencer, lag, protocol.is_returning(), protocol.is_learner());
         self.status.send_if_modified(|status| {
             // Each message changes the position, so nobody is woken by that alone.
             status.position = self.position;
+            status.voters.clear();
+            status.voters.extend(protocol.latest().keepers().map(|it| core_id(it.life)));
             let leader_seen = self.engine.leader_seen.filter(|_| status.view.members.is_empty());
             status.leader_seen = leader_seen.map(|at| self.start + at);
             let known = (status.sequencer, status.lag, status.is_returning, status.is_follower);

@@ -187,10 +187,14 @@ impl Writer {
     /// Writes and syncs a batch, and reports it as durable. On failure, raises an alarm and
     /// requests a retry while the group is running.
     fn commit(&mut self, writes: &[Write]) -> Worked {
+        let start = env::Instant::now();
         if let Err(error) = self.write(writes) {
             self.owner.alarms.raise(self.alarm_for(&error));
             let is_over = self.finished.is_closed();
             return if is_over { Worked::Stop } else { Worked::Failed(AGAIN_AFTER) };
+        }
+        if let Some(gate) = &self.owner.gate {
+            gate.measurements().syncs.observe(start.elapsed());
         }
         self.owner.alarms.clear(ALARM);
         let bytes = writes.iter().map(|write| bytes_of(write).len()).sum();

@@ -1,11 +1,13 @@
 //! The state that the event loop shares with handles.
 
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, OnceLock};
 
 use spinglass_core::rules::Action;
 
 use super::inbox::Inbox;
 use crate::alarms::Alarms;
+use crate::member_names::MemberNames;
 use crate::pubsub::names::Names;
 use crate::security::Rulebook;
 use crate::stats::Stats;
@@ -23,11 +25,22 @@ pub(crate) struct Exchange {
     pub(crate) names: Names,
     /// The active alarms.
     pub(crate) alarms: Arc<Alarms>,
+    pub(crate) member_names: Arc<MemberNames>,
+    /// When the certificate in use expires, in seconds since 1970; 0 without one.
+    pub(crate) certificate_expiry: AtomicU64,
 }
 
 impl Exchange {
     pub(crate) fn new(rules: Rulebook, names: Names, alarms: Arc<Alarms>) -> Self {
-        Self { inbox: Inbox::default(), last: OnceLock::new(), rules, names, alarms }
+        Self {
+            inbox: Inbox::default(),
+            last: OnceLock::new(),
+            rules,
+            names,
+            member_names: Arc::clone(&alarms.member_names),
+            certificate_expiry: AtomicU64::new(0),
+            alarms,
+        }
     }
 
     /// Whether the rules let this member subscribe to a topic.

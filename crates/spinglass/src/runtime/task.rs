@@ -10,6 +10,7 @@ use std::fs::File;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -574,12 +575,15 @@ impl Task {
     /// Applies reloaded certificates, roots, access rules and revocations. An invalid part changes
     /// nothing, and raises an alarm.
     fn renew(&mut self, renewal: Renewal, now: Now) {
-        let Renewal { security, roots, revocations, said } = renewal;
+        let Renewal { security, roots, revocations, said, expiry } = renewal;
         let lists = revocations.iter().try_for_each(|list| {
             self.driver.heed_revocations(now, list).map_err(|error| error.to_string())
         });
         let trusted = self.driver.trust_roots(now, &roots);
         let renewed = trusted.and_then(|()| self.driver.renew_security(now, &security));
+        if renewed.is_ok() {
+            self.exchange.certificate_expiry.store(expiry, Ordering::Relaxed);
+        }
         if let (Ok(()), Some(tunnel)) = (&renewed, &self.host.tunnel) {
             tunnel.renew(security.chain);
         }

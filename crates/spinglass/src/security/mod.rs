@@ -113,6 +113,8 @@ pub(crate) struct Renewal {
     pub(crate) revocations: Vec<Vec<u8>>,
     /// The certificate's name and the end of its validity, for the log.
     pub(crate) said: String,
+    /// The end of its validity, in seconds since 1970.
+    pub(crate) expiry: u64,
 }
 
 impl Rulebook {
@@ -184,6 +186,9 @@ impl CredentialFiles {
         let mut sent = own;
         sent.retain(is_sent);
         let chain = chain_of(&sent).map_err(refused)?;
+        // An issuer that expires earlier ends the certificate's validity too.
+        let verified = verifier.verify_chain(&chain, wall().as_secs());
+        let holds = (holds.0, verified.map_or(holds.1, |claims| claims.not_after));
         let policy = self.policy.as_deref().map(load_policy).transpose()?;
         Ok(Some(Loaded {
             name,
@@ -225,7 +230,7 @@ impl CredentialFiles {
         let said = format!("{} until {}", loaded.name, date(loaded.holds.1));
         let revocations = lists?.iter().map(|list| list.der().to_vec()).collect();
         let Loaded { security, roots, holds, .. } = loaded;
-        Ok((Renewal { security, roots, revocations, said }, holds))
+        Ok((Renewal { security, roots, revocations, said, expiry: holds.1 }, holds))
     }
 }
 
@@ -241,6 +246,7 @@ pub(crate) async fn watch(
     holds: (u64, u64),
     shared: Arc<Shared>,
 ) {
+    shared.certificate_expiry.store(holds.1, Ordering::Relaxed);
     let (mut holds, mut is_warned) = (holds, false);
     loop {
         env::sleep(Marks::LOOK_EVERY).await;

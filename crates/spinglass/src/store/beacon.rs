@@ -97,6 +97,9 @@ impl Traits {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Beacon {
+    /// The agent's name, for messages at agents whose table lacks its row.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(super) name: String,
     #[serde(skip_serializing_if = "is_default")]
     pub(super) query: Query,
     /// The id of the key-value store that the announcing agent knows of, if any.
@@ -140,6 +143,9 @@ pub(super) struct Leader {
     pub(super) members: usize,
     pub(super) keepers: usize,
     pub(super) durable_keepers: usize,
+    /// The keepers' ids and names, for the status at agents without a replica.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(super) roster: Vec<(u128, String)>,
     /// The sequence number of the store's current membership configuration (view).
     pub(super) view: u64,
     #[serde(skip_serializing_if = "is_default")]

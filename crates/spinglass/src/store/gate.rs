@@ -18,9 +18,10 @@ use tokio::sync::Notify;
 use super::beacon::Traits;
 use super::identity::StoreId;
 use super::legacy::{self, Sign};
+use super::route::Link;
 use super::signals::Signals;
 use crate::env::Instant;
-use crate::ordered::Gate;
+use crate::ordered::{Gate, Measurements};
 
 const TAG: &str = "store";
 
@@ -69,11 +70,18 @@ pub(super) struct StoreGate {
     signals: Arc<Signals>,
     observed: Mutex<Observed>,
     wake: Arc<Notify>,
+    measurements: Arc<Measurements>,
 }
 
 impl StoreGate {
-    pub(super) fn new(signals: Arc<Signals>, own: Traits, wake: Arc<Notify>) -> Self {
-        Self { signals, observed: Mutex::new(Observed { own, ..Observed::default() }), wake }
+    pub(super) fn new(signals: Arc<Signals>, own: Traits, link: &Link) -> Self {
+        let (wake, measurements) = (Arc::clone(&link.wake), Arc::clone(&link.monitor.measurements));
+        Self {
+            signals,
+            observed: Mutex::new(Observed { own, ..Observed::default() }),
+            wake,
+            measurements,
+        }
     }
 
     pub(super) fn observed(&self) -> MutexGuard<'_, Observed> {
@@ -120,6 +128,10 @@ pub(super) fn tag_of(message: &Message) -> Option<(StoreId, Traits)> {
 }
 
 impl Gate for StoreGate {
+    fn measurements(&self) -> &Measurements {
+        &self.measurements
+    }
+
     fn stamp(&self, draft: Draft) -> Draft {
         let mut observed = self.observed();
         let now = (self.signals.id(), observed.own);

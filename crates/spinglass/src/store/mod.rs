@@ -26,6 +26,7 @@ mod leases;
 mod legacy;
 mod legacy_calls;
 mod locks;
+mod monitor;
 mod options;
 mod placement;
 mod replica;
@@ -59,6 +60,7 @@ use self::files::Files;
 pub use self::identity::StoreId;
 pub use self::leases::{Guard, LOCK_GRACE, Locked};
 pub use self::locks::{Holder, Lock};
+pub use self::monitor::{KeeperState, StoreDetails, store_details};
 use self::options::REPLICAS_MAX;
 pub use self::options::{InvalidRole, StoreOptions, VotingRole};
 use self::replica::Replica;
@@ -135,6 +137,7 @@ impl Store {
         let (routes, route) = tokio::sync::watch::channel(Route { report, ..Route::default() });
         let (link, (requests, inbox)) = (Arc::new(Link::new(files)), mpsc::channel(REQUESTS_MAX));
         env::spawn(Supervisor::new(&node, options, (Arc::clone(&link), routes)).run(inbox));
+        env::spawn(monitor::watch_size(route.clone(), Arc::clone(&node.shared().alarms)));
         let (own, topics, all_join) = (node.shared().id(), Topics::default(), options.replicas_max);
         let role = options.role;
         Self(Arc::new(Shared { own, node, topics, all_join, role, link, route, requests }))

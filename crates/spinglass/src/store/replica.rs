@@ -9,11 +9,13 @@ use tokio::sync::watch;
 
 use super::codec;
 use super::command::{Change, Changed, Extended};
+use super::gate::StoreGate;
 use super::history::Batch;
 use super::lease_length::{Lease, Renewal};
 use super::signals::{Signals, Watcher};
 use super::state::State;
-use crate::ordered::{Ordered, OrderedError, OrderedStatus, Position, Replicated};
+use crate::env::Instant;
+use crate::ordered::{Gate as _, Ordered, OrderedError, OrderedStatus, Position, Replicated};
 
 /// The size limit, in bytes of keys and values, of one page of a listing or one batch of watch
 /// events. The client requests the rest separately.
@@ -28,6 +30,7 @@ pub(super) struct Replica {
     pub(super) run: u64,
     pub(super) state: Replicated<State>,
     pub(super) signals: Arc<Signals>,
+    pub(super) gate: Arc<StoreGate>,
     pub(super) lease_terms: watch::Sender<LeaseTerms>,
 }
 
@@ -87,7 +90,10 @@ impl Replica {
         // A member that ends may have sent the command.
         let unknown =
             |error| if error == OrderedError::Closed { OrderedError::Unknown } else { error };
-        self.state.call(change).await.map_err(unknown)
+        let start = Instant::now();
+        let changed = self.state.call(change).await.map_err(unknown)?;
+        self.gate.measurements().commits.observe(start.elapsed());
+        Ok(changed)
     }
 
     /// Renews the leases of lock sessions. Returns the sessions that are still alive, and the lease

@@ -8,6 +8,7 @@ use tokio::sync::{Notify, watch};
 use super::backend::Backend;
 use super::files::Files;
 use super::leases::Leases;
+use super::monitor::Monitor;
 use super::replica::Replica;
 use super::report::StoreReport;
 use super::{Shared, Store, StoreError};
@@ -55,6 +56,7 @@ pub(super) struct Link {
     pub(super) wake: Arc<Notify>,
     pub(super) leases: Leases,
     pub(super) files: Files,
+    pub(super) monitor: Monitor,
     /// Publishes the revision of the last client command that the local replica applied, across
     /// restarts of that replica.
     pub(super) changed: watch::Sender<Position>,
@@ -69,6 +71,7 @@ impl Link {
             wake: Arc::default(),
             leases: Leases::default(),
             files,
+            monitor: Monitor::default(),
             changed: watch::Sender::default(),
             waiting: AtomicUsize::new(0),
             is_used: AtomicBool::new(false),

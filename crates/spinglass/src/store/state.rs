@@ -78,7 +78,7 @@ pub(super) struct State {
     /// The name of the lock that each session holds or waits for. Unused in a legacy store.
     sessions: BTreeMap<u64, String>,
     /// The current total size of all keys and values, including the overhead per entry.
-    bytes: usize,
+    pub(super) bytes: usize,
     /// The members in the consensus group's latest membership view.
     pub(super) members: Vec<MemberId>,
     /// Whether a snapshot in the legacy format was just loaded, so that the store's revision is not

@@ -2,13 +2,19 @@
 //! same facts.
 
 use anyhow::Result;
+use spinglass_agent::escape::plain;
+use spinglass_agent::internal::KeeperInfo;
 
 use super::client;
 use super::display::count;
-use crate::output::{Format, Verdict};
+use crate::output::{Format, Verdict, width};
 use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, StoreRequest, StoreStatus};
+
+/// The digits of a keeper's id that are shown, to tell keepers of the same name apart.
+const ID_DIGITS: usize = 8;
+const MIB: f64 = (1 << 20) as f64;
 
 impl StoreStatus {
     /// Whether the key-value store is unusable because of a fault, rather than because access rules
@@ -59,7 +65,20 @@ impl StoreStatus {
         }
     }
 
-    fn text(&self) -> String {
+    /// Returns one aligned line for each keeper: its name, role, state and short id.
+    fn keeper_lines(&self) -> Vec<String> {
+        let name = |it: &KeeperInfo| plain(it.name.as_ref().unwrap_or(&it.id)).into_owned();
+        let widest = self.keeper_list.iter().map(|it| width(&name(it))).max().unwrap_or_default();
+        let line = |keeper: &KeeperInfo| {
+            let (KeeperInfo { id, role, state, .. }, name) = (keeper, name(keeper));
+            let padding = " ".repeat(widest - width(&name));
+            format!("{name}{padding}  {role:8}  {state:11}  {id:.ID_DIGITS$}")
+        };
+        self.keeper_list.iter().map(line).collect()
+    }
+
+    /// Formats the status. `failing` has the names of the failing keepers.
+    fn text(&self, failing: &[String]) -> String {
         let mut rows = vec![
             ("store", self.id.clone().unwrap_or_else(|| "no id yet".into())),
             ("state", self.reason.clone().unwrap_or_else(|| "available".into())),
@@ -68,18 +87,23 @@ impl StoreStatus {
         if self.id.is_some() || self.revision > 0 {
             rows.push(("revision", self.revision.to_string()));
         }
+        if let Some((size, limit)) = self.size_bytes.zip(self.limit_bytes) {
+            let (size, limit) = (size as f64 / MIB, limit as f64 / MIB);
+            rows.push(("size", format!("{size:.1} of {limit} MiB")));
+        }
         if self.keepers > 0 {
             rows.push(("members", self.members.to_string()));
             rows.push(("kept", self.storage()));
             rows.extend((self.machines > 0).then(|| ("machines", self.machines.to_string())));
-            if !self.failing_keepers.is_empty() {
-                rows.push(("failing", self.failing_keepers.join(", ")));
+            if !failing.is_empty() {
+                rows.push(("failing", plain(&failing.join(", ")).into_owned()));
             }
             rows.push(("tolerates", self.tolerance()));
             if !self.upgraded {
                 rows.push(("upgrade", "incomplete: some replicas are of an older release".into()));
             }
         }
+        rows.extend(self.keeper_lines().into_iter().map(|line| ("keeper", line)));
         rows.iter().map(|(name, value)| format!("{name:12}{value}\n")).collect()
     }
 }
@@ -88,6 +112,10 @@ impl StoreStatus {
 /// unavailable.
 pub(super) async fn status(client: &Client, format: Format) -> Result<Verdict> {
     let status = StoreStatus::of(client).await?;
-    format.print(&status, StoreStatus::text)?;
+    let failing: Vec<&str> = status.failing_keepers.iter().map(String::as_str).collect();
+    let names = client.known_names(&failing).await;
+    let name = |id: &str| names.get(id).map_or(id, String::as_str).to_owned();
+    let failing: Vec<String> = failing.into_iter().map(name).collect();
+    format.print(&status, |status| status.text(&failing))?;
     Ok(Verdict::from(status.usable))
 }

@@ -38,7 +38,7 @@ impl Positions {
             {
                 return None;
             }
-            DeliveryKind::Gap { topic, from, first, for_all, packets } => {
+            DeliveryKind::Gap { topic, from, first, for_all, packets, .. } => {
                 let last = first.saturating_add(packets.saturating_sub(1));
                 ((topic.clone(), *for_all, from.clone(), delivery.incarnation), last, false)
             }
@@ -126,7 +126,7 @@ mod tests {
         let mut agent = Positions::default();
         let gap = |for_all| {
             let (topic, from) = ("news".into(), "a".into());
-            let what = DeliveryKind::Gap { topic, from, first: 5, for_all, packets: 4 };
+            let what = DeliveryKind::Gap { topic, from, first: 5, for_all, packets: 4, name: None };
             Delivery { what, incarnation: 1, payload: Bytes::new() }
         };
         assert!(dedup.is_new(&gap(true), &mut agent));
@@ -139,7 +139,8 @@ mod tests {
     fn gap_notices_that_name_only_a_wildcard_pattern_are_not_deduplicated() {
         let (mut dedup, mut agent) = (Dedup::default(), Positions::default());
         let (topic, from) = ("t/#".into(), "a".into());
-        let what = DeliveryKind::Gap { topic, from, first: 0, for_all: false, packets: 1 };
+        let what =
+            DeliveryKind::Gap { topic, from, first: 0, for_all: false, packets: 1, name: None };
         let gap = Delivery { what, incarnation: 1, payload: Bytes::new() };
         assert!(dedup.is_new(&gap, &mut agent) && dedup.is_new(&gap, &mut agent));
     }

@@ -125,7 +125,7 @@ fn delivery(event: Event) -> Delivery {
         Event::Gap(Gap { packets, .. }) => {
             let (first, packets) = (packets.start.into(), packets.len() as u64);
             Delivery {
-                what: DeliveryKind::Gap { topic, from, first, for_all, packets },
+                what: DeliveryKind::Gap { topic, from, first, for_all, packets, name: None },
                 incarnation,
                 payload: Bytes::new(),
             }

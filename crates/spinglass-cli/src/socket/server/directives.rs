@@ -39,6 +39,7 @@ pub(super) async fn list(node: &Node) -> Result<Vec<DirectiveInfo>> {
     let describe = |active: StandingDirective| DirectiveInfo {
         says: says(&active.order),
         given_by: active.given_by.to_string(),
+        given_by_name: spinglass::internal::member_names(node).get(active.given_by),
         given: date(active.given_ms / 1000),
         seconds_left: active.lapses_ms.map(|at| (at / 1000).saturating_sub(now.as_secs())),
         name: active.name,

@@ -20,8 +20,10 @@ use std::time::Duration;
 
 use anyhow::Result;
 use rustix::io::Errno;
+use spinglass::internal::member_names;
 use spinglass::{Alarm, NewFunction, Node};
 use spinglass_agent::broker::Broker;
+use spinglass_agent::internal::names_of;
 use spinglass_agent::{Agent, Caller};
 use spinglass_doors::http::counters;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
@@ -209,7 +211,9 @@ async fn serve(
             return match streams.begin(request, agent) {
                 Ok(begun) => After::Stream(begun, Box::new(stream)),
                 Err(error) => {
-                    let _gone = reply(&mut stream, &Answer::failure(&error, &line)).await;
+                    let _gone =
+                        reply(&mut stream, &Answer::failure(&error, &line, member_names(node)))
+                            .await;
                     After::Nothing
                 }
             };
@@ -248,7 +252,7 @@ async fn serve(
         let answer = match request {
             Ok(request) => answer(request, agent, streams, datagram)
                 .await
-                .unwrap_or_else(|error| Answer::failure(&error, &line)),
+                .unwrap_or_else(|error| Answer::failure(&error, &line, member_names(node))),
             Err(error) => Answer::Error(format!("{UNKNOWN_REQUEST}: {error}")),
         };
         let Ok(text) = serde_json::to_string(&answer) else { return After::Nothing };
@@ -330,6 +334,7 @@ async fn answer(
             let (machines, is_complete) = agent.machines(timeout).await?;
             Answer::Machines { machines, is_complete }
         }
+        Request::MemberNames { ids } => Answer::MemberNames(names_of(&node, &ids).await),
         Request::Counters => Answer::Counters(counters(&node.stats().await)),
         Request::Alarms => Answer::Alarms(agent.alarms()?),
         Request::Paths => Answer::Paths(agent.paths(Duration::from_secs(2)).await?),

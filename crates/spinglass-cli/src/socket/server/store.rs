@@ -5,10 +5,12 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use futures_util::StreamExt as _;
+use spinglass::internal::store_details;
 use spinglass::{
-    Availability, KeyChange, OrderedError, Position, Snapshot, Store, StoreError, StoreReport,
-    StoreRole, Survivors,
+    Availability, KeyChange, Node, OrderedError, Position, STORE_BYTES_MAX, Snapshot, Store,
+    StoreError, StoreRole, Survivors,
 };
+use spinglass_agent::internal::keepers;
 use spinglass_agent::kv::{self, Feed, Start, Watch};
 use spinglass_agent::types::EntryInfo;
 use spinglass_agent::{Agent, Caller};
@@ -60,7 +62,7 @@ pub(crate) async fn answer(agent: &Agent, request: StoreRequest) -> Result<Answe
             Answer::Deleted(agent.delete_prefix(owner, &prefix).await?)
         }
         StoreRequest::Locks => Answer::Locks(agent.locks().await?),
-        StoreRequest::Status => Answer::StoreStatus(Box::new(store.report().into())),
+        StoreRequest::Status => Answer::StoreStatus(Box::new(status(&*agent.node()?, store).await)),
         StoreRequest::Dismiss => {
             agent.dismiss_store_alarms(owner).await?;
             Answer::Done
@@ -233,30 +235,33 @@ async fn watch_for_older_client(store: Store, prefix: String, mut client: Client
     }
 }
 
-impl From<StoreReport> for StoreStatus {
-    fn from(report: StoreReport) -> Self {
-        let is_available = matches!(report.availability, Availability::Available);
-        let role = match report.role {
-            StoreRole::Keeper => "keeper",
-            StoreRole::Replica => "replica",
-            StoreRole::Client => "client",
-            _ => "none",
-        };
-        Self {
-            id: report.id.map(|id| id.to_string()),
-            usable: kv::is_usable(&report.availability),
-            availability: report.availability.name().into(),
-            reason: (!is_available).then(|| report.availability.to_string()),
-            role: role.into(),
-            file: report.file.map(|file| file.display().to_string()),
-            members: report.members,
-            keepers: report.keepers,
-            durable_keepers: report.durable_keepers,
-            machines: report.machines,
-            failing_keepers: report.failing_keepers.iter().map(ToString::to_string).collect(),
-            tolerated_failures: report.tolerated_failures,
-            upgraded: report.is_upgraded,
-            revision: report.revision.0,
-        }
+async fn status(node: &Node, store: &Store) -> StoreStatus {
+    let details = store_details(store);
+    let (keeper_list, report) = (keepers(node, &details).await, details.report);
+    let is_available = matches!(report.availability, Availability::Available);
+    let role = match report.role {
+        StoreRole::Keeper => "keeper",
+        StoreRole::Replica => "replica",
+        StoreRole::Client => "client",
+        _ => "none",
+    };
+    StoreStatus {
+        id: report.id.map(|id| id.to_string()),
+        usable: kv::is_usable(&report.availability),
+        availability: report.availability.name().into(),
+        reason: (!is_available).then(|| report.availability.to_string()),
+        role: role.into(),
+        file: report.file.map(|file| file.display().to_string()),
+        members: report.members,
+        keepers: report.keepers,
+        durable_keepers: report.durable_keepers,
+        machines: report.machines,
+        failing_keepers: report.failing_keepers.iter().map(ToString::to_string).collect(),
+        tolerated_failures: report.tolerated_failures,
+        upgraded: report.is_upgraded,
+        revision: report.revision.0,
+        keeper_list,
+        size_bytes: details.bytes,
+        limit_bytes: Some(STORE_BYTES_MAX),
     }
 }

@@ -25,7 +25,6 @@ use crate::store::{StoreError, expiry, legacy};
 /// The handles of a replica that runs. The facts about it are in [`Member`].
 pub(super) struct Running {
     pub(super) replica: Replica,
-    pub(super) gate: Arc<StoreGate>,
     pub(super) proposal: Option<Scoped>,
     /// The tasks that serve other agents' requests, and expire keys and locks.
     tasks: Vec<Scoped>,
@@ -265,7 +264,8 @@ impl Supervisor {
             Err(error) => return self.facts.enter(Phase::Failed(error)),
         };
         let (run, status) = (running.replica.run, running.replica.group().status());
-        let has_history = status.is_returning || running.gate.observed().set_aside.is_some();
+        let has_history =
+            status.is_returning || running.replica.gate.observed().set_aside.is_some();
         let incarnation = self.facts.fleet.incarnation;
         self.facts.member = Some(Member { run, incarnation, status, ..Member::default() });
         self.facts.enter(Phase::Joining);
@@ -281,8 +281,7 @@ impl Supervisor {
         let (facts, link) = (&self.facts, &self.link);
         let known = facts.known.unwrap_or(StoreId::LEGACY);
         let signals = Arc::new(Signals::new(link.changed.clone(), known));
-        let gate = StoreGate::new(Arc::clone(&signals), facts.traits(), Arc::clone(&link.wake));
-        let gate = Arc::new(gate);
+        let gate = Arc::new(StoreGate::new(Arc::clone(&signals), facts.traits(), link));
         let founded = |lost| State::founded(StoreId::random(), lost, Arc::clone(&signals));
         let legacy = || State::legacy(Arc::clone(&signals));
         let (state, builder) = match start {
@@ -300,9 +299,9 @@ impl Supervisor {
         let builder = link.files.log.iter().fold(builder, |builder, log| builder.on_disk(log));
         let state = Replicated::start(builder, state).await?;
         let (run, lease_terms) = ((env::random() >> 1).max(1), Default::default());
-        let replica = Replica { own: facts.own, run, state, signals, lease_terms };
+        let replica = Replica { own: facts.own, run, state, signals, gate, lease_terms };
         let server = Scoped::spawn(Server::new(&self.node, replica.clone()).run());
         let tasks = vec![server, Scoped::spawn(expiry::run(replica.clone()))];
-        Ok(Running { replica, gate, proposal: None, tasks })
+        Ok(Running { replica, proposal: None, tasks })
     }
 }

@@ -95,7 +95,8 @@ impl Supervisor {
 
     pub(super) fn raise_alarms(&mut self, report: &StoreReport) {
         let (alarms, now) = (&self.node.shared().alarms, self.facts.now);
-        if let Some(says) = self.running.as_ref().and_then(|it| it.gate.observed().set_aside.take())
+        if let Some(says) =
+            self.running.as_ref().and_then(|it| it.replica.gate.observed().set_aside.take())
         {
             let advice = "check the disk. This agent votes again once it has the store from the \
                           others; then `spinglass kv dismiss` ends this alarm";

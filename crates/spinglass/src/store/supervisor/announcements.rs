@@ -10,7 +10,7 @@ use super::timing::{BEAT, FRESH, POLL, REPORT, TICK};
 use crate::env::{self, Instant};
 use crate::store::beacon::{Beacon, Query, Stage};
 use crate::store::identity::StoreId;
-use crate::store::{gate, legacy};
+use crate::store::{gate, legacy, monitor};
 
 /// The least time between two beacons of an agent.
 const GAP: Duration = TICK.saturating_mul(2);
@@ -78,11 +78,11 @@ impl Facts {
             is_leaving: self.shutdown.is_some(),
             is_restarting: self.may_keep_vote(),
             run: member.map_or(0, |member| member.run),
-            revision: 0,
             // A member's revision shows it.
             recoveries: if member.is_none() { self.revision.recoveries() as u16 } else { 0 },
             absorbed: absorbed.into_iter().flatten().chain(&self.formers).copied().collect(),
             leader: self.leadership().filter(|_| stage >= Stage::Live).map(|it| it.report.clone()),
+            ..Beacon::default()
         }
     }
 }
@@ -173,8 +173,10 @@ impl Supervisor {
             && !facts.is_within(announcer.answered_released_at, BEAT / 2);
         if announcer.is_due(facts, &mut beacon) || answers_released && facts.fleet.size > 1 {
             // A beacon that is lost is sent again when it is asked for.
-            let revision = route.report.revision.0;
-            drop(self.beacons.try_publish(Beacon { revision, ..beacon.clone() }.encode()));
+            let mut sent = Beacon { revision: route.report.revision.0, ..beacon.clone() };
+            let keepers = facts.inside().map_or(&[][..], |member| member.keepers());
+            monitor::add_names(&mut sent, facts.own, keepers, &self.node.shared().member_names);
+            drop(self.beacons.try_publish(sent.encode()));
             (announcer.last, announcer.due) = (Some((facts.now, beacon)), Due::No);
             let calls = facts.is_candidate()
                 || is_searching && facts.known.is_none_or(|known| known == StoreId::LEGACY)
@@ -201,7 +203,7 @@ impl Supervisor {
         let facts = &self.facts;
         let (Some(running), Some(member)) = (&self.running, facts.inside()) else { return };
         let Some(identity) = &member.identity else { return };
-        if facts.leadership().is_some() && running.gate.take_released_founder() {
+        if facts.leadership().is_some() && running.replica.gate.take_released_founder() {
             // If it is lost, the released agent founds a store, which is then evicted.
             drop(self.control.for_all().try_publish(legacy::heartbeat(facts.own, false)));
         }

@@ -35,7 +35,7 @@ mod report;
 mod routing;
 mod rules;
 mod shutdown;
-mod timing;
+pub(super) mod timing;
 
 use std::future::pending;
 use std::sync::Arc;

@@ -80,7 +80,7 @@ impl Supervisor {
         }
         facts.advance();
         if let Some(running) = &self.running {
-            let mut observed = running.gate.observed();
+            let mut observed = running.replica.gate.observed();
             observed.is_inside = facts.member.as_ref().is_some_and(|it| it.is_in_view());
             observed.own = facts.traits();
         }
@@ -130,7 +130,7 @@ impl Supervisor {
             self.facts.revision = self.facts.revision.max(highest);
         }
         let (addresses, round_trip) = self.node.shared().inspect(look_up).await.unwrap_or_default();
-        member.observed = running.gate.observed().clone();
+        member.observed = running.replica.gate.observed().clone();
         let now = Instant::now();
         member.update_profiles((own, presumed), &self.facts.peers, addresses, now);
         let members = member.status.view.members.iter().copied();
@@ -149,6 +149,8 @@ impl Supervisor {
             }
             Event::Message(message) => {
                 let Some(beacon) = Beacon::read(&message) else { return };
+                let names = &self.node.shared().member_names;
+                self.link.monitor.on_beacon(message.stream.sender, &beacon, names);
                 if beacon.store.is_some() && beacon.store == facts.known.or(beacon.store) {
                     let least = Position::after_recoveries(beacon.recoveries.into());
                     facts.revision = facts.revision.max(Position(beacon.revision)).max(least);

@@ -40,12 +40,16 @@ impl Facts {
     /// `has_server` says whether calls go to another agent.
     pub(super) fn report(&self, has_server: bool) -> StoreReport {
         let (member, leader) = (self.inside(), self.leader(Duration::MAX));
-        let (members, keepers) = match member.map(|member| &member.status.view) {
-            Some(view) => (view.members.len(), view.keepers.len()),
+        // After a restart, the view is an old one until there is a leader again.
+        let voters = self.member.as_ref().filter(|it| !it.is_live()).map(|it| &it.status.voters);
+        let voters =
+            voters.filter(|it| !it.is_empty()).or(member.map(|it| &it.status.view.keepers));
+        let (members, keepers) = match voters.map(Vec::len) {
+            Some(count) => (member.map_or(0, |it| it.status.view.members.len()).max(count), count),
             None => leader.map_or((0, 0), |leader| (leader.members, leader.keepers)),
         };
-        let role = match member {
-            Some(_) if self.keeper().is_some() => StoreRole::Keeper,
+        let role = match voters {
+            Some(voters) if voters.contains(&self.own) => StoreRole::Keeper,
             Some(_) => StoreRole::Replica,
             None if has_server || self.host.is_client => StoreRole::Client,
             None => StoreRole::None,

@@ -96,7 +96,7 @@ impl Facts {
             () if self.shutdown.is_some() || !(has_twin || member.has_ended) => return None,
             () if is_shed => Log::Absent,
             // The leader of a legacy store does not report whether it can spare a member.
-            () if has_twin && member.identity.is_some() => Log::Stale(member.keepers().into()),
+            () if has_twin && member.identity.is_some() => Log::Stale(member.status.voters.clone()),
             () => Log::Current,
         };
         Some(Action::Stop(log))

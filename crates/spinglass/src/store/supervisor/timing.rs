@@ -12,7 +12,7 @@ pub(super) const ANSWER: Duration = TICK.saturating_mul(4);
 /// The length of a poll that must reach every agent, also those that only send heartbeats.
 pub(super) const POLL: Duration = BEAT.saturating_mul(2);
 /// The age up to which an answer or a heartbeat counts.
-pub(super) const FRESH: Duration = BEAT.saturating_mul(3);
+pub(in crate::store) const FRESH: Duration = BEAT.saturating_mul(3);
 /// The interval between the leader's beacons.
 pub(super) const REPORT: Duration = BEAT.saturating_mul(4);
 /// How long a condition must last to be more than a restart or an election.

@@ -1,0 +1,29 @@
+//! Items for this project's own crates, which may change in any release.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+pub use crate::builder::store_owner::check_store_owner;
+pub use crate::member_names::MemberNames;
+pub use crate::ordered::{Histogram, Measurements};
+pub use crate::store::{KeeperState, StoreDetails, store_details};
+use crate::{Node, Table};
+
+/// Returns the names of the members that `node` has met.
+#[must_use]
+pub fn member_names(node: &Node) -> &MemberNames {
+    &node.shared().member_names
+}
+
+/// Like [`member_names`], but first learns the names of members that have only just joined.
+pub async fn current_member_names(table: &Table) -> Arc<MemberNames> {
+    table.shared().refresh_member_names().await;
+    Arc::clone(&table.shared().member_names)
+}
+
+/// Returns when the node's certificate, or one of its issuers, expires, in seconds since 1970.
+/// `None` without a certificate.
+#[must_use]
+pub fn certificate_expiry(node: &Node) -> Option<u64> {
+    Some(node.shared().certificate_expiry.load(Ordering::Relaxed)).filter(|expiry| *expiry > 0)
+}
