@@ -65,3 +65,31 @@ groups:
         annotations:
           summary: "The table of {{ $labels.instance }} takes more than its bytes per round"
           description: "Fewer or smaller attributes, or smaller regions."
+      - alert: SpinglassStoreNoQuorum
+        expr: spinglass_alarms{kind="store"} > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} reaches no quorum of the store's keepers"
+          description: "Reads, writes and locks fail there. `spinglass kv status` at a keeper lists those that it lacks."
+      - alert: SpinglassStoreFull
+        expr: spinglass_store_size_bytes / spinglass_store_limit_bytes > 0.95
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The store is over 95 % full at {{ $labels.instance }}"
+          description: "It refuses writes beyond its limit: delete keys."
+      - alert: SpinglassStoreElections
+        expr: increase(spinglass_store_elections_total[15m]) > 4
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The store's leader changes often, as {{ $labels.instance }} sees it"
+          description: "Check the keepers' load, disks and network."
+      - alert: SpinglassStoreSlowDisk
+        expr: histogram_quantile(0.99, rate(spinglass_store_sync_duration_seconds_bucket[5m])) > 0.5
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The store's log syncs slowly at {{ $labels.instance }}"
+          description: "Writes wait for the disks of a quorum: give the state directory a faster or less busy disk."

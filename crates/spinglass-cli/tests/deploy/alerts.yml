@@ -80,3 +80,48 @@ tests:
             exp_annotations:
               summary: "The table of ill takes more than its bytes per round"
               description: "Fewer or smaller attributes, or smaller regions."
+  - interval: 30s
+    input_series:
+      - {series: 'spinglass_alarms{job="spinglass", instance="ill", kind="store"}', values: '1x60'}
+      - {series: 'spinglass_alarms{job="spinglass", instance="well", kind="store_keeper"}', values: '1x60'}
+      - {series: 'spinglass_store_size_bytes{job="spinglass", instance="ill"}', values: '96x60'}
+      - {series: 'spinglass_store_size_bytes{job="spinglass", instance="well"}', values: '90x60'}
+      - {series: 'spinglass_store_limit_bytes{job="spinglass", instance="ill"}', values: '100x60'}
+      - {series: 'spinglass_store_limit_bytes{job="spinglass", instance="well"}', values: '100x60'}
+      - {series: 'spinglass_store_elections_total{job="spinglass", instance="ill"}', values: '0+1x60'}
+      - {series: 'spinglass_store_elections_total{job="spinglass", instance="well"}', values: '0x40 3x20'}
+      - {series: 'spinglass_store_sync_duration_seconds_bucket{job="spinglass", instance="ill", le="0.256"}', values: '0+5x60'}
+      - {series: 'spinglass_store_sync_duration_seconds_bucket{job="spinglass", instance="ill", le="1.024"}', values: '0+9x60'}
+      - {series: 'spinglass_store_sync_duration_seconds_bucket{job="spinglass", instance="ill", le="+Inf"}', values: '0+9x60'}
+      - {series: 'spinglass_store_sync_duration_seconds_bucket{job="spinglass", instance="well", le="0.256"}', values: '0+9x60'}
+      - {series: 'spinglass_store_sync_duration_seconds_bucket{job="spinglass", instance="well", le="1.024"}', values: '0+9x60'}
+      - {series: 'spinglass_store_sync_duration_seconds_bucket{job="spinglass", instance="well", le="+Inf"}', values: '0+9x60'}
+    alert_rule_test:
+      - eval_time: 29m
+        alertname: SpinglassStoreNoQuorum
+        exp_alerts:
+          - exp_labels: {severity: critical, job: spinglass, instance: ill, kind: store}
+            exp_annotations:
+              summary: "ill reaches no quorum of the store's keepers"
+              description: "Reads, writes and locks fail there. `spinglass kv status` at a keeper lists those that it lacks."
+      - eval_time: 29m
+        alertname: SpinglassStoreFull
+        exp_alerts:
+          - exp_labels: {severity: critical, job: spinglass, instance: ill}
+            exp_annotations:
+              summary: "The store is over 95 % full at ill"
+              description: "It refuses writes beyond its limit: delete keys."
+      - eval_time: 29m
+        alertname: SpinglassStoreElections
+        exp_alerts:
+          - exp_labels: {severity: warning, job: spinglass, instance: ill}
+            exp_annotations:
+              summary: "The store's leader changes often, as ill sees it"
+              description: "Check the keepers' load, disks and network."
+      - eval_time: 29m
+        alertname: SpinglassStoreSlowDisk
+        exp_alerts:
+          - exp_labels: {severity: warning, job: spinglass, instance: ill}
+            exp_annotations:
+              summary: "The store's log syncs slowly at ill"
+              description: "Writes wait for the disks of a quorum: give the state directory a faster or less busy disk."

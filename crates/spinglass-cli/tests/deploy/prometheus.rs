@@ -134,6 +134,7 @@ fn the_dashboard_and_the_alerts_ask_for_metrics_that_exist() {
     let metrics: Vec<&str> = words.filter(|word| word.starts_with("spinglass_")).collect();
     assert!(metrics.len() > 20, "{metrics:?}");
     for metric in metrics {
+        let metric = metric.trim_end_matches("_bucket");
         assert!(document.contains(&format!("`{metric}`")), "{metric}");
     }
 }
