@@ -280,6 +280,49 @@ fn certificates_are_issued_from_public_keys_and_renewed() {
 }
 
 #[test]
+fn ca_reports_an_index_that_may_lack_earlier_certificates() {
+    let folder = our_chain("index");
+    let (revoke, index) = ("ca revoke n1.crt --ca usa", folder.read("usa/issued.txt"));
+    assert!(!folder.ours(revoke, 0).contains("issued.txt"));
+    let cut = index[..index.len() - 1].to_owned();
+    for (text, gap) in [("", "is empty"), (&cut, "is damaged at line"), ("\0\0", "does not list")] {
+        folder.write("usa/issued.txt", text);
+        let said = folder.ours(revoke, 0);
+        assert!(said.contains(&format!("issued.txt {gap}")), "{said}");
+    }
+    folder.write("usa/issued.txt", "");
+    assert!(folder.ours("ca issue /usa/n2 --ca usa --out n2", 0).contains("issued.txt is empty"));
+    fs::remove_file(folder.path("usa/issued.txt")).expect("the file is removed");
+    assert!(folder.ours(revoke, 0).contains("issued.txt is missing"));
+    fs::create_dir(folder.path("usa/issued.txt")).expect("mkdir succeeds");
+    assert!(folder.ours(revoke, 1).contains("cannot read usa/issued.txt"));
+}
+
+#[test]
+fn ca_keeps_the_owner_and_mode_of_files_that_it_replaces() {
+    use std::os::unix::fs::{MetadataExt as _, chown};
+    let folder = our_chain("modes");
+    folder.ours("ca revoke --serial 01 --ca usa", 0);
+    let files = ["n1.crt", "n1.key", "usa/revoked.crl"].map(|name| folder.path(name));
+    for path in &files {
+        fs::set_permissions(path, fs::Permissions::from_mode(0o640)).expect("chmod succeeds");
+        // Only root can change the owner. Other users check the mode alone.
+        let _ = chown(path, Some(4321), Some(4322));
+    }
+    let describe = |path: &PathBuf| {
+        let about = fs::metadata(path).expect("the file exists");
+        ((about.uid(), about.gid(), about.mode()), fs::read(path).expect("the file is read"))
+    };
+    let before = files.each_ref().map(describe);
+    folder.ours("ca revoke n1.crt --ca usa", 0);
+    folder.ours("ca issue /usa/ithaca/n1 --ca usa --out n1 --force", 0);
+    for (before, after) in before.into_iter().zip(files.each_ref().map(describe)) {
+        assert_eq!(before.0, after.0);
+        assert_ne!(before.1, after.1);
+    }
+}
+
+#[test]
 fn ca_commands_reject_invalid_names_and_overwrite_no_files() {
     let folder = our_chain("limits");
     let (key, root) = (folder.read("ca/ca.key"), folder.read("ca/ca.crt"));

@@ -1,13 +1,13 @@
 //! An authority's directory, and the creation of files.
 
 use std::fs::{self, File, TryLockError};
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use spinglass_crypto::certificates::{Authority, Revocations, load_chain, load_revocations};
-use spinglass_crypto::{Former, SigningKey, write_file};
+use spinglass_crypto::{Former, SigningKey, overwrite, replace_content, write_file};
 
 use crate::error::Code;
 
@@ -134,19 +134,56 @@ pub(super) fn write_pair(
     let Some((key_path, key)) = key else { return write(path, pem, force) };
     let (existed, former) = (path.exists(), path.is_file().then(|| fs::read(path).ok()).flatten());
     write(path, pem, force)?;
-    let Err(error) = key.store_pem(key_path, force) else { return Ok(()) };
+    let Err(error) = write_key(key_path, key, force) else { return Ok(()) };
     let restored = match former {
-        Some(former) => write_file(path, &former, 0o666, Former::IsReplaced).is_ok(),
+        Some(former) => replace(path, &former, 0o666).is_ok(),
         None => !existed && fs::remove_file(path).is_ok(),
     };
     ensure!(restored, "{error}; {} has no matching key now: issue it again", path.display());
-    Err(error.into())
+    Err(error)
 }
 
-/// Writes a file that everybody may read.
+/// Writes a private key. A file that it replaces keeps its mode, unless that exposes it to all.
+fn write_key(path: &Path, key: &SigningKey, force: bool) -> Result<()> {
+    use std::os::unix::fs::MetadataExt as _;
+    let is_private = fs::metadata(path).is_ok_and(|it| it.mode() & 0o007 == 0);
+    if force && is_private {
+        let replaced = replace(path, key.pem().as_bytes(), 0o600);
+        return replaced.with_context(|| format!("cannot write {}", path.display()));
+    }
+    Ok(key.store_pem(path, force)?)
+}
+
+/// Replaces a file, and keeps its owner, group and mode. A new file gets `mode`.
+fn replace(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
+    if !path.is_file() {
+        return write_file(path, bytes, mode, Former::IsReplaced);
+    }
+    let Err(error) = replace_content(path, bytes, mode) else { return Ok(()) };
+    match error.kind() {
+        // The folder accepts no new file, or the file is a mount point.
+        ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem | ErrorKind::ResourceBusy => {
+            overwrite(path, bytes)
+        }
+        // Only root can give a new file away.
+        ErrorKind::Other => overwrite(path, bytes).or_else(|_| {
+            write_file(path, bytes, mode, Former::IsReplaced)?;
+            eprintln!("spinglass: replaced {}, but {error}", path.display());
+            Ok(())
+        }),
+        _ => Err(error),
+    }
+}
+
+/// Writes a file that everybody may read, unless it replaces one with another mode.
 pub(crate) fn write(path: &Path, text: &str, force: bool) -> Result<()> {
-    let former = if force { Former::IsReplaced } else { Former::Stays };
-    match write_file(path, text.as_bytes(), 0o666, former) {
+    let bytes = text.as_bytes();
+    let written = if force {
+        replace(path, bytes, 0o666)
+    } else {
+        write_file(path, bytes, 0o666, Former::Stays)
+    };
+    match written {
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
             bail!("{} exists: choose another name, or overwrite it with --force", path.display())
         }

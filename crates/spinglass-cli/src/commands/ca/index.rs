@@ -14,6 +14,11 @@ use spinglass_crypto::certificates::Certificate;
 /// Expired certificates are still revoked for this many seconds, since clocks may differ.
 const CLOCK_MARGIN_S: u64 = 86_400;
 
+/// Whether the index exists without an entry. It is created with its first one, so it was emptied.
+pub(super) fn is_emptied(index: &Path) -> bool {
+    fs::read(index).is_ok_and(|bytes| bytes.trim_ascii().is_empty())
+}
+
 /// Appends a newly issued certificate to the index file.
 pub(super) fn record(index: &Path, certificate: &Certificate) -> io::Result<()> {
     let mut holder = blake3::Hasher::new();
@@ -26,15 +31,22 @@ pub(super) fn record(index: &Path, certificate: &Certificate) -> io::Result<()> 
     file.sync_all()
 }
 
-/// Returns the serial numbers of the unexpired certificates that were issued before one of
-/// `serials`, for the same name and key.
-pub(super) fn predecessors(
-    index: &Path,
-    serials: &[Vec<u8>],
-    now_s: u64,
-) -> io::Result<Vec<Vec<u8>>> {
+/// What the index says about certificates that are to be revoked.
+#[derive(Debug)]
+pub(super) struct Lookup {
+    /// The serial numbers of the unexpired certificates that were issued earlier, for the same name
+    /// and key.
+    pub(super) predecessors: Vec<Vec<u8>>,
+    /// Why there may be further ones.
+    pub(super) gaps: Vec<String>,
+}
+
+/// Looks up the certificates with these serial numbers.
+pub(super) fn look_up(index: &Path, serials: &[Vec<u8>], now_s: u64) -> io::Result<Lookup> {
     let bytes = match fs::read(index) {
-        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            return Ok(Lookup { predecessors: Vec::new(), gaps: vec!["is missing".into()] });
+        }
         bytes => bytes?,
     };
     let (text, mut holders, mut found) = (String::from_utf8_lossy(&bytes), Vec::new(), Vec::new());
@@ -45,10 +57,25 @@ pub(super) fn predecessors(
             found.push(serial);
         }
     }
-    Ok(found)
+    Ok(Lookup { predecessors: found, gaps: gaps(&text, serials) })
+}
+
+fn gaps(text: &str, serials: &[Vec<u8>]) -> Vec<String> {
+    if text.trim().is_empty() {
+        return vec!["is empty".into()];
+    }
+    let mut lines = (1..).zip(text.lines()).filter(|(_, line)| !line.trim().is_empty());
+    let damaged = lines.find(|(_, line)| parse_line(line).is_none());
+    let damaged = damaged.map(|(number, _)| format!("is damaged at line {number}"));
+    let listed: Vec<Vec<u8>> = text.lines().filter_map(parse_line).map(|line| line.0).collect();
+    let unlisted = serials.iter().filter(|serial| !listed.contains(serial));
+    let unlisted = unlisted.map(|serial| format!("does not list {}", hex::encode(serial)));
+    damaged.into_iter().chain(unlisted).collect()
 }
 
 fn parse_line(line: &str) -> Option<(Vec<u8>, u64, &str)> {
     let mut words = line.split_whitespace();
-    Some((hex::decode(words.next()?)?, words.next()?.parse().ok()?, words.next()?))
+    let (serial, expiry) = (hex::decode(words.next()?)?, words.next()?.parse().ok()?);
+    let holder = words.next().filter(|holder| blake3::Hash::from_hex(holder).is_ok())?;
+    Some((serial, expiry, holder))
 }

@@ -219,6 +219,9 @@ fn choose_key(public: Option<&Path>) -> Result<(PublicKey, Option<SigningKey>)> 
 
 /// Adds a certificate to its issuer's index. An authority in a read-only directory still works.
 fn record(issuer: &Folder, certificate: &Certificate) {
+    if index::is_emptied(&issuer.index()) {
+        warn_of_gap(issuer, "is empty");
+    }
     if let Err(error) = index::record(&issuer.index(), certificate) {
         eprintln!(
             "spinglass: cannot write {} ({error}): note the serial number, since revoking a \
@@ -226,6 +229,14 @@ fn record(issuer: &Folder, certificate: &Certificate) {
             issuer.index().display()
         );
     }
+}
+
+fn warn_of_gap(issuer: &Folder, gap: &str) {
+    eprintln!(
+        "spinglass: {} {gap}, so revoking a renewed certificate may leave earlier ones valid: \
+         restore the file from a backup, or revoke each of them by its file or --serial",
+        issuer.index().display()
+    );
 }
 
 /// Returns `path` with a suffix such as `.crt` appended to its file name.
@@ -294,8 +305,12 @@ pub(super) fn revoke(options: &Revoke, format: Format) -> Result<Verdict> {
         serials.push(parse_serial(serial)?);
     }
     let _lock = folder.lock()?;
-    let earlier = index::predecessors(&folder.index(), &serials, now_s());
-    serials.extend(earlier.with_context(|| format!("cannot read {}", folder.index().display()))?);
+    let lookup = index::look_up(&folder.index(), &serials, now_s());
+    let lookup = lookup.with_context(|| format!("cannot read {}", folder.index().display()))?;
+    for gap in &lookup.gaps {
+        warn_of_gap(&folder, gap);
+    }
+    serials.extend(lookup.predecessors);
     let before = folder.load_revocations()?;
     let borrowed: Vec<&[u8]> = serials.iter().map(Vec::as_slice).collect();
     let list = authority.revoke(before.as_ref(), &borrowed, now_s())?;
