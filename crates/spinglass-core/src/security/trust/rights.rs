@@ -177,7 +177,7 @@ impl Trust {
         issuer: MemberId,
         wall_s: u64,
     ) -> Result<(), Reject> {
-        let holder = self.check(issuer, counts_at(row, wall_s))?;
+        let holder = self.check(issuer, counts_at(row, self.holder(issuer), wall_s))?;
         self.check_row_of(&holder, row)
     }
 
@@ -194,7 +194,7 @@ impl Trust {
         reported: &BTreeMap<MemberId, Arc<Holder>>,
         wall_s: u64,
     ) -> Result<(), Reject> {
-        let at = counts_at(row, wall_s);
+        let at = counts_at(row, self.holder(issuer).or(reported.get(&issuer)), wall_s);
         let holder = match (self.holder(issuer), reported.get(&issuer)) {
             (None, Some(reported)) if reported.certified.holds(at) => Arc::clone(reported),
             (None, Some(_)) => return Err(Reject::Expired),
@@ -238,11 +238,13 @@ impl Trust {
 
 /// Returns the Unix time, in seconds, at which the signer's certificate must be valid for a table
 /// row to be accepted.
-fn counts_at(row: &UnverifiedRow<'_>, wall_s: u64) -> u64 {
+fn counts_at(row: &UnverifiedRow<'_>, signer: Option<&Arc<Holder>>, wall_s: u64) -> u64 {
+    // Only the signer's latest certificate is held, which may have been renewed since.
+    let renewed_s = signer.map_or(0, |signer| signer.certified.not_before());
     match row.kind() {
         // These rows are signed once, and must also count for agents that join after the issuer's
         // certificate has expired.
-        Kind::Function | Kind::Order => row.issued_ms() / 1000,
+        Kind::Function | Kind::Order => renewed_s.max(row.issued_ms() / 1000),
         Kind::Agent | Kind::Zone => wall_s,
     }
 }
