@@ -87,6 +87,7 @@ const TEST_EDGES: &[(&str, &str)] = &[
     ("spinglass-simtest", "spinglass"),
     ("spinglass-simtest", "spinglass-agent"),
     ("spinglass-simtest", "spinglass-core"),
+    ("spinglass-simtest", "spinglass-crypto"),
     ("spinglass-features", "spinglass"),
     ("spinglass-features", "spinglass-cli"),
 ];

@@ -1,6 +1,7 @@
 //! Agents as processes on this machine, and the commands that talk to them.
 
 use std::net::UdpSocket;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -245,12 +246,16 @@ impl Papers {
     /// key.
     fn agent(&self, name: &str, seeds: &str) -> Agent {
         self.run(&["ca", "issue", &format!("/usa/{name}"), "--ca", "ca", "--out", name]);
+        self.start(name, &["--seeds", seeds])
+    }
+
+    /// Starts an agent that has a certificate already.
+    fn start(&self, name: &str, more: &[&str]) -> Agent {
         let file = |name: &str| self.0.join(name).display().to_string();
         let (key, certificate) = (file(&format!("{name}.key")), file(&format!("{name}.crt")));
         let (trust, policy) = (file("ca/ca.crt"), file("policy.toml"));
         let papers = ["--identity", &key, "--certificate", &certificate, "--trust", &trust];
-        let more = ["--policy", &policy, "--seeds", seeds];
-        start_agent_with(name, "/usa", &[&papers[..], &more].concat())
+        start_agent_with(name, "/usa", &[&papers[..], &["--policy", &policy], more].concat())
     }
 }
 
@@ -281,7 +286,9 @@ fn key_rotation_and_fleet_wide_admin_commands_require_authorization() {
     let refused = second.ask(&["keys", "rotate"]);
     assert!(!refused.status.success(), "{refused:?}");
     assert_eq!(third.text(&["keys", "show"]), "epoch 0");
-    assert!(first.ask(&["keys", "rotate"]).status.success());
+    let given = first.ask(&["keys", "rotate"]);
+    let warning = String::from_utf8_lossy(&given.stderr);
+    assert!(given.status.success() && warning.contains("has no state"), "{given:?}");
     for agent in [&first, &second, &third] {
         agent.wait_for_output(&["keys", "show"], "epoch 1");
     }
@@ -306,6 +313,39 @@ fn key_rotation_and_fleet_wide_admin_commands_require_authorization() {
     assert!(String::from_utf8_lossy(&again.stderr).contains("no such directive"), "{again:?}");
     rules_come_and_go(&papers, &first, &second);
     clearing_forgets_functions(&first, &second);
+}
+
+#[test]
+fn a_revoked_agent_stays_out_after_all_agents_were_killed() {
+    let papers = Papers::new("lock-out", &OPERATED.replace("a1", "b1"));
+    let file = |name: &str| papers.0.join(name).display().to_string();
+    let start = |name: &str, seeds: &str| {
+        papers.start(name, &["--seeds", seeds, "--state", &file(&format!("{name}.state"))])
+    };
+    for name in ["b1", "b2", "b3"] {
+        papers.run(&["ca", "issue", &format!("/usa/{name}"), "--ca", "ca", "--out", name]);
+    }
+    let first = start("b1", "127.0.0.1:1");
+    let [absent, revoked] = ["b2", "b3"].map(|name| start(name, &first.address));
+    first.wait_for("/", "nmembers", "3");
+    drop(absent);
+    papers.run(&["ca", "revoke", "b3.crt", "--ca", "ca"]);
+    for command in [&["respond", "revoke", &file("ca/revoked.crl")][..], &["respond", "rekey"]] {
+        let given = first.ask(command);
+        assert!(given.status.success() && given.stderr.is_empty(), "{given:?}");
+    }
+    drop((first, revoked));
+    let saved = std::fs::metadata(file("b1.state.directives")).expect("the file exists");
+    assert_eq!(saved.mode() & 0o777, 0o600);
+
+    let first = start("b1", "127.0.0.1:1");
+    assert_eq!(first.text(&["keys", "show"]), "epoch 1");
+    assert!(first.text(&["respond", "list"]).contains("1 revocations"));
+    let [revoked, absent] = ["b3", "b2"].map(|name| start(name, &first.address));
+    absent.wait_for_output(&["keys", "show"], "epoch 1");
+    wait_for("it has the revocation", || absent.text(&["respond", "list"]).contains("revocations"));
+    first.wait_for("/", "nmembers", "2");
+    assert_eq!(revoked.text(&["keys", "show"]), "epoch 0");
 }
 
 fn rules_come_and_go(papers: &Papers, first: &Agent, second: &Agent) {

@@ -98,6 +98,9 @@ pub use wire::{frame, link};
 /// Items for the project's own crates, which may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::node::saved::{directives_revision, restore_directives, save_directives};
+    pub use crate::security::key_proof::KeyProof;
+
     /// Returns the other members of the region that subscribe to an internal topic, and the number
     /// of members in the other zones in which any does. Rows may state too much interest.
     #[must_use]

@@ -21,6 +21,7 @@ mod marks;
 mod multiples;
 mod relay_keys;
 mod rotation;
+mod saved;
 mod seal_key;
 mod session;
 mod signers;
@@ -45,10 +46,17 @@ pub use hash::{hash, hash_many};
 pub use keys::{GroupKeys, KeyError, SigningKey, random};
 pub use marks::Marks;
 pub use relay_keys::RelayKeys;
+use saved::Mirror;
 use seal_key::SealKey;
 pub use session::{KeyShare, SESSION_TAG_BYTES, SessionKey};
 use signers::Signers;
 pub use text::{read_pem, read_text, text_of};
+
+/// Items for the project's own crates, which may change in any release.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::saved::{Mirror, Saved, SavedError, Secret};
+}
 
 /// The HKDF `info` string, which binds a derived key to its use for encrypting datagrams.
 const LINK_INFO: &[u8] = b"spinglass link v1";
@@ -68,6 +76,8 @@ pub struct RealCrypto {
     /// The one-time private key for the latest key-exchange offer, which decrypts the group key
     /// sent in reply.
     exchange: Option<Exchange>,
+    /// The host's copy of what it saves across restarts.
+    mirror: Option<Mirror>,
 }
 
 impl RealCrypto {
@@ -76,13 +86,21 @@ impl RealCrypto {
     #[must_use]
     pub fn new(own: SigningKey, group: GroupKeys) -> Self {
         let (links, free, signers) = (Vec::new(), Vec::new(), Signers::default());
-        Self { own, group, links, free, spare: None, signers, verifier: None, exchange: None }
+        let (spare, verifier, exchange, mirror) = (None, None, None, None);
+        Self { own, group, links, free, spare, signers, verifier, exchange, mirror }
     }
 
     /// Sets the verifier with which other members' certificate chains are checked.
     #[must_use]
     pub fn trusting(self, verifier: Verifier) -> Self {
         Self { verifier: Some(verifier), ..self }
+    }
+
+    /// Brings the mirror up to date, after a change of keys, revocations or roots.
+    fn update_mirror(&self, new_list: Option<&[u8]>) {
+        if let (Some(mirror), Some(verifier)) = (&self.mirror, &self.verifier) {
+            mirror.update(&self.group, verifier, new_list);
+        }
     }
 
     fn link(&self, key: LinkKey) -> Option<&SealKey> {
@@ -207,9 +225,11 @@ impl Crypto for RealCrypto {
 
     fn add_revocations(&mut self, list: &[u8], certifiers: &[&[u8]]) -> Result<Hash, Refusal> {
         let verifier = self.verifier.as_mut().ok_or(Refusal::BadRevocations)?;
+        let new_list = Some(list).filter(|list| !verifier.holds(list));
         let list = Revocations::parse(list.to_vec()).map_err(|_| Refusal::BadRevocations)?;
         let issuer = hash(Domain::Line, list.issuer().as_bytes());
         verifier.heed(list, certifiers).map_err(|_| Refusal::BadRevocations)?;
+        self.update_mirror(new_list);
         Ok(issuer)
     }
 
@@ -217,7 +237,9 @@ impl Crypto for RealCrypto {
         let verifier = self.verifier.as_mut().ok_or(Refusal::UnknownIssuer)?;
         let parsed = roots.iter().map(|der| Certificate::parse(der.clone()));
         let anchors = parsed.collect::<Result<Vec<_>, _>>().map_err(|_| Refusal::Malformed)?;
-        verifier.trust(anchors).map_err(|_| Refusal::NotACertifier)
+        verifier.trust(anchors).map_err(|_| Refusal::NotACertifier)?;
+        self.update_mirror(None);
+        Ok(())
     }
 
     fn is_revoked(&mut self, chain: &Chain, wall_s: u64) -> bool {
@@ -232,6 +254,7 @@ impl Crypto for RealCrypto {
 
     fn new_epoch(&mut self, epoch: Epoch) -> Option<Hash> {
         self.group.insert(epoch, Zeroizing::new(random()));
+        self.update_mirror(None);
         self.epoch_hash(epoch)
     }
 
@@ -261,11 +284,13 @@ impl Crypto for RealCrypto {
         let Some(key) = opened.filter(is_it) else { return false };
         self.group.insert(epoch, key);
         self.exchange = None;
+        self.update_mirror(None);
         true
     }
 
     fn forget_epoch(&mut self, epoch: Epoch) {
         self.group.remove(epoch);
+        self.update_mirror(None);
     }
 
     fn open(&mut self, key: LinkKey, counter: u64, header: &[u8], sealed: &mut [u8]) -> bool {

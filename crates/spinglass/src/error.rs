@@ -112,6 +112,17 @@ pub enum StartError {
         /// The OS error from creating or binding the socket.
         source: io::Error,
     },
+    /// The file with the member's saved directives and link key cannot be read.
+    #[error(
+        "cannot read {path}: {source}; without it, this member would admit revoked ones. Restore \
+         it or copy another agent's, or delete it while other agents run, which have the directives"
+    )]
+    Directives {
+        /// The path of the file.
+        path: PathBuf,
+        /// Why it cannot be read.
+        source: io::Error,
+    },
     /// Another running member holds the lock on the same state file.
     #[error("{0} is in use by another agent: stop that one, or give each its own state")]
     StateInUse(PathBuf),

@@ -6,6 +6,7 @@ use std::sync::atomic::Ordering;
 pub use crate::builder::store_owner::check_store_owner;
 pub use crate::member_names::MemberNames;
 pub use crate::ordered::{Histogram, Measurements};
+pub use crate::security::directives::unsaved_directives;
 pub use crate::store::{KeeperState, StoreDetails, store_details};
 use crate::{Node, Table};
 

@@ -167,6 +167,15 @@ pub(super) async fn issue(
 ) -> Result<Verdict> {
     let done = client.call(&Request::Directive(directive)).await?;
     format.print(&done, |_| String::from("given; every member applies it within seconds\n"))?;
+    // The directive is given, so a failure of this request must not fail the command.
+    match client.call(&Request::UnsavedDirectives).await {
+        Ok(Answer::UnsavedDirectives(None)) => (),
+        Ok(Answer::UnsavedDirectives(Some(warning))) => eprintln!("spinglass: {}", plain(&warning)),
+        _ => eprintln!(
+            "spinglass: the agent does not confirm that it has saved the directive, so a restart \
+             of the whole fleet may forget it: agents up to version 0.1.3 save none"
+        ),
+    }
     Ok(Verdict::Good)
 }
 

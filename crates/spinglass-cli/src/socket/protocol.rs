@@ -66,6 +66,8 @@ pub(crate) enum Request {
     /// List the active directives (signed commands to the whole fleet).
     #[serde(rename = "orders")]
     Directives,
+    /// Ask whether a restart of the whole fleet could forget the agent's directives.
+    UnsavedDirectives,
     /// Get the epoch (generation number) of the group key with which the agent encrypts traffic.
     Epoch,
     /// List all members that the agent knows.
@@ -378,6 +380,8 @@ pub(crate) enum Answer {
     Hosts(HostsInfo),
     #[serde(rename = "orders")]
     Directives(Vec<DirectiveInfo>),
+    /// A warning for the operator, unless the agent has saved its directives.
+    UnsavedDirectives(Option<String>),
     Epoch(u32),
     Members(Vec<MemberInfo>),
     Machines {

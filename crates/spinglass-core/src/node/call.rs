@@ -140,6 +140,8 @@ calls! {
         11 MeasureZones => |node, now| node.measure_zones(now),
         12 SendUnsigned { address: SocketAddr, is_urgent: bool, payload: Cow<'a, [u8]> }
             => |node, now| node.send_unsigned(now, address, is_urgent, &payload),
+        13 RestoreDirectives { has_key: bool, saved: Cow<'a, [u8]> }
+            => |node, now| node.restore_directives(now, &saved, has_key),
         60 SealSignal { bytes: usize, payload: Cow<'a, [u8]> }
             => |node, now| node.seal_signal(now, &payload, bytes),
         61 SealCertificate => |node, now| node.seal_certificate(now),

@@ -59,6 +59,8 @@ pub(super) struct Directives {
     /// When this member next rotates the group key automatically; `None` if that is off or not
     /// scheduled yet.
     next_rotation: Option<Instant>,
+    /// Counts the changes of directives, their objects and revocations.
+    pub(super) revision: u64,
 }
 
 impl Directives {
@@ -80,6 +82,7 @@ impl Directives {
             behind: None,
             handshake,
             next_rotation: None,
+            revision: 0,
         }
     }
 
@@ -275,6 +278,7 @@ impl Node {
         }
         let mut is_standing = false;
         for row in self.table.take_directives() {
+            self.note_directives_changed();
             match (Directive::of(row.attributes()), row.is_removed()) {
                 (Some(Directive::Rekey { epoch, hash }), false) => {
                     self.heed_rekey((epoch, hash), from);
@@ -292,6 +296,10 @@ impl Node {
         }
     }
 
+    pub(super) fn note_directives_changed(&mut self) {
+        self.directives.iter_mut().for_each(|directives| directives.revision += 1);
+    }
+
     fn heed_rekey(&mut self, directive: (u32, Hash), from: Option<MemberId>) {
         let agents = self.table.agents_in_all();
         let Some(directives) = &mut self.directives else { return };
@@ -302,9 +310,12 @@ impl Node {
         }
     }
 
-    /// Stops applying the fleet-wide commands (directives) that have expired.
-    pub(super) fn let_directives_lapse(&mut self, now: Now) {
-        if self.trust.is_some() && self.table.directives().any(|row| row.lapses_ms().is_some()) {
+    /// Stops applying the directives that have expired, and keeps the certificates of all issuers,
+    /// without which no other member would accept their directives.
+    pub(super) fn maintain_directives(&mut self, now: Now) {
+        let Some(trust) = &mut self.trust else { return };
+        self.table.directives().for_each(|row| trust.touch(row.member()));
+        if self.table.directives().any(|row| row.lapses_ms().is_some()) {
             self.heed_standing(now);
         }
     }
@@ -355,6 +366,7 @@ impl Node {
         let Some(trust) = &mut self.trust else { return Ok(Hash::default()) };
         let (issuer, shunned) = trust.heed_list(list, now.wall_s(), &mut *self.crypto)?;
         self.shun(&shunned);
+        self.note_directives_changed();
         Ok(issuer)
     }
 
@@ -366,6 +378,7 @@ impl Node {
         }
         if !members.is_empty() {
             self.table.shun(members);
+            self.note_directives_changed();
         }
     }
 
@@ -486,7 +499,7 @@ impl Node {
         }
         let partner = if is_wanting { self.choose_partner() } else { None };
         partner.into_iter().chain(behind).for_each(|to| self.ask_for_key(to));
-        self.handshake_if_locked_out(behind);
+        self.handshake_if_due(behind);
     }
 
     /// Picks a random time for the next automatic group key rotation, so that members do not all
@@ -525,6 +538,7 @@ impl Node {
                 _ if own.objects_heeded.contains(object) => (),
                 ObjectState::Held(bytes) => {
                     own.objects_heeded.insert(*object);
+                    own.revision += 1;
                     match directive {
                         // As above: an invalid list does no harm.
                         Directive::Revoke(_) => drop(self.heed_list(&bytes, now)),

@@ -148,7 +148,7 @@ impl Driver {
 
     /// Records and executes an API call on the node, even one that the backward-compatible
     /// `compat::Call` cannot express.
-    fn make(&mut self, now: Now, call: Call<'_>) {
+    pub(super) fn make(&mut self, now: Now, call: Call<'_>) {
         let now = self.note(now, || call.clone());
         call.make(&mut self.node, now);
     }

@@ -1,14 +1,18 @@
 //! A node's part in the join handshake: as the stranger, and as the member that strangers ask.
 
 use alloc::boxed::Box;
+use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use super::Node;
 use crate::event::Reject;
 use crate::id::MemberId;
 use crate::security::crypto::Signature;
+use crate::security::directives::{self, Directive};
 use crate::security::epochs::byte;
 use crate::security::handshake::{self, Asked, Nonce, Petition, Strange, Welcome};
+use crate::security::key_proof::KeyProof;
+use crate::table::UnverifiedRow;
 use crate::time::Now;
 use crate::wire::outbox::Content;
 
@@ -26,6 +30,12 @@ impl Node {
     }
 
     pub(super) fn on_strange(&mut self, from: SocketAddr, datagram: &[u8], now: Now) {
+        if let Ok(proof) = KeyProof::parse(datagram) {
+            if let Err(reject) = self.on_key_proof(from, &proof, now) {
+                self.stats.reject(reject);
+            }
+            return;
+        }
         let message = Strange::parse(datagram).map_err(|_| Reject::Malformed);
         let taken = message.and_then(|message| match message {
             Strange::Knock(nonce) => {
@@ -51,17 +61,20 @@ impl Node {
 
     // --- as the stranger
 
-    /// Starts a join handshake to get the group key, if this member can decrypt nothing, or if the
-    /// known member at `behind` uses another key.
-    pub(super) fn handshake_if_locked_out(&mut self, behind: Option<SocketAddr>) {
+    /// Starts a join handshake to get the group key, if this member can decrypt nothing, if the
+    /// known member at `behind` uses another key, or to probe a seed that the table lacks.
+    pub(super) fn handshake_if_due(&mut self, behind: Option<SocketAddr>) {
         let Some(directives) = &self.directives else { return };
-        if self.has_left || !directives.handshake.is_locked_out() && behind.is_none() {
+        if self.has_left {
             return;
         }
         let to = match behind {
-            // A member in contact with others accepts a key only from members that may rotate it.
-            Some(behind) => self.choose_rotator().or(Some(behind)),
-            None => self.choose_acquaintance(),
+            // Without a `KeyProof`, which older members do not send, only a rotator's key counts.
+            Some(behind) if self.object_rng.index(2) == 0 => self.choose_rotator().or(Some(behind)),
+            Some(behind) => Some(behind),
+            None if directives.handshake.is_locked_out() => self.choose_acquaintance(),
+            None if directives.handshake.is_probe_due() => self.choose_absent_seed(),
+            None => None,
         };
         to.into_iter().for_each(|to| self.start_handshake(to, false));
     }
@@ -79,17 +92,28 @@ impl Node {
     /// remembers.
     fn choose_acquaintance(&mut self) -> Option<SocketAddr> {
         let own = self.own.address;
-        let seeds = self.table.seeds_given().iter().copied();
-        let mut known: alloc::vec::Vec<_> = seeds.chain(self.table.acquaintances()).collect();
+        let mut known = self.table.seeds();
+        known.extend(self.table.acquaintances());
         known.retain(|address| *address != own);
         known.get(self.object_rng.index(known.len().max(1))).copied()
+    }
+
+    /// Picks a seed that the table lacks. Members that have missed a rotation together can decrypt
+    /// each other's datagrams, so they would not notice otherwise that the fleet has another key.
+    fn choose_absent_seed(&mut self) -> Option<SocketAddr> {
+        if !self.table.looks_for_absent() {
+            return None;
+        }
+        let (present, mut seeds) = (self.table.acquaintances(), self.table.seeds());
+        seeds.retain(|seed| *seed != self.own.address && !present.contains(seed));
+        seeds.get(self.object_rng.index(seeds.len().max(1))).copied()
     }
 
     /// The address of a random known member that is allowed to rotate the group key.
     fn choose_rotator(&mut self) -> Option<SocketAddr> {
         let rotators = self.trust.as_ref()?.rotators();
         let addresses = rotators.filter_map(|id| self.members.address_of(id));
-        let known: alloc::vec::Vec<_> = addresses.filter(|to| *to != self.own.address).collect();
+        let known: Vec<_> = addresses.filter(|to| *to != self.own.address).collect();
         known.get(self.object_rng.index(known.len().max(1))).copied()
     }
 
@@ -112,21 +136,45 @@ impl Node {
 
     fn on_cookie(&mut self, from: SocketAddr, blank: Petition) {
         let Some(directives) = &mut self.directives else { return };
-        // A new offer would replace the one for the key that was announced.
-        if directives.epochs.is_wanting() && !directives.handshake.is_locked_out() {
+        if directives.epochs.expects_key() && !directives.handshake.is_locked_out() {
             return;
         }
         let Some(asked) = directives.handshake.asked(from, blank.nonce) else { return };
         if asked.petition.is_some() {
             return;
         }
-        let mut petition = Petition { offer: self.crypto.offer(), ..blank };
+        let mut petition = Petition { offer: directives.epochs.offer(&mut *self.crypto), ..blank };
         let signed = petition.signed();
         petition.signature = self.crypto.sign(&signed);
         self.stats.signatures_made += 1;
         asked.petition = Some(signed);
-        directives.epochs.lose_offer();
         self.send_strange(from, Strange::Petition(petition));
+    }
+
+    /// Verifies the directive that precedes a welcome, and notes which key it names.
+    fn on_key_proof(&mut self, from: SocketAddr, proof: &KeyProof, now: Now) -> Result<(), Reject> {
+        let (Some(trust), Some(directives)) = (&mut self.trust, &mut self.directives) else {
+            return Ok(());
+        };
+        let Some(asked) = directives.handshake.asked(from, proof.nonce) else { return Ok(()) };
+        // One check for each handshake bounds the work.
+        if asked.petition.is_none() || core::mem::replace(&mut asked.has_proof, true) {
+            return Ok(());
+        }
+        let row = UnverifiedRow::parse(&proof.row).map_err(|_| Reject::Malformed)?;
+        let directive = Directive::of(row.attributes()).filter(|_| row.is_directive());
+        let Some(Directive::Rekey { epoch, hash }) = directive else {
+            return Err(Reject::Misplaced);
+        };
+        let crypto = &mut *self.crypto;
+        let reported = trust.witness(core::iter::once(&proof.chain), now.wall_s(), crypto);
+        let issuer = MemberId::of_key(row.issuer(), crypto);
+        trust.check_answered_row(&row, issuer, &reported, now.wall_s())?;
+        self.stats.signatures_checked += 1;
+        let key = row.key(crypto);
+        row.verify(key, crypto).ok_or(Reject::Forged)?;
+        asked.proven = Some((epoch, hash));
+        Ok(())
     }
 
     /// Verifies the reply to a join request and adopts its group key, if that takes precedence over
@@ -136,16 +184,19 @@ impl Node {
             return Ok(());
         };
         let asked = directives.handshake.asked(from, welcome.nonce);
-        let Some(Asked { petition: Some(petition), .. }) = asked.cloned() else { return Ok(()) };
+        let Some(Asked { petition: Some(petition), proven, .. }) = asked.cloned() else {
+            return Ok(());
+        };
         let own = directives.rank(&mut *self.crypto);
         if welcome.rank <= own {
             return Ok(());
         }
         let holder = trust.admit(welcome.chain.clone(), now.wall_s(), &mut *self.crypto)?;
         // If this member has seen no other member, or is young, any member's key will do. Otherwise
-        // the giver needs the right to rotate, since no directive confirms the key.
+        // the giver needs the right to rotate, unless a directive names the key.
         let is_first = [own.epoch, welcome.rank.epoch] == [0; 2] && directives.handshake.is_young();
-        let needs_right = own.is_shared && !is_first;
+        let is_proven = proven == Some((welcome.rank.epoch, welcome.rank.hash));
+        let needs_right = directives.handshake.is_shared() && !is_first && !is_proven;
         if needs_right && !trust.may_rotate(&holder) {
             return Err(Reject::Denied);
         }
@@ -196,6 +247,9 @@ impl Node {
             }
             return Ok(());
         }
+        if directives.epochs.is_withholding() {
+            return Ok(());
+        }
         let holder = trust.admit(petition.chain.clone(), now.wall_s(), &mut *self.crypto)?;
         self.stats.signatures_checked += 1;
         let (key, signed) = (holder.certified.public_key(), petition.signed());
@@ -215,7 +269,21 @@ impl Node {
         self.stats.signatures_made += 1;
         self.stats.strangers_welcomed += 1;
         directives.handshake.on_given();
+        if petition.rank.is_shared
+            && let Some(proof) = self.key_proof(nonce)
+        {
+            self.outbox.post(None).later(from, Content::KeyProof(proof.into()));
+        }
         self.send_strange(from, Strange::Welcome(welcome));
         Ok(())
+    }
+
+    /// Encodes the latest rotation's directive for a stranger. Without access rules it needs none,
+    /// since every member may rotate.
+    fn key_proof(&self, nonce: Nonce) -> Option<Vec<u8>> {
+        let trust = self.trust.as_ref().filter(|trust| trust.has_rules())?;
+        let row = self.table.directives().find(|row| row.name() == directives::KEY)?;
+        let chain = trust.holder(row.member())?.chain.clone();
+        KeyProof { nonce, chain, row: row.encoded().into() }.encode()
     }
 }

@@ -117,6 +117,7 @@ mod path;
 mod query;
 pub mod record;
 mod reply;
+pub(crate) mod saved;
 mod sealer;
 mod signal;
 mod table;

@@ -159,7 +159,7 @@ impl Node {
         self.forget_departed();
         self.update_clock(at);
         self.maintain_objects(at);
-        self.let_directives_lapse(at);
+        self.maintain_directives(at);
     }
 
     /// Frees what is kept about members that have left, unless messages of theirs are retained.

@@ -217,6 +217,10 @@ impl Node {
                 message.encode(buffer);
                 return Some(route.transmit(buffer.len()));
             }
+            Content::KeyProof(datagram) => {
+                buffer.extend_from_slice(datagram);
+                return Some(route.transmit(buffer.len()));
+            }
             Content::Certificate(member) => return self.write_chain(route, *member, now, buffer),
             Content::LaterIncarnation(record) => {
                 return Some(self.write_later_incarnation(route, record, buffer));
@@ -330,7 +334,8 @@ impl Node {
             | Content::Exhibits { .. }
             | Content::LaterIncarnation(_)
             | Content::Path(_)
-            | Content::Strange(_) => (),
+            | Content::Strange(_)
+            | Content::KeyProof(_) => (),
         }
     }
 

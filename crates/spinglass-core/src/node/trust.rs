@@ -168,6 +168,7 @@ impl Node {
             node.crypto.trust_roots(roots).map_err(NodeError::Roots)?;
             let shunned = trust.recheck(now.wall_s(), &mut *node.crypto);
             node.shun(&shunned);
+            node.note_directives_changed();
             Ok(())
         })
     }

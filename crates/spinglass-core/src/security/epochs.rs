@@ -34,6 +34,11 @@ const SWITCH_DOUBLINGS_PER_ROUND: u32 = 3;
 /// Rounds (5 s) for which the previous group key is still accepted, for datagrams in transit and
 /// members that learned of the rotation late.
 const GRACE_ROUNDS: u32 = 50;
+/// Rounds (30 s) for which a member that has missed a rotation passes the key on to nobody, unless
+/// the rotation's directive arrives. It may have missed revocations, too.
+const WITHHOLD_ROUNDS: u32 = 300;
+/// Rounds (3 s) from the arrival of that directive until the others are taken to have arrived.
+const CATCH_UP_ROUNDS: u32 = 30;
 /// Maximum number of peers' group key requests deferred until this member has the key itself.
 /// Further requesters must retry.
 const WAITING_MAX: usize = 64;
@@ -167,6 +172,14 @@ pub(crate) struct Epochs {
     waiting: Vec<Waiting>,
     given_left: u32,
     round: u32,
+    /// The round in which the next key was announced.
+    announced: u32,
+    /// The hash of the last key that this member has held and that a directive has named.
+    confirmed: Option<Hash>,
+    /// The round until which this member gives the key to nobody.
+    withheld_until: u32,
+    /// Counts the changes of the newest key held, and its confirmations.
+    revision: u64,
 }
 
 /// The byte that names an epoch in datagrams.
@@ -185,7 +198,33 @@ impl Epochs {
             waiting: Vec::new(),
             given_left: GIVEN_PER_ROUND,
             round: 1,
+            announced: 0,
+            confirmed: None,
+            withheld_until: 0,
+            revision: 0,
         }
+    }
+
+    /// Continues in the epoch of an earlier run, whose key the link was started with.
+    pub(crate) fn restore(&mut self, number: u32, is_confirmed: bool, crypto: &mut dyn Crypto) {
+        if byte(number) == byte(self.current) && self.next.is_none() {
+            self.current = number;
+            self.confirmed = crypto.epoch_hash(byte(number)).filter(|_| is_confirmed);
+        }
+    }
+
+    pub(crate) const fn revision(&self) -> u64 {
+        self.revision
+    }
+
+    /// The hash of the last key that this member has held and that a directive has named.
+    pub(crate) const fn confirmed(&self) -> Option<Hash> {
+        self.confirmed
+    }
+
+    fn confirm(&mut self, hash: Hash) {
+        self.confirmed = Some(hash);
+        self.revision += 1;
     }
 
     /// The generation number of the group key with which this member encrypts.
@@ -217,6 +256,17 @@ impl Epochs {
         matches!(self.next, Some((_, Next::Wanted { .. })))
     }
 
+    /// Whether this member lacks an announced key, and can still expect an answer to its requests:
+    /// once the others have discarded its own key, only a join handshake helps.
+    pub(crate) const fn expects_key(&self) -> bool {
+        self.is_wanting() && self.round < self.announced.saturating_add(GRACE_ROUNDS)
+    }
+
+    /// Whether this member gives its key to nobody, because it may not know yet who is revoked.
+    pub(crate) const fn is_withholding(&self) -> bool {
+        self.round < self.withheld_until
+    }
+
     /// Starts the rotation to the announced group key with this generation number and hash. Returns
     /// whether the key must be requested.
     pub(crate) fn on_directive(
@@ -226,6 +276,13 @@ impl Epochs {
         link: &mut Link,
         crypto: &mut dyn Crypto,
     ) -> bool {
+        if number >= self.current {
+            let caught_up = self.round.saturating_add(CATCH_UP_ROUNDS);
+            self.withheld_until = self.withheld_until.min(caught_up);
+        }
+        if number == self.held() && crypto.epoch_hash(byte(number)) == Some(hash) {
+            self.confirm(hash);
+        }
         if number <= self.newest() {
             return false;
         }
@@ -235,9 +292,11 @@ impl Epochs {
             self.switch(link, crypto);
         }
         if crypto.epoch_hash(byte(number)) == Some(hash) {
+            self.confirm(hash);
             self.hold(number, agents, link, crypto);
             return false;
         }
+        self.announced = self.round;
         self.next = Some((number, Next::Wanted { hash, offer: crypto.offer() }));
         true
     }
@@ -263,15 +322,18 @@ impl Epochs {
     /// Builds a signed request for the announced group key. If this member knows of no rotation,
     /// peers that know a newer one answer with its announcement.
     pub(crate) fn ask(&mut self, crypto: &mut dyn Crypto) -> KeyAsk {
-        match &mut self.next {
-            Some((number, Next::Wanted { offer, .. })) => {
-                if *offer == Offer([0; 32]) {
-                    *offer = crypto.offer();
-                }
-                KeyAsk::sign(*number, *offer, self.own, crypto)
-            }
-            _ => KeyAsk::sign(self.newest(), Offer([0; 32]), self.own, crypto),
+        let offer = if self.is_wanting() { self.offer(crypto) } else { Offer([0; 32]) };
+        KeyAsk::sign(self.newest(), offer, self.own, crypto)
+    }
+
+    /// The ephemeral key for a request. Only the latest one works, so a join handshake shares it
+    /// with the requests for an announced key.
+    pub(crate) fn offer(&mut self, crypto: &mut dyn Crypto) -> Offer {
+        let Some((_, Next::Wanted { offer, .. })) = &mut self.next else { return crypto.offer() };
+        if *offer == Offer([0; 32]) {
+            *offer = crypto.offer();
         }
+        *offer
     }
 
     /// Spends one of this round's answers to group key requests. Returns `false` if none is left.
@@ -286,7 +348,7 @@ impl Epochs {
         ask: &KeyAsk,
         crypto: &mut dyn Crypto,
     ) -> Option<KeyGive> {
-        if ask.epoch != self.newest() {
+        if ask.epoch != self.newest() || self.is_withholding() {
             return None;
         }
         if self.is_wanting() {
@@ -313,6 +375,7 @@ impl Epochs {
         if give.epoch != number || !crypto.open_epoch(byte(number), &give.sealed, &context, &hash) {
             return false;
         }
+        self.confirm(hash);
         self.hold(number, agents, link, crypto);
         true
     }
@@ -360,9 +423,9 @@ impl Epochs {
         true
     }
 
-    /// Records that a join handshake replaced this member's ephemeral key, so that the next group
-    /// key request needs a new one.
-    pub(crate) const fn lose_offer(&mut self) {
+    /// Records that a join handshake has used up this member's ephemeral key, so that the next
+    /// group key request needs a new one.
+    const fn lose_offer(&mut self) {
         if let Some((number, Next::Wanted { hash, .. })) = self.next {
             let offer = Offer([0; 32]);
             self.next = Some((number, Next::Wanted { hash, offer }));
@@ -370,14 +433,17 @@ impl Epochs {
     }
 
     /// The precedence of this member's newest group key, to compare with a peer's in a join
-    /// handshake.
+    /// handshake. A key that a directive has named counts as shared even while this member is
+    /// alone. Otherwise members that missed the rotation would take it back to their key.
     pub(crate) fn rank(&self, is_shared: bool, crypto: &mut dyn Crypto) -> Option<Rank> {
         let epoch = self.held();
-        Some(Rank { is_shared, epoch, hash: crypto.epoch_hash(byte(epoch))? })
+        let hash = crypto.epoch_hash(byte(epoch))?;
+        Some(Rank { is_shared: is_shared || self.confirmed == Some(hash), epoch, hash })
     }
 
     /// Adopts the group key received in a join handshake, and encrypts with it at once.
     pub(crate) fn adopt(&mut self, rank: Rank, link: &mut Link, crypto: &mut dyn Crypto) {
+        self.lose_offer();
         let replaces = byte(self.current) == byte(rank.epoch);
         // Keys derived from another epoch's key with the same byte are of no use.
         link.forget_epoch(byte(rank.epoch), crypto);
@@ -388,6 +454,16 @@ impl Epochs {
             self.old.retain(|(number, _)| byte(*number) != byte(rank.epoch));
             self.old.push((self.current, self.round.saturating_add(GRACE_ROUNDS)));
         }
+        if rank.epoch > self.held() {
+            let has_directive = self.newest() >= rank.epoch;
+            let rounds = if has_directive { CATCH_UP_ROUNDS } else { WITHHOLD_ROUNDS };
+            self.withheld_until = self.round.saturating_add(rounds);
+        }
+        if matches!(self.next, Some((_, Next::Wanted { hash, .. })) if hash == rank.hash) {
+            self.confirmed = Some(rank.hash);
+        }
+        self.confirmed = self.confirmed.filter(|hash| *hash == rank.hash);
+        self.revision += 1;
         self.current = rank.epoch;
         self.next = self.next.filter(|(number, _)| *number > rank.epoch);
     }

@@ -13,16 +13,19 @@
 //!      │◄─────────────────────────────────────────────┤
 //! ```
 //!
-//! Only these four datagrams are not sealed. An opening request (`Knock`) from a false address
-//! causes at most a cookie, which is shorter than the request. A welcome is never longer than its
-//! petition, which is padded with zeros for that. The member gives no key before it has checked the
-//! cookie, the certificates and the signature, in that order, within a budget per round. RFC 9000,
-//! section 8, validates addresses in the same way.
+//! A stranger that is in contact with others takes a key only from a member that may rotate it, or
+//! if a directive names it. So under access rules, that directive precedes the welcome.
+//!
+//! Only these datagrams are not sealed. An opening request (`Knock`) from a false address causes at
+//! most a cookie, which is shorter than the request. No answer is longer than its petition, which
+//! is padded with zeros for that. The member gives no key before it has checked the cookie, the
+//! certificates and the signature, in that order, within a budget per round. RFC 9000, section 8,
+//! validates addresses in the same way.
 //!
 //! If both parts of a partitioned group changed their keys, or two members each started a group,
-//! the key of the higher [`Rank`] wins: one under which other members are seen, then the one of the
-//! higher epoch, then of the higher hash. A member that gets a petition from a stranger whose key
-//! ranks higher starts a handshake with it in turn.
+//! the key of the higher [`Rank`] wins: one under which other members are seen or that a directive
+//! has named, then the one of the higher epoch, then of the higher hash. A member that gets a
+//! petition from a stranger whose key ranks higher starts a handshake with it in turn.
 
 use alloc::vec::Vec;
 use core::net::SocketAddr;
@@ -35,7 +38,7 @@ use crate::wire::link::VERSION;
 use crate::wire::{Malformed, Put, Reader};
 
 /// The bit in a datagram's version byte that marks an unencrypted datagram of the join handshake.
-const STRANGER: u8 = 0x40;
+pub(super) const STRANGER: u8 = 0x40;
 /// Size in bytes of a handshake's opening request. It exceeds the cookie sent in reply, which
 /// prevents amplification.
 const OPENING_BYTES: usize = 64;
@@ -56,6 +59,8 @@ const LOCKED_ROUNDS: u32 = 20;
 const YOUNG_ROUNDS: u32 = 600;
 /// Minimum number of rounds between two requests that open a join handshake.
 const RETRY_ROUNDS: u32 = 5;
+/// Rounds (5 s) between two handshakes with seeds that the table lacks.
+const PROBE_ROUNDS: u32 = 50;
 /// Rounds after which a member's cookies change; it accepts the previous ones for as long again.
 const COOKIE_ROUNDS: u32 = 100;
 /// Maximum number of requests to open a join handshake that are answered per round: 64 datagrams of
@@ -77,7 +82,8 @@ pub struct Nonce(pub [u8; 16]);
 /// wins.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rank {
-    /// Whether the key's holder receives datagrams that other members encrypted with this key.
+    /// Whether the key's holder receives datagrams that other members encrypted with this key, or
+    /// knows that a directive has named it.
     pub is_shared: bool,
     /// The generation number (epoch) of the group key.
     pub epoch: u32,
@@ -280,6 +286,10 @@ pub(crate) struct Asked {
     pub(crate) nonce: Nonce,
     /// The signed bytes of this member's key request, or `None` until the request is sent.
     pub(crate) petition: Option<Vec<u8>>,
+    /// Whether a `KeyProof` has arrived, valid or not.
+    pub(crate) has_proof: bool,
+    /// The epoch and the hash of the key that a verified `KeyProof` has named.
+    pub(crate) proven: Option<(u32, Hash)>,
 }
 
 /// One member's state for starting and answering handshakes.
@@ -375,6 +385,11 @@ impl Handshake {
         self.round.saturating_sub(since) >= self.patience
     }
 
+    /// Whether it is time for a handshake with a seed that may have another key.
+    pub(crate) const fn is_probe_due(&self) -> bool {
+        self.round.is_multiple_of(PROBE_ROUNDS)
+    }
+
     /// Starts a join handshake with `to`, unless the last one began too recently. `in_turn` marks a
     /// reverse handshake with a peer that just asked for the key, allowed once per round.
     pub(crate) fn start(&mut self, to: SocketAddr, in_turn: bool) -> Option<Strange> {
@@ -388,7 +403,7 @@ impl Handshake {
         for word in nonce.0.as_chunks_mut::<8>().0 {
             *word = self.rng.next_u64().to_le_bytes();
         }
-        self.asked = Some(Asked { to, nonce, petition: None });
+        self.asked = Some(Asked { to, nonce, petition: None, has_proof: false, proven: None });
         Some(Strange::Knock(nonce))
     }
 

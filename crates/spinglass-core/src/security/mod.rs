@@ -7,5 +7,6 @@ pub mod epochs;
 pub mod equivocation;
 pub mod handshake;
 pub mod identity;
+pub(crate) mod key_proof;
 pub mod rules;
 pub(crate) mod trust;

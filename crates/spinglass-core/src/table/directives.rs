@@ -2,10 +2,11 @@
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::cmp::Reverse;
 
 use spinglass_summary::Row;
 
-use super::gossip::SKEW_MAX_MS;
+use super::gossip::{GONE_MAX, SKEW_MAX_MS};
 use super::level::{Level, Line};
 use super::path::ZonePath;
 use super::row::{Kind, TableRow};
@@ -13,6 +14,12 @@ use super::{SetError, Table, TableCx};
 use crate::id::MemberId;
 use crate::security::directives::{Body, DIRECTIVES_MAX, Directive};
 use crate::table::object::ObjectName;
+
+/// The number of lifted and expired directives that are kept for good. They supersede the copies
+/// that agents saved before, however long those agents stay away.
+const ENDED_MAX: usize = DIRECTIVES_MAX / 2;
+/// The places that lifted and expired directives leave free for new ones.
+const FREE_MIN: usize = 8;
 
 impl Table {
     /// Returns the table rows of all known fleet-wide commands (directives), including cancelled
@@ -70,6 +77,33 @@ impl Table {
             return Err(SetError::Closed);
         }
         self.issue_named(Kind::Order, &ZonePath::root(), name, attributes, cx)
+    }
+
+    /// Stores a directive that this agent has accepted in an earlier run.
+    pub(crate) fn restore_directive(&mut self, row: TableRow) {
+        if row.zone().depth() == 0 && self.has_capacity_for_directive(row.name()) {
+            self.merge(&Arc::new(row));
+        }
+    }
+
+    /// Drops the oldest lifted and expired directives, if there are too many and they have had time
+    /// to spread.
+    pub(super) fn prune_directives(&mut self, wall_ms: u64) {
+        let (count, round, gone) = (self.directives().count(), self.round, self.config.gone_rounds);
+        let Some(root) = self.levels.first_mut().filter(|_| count > ENDED_MAX) else { return };
+        let has_ended = |Line { row, .. }: &&Line| {
+            row.kind() == Kind::Order && (row.is_removed() || row.has_lapsed(wall_ms))
+        };
+        let mut ended: Vec<Line> = root.lines().iter().filter(has_ended).cloned().collect();
+        ended.sort_by_key(|line| Reverse((line.row.issued_ms(), line.key())));
+        let in_force = count - ended.len();
+        let kept = ENDED_MAX.min(DIRECTIVES_MAX.saturating_sub(in_force + FREE_MIN));
+        for line in ended.iter().skip(kept) {
+            if round.saturating_sub(line.last_seen) > gone {
+                root.remove(line.key(), line.row.version(), round.saturating_add(gone), GONE_MAX);
+                self.revision += 1;
+            }
+        }
     }
 
     /// Drops all rows that these members issued.

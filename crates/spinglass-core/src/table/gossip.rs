@@ -107,6 +107,7 @@ impl Table {
         self.count_sync();
         self.drop_silent(lost);
         self.drop_lapsed(cx.wall_ms);
+        self.prune_directives(cx.wall_ms);
         self.issue_own(cx);
         if !self.has_left && !self.is_suspended {
             self.issue_zones(cx);
@@ -166,9 +167,9 @@ impl Table {
             level.forget_gone(round);
             let is_silent = |line: &&Line| {
                 let patience = match (line.row.kind(), line.row.is_removed()) {
-                    (Kind::Function | Kind::Order, false) => return false,
+                    (Kind::Function, false) | (Kind::Order, _) => return false,
                     // Agents that missed the removal of a function still hold it.
-                    (Kind::Function | Kind::Order, true) => gone,
+                    (Kind::Function, true) => gone,
                     (Kind::Zone, _) | (Kind::Agent, true) => silent,
                     (Kind::Agent, false) => agents_silent,
                 };
@@ -203,9 +204,7 @@ impl Table {
         let stranger = (1..=leaf).rev().find_map(|depth| self.choose_stranger(depth));
         partners.extend(stranger);
         partners.extend(self.strangers.pop_front());
-        // The representatives of the path's first zone also look for agents that the table lacks.
-        let is_rejoin =
-            self.round.is_multiple_of(REJOIN_ROUNDS) && (leaf == 0 || self.speaks_for(1));
+        let is_rejoin = self.round.is_multiple_of(REJOIN_ROUNDS) && self.looks_for_absent();
         if partners.is_empty() || is_rejoin {
             let known = self.seeds.iter().chain(self.remembered.iter().copied());
             let known: Vec<_> = known.filter(|address| *address != self.address).collect();
@@ -216,6 +215,12 @@ impl Table {
         partners.sort_unstable();
         partners.dedup();
         partners
+    }
+
+    /// Whether this agent looks for agents that the table lacks, as the representatives of its
+    /// path's first zone do.
+    pub(crate) fn looks_for_absent(&self) -> bool {
+        self.levels.len() == 1 || self.speaks_for(1)
     }
 
     /// Whether the agent is a representative of the zone at `depth` of its path.

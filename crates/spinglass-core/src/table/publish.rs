@@ -371,10 +371,12 @@ impl Table {
         let key = RowKey::of_name(kind, zone, name, cx.crypto);
         let level = self.levels.get(zone.depth());
         let highest = level.and_then(|level| level.highest(key)).unwrap_or_default();
-        let counter = highest.counter.saturating_add(1);
+        let issued_ms = self.issue_ms(cx);
+        // A directive must also supersede earlier ones that only an absent agent has saved.
+        let lowest = if kind == Kind::Order { issued_ms / 1000 } else { 0 };
+        let counter = highest.counter.saturating_add(1).max(lowest);
         let version = Version { incarnation: Incarnation(0), counter };
         let zone = zone.clone();
-        let issued_ms = self.issue_ms(cx);
         self.issue(Draft { kind, zone, version, issued_ms, is_removed, attributes }, cx)
     }
 

@@ -114,6 +114,8 @@ pub(crate) enum Content {
     Certificate(MemberId),
     /// An unencrypted datagram of the join handshake, to or from a member that lacks the group key.
     Strange(Box<Strange>),
+    /// An encoded `KeyProof` of the join handshake, which is sent unencrypted.
+    KeyProof(Box<[u8]>),
     /// Informs the destination that a member record with its own id and a higher incarnation
     /// exists.
     LaterIncarnation(Arc<MemberRecord>),

@@ -109,6 +109,9 @@ pub fn row(bytes: &[u8]) {
 
 /// Fuzz target: a join handshake datagram that parses must re-encode to the same bytes.
 pub fn strange(bytes: &[u8]) {
+    if let Ok(proof) = spinglass_core::internal::KeyProof::parse(bytes) {
+        assert_eq!(proof.encode().as_deref(), Some(bytes));
+    }
     let Ok(message) = Strange::parse(bytes) else { return };
     let mut again = Vec::new();
     message.encode(&mut again);

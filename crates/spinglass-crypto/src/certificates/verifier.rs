@@ -106,7 +106,7 @@ impl Verifier {
         list: Revocations,
         certifiers: &[&[u8]],
     ) -> Result<(), CertificateError> {
-        if self.revocations.iter().any(|held| held.der() == list.der()) {
+        if self.holds(list.der()) {
             return Ok(());
         }
         let certifiers = certifiers.iter().filter_map(|der| Certificate::parse(der.to_vec()).ok());
@@ -120,6 +120,14 @@ impl Verifier {
             self.revocations.retain(|held| !held.is_signed_by(signer));
         }
         self.add_revocations(list)
+    }
+
+    pub(crate) fn holds(&self, list: &[u8]) -> bool {
+        self.revocations.iter().any(|held| held.der() == list)
+    }
+
+    pub(crate) fn anchors(&self) -> &[Certificate] {
+        &self.anchors
     }
 
     /// Whether a chain that verified at `wall_s` has been revoked.

@@ -3,10 +3,16 @@
 
 use std::path::Path;
 
+use spinglass_crypto::internal::Saved;
 use spinglass_crypto::{GroupKeys, SigningKey};
 
 /// Fuzz target: input that parses as an identity file or a group key file must round-trip.
 pub fn key_files(bytes: &[u8]) {
+    // With a valid checksum, the input reaches the parser of the file's fields.
+    let line = format!("spinglass-directives v1 blake3={}\n", blake3::hash(bytes));
+    for file in [bytes, &[line.as_bytes(), bytes].concat()] {
+        let _ = Saved::parse(file);
+    }
     let Ok(text) = str::from_utf8(bytes) else { return };
     let path = Path::new("a key file");
     if let Ok(key) = SigningKey::parse(text, path) {

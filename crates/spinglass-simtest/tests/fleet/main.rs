@@ -13,6 +13,7 @@ mod dice;
 mod faults;
 mod findings;
 mod fleet;
+mod lock_out;
 mod log;
 mod member;
 mod network;

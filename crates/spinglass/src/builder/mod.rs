@@ -14,7 +14,7 @@ use spinglass_core::table::ZonePath;
 use spinglass_core::{
     Config, Dissemination, Driver, Identity, MulticastConfig, Node as CoreNode, Reliability,
 };
-use spinglass_crypto::certificates::Verifier;
+use spinglass_crypto::internal::{Mirror, Saved};
 use spinglass_crypto::{GroupKeys, KeyError, RealCrypto, SigningKey};
 
 pub(crate) use self::local::AGENT_KEY;
@@ -39,6 +39,7 @@ use crate::pubsub::causal::Causes;
 use crate::pubsub::names::Names;
 use crate::pubsub::subscription::Limits;
 use crate::runtime::clock::{self, Clock};
+use crate::runtime::directive_file::Found;
 use crate::runtime::exchange::Exchange;
 use crate::runtime::faults::Dropper;
 use crate::runtime::host::RuntimeHost;
@@ -276,6 +277,10 @@ impl Builder {
     /// of its region and representatives of other zones, at most 576 addresses. They serve as
     /// seeds, so that a system that was down as a whole forms again by itself.
     ///
+    /// With a [certificate](Self::certificate_file), the file with `.directives` has the
+    /// [directives](crate::Directives) in force and the current link key, which apply from the
+    /// start. The member does not start if that file is damaged.
+    ///
     /// With a [signing key](Self::signing_key_file) that stays the same, files with `.store` after
     /// its name have the fleet's [`Store`](crate::Store). A lock on the file with `.lock` keeps a
     /// second member from starting with the same state. A member with another key than the one that
@@ -482,6 +487,9 @@ impl Builder {
         let rules = Rulebook::new(loaded.as_ref().and_then(Loaded::rules));
         let group_keys = self.load_group_keys()?;
         self.choose_epoch(&group_keys);
+        let mut found = self.read_directives(&group_keys, loaded.as_ref())?;
+        let link_keys = found.as_mut().and_then(Found::take_key);
+        link_keys.iter().for_each(|keys| self.choose_epoch(keys));
         let config = std::mem::take(&mut self.config).check()?;
         let way = self.relay.way(config.get(), &signing_key, &group_keys)?;
         let Bound { socket: own, loan, had_borrower } = self.open_socket().await?;
@@ -500,7 +508,12 @@ impl Builder {
         }
         let verifier = loaded.map(|loaded| loaded.verifier);
         let signer = Arc::new(signing_key.clone());
-        let (crypto, log) = self.crypto(signing_key, group_keys, verifier, &alarms)?;
+        let mut crypto = RealCrypto::new(signing_key, link_keys.unwrap_or(group_keys));
+        if let Some(verifier) = verifier {
+            crypto = crypto.trusting(verifier);
+        }
+        let found = found.map(|found| (found, Mirror::attach(&mut crypto)));
+        let (crypto, log) = self.recorded(crypto, &alarms)?;
         let salt = Salt(env::crypto::random_bytes());
         let region = ZonePath::parse(&self.region)?;
         let name = std::mem::take(&mut self.name);
@@ -532,6 +545,9 @@ impl Builder {
         if let Some(limit) = self.topic_names_max {
             driver.limit_topic_names(clock.now(), limit);
         }
+        let (directive_file, directives_saved) = found
+            .map(|(found, mirror)| found.restore((&mut driver, clock.now()), mirror, &alarms))
+            .unzip();
         let exchange = Arc::new(Exchange::new(rules, Names::new(self.topic_names_max), alarms));
         let shared = Shared {
             exchange: Arc::clone(&exchange),
@@ -541,6 +557,7 @@ impl Builder {
             causes: Causes::default(),
             services: services::Shared::default(),
             store_file,
+            directives_saved,
             remembered: known_before,
             seeds: other_seeds,
             rejoin_users: Arc::default(),
@@ -559,6 +576,7 @@ impl Builder {
         host.wants_relay = host.tunnel.is_some();
         let prober = Prober::new(driver.node(), !self.relay.is_forced(), seed);
         let (task, node_status) = Task::new(driver, host, clock, exchange, dropper, prober);
+        let task = task.with_directive_file(directive_file);
         let task = task.with_layer(ConnectionLayer::new(&shared.connections, &shared.signer));
         let task = task.with_layer(rpc::RpcLayer(Arc::clone(&shared)));
         let seeds = (self.seeds.clone(), names);
@@ -720,6 +738,18 @@ impl Builder {
         }
     }
 
+    /// Reads the saved directives of a certified member with a state file.
+    fn read_directives(
+        &self,
+        keys: &GroupKeys,
+        loaded: Option<&Loaded>,
+    ) -> Result<Option<Found>, StartError> {
+        let (Some(state), Some(loaded)) = (&self.state, loaded) else { return Ok(None) };
+        let link = &self.config.link;
+        let configured = Saved::hash_of(keys, link.epoch).filter(|_| !link.keyless);
+        Found::read(state, configured, &loaded.verifier).map(Some)
+    }
+
     /// Splits the seeds into socket addresses and host names that need DNS resolution.
     fn split_seeds(&self) -> (Vec<SocketAddr>, Vec<HostPort>) {
         let (mut addresses, mut names) = (Vec::new(), Vec::new());
@@ -767,17 +797,11 @@ impl Builder {
         incarnation::next(path).map_err(state)
     }
 
-    fn crypto(
+    fn recorded(
         &self,
-        signing_key: SigningKey,
-        group_keys: GroupKeys,
-        verifier: Option<Verifier>,
+        crypto: RealCrypto,
         alarms: &Arc<Alarms>,
     ) -> Result<(Box<dyn Crypto>, Option<Log>), StartError> {
-        let mut crypto = RealCrypto::new(signing_key, group_keys);
-        if let Some(verifier) = verifier {
-            crypto = crypto.trusting(verifier);
-        }
         let Some(path) = &self.record else { return Ok((env::crypto::for_core(crypto), None)) };
         let log = Log::create(path, alarms)
             .map_err(|source| StartError::Record { path: path.clone(), source })?;

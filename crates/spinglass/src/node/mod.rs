@@ -43,6 +43,7 @@ use crate::pubsub::sightings::Sightings;
 use crate::pubsub::subscription::Limits;
 use crate::pubsub::topics::Topic;
 use crate::rpc::{self, RpcStats};
+use crate::runtime::directive_file::Outcome;
 use crate::runtime::exchange::Exchange;
 use crate::runtime::faults::Dropper;
 use crate::runtime::inbox::{Act, Command, Inspect};
@@ -73,6 +74,8 @@ pub(crate) struct Shared {
     pub(crate) services: services::Shared,
     /// The file for the fleet's store, if this node has a persistent identity.
     pub(crate) store_file: Option<PathBuf>,
+    /// The result of the last write of the directives, if this member saves them.
+    pub(crate) directives_saved: Option<watch::Receiver<Outcome>>,
     /// How many members this node knew before its start.
     pub(crate) remembered: usize,
     /// Tracks whether any configured seed is a member other than this node.

@@ -1,6 +1,7 @@
 //! The event loop that drives the protocol core, its queues, and the member's persistent state.
 
 pub(crate) mod clock;
+pub(crate) mod directive_file;
 pub(crate) mod exchange;
 pub(crate) mod faults;
 pub(crate) mod host;

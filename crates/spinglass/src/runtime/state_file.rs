@@ -169,8 +169,8 @@ impl Content {
     }
 }
 
-/// The alarm about a file that can't be written.
-fn alarm_for(path: &Path, error: &io::Error) -> Alarm {
+/// What to do about a file of the member's state that can't be written.
+pub(super) fn advice_for(error: &io::Error) -> String {
     let advice = match error.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => "free space on its disk",
         io::ErrorKind::NotFound => "create its folder, or give --state another path",
@@ -180,12 +180,17 @@ fn alarm_for(path: &Path, error: &io::Error) -> Alarm {
         }
         _ => "check its disk, or give --state another path",
     };
+    format!("{advice}: it is tried again every few seconds")
+}
+
+/// The alarm about a file that can't be written.
+fn alarm_for(path: &Path, error: &io::Error) -> Alarm {
     let says = format!(
         "{} can't be written, so a restart would lose this member's last incarnation, \
          and the members that it knew: {error}",
         path.display()
     );
-    Alarm::new(ALARM, says, format!("{advice}: it is tried again every few seconds"))
+    Alarm::new(ALARM, says, advice_for(error))
 }
 
 fn encode(addresses: &[SocketAddr]) -> String {

@@ -28,6 +28,7 @@ use crate::net::reply_ports::ReplySockets;
 use crate::net::socket::BatchedSocket;
 use crate::net::traffic::Traffic;
 use crate::runtime::clock::Clock;
+use crate::runtime::directive_file::DirectiveFile;
 use crate::runtime::exchange::Exchange;
 use crate::runtime::faults::Dropper;
 use crate::runtime::host::RuntimeHost;
@@ -70,6 +71,7 @@ pub(crate) struct Task {
     dropper: Option<Dropper>,
     /// Saves the member's incarnation and known peers to disk, if a state file is configured.
     state_file: Option<StateFile>,
+    directive_file: Option<DirectiveFile>,
     _locks: Locks,
     /// Background tasks that are cancelled when the event loop ends.
     _beside: Vec<Scoped>,
@@ -158,6 +160,7 @@ impl Task {
             node_status,
             dropper,
             state_file: None,
+            directive_file: None,
             _locks: (None, None),
             _beside: Vec::new(),
             emptied: None,
@@ -194,6 +197,13 @@ impl Task {
         self
     }
 
+    /// Has the event loop save the directives, and shares the rules that were restored from them.
+    pub(crate) fn with_directive_file(mut self, file: Option<DirectiveFile>) -> Self {
+        self.directive_file = file;
+        self.publish_rules();
+        self
+    }
+
     /// Adds a protocol layer that runs from the first event-loop iteration on.
     pub(crate) fn with_layer(mut self, layer: impl layer::Layer + 'static) -> Self {
         self.layers.add(Box::new(layer));
@@ -217,7 +227,15 @@ impl Task {
         // Before the last write to the disk, since messages published during it would be lost.
         self.end();
         if let Some(state_file) = self.state_file.take() {
-            let last = state_file.finish(self.node().incarnation(), self.node().acquaintances());
+            let mut directives = self.directive_file.take();
+            directives.iter_mut().for_each(|file| file.on_turn(self.node()));
+            let state = state_file.finish(self.node().incarnation(), self.node().acquaintances());
+            let last = async {
+                state.await;
+                if let Some(file) = directives {
+                    file.finish().await;
+                }
+            };
             if timeout(LAST_WRITE_TIME, last).await.is_none() {
                 tracing::warn!("the disk is too slow: the member stops before its state is stored");
             }
@@ -363,6 +381,9 @@ impl Task {
         self.publish_rules();
         if let Some(state_file) = &mut self.state_file {
             state_file.on_turn(self.driver.node(), now.monotonic);
+        }
+        if let Some(file) = &mut self.directive_file {
+            file.on_turn(self.driver.node());
         }
         self.publish_progress(now)
     }

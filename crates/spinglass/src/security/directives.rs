@@ -1,13 +1,19 @@
 //! The handle to directives, by which an authorised member makes all members act.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use spinglass_core::MemberId;
 use spinglass_core::directives::{Directive, NewDirective};
+use spinglass_core::internal::directives_revision;
 use spinglass_core::table::TableRow;
 
+use crate::env::timeout;
 use crate::error::{Closed, DirectiveError};
 use crate::node::{NodeStatus, Shared};
+
+/// How long the issuer of a directive waits for the disk before it warns.
+const SAVE_WITHIN: Duration = Duration::from_secs(5);
 
 /// A handle for issuing and listing directives: signed commands to all members, for group key
 /// rotation, revocations, bans and packet dissemination.
@@ -59,12 +65,20 @@ impl Directives {
 
     /// Issues a signed fleet-wide command (directive), which reaches all members within seconds.
     ///
+    /// With a [state file](crate::Builder::state_file), it returns once this member has saved the
+    /// directive. If it has none, or cannot write it, the directive holds all the same, and a
+    /// warning is logged.
+    ///
     /// # Errors
     /// This member may not issue the directive, it is invalid now, or the node is gone. Nothing
     /// changes then.
     pub async fn give(&self, directive: NewDirective) -> Result<(), DirectiveError> {
         let given = self.shared.act(|driver, now| driver.give_directive(now, directive)).await;
-        Ok(given.ok_or(DirectiveError::Closed)??)
+        given.ok_or(DirectiveError::Closed)??;
+        if let Some(warning) = unsaved_directives(self).await {
+            tracing::warn!("{warning}");
+        }
+        Ok(())
     }
 
     /// Returns the active fleet-wide commands (directives) that this member knows of, by name.
@@ -99,4 +113,25 @@ impl Directives {
     ) -> Result<T, Closed> {
         self.shared.inspect(inspect).await.ok_or(Closed)
     }
+}
+
+/// Waits until a member has saved its directives. Returns a warning for the operator if it has not.
+pub async fn unsaved_directives(directives: &Directives) -> Option<String> {
+    let Some(mut outcomes) = directives.shared.directives_saved.clone() else {
+        return Some(String::from(
+            "this member has no state, so a restart of the whole fleet would forget the \
+             directive, unless other agents run with --state",
+        ));
+    };
+    let attempt = async {
+        let revision = directives.inspect(directives_revision).await.ok()?;
+        let outcome = outcomes.wait_for(|outcome| outcome.revision >= revision).await;
+        Some(outcome.ok()?.error.clone())
+    };
+    timeout(SAVE_WITHIN, attempt).await.flatten().unwrap_or_else(|| {
+        Some(String::from(
+            "this member has not saved the directive yet, so a restart of the whole fleet may \
+             forget it: check its disk",
+        ))
+    })
 }

@@ -7,7 +7,7 @@ use spinglass::{Body, Directive, NewDirective, Node, StandingDirective};
 use spinglass_core::rules::Policy;
 use spinglass_crypto::certificates::{Revocations, date};
 
-use crate::socket::protocol::{DirectiveInfo, DirectiveRequest};
+use crate::socket::protocol::{Answer, DirectiveInfo, DirectiveRequest};
 use crate::values::pattern;
 
 /// Decodes a client's request, and issues it as a directive (a signed command to the whole fleet).
@@ -31,6 +31,11 @@ pub(super) async fn issue(node: &Node, given: DirectiveRequest) -> Result<()> {
         DirectiveRequest::Clear => NewDirective::Clear,
     };
     Ok(node.directives().give(directive).await?)
+}
+
+/// Reports whether a restart of the whole fleet could forget the directives.
+pub(super) async fn unsaved(node: &Node) -> Answer {
+    Answer::UnsavedDirectives(spinglass::internal::unsaved_directives(&node.directives()).await)
 }
 
 /// Lists the active directives (signed commands to the whole fleet), formatted for display.

@@ -310,6 +310,7 @@ async fn answer(
             Answer::Done
         }
         Request::Directives => Answer::Directives(directives::list(node).await?),
+        Request::UnsavedDirectives => directives::unsaved(node).await,
         Request::Epoch => Answer::Epoch(node.directives().epoch().await?),
         Request::Summaries { zone } => Answer::Summaries(agent.summaries(zone.as_deref()).await?),
         Request::Install { zone, name, sql, lasts_ms: ttl_ms } => {

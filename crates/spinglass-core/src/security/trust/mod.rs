@@ -213,6 +213,31 @@ impl Trust {
         Ok(true)
     }
 
+    /// Verifies and caches the chain of a saved directive's issuer, and returns the issuer. The
+    /// chain's dates do not count, since they were checked when the directive arrived.
+    pub(crate) fn restore(
+        &mut self,
+        chain: Chain,
+        wall_s: u64,
+        crypto: &mut dyn Crypto,
+    ) -> Option<MemberId> {
+        let verified = match verify_or_expired(&chain, wall_s, crypto) {
+            Err(Refusal::NotYet { not_before }) => Certified::verify_by(crypto, &chain, not_before),
+            verified => verified,
+        };
+        let certified = verified.ok()?;
+        let id = MemberId::of_key(certified.public_key(), crypto);
+        if !self.held.contains_key(&id) {
+            self.hold(id, Holder { certified, chain });
+        }
+        Some(id)
+    }
+
+    /// Keeps a member's chain from being evicted as unused.
+    pub(crate) fn touch(&mut self, id: MemberId) {
+        self.held.entry(id).and_modify(|held| held.used = self.round);
+    }
+
     /// Verifies the certificate chains in a query response without caching them. Returns the
     /// members whose chains are valid or merely expired, omitting banned members and cached chains.
     pub(crate) fn witness<'a>(

@@ -2,8 +2,9 @@
 
 use spinglass_core::MemberId;
 use spinglass_core::crypto::{
-    Crypto, Domain, Epoch, Hash, LinkKey, PublicKey, Salt, Signature, TAG_BYTES,
+    Crypto, Domain, Epoch, Hash, LinkKey, Offer, PublicKey, Salt, SealedKey, Signature, TAG_BYTES,
 };
+use spinglass_core::identity::{Chain, Claims, Refusal};
 use spinglass_crypto::RealCrypto;
 
 /// A fake signature: specific to this key and text, but computable without the private key.
@@ -15,7 +16,7 @@ pub(crate) fn signature(key: &PublicKey, text: &[u8]) -> Signature {
 }
 
 /// A crypto provider for simulations, with real hashing and encryption but checksums for
-/// signatures. It does not support certificates.
+/// signatures. Those of certificates are real.
 pub(crate) struct CheapSignatures(pub(crate) RealCrypto);
 
 impl Crypto for CheapSignatures {
@@ -69,5 +70,41 @@ impl Crypto for CheapSignatures {
 
     fn epoch_hash(&mut self, epoch: Epoch) -> Option<Hash> {
         self.0.epoch_hash(epoch)
+    }
+
+    fn new_epoch(&mut self, epoch: Epoch) -> Option<Hash> {
+        self.0.new_epoch(epoch)
+    }
+
+    fn offer(&mut self) -> Offer {
+        self.0.offer()
+    }
+
+    fn seal_epoch(&mut self, epoch: Epoch, to: &Offer, context: &[u8]) -> Option<SealedKey> {
+        self.0.seal_epoch(epoch, to, context)
+    }
+
+    fn open_epoch(&mut self, epoch: Epoch, key: &SealedKey, context: &[u8], hash: &Hash) -> bool {
+        self.0.open_epoch(epoch, key, context, hash)
+    }
+
+    fn forget_epoch(&mut self, epoch: Epoch) {
+        self.0.forget_epoch(epoch);
+    }
+
+    fn add_revocations(&mut self, list: &[u8], certifiers: &[&[u8]]) -> Result<Hash, Refusal> {
+        self.0.add_revocations(list, certifiers)
+    }
+
+    fn trust_roots(&mut self, roots: &[Vec<u8>]) -> Result<(), Refusal> {
+        self.0.trust_roots(roots)
+    }
+
+    fn is_revoked(&mut self, chain: &Chain, wall_s: u64) -> bool {
+        self.0.is_revoked(chain, wall_s)
+    }
+
+    fn verify_certificate(&mut self, chain: &Chain, wall_s: u64) -> Result<Claims, Refusal> {
+        self.0.verify_certificate(chain, wall_s)
     }
 }

@@ -1,0 +1,207 @@
+//! `STATE.directives`: the directives, revocations and link key of a certified member. Without it,
+//! a restart of the whole fleet would let revoked members back in.
+//!
+//! The file is read before the first datagram, and replaced at once after each change. A member
+//! does not start with a file that it cannot read. While the file cannot be written, there is an
+//! alarm, and the member tries again every few seconds.
+
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass_core::crypto::{Epoch, Hash};
+use spinglass_core::internal::{directives_revision, restore_directives, save_directives};
+use spinglass_core::{Driver, Node as CoreNode, Now};
+use spinglass_crypto::certificates::Verifier;
+use spinglass_crypto::internal::{Mirror, Saved, SavedError, Secret};
+use spinglass_crypto::{GroupKeys, beside};
+use tokio::sync::watch;
+
+use super::state_file::advice_for;
+use crate::alarms::{Alarm, Alarms};
+use crate::env::{self, Disk, Scoped, timeout};
+use crate::error::StartError;
+
+const ALARM: &str = "directives_file";
+const RETRY_AFTER: Duration = Duration::from_secs(5);
+/// No more of a file is read. A member accepts too few directives and revocations to fill that.
+const FILE_BYTES_MAX: u64 = 2 << 30;
+
+/// The result of the latest attempt to write the file.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Outcome {
+    /// The core's revision of the directives that were to be written.
+    pub(crate) revision: u64,
+    pub(crate) error: Option<String>,
+}
+
+/// The file as a starting member has found it.
+#[derive(Debug)]
+pub(crate) struct Found {
+    path: PathBuf,
+    /// The hash of the key that the member was last configured with.
+    configured: Option<Hash>,
+    saved: Option<Saved>,
+    is_key_replaced: bool,
+}
+
+/// Saves the directives of a running member.
+#[derive(Debug)]
+pub(crate) struct DirectiveFile {
+    configured: Option<Hash>,
+    mirror: Mirror,
+    /// Whether the member has ever had anything to save.
+    is_needed: bool,
+    /// The core's revision of the directives in the last snapshot.
+    revision: u64,
+    snapshots: watch::Sender<Snapshot>,
+    writer: Scoped,
+}
+
+#[derive(Clone, Default)]
+struct Snapshot {
+    revision: u64,
+    /// `None` while the member has never had anything to save.
+    content: Option<Arc<Secret>>,
+}
+
+impl std::fmt::Debug for Snapshot {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        formatter.debug_struct("Snapshot").field("revision", &self.revision).finish_non_exhaustive()
+    }
+}
+
+impl Found {
+    /// Reads the file beside `state`. `configured` is the hash of the member's configured key.
+    pub(crate) fn read(
+        state: &Path,
+        configured: Option<Hash>,
+        verifier: &Verifier,
+    ) -> Result<Self, StartError> {
+        let path = beside(state, ".directives");
+        let saved =
+            read(&path).map_err(|source| StartError::Directives { path: path.clone(), source })?;
+        let is_key_replaced =
+            saved.as_ref().is_some_and(|it| it.is_key_replaced(configured, verifier));
+        if is_key_replaced && saved.as_ref().is_some_and(|it| it.key.is_some()) {
+            tracing::warn!(
+                "the group key or all trusted roots were replaced, so the link key of the last \
+                 rotation is discarded; revocations and bans stay in force"
+            );
+        }
+        let configured = configured.or_else(|| saved.as_ref()?.configured());
+        Ok(Self { path, configured, saved, is_key_replaced })
+    }
+
+    /// The key of the last rotation, with which the member starts instead of the configured one.
+    pub(crate) fn take_key(&mut self) -> Option<GroupKeys> {
+        self.saved.as_mut()?.key.take().filter(|_| !self.is_key_replaced)
+    }
+
+    /// Applies what was saved to a core that has had no input, and starts to save its changes.
+    pub(crate) fn restore(
+        self,
+        (driver, now): (&mut Driver, Now),
+        mirror: Mirror,
+        alarms: &Arc<Alarms>,
+    ) -> (DirectiveFile, watch::Receiver<Outcome>) {
+        let Self { path, configured, saved, is_key_replaced } = self;
+        if let Some(saved) = &saved {
+            for list in &saved.lists {
+                if let Err(error) = driver.heed_revocations(now, list) {
+                    tracing::warn!(%error, "cannot apply a saved revocation list");
+                }
+            }
+            restore_directives(driver, now, &saved.directives, !is_key_replaced);
+        }
+        let (snapshots, pending) = watch::channel(Snapshot::default());
+        let (outcome, outcomes) = watch::channel(Outcome::default());
+        let writer = Scoped::spawn(write(path, pending, outcome, Arc::clone(alarms)));
+        let mut file = DirectiveFile {
+            configured,
+            mirror,
+            is_needed: saved.is_some(),
+            revision: 0,
+            snapshots,
+            writer,
+        };
+        file.save(driver.node());
+        (file, outcomes)
+    }
+}
+
+impl DirectiveFile {
+    /// Starts a write if the directives or the key have changed.
+    pub(crate) fn on_turn(&mut self, node: &CoreNode) {
+        if directives_revision(node) != self.revision {
+            self.save(node);
+        }
+    }
+
+    /// Waits until the last changes are written, or that has failed.
+    pub(crate) async fn finish(self) {
+        drop(self.snapshots);
+        self.writer.join().await;
+    }
+
+    fn save(&mut self, node: &CoreNode) {
+        let [epoch, ..] = node.newest_key().to_le_bytes();
+        let rotated = (node.newest_key() > 0).then_some(Epoch(epoch));
+        self.is_needed |= rotated.is_some()
+            || self.mirror.has_lists()
+            || node.table().directives().next().is_some();
+        let encode = || self.mirror.encode(self.configured, rotated, &save_directives(node));
+        let content = self.is_needed.then(encode).map(Arc::new);
+        self.revision = directives_revision(node);
+        self.snapshots.send_replace(Snapshot { revision: self.revision, content });
+    }
+}
+
+fn read(path: &Path) -> io::Result<Option<Saved>> {
+    let Some(bytes) = env::fs::read_start(path, FILE_BYTES_MAX)? else { return Ok(None) };
+    let invalid = |error: SavedError| io::Error::new(io::ErrorKind::InvalidData, error);
+    Saved::parse(&Secret::new(bytes)).map(Some).map_err(invalid)
+}
+
+/// Writes the latest snapshot whenever there is a new one, until their sender is dropped.
+async fn write(
+    path: PathBuf,
+    mut snapshots: watch::Receiver<Snapshot>,
+    outcome: watch::Sender<Outcome>,
+    alarms: Arc<Alarms>,
+) {
+    let (disk, mut written) = (Disk::new(&alarms), None);
+    loop {
+        let Snapshot { revision, content } = snapshots.borrow_and_update().clone();
+        let mut result = Ok(());
+        if let Some(content) = content.filter(|it| written.as_ref() != Some(it)) {
+            let (path, bytes) = (path.clone(), Arc::clone(&content));
+            let replace = disk.run(move || env::fs::replace(&path, &bytes));
+            result = replace.await.unwrap_or_else(|error| Err(io::Error::other(error)));
+            written = result.is_ok().then_some(content);
+        }
+        let alarm = result.err().map(|error| alarm_for(&path, &error));
+        let error = alarm.as_ref().map(|alarm| format!("{}; {}", alarm.says, alarm.advice));
+        let has_failed = alarm.is_some();
+        alarm.map_or_else(|| alarms.clear(ALARM), |alarm| alarms.raise(alarm));
+        outcome.send_replace(Outcome { revision, error });
+        let changed = if has_failed {
+            timeout(RETRY_AFTER, snapshots.changed()).await.unwrap_or(Ok(()))
+        } else {
+            snapshots.changed().await
+        };
+        if changed.is_err() {
+            return;
+        }
+    }
+}
+
+fn alarm_for(path: &Path, error: &io::Error) -> Alarm {
+    let says = format!(
+        "{} can't be written, so a restart of the whole fleet may forget recent directives and \
+         the link key: {error}",
+        path.display()
+    );
+    Alarm::new(ALARM, says, advice_for(error))
+}
