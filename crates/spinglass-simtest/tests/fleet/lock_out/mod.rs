@@ -113,7 +113,7 @@ fn directives_outlast_the_expiry_and_the_renewal_of_their_issuers_certificates()
         site.settle(&[0, 1, 2], 0).await;
         site.kill(&[0, 1, 2, OUT]);
         spinglass::env::sleep(3600 * S).await;
-        site.certify(1, DAY_S);
+        site.certify(1, 60 * DAY_S);
         site.start(&[1, 2]).await;
         site.converge(&[1, 2], 0).await;
         site.start(&[3, 4, OUT]).await;
@@ -145,12 +145,15 @@ fn lifted_and_expired_bans_do_not_return_with_a_machine_that_was_off() {
         site.kill(&[2]);
         site.give(0, NewDirective::Release(pattern_of(OUT))).await;
         site.run_for(3 * GONE_ROUNDS * S).await;
-        site.kill(&[0, 1, 3, OUT]);
-        site.start(&[2]).await;
+        // The files are written again, so that they have only what the agents still remember.
+        site.give(0, NewDirective::Trees(true)).await;
+        site.run_for(5 * S).await;
+        site.kill(&[0, 1, 3]);
+        site.try_start(2).await.unwrap();
         assert_eq!(site.directives(2).await.len(), 1, "it has missed the release");
-        site.start(&[0, 1, 3, OUT]).await;
+        site.start(&[0, 1, 3]).await;
         site.settle(&[0, 1, 2, 3, OUT], 0).await;
-        assert_eq!(site.directives(2).await, [""; 0]);
+        assert_eq!(site.directives(2).await, ["path"]);
     });
 }
 
