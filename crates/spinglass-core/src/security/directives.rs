@@ -9,10 +9,10 @@
 //! lifted like a summary function. It is also sent as a message, so that a failure of the table or
 //! of multicast alone does not stop it.
 //!
-//! Invariants: a directive counts only if its signer's certificate had not expired when it was given, and
-//! the rules let that member give it; for a directive with new rules, the rules in each member's
-//! own configuration decide, so that no directive can lock out its giver; no directive moves a
-//! member back to a lower epoch.
+//! Invariants: a directive counts only if its signer's certificate had not expired when it was
+//! given, and the rules let that member give it; for a directive with new rules, the rules in each
+//! member's own configuration decide, so that no directive can lock out its giver; no directive
+//! moves a member back to a lower epoch.
 
 use alloc::format;
 use alloc::string::{String, ToString as _};

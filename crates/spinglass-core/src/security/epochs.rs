@@ -450,12 +450,16 @@ impl Epochs {
         if !link.switch(byte(rank.epoch), crypto) {
             return;
         }
+        let is_newer = rank.epoch > self.held();
+        let has_directive = self.newest() >= rank.epoch;
         if !replaces {
+            // Under the old key, others that missed the rotation would get its directive and then
+            // its key from here, and pass that on before they know who is revoked.
+            let grace = if is_newer && !has_directive { 0 } else { GRACE_ROUNDS };
             self.old.retain(|(number, _)| byte(*number) != byte(rank.epoch));
-            self.old.push((self.current, self.round.saturating_add(GRACE_ROUNDS)));
+            self.old.push((self.current, self.round.saturating_add(grace)));
         }
-        if rank.epoch > self.held() {
-            let has_directive = self.newest() >= rank.epoch;
+        if is_newer {
             let rounds = if has_directive { CATCH_UP_ROUNDS } else { WITHHOLD_ROUNDS };
             self.withheld_until = self.round.saturating_add(rounds);
         }

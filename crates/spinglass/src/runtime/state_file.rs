@@ -169,7 +169,7 @@ impl Content {
     }
 }
 
-/// What to do about a file of the member's state that can't be written.
+/// Returns the advice for a file of the member's state that can't be written.
 pub(super) fn advice_for(error: &io::Error) -> String {
     let advice = match error.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => "free space on its disk",

@@ -31,7 +31,7 @@ pub(super) fn record(index: &Path, certificate: &Certificate) -> io::Result<()> 
     file.sync_all()
 }
 
-/// What the index says about certificates that are to be revoked.
+/// The result of a search of the index for certificates that are to be revoked.
 #[derive(Debug)]
 pub(super) struct Lookup {
     /// The serial numbers of the unexpired certificates that were issued earlier, for the same name

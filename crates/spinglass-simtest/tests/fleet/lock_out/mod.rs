@@ -118,6 +118,7 @@ fn directives_outlast_the_expiry_and_the_renewal_of_their_issuers_certificates()
         site.converge(&[1, 2], 0).await;
         site.start(&[3, 4, OUT]).await;
         site.settle(&[1, 2, 3], 0).await;
+        assert_eq!(site.directives(3).await.len(), 2, "a newcomer accepts both");
     });
 }
 

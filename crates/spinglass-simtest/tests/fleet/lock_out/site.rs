@@ -237,13 +237,20 @@ impl Site {
         }
     }
 
-    /// Waits as [`converge`](Self::converge) does, and checks that nothing changes for a while.
+    /// Waits as [`converge`](Self::converge) does, and checks for a while that no other machine
+    /// gets in. One that was in another epoch may still be reported as failed, and has to return.
     pub(super) async fn settle(&self, machines: &[usize], epoch: u32) {
         self.converge(machines, epoch).await;
         for _ in 0..20 {
             self.run_for(Duration::from_secs(1)).await;
-            assert_eq!(self.difference(machines, epoch).await, None, "at {:?}", time());
+            for machine in machines {
+                assert_eq!(self.epoch(*machine).await, epoch, "a{machine} at {:?}", time());
+                for other in self.running.keys().filter(|it| !machines.contains(it)) {
+                    assert!(!self.lists(*machine, *other).await, "a{machine} lists a{other}");
+                }
+            }
         }
+        self.converge(machines, epoch).await;
     }
 
     async fn difference(&self, machines: &[usize], epoch: u32) -> Option<String> {
