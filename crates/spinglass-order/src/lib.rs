@@ -48,6 +48,8 @@ pub mod codec;
 pub mod entry;
 mod event;
 mod ids;
+#[doc(hidden)]
+pub mod internal;
 mod journal;
 mod log;
 mod member;

@@ -5,7 +5,7 @@ use core::time::Duration;
 
 use crate::backoff::Backoff;
 use crate::event::{Delivery, Input, Notice, Reject};
-use crate::ids::{Index, MemberId, MemberIncarnation};
+use crate::ids::{Index, MemberId, MemberIncarnation, Packets};
 use crate::journal::{Record, Saved};
 use crate::message::{Body, Message, To};
 use crate::outbox::{Outbox, Set, Timer};
@@ -208,6 +208,15 @@ impl Member {
     /// remain.
     pub const fn yield_when_paused(&mut self) {
         self.protocol.yield_when_paused();
+    }
+
+    pub(crate) const fn require_admission(&mut self) {
+        self.protocol.require_admission();
+    }
+
+    pub(crate) fn admit(&mut self, now: Duration, sender: MemberIncarnation, packets: Packets) {
+        self.protocol.admit(sender, packets, &mut self.out);
+        self.set_timers(now);
     }
 
     /// Postpones this member's next join request as other members' requests arrive. They are

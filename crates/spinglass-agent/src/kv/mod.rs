@@ -26,7 +26,7 @@ pub const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The advice appended to the error message of a store write that was not confirmed.
 pub const UNKNOWN_OUTCOME: &str =
-    "the write may still take effect, and replace a later one unless it is a compare-and-set";
+    "the write is not sent again, but may still take effect if a leader already has it";
 
 impl Agent {
     /// Reads a key from the fleet's consistent store. Returns `None` if it does not exist.

@@ -19,6 +19,7 @@ use tokio_util::codec::{Framed, FramedParts};
 use super::bounded::Bounded;
 use super::conversation::{Conversation, Socket};
 use super::error::PgError;
+use super::hangup::Hangup;
 use super::listen::WAITING_MAX;
 use super::login::{self, Login};
 use super::session::{Client, Session};
@@ -60,6 +61,7 @@ pub(super) async fn serve_connection(stream: TcpStream, server: Arc<Server>) -> 
 /// Negotiates TLS, sets limits and authenticates. `None` if the connection is already over.
 async fn come_in(stream: TcpStream, server: &Arc<Server>) -> io::Result<Option<(Socket, Client)>> {
     let is_afar = !stream.peer_addr()?.ip().is_loopback();
+    let hangup = Hangup::of(&stream)?;
     let Access { users, tls } = server.access.borrow().clone();
     let Some(socket) = negotiate_tls::<()>(stream, tls).await? else { return Ok(None) };
     let certificate = socket.client_certificates().and_then(<[_]>::first);
@@ -104,7 +106,7 @@ async fn come_in(stream: TcpStream, server: &Arc<Server>) -> io::Result<Option<(
     let cancels = socket.session_extensions().get::<Arc<ConnectionHandle>>();
     let cancels = cancels.map(Arc::unwrap_or_clone).unwrap_or_default();
     let (settings, faults) = Settings::of(socket.metadata());
-    Ok(Some((socket, Client { pid, cancels, caller, settings, faults })))
+    Ok(Some((socket, Client { pid, cancels, hangup, caller, settings, faults })))
 }
 
 /// Sends the reason why the connection ends, and closes it.

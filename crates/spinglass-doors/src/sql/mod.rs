@@ -28,6 +28,7 @@ mod extended;
 mod fleet_tables;
 mod form;
 mod functions;
+mod hangup;
 mod infer;
 mod keys;
 mod lexer;

@@ -21,6 +21,7 @@ use tokio::task::AbortHandle;
 use super::changes::{Change, Changes};
 use super::engine::{Columns, Configured, Job, Outcome};
 use super::error::{PgError, Remark};
+use super::hangup::Hangup;
 use super::lexer::Token;
 use super::listen::{self};
 use super::live::ROW_COLUMNS;
@@ -38,6 +39,7 @@ pub(super) struct Session {
     pid: i32,
     /// Receives requests to cancel the running statement.
     cancels: Arc<ConnectionHandle>,
+    hangup: Hangup,
     caller: Caller,
     mailbox: listen::Mailbox,
     pub(super) status: Status,
@@ -55,6 +57,7 @@ pub(super) struct Session {
 pub(super) struct Client {
     pub(super) pid: i32,
     pub(super) cancels: Arc<ConnectionHandle>,
+    pub(super) hangup: Hangup,
     pub(super) caller: Caller,
     pub(super) settings: Settings,
     /// Errors in the settings that the client asked for.
@@ -78,12 +81,13 @@ pub(super) enum Taken {
 
 impl Session {
     pub(super) fn new(server: Arc<Server>, client: Client, mailbox: listen::Mailbox) -> Self {
-        let Client { pid, cancels, caller, settings, faults } = client;
+        let Client { pid, cancels, hangup, caller, settings, faults } = client;
         Self {
             share: ClientQuota::of(&server.quota),
             server,
             pid,
             cancels,
+            hangup,
             caller,
             mailbox,
             status: Status::Idle,

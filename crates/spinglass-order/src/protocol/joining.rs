@@ -350,6 +350,7 @@ impl Protocol {
         self.ineligible = former.ineligible;
         self.volatile = former.volatile;
         self.retains_keepers = former.retains_keepers;
+        self.requires_admission = former.requires_admission;
         self.yields_when_paused = former.yields_when_paused;
         self.profiles = former.profiles;
         self.streams = former.streams;

@@ -21,6 +21,7 @@
 //! - Logs that have an entry in common agree on all before it.
 //! - `delivered` ≤ `ready` ≤ `latest`, and `delivered` ≤ committed, as log indexes.
 
+mod admission;
 mod delivery;
 mod election;
 mod eligibility;
@@ -167,6 +168,8 @@ pub struct Protocol {
     /// The last rival group on the same topic that was reported to the caller, kept to avoid
     /// repeating the report.
     rival: Option<Generation>,
+    /// Whether this member, as the leader, orders only the packets that its host admits.
+    requires_admission: bool,
 }
 
 impl Protocol {
@@ -223,6 +226,7 @@ impl Protocol {
             unanswered: 0,
             trusted: None,
             rival: None,
+            requires_admission: false,
         }
     }
 

@@ -1,7 +1,7 @@
 //! The leader (sequencer): it appends entries, replicates them, and commits those that a quorum
 //! holds.
 
-use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 use core::time::Duration;
 
@@ -9,7 +9,7 @@ use super::election::Role;
 use super::{Outbox, Protocol};
 use crate::entry::{Entry, Kind};
 use crate::event::Reject;
-use crate::ids::{Index, MemberIncarnation, MemberIndex};
+use crate::ids::{Index, MemberIncarnation, MemberIndex, Packets};
 use crate::message::{Append, Body, Held, Join};
 use crate::outbox::Timer;
 use crate::quorum::{majority, quorum_index};
@@ -47,6 +47,8 @@ pub(super) struct Sequencer {
     pub(super) leaving: BTreeSet<MemberIndex>,
     /// A counter that rotates the choice of the member that provides the snapshot to new members.
     pub(super) providers: usize,
+    /// Each sender's packets that the host has admitted in this term, in ascending order.
+    pub(super) admitted: BTreeMap<MemberIncarnation, VecDeque<Packets>>,
 }
 
 /// The leader's record of one member's replication progress and liveness.
@@ -188,7 +190,7 @@ impl Protocol {
         }
         for position in 0..self.latest.members.len() {
             while let Some(member) = self.latest.members.get(position)
-                && let Some(next) = self.streams.next(member.sender(), member.next)
+                && let Some(next) = self.next_entry(member)
                 && self.log.uncommitted() < UNCOMMITTED_MAX
             {
                 let index = member.seat;

@@ -137,6 +137,19 @@ impl Client {
         self.active.insert(to);
     }
 
+    /// Cancels a call whose request must not arrive later. A segment cannot be taken back, so this
+    /// closes the connection if the request's lane has any that are unacknowledged.
+    pub(super) fn revoke(&mut self, to: MemberId, id: CallId, now: Instant) {
+        if let Some(peer) = self.peers.get_mut(&to)
+            && let (Some(call), State::Open(session)) = (peer.calls.get(&id), &peer.state)
+            && matches!(call.phase, Phase::Sending | Phase::Waiting)
+            && !session.lane(call.lane).channel.is_flushed()
+        {
+            peer.close(CallError::Reset, &mut self.finished);
+        }
+        self.cancel(to, id, now);
+    }
+
     /// When the call times out: `patience` plus a few RTT-based timeouts after its last progress.
     /// `None` if it is waiting for a connection or has ended.
     pub(super) fn deadline(&self, to: MemberId, id: CallId, patience: Duration) -> Option<Instant> {

@@ -48,7 +48,7 @@ impl Connections {
             state.callers.insert(id, Caller { server, answer_topic, result });
             Some(id)
         });
-        Call { connections: Arc::clone(self), server, id, result: receiver }
+        Call { connections: Arc::clone(self), server, id, result: receiver, has_effect: false }
     }
 
     /// Makes a read-only call and awaits the response, retrying once if the connection is reset.
@@ -65,7 +65,8 @@ impl Connections {
     }
 }
 
-/// An open call. Dropping it cancels the call, but its request may still arrive.
+/// An open call. Dropping it cancels the call, but its request may still arrive unless it
+/// [has an effect](Self::with_effect).
 #[derive(Debug)]
 pub(crate) struct Call {
     connections: Arc<Connections>,
@@ -73,9 +74,16 @@ pub(crate) struct Call {
     /// The call's id; `None` once the call has ended.
     id: Option<CallId>,
     result: oneshot::Receiver<Result<Bytes, CallError>>,
+    has_effect: bool,
 }
 
 impl Call {
+    /// Marks a request that changes something: it is not retransmitted once the call is dropped.
+    pub(crate) const fn with_effect(mut self, has_effect: bool) -> Self {
+        self.has_effect = has_effect;
+        self
+    }
+
     /// Waits for the response. Fails with a [timeout](CallError::Timeout) after `patience` plus a
     /// few RTT-based timeouts without progress; the call then stays open.
     pub(crate) async fn answer(&mut self, patience: Duration) -> Result<Bytes, CallError> {
@@ -101,7 +109,11 @@ impl Drop for Call {
         let Some(id) = self.id else { return };
         self.connections.change(|state, now| {
             state.callers.remove(&id);
-            state.endpoint.client.cancel(self.server, id, now);
+            if self.has_effect {
+                state.endpoint.client.revoke(self.server, id, now);
+            } else {
+                state.endpoint.client.cancel(self.server, id, now);
+            }
         });
     }
 }

@@ -14,6 +14,7 @@
 //! 8 status    round u64, the sender's `ReadStatus`
 //! 9 credit    state 16, until u64, and to resume: from u64
 //! 10 wait     as lacks, then milliseconds u32: a large response is on its way
+//! 11 confirm  from u64, until u64, expiry u64
 //! ```
 //!
 //! `lacks` and `wants` are also the requests of calls, whose answers replace 4, 6, 9 and 10.
@@ -55,6 +56,9 @@ pub(crate) enum ControlMessage {
     /// Announces that the requested messages (sender and range) will follow, and how many
     /// milliseconds that may take, so that the requester does not retry.
     Wait(MemberIncarnation, Packets, u32),
+    /// Tells the leader that the callers of these messages of the sender still wait, and those of
+    /// earlier ones do not. It expires at the given time of the leader's clock.
+    Confirm(Packets, u64),
 }
 
 impl ControlMessage {
@@ -96,6 +100,10 @@ impl ControlMessage {
             Self::Wait(sender, packets, ms) => {
                 put_packets(&mut bytes, 10, *sender, *packets);
                 bytes.put_u32_le(*ms);
+            }
+            Self::Confirm(packets, expiry) => {
+                bytes.put_u8(11);
+                [packets.from, packets.until, *expiry].iter().for_each(|it| bytes.put_u64_le(*it));
             }
             Self::Wants(state) => {
                 bytes.put_u8(5);
@@ -174,6 +182,7 @@ impl ControlMessage {
                 take_packets(&mut bytes)?,
                 bytes.try_get_u32_le().ok()?,
             ),
+            11 => Self::Confirm(take_packets(&mut bytes)?, bytes.try_get_u64_le().ok()?),
             _ => return None,
         };
         bytes.is_empty().then_some(control)

@@ -10,7 +10,7 @@ use super::Measurements;
 
 /// An admission policy that filters an ordered group's control messages. Such a group never
 /// dissolves by itself, and changes its voting replicas only according to the owner's
-/// [profiles](super::Ordered::place).
+/// [profiles](super::Ordered::place). Its leader orders a message only while the caller waits.
 pub(crate) trait Gate: Debug + Send + Sync + RefUnwindSafe {
     /// Where the group records its elections and the sync times of its log.
     fn measurements(&self) -> &Measurements;

@@ -244,7 +244,7 @@ impl Ordered {
     /// # Errors
     /// The message is too large, or was left out since this member was silent for long.
     pub async fn publish(&self, message: impl Into<Bytes>) -> Result<Position, OrderedError> {
-        self.propose(message.into()).await.map(|(position, _)| position)
+        self.propose(message.into(), None).await.map(|(position, _)| position)
     }
 
     /// Publishes a message without waiting for it to commit; the result can be awaited for that.
@@ -253,12 +253,19 @@ impl Ordered {
     /// # Errors
     /// The message is too large, or this member has left.
     pub async fn send(&self, message: impl Into<Bytes>) -> Result<Sent, OrderedError> {
-        let message = message.into();
+        self.send_until(message.into(), None).await
+    }
+
+    async fn send_until(
+        &self,
+        message: Bytes,
+        deadline: Option<Instant>,
+    ) -> Result<Sent, OrderedError> {
         if message.len() > MESSAGE_BYTES_MAX {
             return Err(OrderedError::TooLarge(message.len()));
         }
         let (answer, committed) = oneshot::channel();
-        let sent = self.calls.send(Command::Publish(message, answer)).await;
+        let sent = self.calls.send(Command::Publish(message, deadline, answer)).await;
         sent.map(|()| Sent(committed)).map_err(|_| OrderedError::Closed)
     }
 
@@ -339,8 +346,12 @@ impl Ordered {
 
     /// Publishes a message and waits until it commits. Returns its position in the total order, and
     /// the state machine's result.
-    async fn propose(&self, message: Bytes) -> Result<(Position, Option<Answer>), OrderedError> {
-        let Sent(committed) = self.send(message).await?;
+    async fn propose(
+        &self,
+        message: Bytes,
+        deadline: Option<Instant>,
+    ) -> Result<(Position, Option<Answer>), OrderedError> {
+        let Sent(committed) = self.send_until(message, deadline).await?;
         committed.await.map_err(|_| OrderedError::Closed)?
     }
 

@@ -29,6 +29,14 @@ const OVERTAKING_BYTES_MAX: usize = 1 << 10;
 /// payloads.
 pub(super) type OwnBatch = (u64, Vec<Bytes>);
 
+/// How the store's messages differ from those of other groups as they leave.
+pub(super) struct StoreMessages<'a> {
+    /// When their confirmation expires; 0 if the leader's clock is unknown.
+    pub(super) expiry: u64,
+    /// Withdraws the message with this number if its caller has given up, and says whether it did.
+    pub(super) withdraw: &'a mut dyn FnMut(u64) -> bool,
+}
+
 /// A FIFO queue of outgoing control messages with their topics, and their total size in bytes.
 #[derive(Debug, Default)]
 struct Queue {
@@ -119,7 +127,11 @@ impl Outgoing {
 
     /// Publishes queued messages while the node accepts them. Returns the application's messages
     /// that were published on the group's topic.
-    pub(super) fn send(&mut self, group: &Group, is_store: bool) -> Vec<OwnBatch> {
+    pub(super) fn send(
+        &mut self,
+        group: &Group,
+        mut store: Option<StoreMessages<'_>>,
+    ) -> Vec<OwnBatch> {
         if self.is_empty() {
             return Vec::new();
         }
@@ -127,18 +139,22 @@ impl Outgoing {
         let space = group.shared().inbox.owned_space();
         self.controls.send();
         self.parts.send();
-        let sent = std::iter::from_fn(|| self.send_together(group, is_store)).collect();
+        let sent = std::iter::from_fn(|| self.send_together(group, store.as_mut())).collect();
         self.space = (!self.is_empty()).then(|| Box::pin(space));
         sent
     }
 
     /// Publishes the application's next queued messages, if the node's send queue has space.
-    fn send_together(&mut self, group: &Group, is_store: bool) -> Option<OwnBatch> {
+    fn send_together(
+        &mut self,
+        group: &Group,
+        store: Option<&mut StoreMessages<'_>>,
+    ) -> Option<OwnBatch> {
         let (first, _) = *self.payload.front()?;
         let (inbox, mut bytes) = (&group.shared().inbox, 0);
         let (capacity, is_free) = inbox.capacity(group.topic());
         self.capacity = capacity;
-        let is_small = is_store && self.payload_bytes <= OVERTAKING_BYTES_MAX;
+        let is_small = store.is_some() && self.payload_bytes <= OVERTAKING_BYTES_MAX;
         let overtakes = is_small && inbox.may_overtake(group.topic());
         if !is_free && !overtakes {
             return None;
@@ -149,11 +165,17 @@ impl Outgoing {
         };
         let messages = self.payload.iter().take(TOGETHER_MAX).map(|(_, message)| message);
         let count = messages.enumerate().take_while(fits).count();
-        let messages: Vec<Bytes> = self.payload.drain(..count).map(|(_, it)| it).collect();
+        let mut messages: Vec<Bytes> = self.payload.drain(..count).map(|(_, it)| it).collect();
         self.payload_bytes -= messages.iter().map(Bytes::len).sum::<usize>();
+        let expiry = store.as_ref().map(|store| store.expiry);
+        if let Some(StoreMessages { withdraw, .. }) = store {
+            // An empty message keeps the numbers consecutive, and has no effect.
+            let withdrawn = messages.iter_mut().zip(first..).filter(|(_, it)| withdraw(*it));
+            withdrawn.for_each(|(message, _)| message.clear());
+        }
         match group.may_publish() {
             Ok(()) => {
-                let drafts = sequence::drafts(first, &messages);
+                let drafts = sequence::drafts(first, &messages, expiry);
                 inbox.publish_together(group.topic(), drafts, overtakes);
             }
             Err(error) => tracing::debug!(%error, topic = group.name(), "failed to send messages"),

@@ -19,11 +19,26 @@ const BYTES_MAX: usize = 6 << 20;
 const BYTES_MIN: usize = 1 << 20;
 const SPAN_MAX: Duration = Duration::from_millis(30);
 
+#[derive(Debug)]
+struct Call {
+    number: u64,
+    bytes: usize,
+    started: Duration,
+    /// The time after which the caller may have given up without this member's knowledge.
+    deadline: Option<Duration>,
+    answer: oneshot::Sender<Committed>,
+}
+
+impl Call {
+    fn is_awaited(&self, now: Duration) -> bool {
+        !self.answer.is_closed() && self.deadline.is_none_or(|deadline| now < deadline)
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct PendingCalls {
-    /// The uncommitted publishes as (sequence number, bytes, start time, result channel), sorted by
-    /// number. Nearly all complete in this order.
-    calls: VecDeque<(u64, usize, Duration, oneshot::Sender<Committed>)>,
+    /// The uncommitted publishes, sorted by number. Nearly all complete in this order.
+    calls: VecDeque<Call>,
     bytes: usize,
     is_wide: bool,
 }
@@ -36,37 +51,58 @@ impl PendingCalls {
     /// Whether the limits on the count and bytes of uncommitted messages allow another publish.
     pub(super) fn has_capacity(&self) -> bool {
         let ends = self.calls.front().zip(self.calls.back()).filter(|_| !self.is_wide);
-        let is_slow = ends.is_some_and(|((.., first, _), (.., last, _))| *last > *first + SPAN_MAX);
+        let is_slow = ends.is_some_and(|(first, last)| last.started > first.started + SPAN_MAX);
         self.calls.len() < MESSAGES_MAX && self.bytes < if is_slow { BYTES_MIN } else { BYTES_MAX }
     }
 
     pub(super) fn add(
         &mut self,
-        now: Duration,
+        (started, deadline): (Duration, Option<Duration>),
         number: u64,
         bytes: usize,
-        call: oneshot::Sender<Committed>,
+        answer: oneshot::Sender<Committed>,
     ) {
         self.bytes += bytes;
-        self.calls.push_back((number, bytes, now, call));
+        self.calls.push_back(Call { number, bytes, started, deadline, answer });
+    }
+
+    /// The first consecutive messages among `packets` whose callers still wait. Without any, it is
+    /// the empty range at their end.
+    pub(super) fn awaited(&self, now: Duration, packets: Packets) -> Packets {
+        let start = self.calls.partition_point(|call| call.number < packets.from);
+        let calls = self.calls.range(start..).take_while(|call| call.number < packets.until);
+        let mut numbers = calls.filter(|call| call.is_awaited(now)).map(|call| call.number);
+        let Some(from) = numbers.next() else { return Packets { from: packets.until, ..packets } };
+        let more = numbers.zip(from + 1..).take_while(|(number, next)| number == next).count();
+        Packets { from, until: from + 1 + more as u64 }
+    }
+
+    /// Fails the call of an unsent message unless its caller still waits. Returns whether the
+    /// message must not be sent.
+    pub(super) fn withdraw(&mut self, now: Duration, number: u64) -> bool {
+        let is_withdrawn =
+            self.awaited(now, Packets { from: number, until: number + 1 }).is_empty();
+        if is_withdrawn {
+            self.answer(number, Err(OrderedError::LeftOut));
+        }
+        is_withdrawn
     }
 
     /// Sends the commit result to the publisher of message `number`, if that is still pending.
     pub(super) fn answer(&mut self, number: u64, committed: Committed) {
-        let is_first = self.calls.front().is_some_and(|(first, ..)| *first == number);
+        let is_first = self.calls.front().is_some_and(|first| first.number == number);
         let commit =
-            if is_first { Ok(0) } else { self.calls.binary_search_by_key(&number, |it| it.0) };
-        if let Some((_, bytes, _, call)) = commit.ok().and_then(|commit| self.calls.remove(commit))
-        {
-            self.bytes -= bytes;
+            if is_first { Ok(0) } else { self.calls.binary_search_by_key(&number, |it| it.number) };
+        if let Some(call) = commit.ok().and_then(|commit| self.calls.remove(commit)) {
+            self.bytes -= call.bytes;
             // The caller may have stopped waiting.
-            let _ = call.send(committed);
+            let _ = call.answer.send(committed);
         }
     }
 
     /// Fails the calls whose messages were not committed.
     pub(super) fn refuse(&mut self, packets: Packets, error: &OrderedError) {
-        let numbers = self.calls.iter().map(|(number, ..)| *number);
+        let numbers = self.calls.iter().map(|call| call.number);
         let numbers = numbers.take_while(|number| *number < packets.until);
         let numbers: Vec<u64> = numbers.filter(|number| *number >= packets.from).collect();
         numbers.into_iter().for_each(|number| self.answer(number, Err(error.clone())));
@@ -83,14 +119,31 @@ mod tests {
             [(SPAN_MAX, false, true), (2 * SPAN_MAX, false, false), (2 * SPAN_MAX, true, true)]
         {
             let mut pending = PendingCalls::new(is_wide);
-            pending.add(Duration::ZERO, 0, 1, oneshot::channel().0);
-            pending.add(span, 1, 1, oneshot::channel().0);
+            pending.add((Duration::ZERO, None), 0, 1, oneshot::channel().0);
+            pending.add((span, None), 1, 1, oneshot::channel().0);
             assert!(pending.has_capacity());
-            pending.add(span, 2, BYTES_MIN, oneshot::channel().0);
+            pending.add((span, None), 2, BYTES_MIN, oneshot::channel().0);
             assert_eq!(pending.has_capacity(), has_capacity);
             pending.answer(0, Ok(Default::default()));
             assert!(pending.has_capacity());
         }
+    }
+
+    #[test]
+    fn a_message_is_awaited_until_its_caller_is_gone_or_its_deadline_has_passed() {
+        let (mut pending, mut callers) = (PendingCalls::default(), Vec::new());
+        for number in 0..5 {
+            let (answer, caller) = oneshot::channel();
+            pending.add((Duration::ZERO, (number == 2).then_some(SPAN_MAX)), number, 1, answer);
+            callers.push(caller);
+        }
+        [0, 4].into_iter().for_each(|number| callers[number].close());
+        let awaited = |now, from| pending.awaited(now, Packets { from, until: 5 });
+        assert_eq!(awaited(Duration::ZERO, 0), Packets { from: 1, until: 4 });
+        assert_eq!(awaited(SPAN_MAX, 0), Packets { from: 1, until: 2 });
+        assert_eq!(awaited(SPAN_MAX, 4), Packets { from: 5, until: 5 });
+        assert!(!pending.withdraw(SPAN_MAX, 1) && pending.withdraw(SPAN_MAX, 2));
+        assert!(matches!(callers[2].try_recv(), Ok(Err(OrderedError::LeftOut))));
     }
 
     #[test]
@@ -99,7 +152,7 @@ mod tests {
         let mut calls = Vec::new();
         let mut add = |pending: &mut PendingCalls, bytes| {
             let (sender, call) = oneshot::channel();
-            pending.add(Duration::ZERO, calls.len() as u64, bytes, sender);
+            pending.add((Duration::ZERO, None), calls.len() as u64, bytes, sender);
             calls.push(call);
         };
         add(&mut pending, 16 << 20);

@@ -8,6 +8,7 @@ use spinglass_core::MemberId;
 use super::application::{Answer, Application, OrderedMessage, OrderedView, Snapshot};
 use super::position::Position;
 use super::{Ordered, OrderedBuilder, OrderedError};
+use crate::env::Instant;
 
 /// The tag byte that precedes each state machine command. It distinguishes commands from empty
 /// messages, which serve only as commit barriers.
@@ -88,11 +89,20 @@ impl<T: StateMachine> Replicated<T> {
     /// # Errors
     /// The command was not applied, or, if this member was left out, may be later.
     pub async fn call(&self, command: impl AsRef<[u8]>) -> Result<T::Answer, OrderedError> {
-        let command = command.as_ref();
+        self.call_until(command.as_ref(), None).await
+    }
+
+    /// Like [`call`](Self::call). In a group with a gate, a command that no leader has by the
+    /// deadline is [left out](OrderedError::LeftOut).
+    pub(crate) async fn call_until(
+        &self,
+        command: &[u8],
+        deadline: Option<Instant>,
+    ) -> Result<T::Answer, OrderedError> {
         let mut bytes = BytesMut::with_capacity(1 + command.len());
         bytes.put_u8(COMMAND);
         bytes.put_slice(command);
-        let (_, answer) = self.ordered.propose(bytes.freeze()).await?;
+        let (_, answer) = self.ordered.propose(bytes.freeze(), deadline).await?;
         let answer = answer.and_then(|answer| answer.downcast::<T::Answer>().ok());
         answer.map(|answer| *answer).ok_or(OrderedError::Unknown)
     }

@@ -19,6 +19,9 @@ const NUMBER: &str = "order.number";
 /// The name of the header, on a batch's first message, that gives the number of messages between
 /// the first and the last. Those carry no sequence number.
 const BETWEEN: &str = "order.between";
+/// The name of the header, on each numbered message of a group with a gate, that gives the expiry
+/// of its [confirmation](super::engine), or 0.
+const EXPIRY: &str = "order.expiry";
 /// Maximum number and bytes of messages in a batch. One message always fits.
 pub(super) const TOGETHER_MAX: usize = 128;
 pub(super) const TOGETHER_BYTES_MAX: usize = 128 << 10;
@@ -28,21 +31,30 @@ const SENDERS_MAX: usize = 2 * MEMBERS_MAX;
 
 /// Builds a batch of messages numbered from `first`. Only its first and last carry a number header,
 /// so it must be published as a unit.
-pub(super) fn drafts(first: u64, messages: &[Bytes]) -> Vec<Draft> {
+pub(super) fn drafts(first: u64, messages: &[Bytes], expiry: Option<u64>) -> Vec<Draft> {
     let with = |draft: &mut Draft, name, count| {
         *draft = with_count(std::mem::take(draft), name, count);
     };
+    let number = |draft: &mut Draft, number| {
+        with(draft, NUMBER, number);
+        expiry.into_iter().for_each(|expiry| with(draft, EXPIRY, expiry));
+    };
     let mut drafts: Vec<Draft> = messages.iter().cloned().map(Draft::from).collect();
     if let [head, between @ .., last] = &mut drafts[..] {
-        with(head, NUMBER, first);
-        with(last, NUMBER, first + between.len() as u64 + 1);
+        number(head, first);
+        number(last, first + between.len() as u64 + 1);
         if !between.is_empty() {
             with(head, BETWEEN, between.len() as u64);
         }
     } else if let [alone] = &mut drafts[..] {
-        with(alone, NUMBER, first);
+        number(alone, first);
     }
     drafts
+}
+
+/// The number of a message that carries one, and the expiry of its confirmation.
+pub(super) fn header_of(message: &Message) -> Option<(u64, Option<u64>)> {
+    Some((count_of(message, NUMBER)?, count_of(message, EXPIRY)))
 }
 
 /// Recovers the sequence numbers of received messages.
@@ -110,7 +122,7 @@ mod tests {
             let (mut all, mut next) = (Vec::new(), 0_u64);
             for (count, others) in sent {
                 let messages = (next..next + count).map(|it| Bytes::from(it.to_string()));
-                all.extend(drafts(next, &messages.collect::<Vec<_>>()));
+                all.extend(drafts(next, &messages.collect::<Vec<_>>(), None));
                 all.extend(vec![Draft::from("other"); others]);
                 next += count;
             }

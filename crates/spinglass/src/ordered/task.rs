@@ -23,19 +23,20 @@ use super::control::ControlMessage;
 use super::engine::{Engine, Step};
 use super::gate::Progress;
 use super::legacy::{self, LARGE_ANSWER_BYTES, SnapshotPacing};
-use super::outgoing::{Outgoing, OwnBatch};
+use super::outgoing::{Outgoing, OwnBatch, StoreMessages};
 use super::pending::PendingCalls;
 use super::position::Position;
 use super::readers::{OrderedEvents, Readers};
 use super::reads::Reader;
 use super::rights::{self, Rights};
 use super::round_trips::RoundTripMeter;
-use super::sequence::Numbers;
+use super::sequence::{self, Numbers};
 use super::snapshot_transfer::core_id;
 use super::snapshot_writer::{Saved, SnapshotWriter};
 use super::wal_writer::WalWriter;
 use super::{OrderedError, OrderedStatus, Registry};
 use crate::env::{self, Instant, Sleep};
+use crate::pubsub::counter_header::{count_of, with_count};
 use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
 use crate::pubsub::subscription::Subscription;
@@ -59,14 +60,18 @@ const ELECTION_ROUND_TRIPS: u32 = 8;
 /// The maximum number of cached per-member control topics. The cache is cleared when it is full.
 const ADDRESSEES_MAX: usize = 1_024;
 
+/// The name of the header in which the leader of a group with a gate sends the time of its clock.
+const CLOCK: &str = "order.clock";
+
 /// The outcome of a publish: the committed message's position and the state machine's result, or an
 /// error.
 pub(super) type Committed = Result<(Position, Option<Answer>), OrderedError>;
 
 /// A request from an `Ordered` handle to its group's task.
 pub(super) enum Command {
-    /// Publishes a message to the ordered group, and replies once it commits or fails.
-    Publish(Bytes, oneshot::Sender<Committed>),
+    /// Publishes a message to the ordered group, and replies once it commits or fails. A group with
+    /// a gate does not confirm it after the deadline.
+    Publish(Bytes, Option<Instant>, oneshot::Sender<Committed>),
     /// Performs a read barrier: confirms that the local state machine is up to date, without
     /// appending a log entry.
     Read(Reader),
@@ -426,6 +431,7 @@ impl Task {
     /// once this member has left.
     fn carry_out(&mut self, now: Duration) -> bool {
         loop {
+            self.engine.confirm(now, |packets| self.pending.awaited(now, packets));
             let stays = self.deliver(now);
             if let Some(disk) = &mut self.disk {
                 while let Some(write) = self.engine.poll_write() {
@@ -448,7 +454,11 @@ impl Task {
         for event in payload.events.drain(..) {
             match event {
                 Event::Message(message) => {
-                    self.numbers.take(incarnation_of(&message), message, &mut payloads);
+                    let sender = incarnation_of(&message);
+                    if let Some(header) = sequence::header_of(&message) {
+                        self.engine.on_header(now, sender, header);
+                    }
+                    self.numbers.take(sender, message, &mut payloads);
                 }
                 Event::MemberDown { id, incarnation, .. } => {
                     let member = spinglass_order::MemberId(id.0);
@@ -469,7 +479,9 @@ impl Task {
             {
                 let (from, right) =
                     (incarnation_of(&message), self.rights.of(message.stream.sender));
+                let clock = count_of(&message, CLOCK);
                 self.engine.on_control(now, (from, right), message.payload);
+                clock.into_iter().for_each(|clock| self.engine.on_clock(now, from.member, clock));
             }
         }
         self.calls.receive(&mut self.engine, now);
@@ -478,11 +490,12 @@ impl Task {
 
     fn on_command(&mut self, now: Duration, command: Command) {
         match command {
-            Command::Publish(bytes, answer) => {
+            Command::Publish(bytes, deadline, answer) => {
                 self.read_only();
                 self.promote(now);
                 let number = self.engine.number();
-                self.pending.add(now, number, bytes.len(), answer);
+                let deadline = deadline.map(|deadline| deadline.since(self.start));
+                self.pending.add((now, deadline), number, bytes.len(), answer);
                 self.outgoing.payload(number, bytes);
             }
             Command::Read(reader) => self.engine.read(reader),
@@ -731,7 +744,10 @@ impl Task {
             let group = self.member(MemberId(to.0)).clone();
             self.outgoing.part(&group, self.draft(&part));
         }
-        self.outgoing.send(&self.group, self.engine.gate().is_some())
+        let expiry = self.engine.header_expiry(now);
+        let withdraw = &mut |number| self.pending.withdraw(now, number);
+        let store = self.engine.gate().is_some().then_some(StoreMessages { expiry, withdraw });
+        self.outgoing.send(&self.group, store)
     }
 
     fn post_to(&mut self, member: MemberId, control: &ControlMessage) {
@@ -741,8 +757,10 @@ impl Task {
 
     fn draft(&self, message: &ControlMessage) -> Draft {
         let draft = message.encode().into();
-        match self.engine.gate() {
-            Some(gate) => gate.stamp(draft),
+        let Some(gate) = self.engine.gate() else { return draft };
+        let draft = gate.stamp(draft);
+        match self.engine.clock(self.now()) {
+            Some(clock) => with_count(draft, CLOCK, clock),
             None => draft,
         }
     }

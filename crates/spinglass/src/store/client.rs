@@ -46,6 +46,8 @@ pub(super) struct Patience {
     pub(super) suspect: Duration,
     /// How long a store request may make no progress before it fails.
     pub(super) fail: Duration,
+    /// Whether the request must not reach its server after the caller has given up.
+    is_write: bool,
 }
 
 impl Patience {
@@ -53,11 +55,11 @@ impl Patience {
         let suspect = match call {
             Call::Wait(..) | Call::Watch(_) | Call::Changes { .. } => LONG_POLL + timeout,
             Call::Page { .. } | Call::See(View::Prefix(..)) => SUSPECT_AFTER_MAX,
-            Call::Change(_) | Call::See(_) | Call::Alive(_) => timeout,
+            Call::Change(_) | Call::See(_) | Call::Alive(_) | Call::Confirm(_) => timeout,
         };
         let is_change = matches!(call, Call::Change(_) | Call::Alive(_));
         let fail = if is_change { CHANGE_TIMEOUT } else { suspect };
-        Self { started: Instant::now(), suspect, fail }
+        Self { started: Instant::now(), suspect, fail, is_write: matches!(call, Call::Change(_)) }
     }
 }
 
@@ -212,7 +214,7 @@ impl Remote {
     }
 
     async fn attempt(&self, request: &Request, patience: Patience) -> Result<Bytes, CallError> {
-        let mut call = self.calls.shared().connections.call(request);
+        let mut call = self.calls.shared().connections.call(request).with_effect(patience.is_write);
         let result = call.answer(patience.suspect).await;
         if result != Err(CallError::Timeout) || patience.fail <= patience.suspect {
             return result;

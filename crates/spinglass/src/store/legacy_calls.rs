@@ -9,7 +9,7 @@ use spinglass_core::{Draft, MemberId};
 use tokio::sync::oneshot;
 
 use super::client::{Patience, RETRY_AFTER, RETRY_AFTER_MAX, Remote};
-use super::rpc::{ANSWERS, Answer, REPLICA};
+use super::rpc::{ANSWERS, Answer, CONFIRMS, Call, REPLICA};
 use crate::connection::CALL_TIMEOUTS;
 use crate::env::{self, Scoped};
 use crate::node::NodeHandle;
@@ -50,9 +50,13 @@ impl TopicCalls {
     }
 
     pub(super) fn register(&self, id: u64, server: MemberId) -> Pending<'_> {
+        Pending { calls: self, id, answered: self.expect_answer(id, server) }
+    }
+
+    fn expect_answer(&self, id: u64, server: MemberId) -> oneshot::Receiver<Answer> {
         let (caller, answered) = oneshot::channel();
         self.waiting().insert(id, (server, caller));
-        Pending { calls: self, id, answered }
+        answered
     }
 }
 
@@ -93,13 +97,18 @@ impl Pending<'_> {
         &mut self,
         remote: &Remote,
         call: Bytes,
-        Patience { started, suspect, fail }: Patience,
+        Patience { started, suspect, fail, .. }: Patience,
     ) -> Option<Answer> {
-        let (draft, mut wait) = (with_count(Draft::from(call), REPLICA, remote.run), RETRY_AFTER);
+        let draft = with_count(Draft::from(call), REPLICA, remote.run);
+        let (draft, mut wait) = (with_count(draft, CONFIRMS, 1), RETRY_AFTER);
         loop {
             remote.calls.publish(draft.clone()).await.ok()?;
-            if let Some(answer) = env::timeout(wait, &mut self.answered).await {
-                return answer.ok();
+            while let Some(answer) = env::timeout(wait, &mut self.answered).await {
+                let Ok(Answer::Challenge(token)) = answer else { return answer.ok() };
+                self.answered = self.calls.expect_answer(self.id, remote.server);
+                let confirmation = Draft::from(Call::Confirm(token).encode(self.id));
+                // If there is no space, the server challenges the next copy of the call.
+                drop(remote.calls.for_all().try_publish(confirmation));
             }
             let timeout = remote.calls.shared().timeout_of(remote.server).await;
             let suspect = suspect + timeout * CALL_TIMEOUTS;

@@ -89,7 +89,7 @@ const RECOVER_WITHIN: Duration = Duration::from_secs(10);
 ///
 /// A change returns once a quorum of the keepers has it, and every later read sees it. Calls wait
 /// while there is no quorum: [`report`](Self::report) says why. A change that is cancelled, or ends
-/// with [`OrderedError::Unknown`], may still take effect.
+/// with [`OrderedError::Unknown`], is not proposed again, but may commit if a leader has it.
 #[derive(Debug, Clone)]
 pub struct Store(Arc<Shared>);
 
@@ -384,14 +384,8 @@ impl Store {
         self.retry(|backend| async move { backend.read(view, read).await }).await
     }
 
-    /// Proposes a command. It is repeated only if it certainly had no effect.
     async fn propose(&self, change: &Change) -> Result<Changed, StoreError> {
-        loop {
-            match self.backend_in(&mut None).await?.propose(change).await {
-                Err(OrderedError::LeftOut) => (),
-                result => return Ok(result?),
-            }
-        }
+        Ok(self.backend_in(&mut None).await?.propose(change).await?)
     }
 }
 

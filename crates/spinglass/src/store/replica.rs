@@ -3,7 +3,6 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::Bytes;
 use spinglass_core::MemberId;
 use tokio::sync::watch;
 
@@ -83,17 +82,28 @@ impl Replica {
     }
 
     pub(super) async fn propose(&self, change: &Change) -> Result<Changed, OrderedError> {
-        self.propose_bytes(codec::change(change)).await
+        self.propose_until(&codec::change(change), None).await
     }
 
-    pub(super) async fn propose_bytes(&self, change: Bytes) -> Result<Changed, OrderedError> {
-        // A member that ends may have sent the command.
-        let unknown =
-            |error| if error == OrderedError::Closed { OrderedError::Unknown } else { error };
+    /// Proposes a command, and does so again whenever a leader skips it. It is
+    /// [left out](OrderedError::LeftOut) if no leader has it by the deadline.
+    pub(super) async fn propose_until(
+        &self,
+        change: &[u8],
+        deadline: Option<Instant>,
+    ) -> Result<Changed, OrderedError> {
         let start = Instant::now();
-        let changed = self.state.call(change).await.map_err(unknown)?;
-        self.gate.measurements().commits.observe(start.elapsed());
-        Ok(changed)
+        loop {
+            match self.state.call_until(change, deadline).await {
+                Err(OrderedError::LeftOut) if deadline.is_none_or(|it| Instant::now() < it) => (),
+                // A member that ends may have sent the command.
+                Err(OrderedError::Closed) => return Err(OrderedError::Unknown),
+                result => {
+                    let commits = &self.gate.measurements().commits;
+                    return result.inspect(|_| commits.observe(start.elapsed()));
+                }
+            }
+        }
     }
 
     /// Renews the leases of lock sessions. Returns the sessions that are still alive, and the lease
@@ -129,7 +139,11 @@ impl Replica {
         // Only a legacy store can have released agents as members.
         let is_upgraded = self.read(|state| state.identity.is_some());
         if !(is_upgraded && self.group().read_index().await) {
-            self.state.sync().await.map_err(|_| OrderedError::Unknown)?;
+            while let Err(error) = self.state.sync().await {
+                if error != OrderedError::LeftOut {
+                    return Err(OrderedError::Unknown);
+                }
+            }
         }
         self.read(|state| {
             let has_ended = state.identity.as_ref().is_some_and(|it| it.successor.is_some());

@@ -9,6 +9,7 @@
 //!  4 alive   the sessions that hold or want locks, and perhaps a lease: see `Renewal`
 //!  5 page    prefix, snapshot u64, 0 or 1 and the key after which to begin: of a pinned snapshot
 //!  6 changes prefix, revision u64: the changes after it, waiting some seconds for one
+//!  7 confirm token u64: the caller of the change with this id still waits
 //! answer  id u64, kind u8, body
 //!  0 seen    more u8, a part of the state
 //!  1 changed kind u8, revision u64
@@ -18,6 +19,7 @@
 //!  5 page    revision u64, more u8, a part of the state
 //!  6 changes until u64, count u32, revisions as in the state's history
 //!  7 compacted  the history, or the pinned snapshot, is gone
+//!  8 challenge  token u64: the change is executed once the caller confirms it
 //! ```
 //!
 //! On a connection, a call follows the u64 that the header [`REPLICA`] has on a topic. Agents
@@ -36,6 +38,10 @@ pub(super) const SESSIONS_MAX: usize = 4_096;
 /// The header that identifies the replica start (run) that a request is for. A restarted replica
 /// refuses the request: it can't know whether it executed it before.
 pub(super) const REPLICA: &str = "store.replica";
+
+/// The header by which a caller on a topic offers to confirm its change. The multicast may deliver
+/// a call long after its caller has given up.
+pub(super) const CONFIRMS: &str = "store.confirms";
 
 /// The prefix of each agent's topic for incoming store requests; `ANSWERS` is the prefix for
 /// replies.
@@ -61,6 +67,7 @@ pub(super) enum Call {
     Alive(Vec<u64>),
     Page { prefix: String, snapshot: u64, after: Option<String> },
     Changes { prefix: String, after: Position },
+    Confirm(u64),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -75,6 +82,7 @@ pub(super) enum Answer {
     Page(Position, bool, Bytes),
     Changes(Batch),
     Compacted,
+    Challenge(u64),
 }
 
 impl Call {
@@ -127,6 +135,10 @@ impl Call {
                 put(&mut bytes, prefix.as_bytes());
                 bytes.put_u64_le(after.0);
             }
+            Self::Confirm(token) => {
+                bytes.put_u8(7);
+                bytes.put_u64_le(*token);
+            }
         }
         bytes.freeze()
     }
@@ -156,6 +168,7 @@ impl Call {
                 after: if flag(from)? { Some(text(from)?) } else { None },
             },
             6 => Self::Changes { prefix: text(from)?, after: position(from)? },
+            7 => Self::Confirm(from.try_get_u64_le().ok()?),
             _ => return None,
         };
         rest.is_empty().then_some((id, call))
@@ -212,6 +225,10 @@ impl Answer {
                 revisions.iter().for_each(|(at, events)| put_events(&mut bytes, *at, events));
             }
             Self::Compacted => bytes.put_u8(7),
+            Self::Challenge(token) => {
+                bytes.put_u8(8);
+                bytes.put_u64_le(*token);
+            }
         }
         bytes.freeze()
     }
@@ -255,6 +272,7 @@ impl Answer {
                 Self::Changes(Batch { revisions, until })
             }
             7 => Self::Compacted,
+            8 => Self::Challenge(from.try_get_u64_le().ok()?),
             _ => return None,
         };
         rest.is_empty().then_some((id, answer))
@@ -297,6 +315,7 @@ mod tests {
                 Call::Changes { prefix: name.clone(), after: revision },
                 Call::Wait(name.clone(), at),
                 Call::Watch(revision),
+                Call::Confirm(at),
                 Call::Alive(vec![at, id]),
             ];
             for call in views.into_iter().map(Call::See).chain(calls) {
@@ -307,6 +326,7 @@ mod tests {
                 Answer::Page(revision, true, bytes.clone()),
                 Answer::Changes(Batch { revisions, until: revision }),
                 Answer::Compacted,
+                Answer::Challenge(at),
                 Answer::Changed(Changed::Deleted(at)),
                 Answer::Seen(true, bytes),
                 Answer::Changed(Changed::Held(revision)),

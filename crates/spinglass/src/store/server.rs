@@ -1,4 +1,8 @@
 //! The task by which an agent with a replica answers the calls of agents without one.
+//!
+//! A server that is cut off from a caller does not learn that it has given up. So it offers a
+//! change to the leader only briefly. If no leader takes it, the server refuses the call, and a
+//! caller that still waits repeats it.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -6,14 +10,14 @@ use std::time::Duration;
 
 use bytes::{Buf as _, Bytes};
 use spinglass_core::MemberId;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 
 use super::codec;
 use super::command::Change;
 use super::lease_length::Renewal;
 use super::legacy_calls::AnswerTopics;
 use super::replica::{PAGE_BYTES, Replica};
-use super::rpc::{Answer, CALLS, Call, REPLICA, View};
+use super::rpc::{Answer, CALLS, CONFIRMS, Call, REPLICA, View};
 use super::signals::Watcher;
 use super::state::{ENTRY_BYTES, Entries, State, with_prefix};
 use crate::connection::{Incoming, Priority, Responder};
@@ -35,6 +39,12 @@ const CALLS_MAX: usize = 4_096;
 /// `RESULTS_MAX` are cached, further writes wait.
 const RESULTS_KEPT_FOR: Duration = Duration::from_secs(60);
 const RESULTS_MAX: usize = 1 << 18;
+/// How long a caller is assumed to wait after its change has arrived, plus the time that the change
+/// needs to reach the leader: some round trips, and its bytes on a link of 1 Mbit/s.
+const OFFERED_FOR: Duration = Duration::from_millis(500);
+const OFFER_ROUND_TRIPS: u32 = 2;
+const OFFER_BYTE_TIME: Duration = Duration::from_micros(8);
+const SWEEP_EVERY: Duration = Duration::from_secs(1);
 /// Maximum number of snapshots that callers read page by page.
 const PINNED_MAX: usize = 64;
 const PINNED_FOR: Duration = Duration::from_secs(30);
@@ -51,7 +61,15 @@ struct Running {
     /// The reply channel of the request's latest transmission; `None` if that arrived on a topic
     /// instead of a connection.
     responder: Option<Responder>,
+    /// The token by which the caller must confirm its change, until it has done so.
+    challenge: Option<(u64, oneshot::Sender<()>)>,
     _task: Scoped,
+}
+
+/// How a call has arrived.
+enum Via {
+    Connection(Responder),
+    Topic { confirms: bool },
 }
 
 pub(super) struct Server {
@@ -60,8 +78,10 @@ pub(super) struct Server {
     running: BTreeMap<Id, Running>,
     results: BTreeMap<Id, Bytes>,
     results_by_age: VecDeque<(Instant, Id)>,
-    /// Whether this store server has executed any client request yet.
-    is_used: bool,
+    swept_at: Instant,
+    /// When this process last continued after it had been stopped. The changes that arrive then
+    /// have waited in its socket for an unknown time.
+    resumed_at: Option<Instant>,
     topics: AnswerTopics,
     pinned: Pinned,
     /// In a legacy store, the callers' sessions: each one's lock, and its last renewal.
@@ -76,7 +96,8 @@ impl Server {
             running: BTreeMap::new(),
             results: BTreeMap::new(),
             results_by_age: VecDeque::new(),
-            is_used: false,
+            swept_at: Instant::now(),
+            resumed_at: None,
             topics: AnswerTopics::default(),
             pinned: Pinned::default(),
             sessions: BTreeMap::new(),
@@ -94,22 +115,23 @@ impl Server {
         loop {
             tokio::select! {
                 biased;
-                () = &mut sweep, if self.is_used => {
+                () = &mut sweep => {
                     self.sweep();
-                    sweep = env::sleep(Duration::from_secs(1));
+                    sweep = env::sleep(SWEEP_EVERY);
                 }
-                Some((id, answer)) = answers.recv() => self.finish(id, &answer),
+                Some((id, answer)) = answers.recv() => self.finish(id, answer),
                 event = published.next() => match event {
                     Some(Event::Message(message)) => {
                         let (caller, run) = (message.stream.sender, count_of(&message, REPLICA));
-                        self.begin((caller, None), (run, &message.payload), &done);
+                        let confirms = count_of(&message, CONFIRMS).is_some();
+                        self.begin((caller, Via::Topic { confirms }), (run, &message.payload), &done);
                     }
                     Some(_) => (),
                     None => return,
                 },
                 Some(Incoming { caller, mut request, responder }) = calls.recv() => {
                     let run = request.try_get_u64_le().ok();
-                    self.begin((caller, Some(responder)), (run, &request), &done);
+                    self.begin((caller, Via::Connection(responder)), (run, &request), &done);
                 }
             }
         }
@@ -119,19 +141,31 @@ impl Server {
     /// replica. The caller retries a request that is dropped here.
     fn begin(
         &mut self,
-        (caller, responder): (MemberId, Option<Responder>),
+        (caller, via): (MemberId, Via),
         (run, bytes): (Option<u64>, &Bytes),
-        done: &mpsc::UnboundedSender<(Id, Answer)>,
+        done: &mpsc::UnboundedSender<(Id, Option<Answer>)>,
     ) {
         let Some((number, call)) = Call::read(bytes) else { return };
         let (id, is_change) = ((caller, number), matches!(call, Call::Change(_)));
-        if let Some(result) = self.results.get(&id) {
+        let (responder, confirms) = match via {
+            Via::Connection(responder) => (Some(responder), false),
+            Via::Topic { confirms } => (None, confirms),
+        };
+        if let Call::Confirm(token) = call {
+            let challenge = self.running.get_mut(&id).map(|running| &mut running.challenge);
+            let challenge = challenge.and_then(|it| it.take_if(|(asked, _)| *asked == token));
+            if let Some((_, confirmed)) = challenge {
+                let _ = confirmed.send(());
+            }
+            return;
+        } else if let Some(result) = self.results.get(&id) {
             return self.send(caller, responder, result.clone());
         } else if let Some(running) = self.running.get_mut(&id) {
             running.responder = responder;
             return;
         }
-        if self.running.len() >= CALLS_MAX || is_change && self.results.len() >= RESULTS_MAX {
+        let takes_changes = self.results.len() < RESULTS_MAX && !self.has_just_resumed();
+        if self.running.len() >= CALLS_MAX || is_change && !takes_changes {
             return;
         }
         if run.is_some_and(|run| run != self.replica.run) {
@@ -144,16 +178,44 @@ impl Server {
         self.note_sessions(caller, &call);
         let (replica, pinned, done) =
             (self.replica.clone(), Arc::clone(&self.pinned), done.clone());
-        let task = Scoped::spawn(async move {
-            let answer = execute(&replica, (&pinned, caller), call).await;
-            let _ = done.send((id, answer.unwrap_or(Answer::Failed)));
-        });
-        self.running.insert(id, Running { is_change, responder, _task: task });
-        self.is_used = true;
+        let (challenge, confirmed) = (is_change && confirms).then(|| self.challenge(id)).unzip();
+        let (node, size) = (self.node.clone(), bytes.len());
+        let answer = async move {
+            if let Some(confirmed) = confirmed {
+                let limit = offered_for(node.shared().timeout_of(caller).await, size);
+                env::timeout(limit, confirmed).await?.ok()?;
+            }
+            match execute(&replica, (&pinned, caller), call).await {
+                Err(OrderedError::LeftOut) => None,
+                answer => Some(answer.unwrap_or(Answer::Failed)),
+            }
+        };
+        let task = Scoped::spawn(async move { drop(done.send((id, answer.await))) });
+        self.running.insert(id, Running { is_change, responder, challenge, _task: task });
     }
 
-    fn finish(&mut self, id: Id, answer: &Answer) {
-        let Some(Running { is_change, responder, .. }) = self.running.remove(&id) else { return };
+    /// Asks a caller whether it still waits for its change.
+    fn challenge(&mut self, id: Id) -> ((u64, oneshot::Sender<()>), oneshot::Receiver<()>) {
+        let (token, (confirm, confirmed)) = (env::random(), oneshot::channel());
+        self.send(id.0, None, Answer::Challenge(token).encode(id.1));
+        ((token, confirm), confirmed)
+    }
+
+    fn is_sweep_overdue(&self) -> bool {
+        self.swept_at.elapsed() > SWEEP_EVERY + OFFERED_FOR
+    }
+
+    fn has_just_resumed(&self) -> bool {
+        self.is_sweep_overdue() || env::is_within(self.resumed_at, OFFERED_FOR)
+    }
+
+    /// Answers a call. Without an answer it has had no effect, and is refused and forgotten.
+    fn finish(&mut self, id: Id, answer: Option<Answer>) {
+        let Some((Running { is_change, responder, .. }, answer)) =
+            self.running.remove(&id).zip(answer)
+        else {
+            return;
+        };
         let bytes = answer.encode(id.1);
         if is_change {
             self.results.insert(id, bytes.clone());
@@ -189,6 +251,11 @@ impl Server {
 
     /// Forgets old results and snapshots, and releases the legacy locks of silent callers.
     fn sweep(&mut self) {
+        let now = Instant::now();
+        if self.is_sweep_overdue() {
+            self.resumed_at = Some(now);
+        }
+        self.swept_at = now;
         while let Some((at, id)) = self.results_by_age.front()
             && at.elapsed() > RESULTS_KEPT_FOR
         {
@@ -220,6 +287,10 @@ impl Server {
     }
 }
 
+fn offered_for(round_trip: Duration, bytes: usize) -> Duration {
+    OFFERED_FOR + round_trip * OFFER_ROUND_TRIPS + OFFER_BYTE_TIME * bytes as u32
+}
+
 async fn execute(
     replica: &Replica,
     (pinned, caller): (&Pinned, MemberId),
@@ -230,7 +301,12 @@ async fn execute(
             let (more, part) = replica.read_current(|state| part(state, &view)).await?;
             Answer::Seen(more, codec::state(&part))
         }
-        Call::Change(change) => Answer::Changed(replica.propose_bytes(change).await?),
+        Call::Change(change) => {
+            let round_trip = replica.lease_terms.borrow().round_trip;
+            let deadline = Instant::now() + offered_for(round_trip, change.len());
+            Answer::Changed(replica.propose_until(&change, Some(deadline)).await?)
+        }
+        Call::Confirm(_) => Answer::Failed,
         Call::Wait(name, session) => {
             env::timeout(LONG_POLL, replica.wait_in_queue(&name, session)).await;
             Answer::Done(Position::default())

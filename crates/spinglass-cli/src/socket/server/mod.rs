@@ -249,10 +249,15 @@ async fn serve(
             };
         }
         let leaves = matches!(request, Ok(Request::Leave));
+        let is_write = matches!(&request, Ok(Request::Store(request)) if store::is_write(request));
         let answer = match request {
-            Ok(request) => answer(request, agent, streams, datagram)
-                .await
-                .unwrap_or_else(|error| Answer::failure(&error, &line, member_names(node))),
+            Ok(request) => tokio::select! {
+                biased;
+                () = store::until_closed(&mut stream), if is_write => return After::Nothing,
+                answer = answer(request, agent, streams, datagram) => {
+                    answer.unwrap_or_else(|error| Answer::failure(&error, &line, member_names(node)))
+                }
+            },
             Err(error) => Answer::Error(format!("{UNKNOWN_REQUEST}: {error}")),
         };
         let Ok(text) = serde_json::to_string(&answer) else { return After::Nothing };

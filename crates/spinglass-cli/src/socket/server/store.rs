@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use futures_util::StreamExt as _;
+use rustix::io::Errno;
+use rustix::net::SendFlags;
 use spinglass::internal::store_details;
 use spinglass::{
     Availability, KeyChange, Node, OrderedError, Position, STORE_BYTES_MAX, Snapshot, Store,
@@ -14,7 +16,7 @@ use spinglass_agent::internal::keepers;
 use spinglass_agent::kv::{self, Feed, Start, Watch};
 use spinglass_agent::types::EntryInfo;
 use spinglass_agent::{Agent, Caller};
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::timeout;
@@ -77,6 +79,23 @@ pub(crate) async fn answer(agent: &Agent, request: StoreRequest) -> Result<Answe
             Answer::Done
         }
     })
+}
+
+/// Whether a request changes keys, and so must be withdrawn when its client is gone.
+pub(super) const fn is_write(request: &StoreRequest) -> bool {
+    use StoreRequest::{Delete, DeletePrefix, Set, SetAll};
+    matches!(request, Set { .. } | SetAll { .. } | Delete { .. } | DeletePrefix { .. })
+}
+
+/// Waits until the client has closed its connection. One that has only stopped sending still waits
+/// for its answer.
+pub(super) async fn until_closed(client: &mut Client) {
+    let is_closed = |client: &Client| {
+        rustix::net::send(client.get_ref(), &[], SendFlags::DONTWAIT) == Err(Errno::PIPE)
+    };
+    if !is_closed(client) && client.fill_buf().await.is_ok() && !is_closed(client) {
+        std::future::pending::<()>().await;
+    }
 }
 
 fn change(KeyValue { key, value, ttl }: KeyValue, expected: Option<u64>) -> Result<KeyChange> {

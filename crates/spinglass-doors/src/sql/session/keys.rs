@@ -9,6 +9,7 @@ use pgwire::api::Type;
 use pgwire::api::results::Tag;
 use rusqlite::types::Value as Cell;
 use spinglass::{KeyChange, Position};
+use spinglass_agent::kv::UNKNOWN_OUTCOME;
 use spinglass_agent::{Error, ErrorKind};
 
 use super::{Answer, Session, Taken};
@@ -99,7 +100,16 @@ impl Session {
         check_repeated(&changes)?;
         let is_new = changes.iter().all(|change| change.expected == Some(Position(0)));
         self.expect_as_read(&mut changes, reads).await?;
-        let changed = self.server.agent.change_keys(&self.caller, changes).await;
+        let cancelled = self.cancels.start_query().await;
+        let withdrawn = |reason| {
+            Err(Error::new(ErrorKind::UnknownOutcome, format!("{reason}; {UNKNOWN_OUTCOME}")))
+        };
+        let changed = tokio::select! {
+            biased;
+            () = self.hangup.wait() => withdrawn("the connection was closed"),
+            changed = self.server.agent.change_keys(&self.caller, changes) => changed,
+            _ = cancelled => withdrawn("the commit was cancelled"),
+        };
         changed.map(drop).map_err(|error| match error.kind() {
             ErrorKind::Conflict if is_new => {
                 PgError::new("23505", "duplicate key value violates unique constraint \"kv_pkey\"")

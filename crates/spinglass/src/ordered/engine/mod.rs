@@ -1,6 +1,7 @@
 //! The sans-IO state machine of one member of an ordered group: the protocol, and the payloads and
 //! snapshots that its log refers to.
 
+mod confirmation;
 mod missing;
 mod snapshot;
 
@@ -17,6 +18,7 @@ use spinglass_order::{
     Roster, Settings, View, ViewMember,
 };
 
+use self::confirmation::Confirmations;
 use self::missing::{ANSWER_BYTES, Missing};
 use self::snapshot::Wanted;
 use super::application::OrderedView;
@@ -68,6 +70,7 @@ pub(super) struct Engine {
     position: Position,
     paths: Reading,
     missing: Missing,
+    confirmations: Confirmations,
     /// The state snapshot that this member must fetch to catch up with the group, if any.
     wanted: Option<Wanted>,
     /// The member that last offered a snapshot.
@@ -173,6 +176,7 @@ impl Engine {
             position: Position::default(),
             paths: Reading::default(),
             missing: Missing::default(),
+            confirmations: Confirmations::new(seed),
             wanted: None,
             chunks: ChunkTransfer::default(),
             responses: Responses::default(),
@@ -192,6 +196,7 @@ impl Engine {
     /// dissolve this group for a competing one.
     pub(super) fn set_gate(&mut self, gate: Arc<dyn Gate>) {
         self.member.set_profiles(Duration::ZERO, BTreeMap::new());
+        spinglass_order::internal::require_admission(&mut self.member);
         self.gate = Some(gate);
     }
 
@@ -456,6 +461,9 @@ impl Engine {
             Some(ControlMessage::ReadResponse(round, status)) => {
                 self.reads.on_response(from, round, status);
             }
+            Some(ControlMessage::Confirm(packets, expiry)) => {
+                self.confirmations.on_awaited(from, packets, expiry);
+            }
             Some(ControlMessage::Protocol(..) | ControlMessage::Wait(..)) | None => (),
         }
     }
@@ -556,7 +564,8 @@ impl Engine {
     pub(super) fn poll_timeout(&self) -> Option<Duration> {
         let (missing, snapshot) = (self.missing.deadline(), self.snapshot_deadline());
         let resend = self.unordered.map(|(.., due)| due);
-        [self.member.poll_timeout(), missing, resend, snapshot, self.reads.deadline()]
+        let (reads, confirmations) = (self.reads.deadline(), self.confirmations.deadline());
+        [self.member.poll_timeout(), missing, resend, snapshot, reads, confirmations]
             .into_iter()
             .flatten()
             .min()

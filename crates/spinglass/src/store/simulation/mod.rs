@@ -2,6 +2,7 @@
 //!
 //! `SEEDS=0..10000` chooses the seeds. A failure names its seed and prints its steps.
 
+mod callers;
 mod clients;
 mod cluster;
 mod datagrams;
