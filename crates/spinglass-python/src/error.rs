@@ -121,7 +121,7 @@ classify! {
         _ => Error,
     }
     StoreError {
-        StoreError::BadKey => InvalidArgument,
+        StoreError::BadKey | StoreError::BadLease => InvalidArgument,
         StoreError::TooLarge => TooLarge,
         StoreError::Conflict(_) => Conflict,
         StoreError::LockLost => LockLost,

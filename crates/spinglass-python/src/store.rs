@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use pyo3::prelude::*;
-use spinglass::{Entry, KeyChange, Locked, Position, Watch, WatchEvent};
+use spinglass::{Entry, KeyChange, LockOptions, Locked, Position, Watch, WatchEvent};
 
 use crate::call::Call;
 use crate::error::{Busy, Failure, Result};
@@ -91,10 +91,11 @@ impl Store {
         self.0.with(|store| Stream::new(&self.0.runtime, store.watch(prefix, after.map(Position))))
     }
 
-    fn lock(&self, name: String, wait: bool) -> Result<Call> {
+    fn lock(&self, name: String, wait: bool, lease: Option<Seconds>) -> Result<Call> {
+        let options = LockOptions::default().wait(wait).lease(lease.map(|lease| lease.0));
         let runtime = Arc::clone(&self.0.runtime);
         self.0.call(|store| async move {
-            match store.lock(&name, wait, None).await? {
+            match store.lock_with(&name, &options).await? {
                 Locked::Held(guard) => Ok(Lock::new(&runtime, guard)),
                 Locked::Busy | Locked::WasDone => {
                     Err(Failure::new::<Busy>(format!("the lock {name:?} has another holder")))

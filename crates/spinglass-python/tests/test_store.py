@@ -49,6 +49,14 @@ def test_a_lock_has_one_holder(node: Node, peer: Node) -> None:
         assert second.fence > first.fence
 
 
+def test_a_lease_is_checked_against_its_range(node: Node) -> None:
+    with node.store.lock("long", lease=30) as lock:
+        lock.check()
+    for lease in [0, 9.5, 61]:
+        with pytest.raises(spinglass.InvalidArgument, match="10 to 60 s"):
+            node.store.lock("long", lease=lease)
+
+
 def test_a_paused_holder_learns_of_the_loss() -> None:
     with script("hold_lock.py") as holder:
         assert holder.line() == "held: True"

@@ -7,7 +7,7 @@ pub use crate::builder::store_owner::check_store_owner;
 pub use crate::member_names::MemberNames;
 pub use crate::ordered::{Histogram, Measurements};
 pub use crate::security::directives::unsaved_directives;
-pub use crate::store::{KeeperState, StoreDetails, store_details};
+pub use crate::store::{KeeperState, LockSession, StoreDetails, is_stopping, store_details};
 use crate::{Node, Table};
 
 /// Returns the names of the members that `node` has met.

@@ -154,8 +154,8 @@ pub use spinglass_relay::{RelayError, RelayUrl, TunnelStats, UrlError};
 pub use stats::{RuntimeStats, Stats};
 pub use store::{
     Availability, Entry, Guard, Holder, InvalidRole, InvalidSnapshot, KEY_BYTES_MAX, KeyChange,
-    LOCK_GRACE, Lock, Locked, STORE_BYTES_MAX, Snapshot, Store, StoreError, StoreId, StoreOptions,
-    StoreReport, StoreRole, VALUE_BYTES_MAX, VotingRole, Watch, WatchEvent,
+    LOCK_GRACE, Lock, LockOptions, Locked, STORE_BYTES_MAX, Snapshot, Store, StoreError, StoreId,
+    StoreOptions, StoreReport, StoreRole, VALUE_BYTES_MAX, VotingRole, Watch, WatchEvent,
 };
 pub use table::{Hosts, SummaryFunction, Table, Zone, ZoneRow};
 pub use view_sync::{Synchronous, SynchronousEvent, SynchronousMessage};

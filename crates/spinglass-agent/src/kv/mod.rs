@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use spinglass::env::timeout;
 use spinglass::{
-    Availability, Entry, Guard, KeyChange, Locked, OrderedError, Position, Snapshot, Store,
-    StoreError,
+    Availability, Entry, Guard, KeyChange, LockOptions, Locked, OrderedError, Position, Snapshot,
+    Store, StoreError,
 };
 
 use crate::types::{LockInfo, describe_locks};
@@ -127,10 +127,24 @@ impl Agent {
         once: Option<&str>,
         limit: Option<Duration>,
     ) -> Result<Locked> {
+        self.lock_with(caller, name, &LockOptions::default().wait(waits).once(once), limit).await
+    }
+
+    /// Acquires a distributed lock like [`lock`](Self::lock), with the given options.
+    ///
+    /// # Errors
+    /// As [`lock`](Self::lock).
+    pub async fn lock_with(
+        &self,
+        caller: &Caller,
+        name: &str,
+        options: &LockOptions,
+        limit: Option<Duration>,
+    ) -> Result<Locked> {
         caller.authorize(Permission::Write)?;
-        let store = self.store()?;
+        let (store, waits) = (self.store()?, options.waits());
         let limit = limit.unwrap_or(if waits { Duration::MAX } else { TIMEOUT });
-        match timeout(limit, store.lock(name, waits, once)).await {
+        match timeout(limit, store.lock_with(name, options)).await {
             Some(locked) => Ok(locked?),
             None if waits && outage(store).is_none() => Ok(Locked::Busy),
             None => Err(unavailable(store)),

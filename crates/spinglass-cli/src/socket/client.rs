@@ -363,6 +363,11 @@ pub(crate) struct Client {
 }
 
 impl Client {
+    /// The client that this value of `--socket` gives.
+    pub(crate) const fn at(socket: Option<PathBuf>) -> Self {
+        Self { socket, suffix: None }
+    }
+
     /// Returns the socket given by `--socket`, or else the default socket of this user's agent.
     pub(crate) fn socket(&self) -> Socket {
         Socket(AgentSocket::new(self.socket.clone()).with_suffix(self.suffix.unwrap_or_default()))

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use spinglass::Route;
-use spinglass::internal::MemberNames;
+use spinglass::internal::{LockSession, MemberNames};
 use spinglass_agent::bans::BanInfo;
 use spinglass_agent::broker::BrokerStats;
 use spinglass_agent::history::FailedMachineInfo;
@@ -299,6 +299,11 @@ pub(crate) struct LockOptions {
     pub(crate) lease: bool,
     /// How long to try to acquire the lock, in milliseconds. Older agents ignore this field.
     pub(crate) timeout_ms: Option<u64>,
+    /// The least length of the lease, in milliseconds. Older agents ignore this field.
+    pub(crate) lease_ms: Option<u64>,
+    /// The session to begin or resume. An agent that knows this field and `lease_ms` first answers
+    /// with [`Answer::LockSession`].
+    pub(crate) session: Option<LockSession>,
 }
 
 /// The JSON string that a lock holder sends to query its remaining lease time; the agent replies
@@ -427,6 +432,8 @@ pub(crate) enum Answer {
     /// The lock is held, as with `Locked`, and the client may query its remaining lease time with
     /// [`LEASE_QUERY`].
     Leased(u64),
+    /// The session with which to repeat the request for a lock if the agent ends.
+    LockSession(LockSession),
     /// Milliseconds until the lock is lost, unless it is renewed.
     LeaseLeft(u64),
     /// Another caller holds the lock.

@@ -10,7 +10,7 @@ use spinglass_testbed::HANG_LIMIT;
 use super::{Scene, set, stdout};
 
 /// An address for an agent's HTTP server that no other test uses.
-pub(super) struct Http(String);
+pub(super) struct Http(pub(super) String);
 
 impl Http {
     pub(super) fn new() -> Self {

@@ -7,6 +7,7 @@ use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use spinglass_testbed::{Agent, Process, wait_for};
 
+use super::http::Http;
 use super::{Scene, failure, set, stdout};
 use crate::machines::require::{Need, require};
 
@@ -148,6 +149,106 @@ fn a_lock_holders_command_ends_before_handover_when_its_agent_shuts_down() {
     }
 }
 
+/// Stops an agent with the signal `how`, and starts it again from its state.
+fn restart(scene: &Scene, mut agent: Agent, how: Signal) -> Agent {
+    agent.process.signal(how);
+    agent.process.finish();
+    drop(agent);
+    scene.durable_agent(0, &[])
+}
+
+#[test]
+fn a_job_and_its_waiters_keep_their_token_and_order_when_the_agent_restarts() {
+    let scene = Scene::new("restart");
+    let mut agent = scene.durable_agent(0, &[]);
+    let script = "echo $0 >> order; while [ -e order ] && [ ! -e go ]; do sleep 0.1; done";
+    let lock = ["lock", "job", "--lease", "60s", "--", "sh", "-c", script];
+    let mut jobs = Vec::new();
+    for (waiting, name) in ["first", "second", "third"].into_iter().enumerate() {
+        jobs.push(scene.start(name, scene.spinglass(&agent, &lock).arg(name)));
+        let count = format!(r#""waiting":{waiting}"#);
+        wait_for("it has its place", || agent.text(&["lock", "--json"]).contains(&count));
+    }
+    scene.wait_for_text("order", "first");
+    let held = agent.text(&["lock", "--json"]);
+    for how in [Signal::TERM, Signal::KILL] {
+        agent = restart(&scene, agent, how);
+        assert_eq!(agent.text(&["lock", "--json"]), held);
+    }
+    scene.write("go", "");
+    for job in &mut jobs {
+        assert!(job.finish().success(), "{}", scene.read("first.err"));
+    }
+    assert_eq!([scene.read("order"), scene.read("first.err")], ["first\nsecond\nthird\n", ""]);
+    stdout(scene.spinglass(&agent, &["lock", "job", "--try", "--", "true"]).output().unwrap());
+}
+
+#[test]
+fn a_job_that_ends_while_its_agent_is_down_is_recorded_as_done() {
+    let scene = Scene::new("meanwhile");
+    let mut agent = scene.durable_agent(0, &[]);
+    let once = ["lock", "job", "--once", "today", "--lease", "60s", "--", "sh", "-c"];
+    let script = "echo held; while [ -e job ] && [ ! -e go ]; do sleep 0.1; done; echo ended";
+    let mut job = scene.start("job", scene.spinglass(&agent, &once).arg(script));
+    scene.wait_for_text("job", "held");
+    agent.process.signal(Signal::KILL);
+    agent.process.finish();
+    scene.write("go", "");
+    scene.wait_for_text("job", "ended");
+    drop(agent);
+    let agent = scene.durable_agent(0, &[]);
+    assert!(job.finish().success() && scene.read("job.err").is_empty());
+    assert_eq!(stdout(scene.spinglass(&agent, &once).arg("echo again").output().unwrap()), "");
+}
+
+#[test]
+fn a_resumed_lock_is_held_until_the_parent_has_stopped_the_job_of_a_killed_supervisor() {
+    if !has_setsid() {
+        return;
+    }
+    let scene = Scene::new("deposit");
+    let agent = scene.durable_agent(0, &[]);
+    let mut contest = Contest::start(&scene, &agent, &agent);
+    let agent = restart(&scene, agent, Signal::KILL);
+    let supervisor = scene.read("supervisor");
+    let parents = format!("/proc/{}/fdinfo", contest.first.id());
+    wait_for("the new connection is deposited", || {
+        let mut files = std::fs::read_dir(&parents).unwrap().flatten();
+        files.any(|it| std::fs::read_to_string(it.path()).is_ok_and(|it| it.contains("scm_fds: 1")))
+    });
+    contest.first.signal(Signal::STOP);
+    kill_process(Pid::from_raw(supervisor.trim().parse().unwrap()).unwrap(), Signal::KILL).unwrap();
+    let other = ["lock", "job", "--timeout", "1s", "--", "true"];
+    failure(scene.spinglass(&agent, &other).output().unwrap());
+    contest.first.signal(Signal::CONT);
+    contest.assert_no_overlap();
+}
+
+#[test]
+fn a_job_is_stopped_at_once_when_its_store_ends_with_the_agent() {
+    let scene = Scene::new("memory");
+    let agent = scene.agent(0, &[]);
+    let sleeper = ["lock", "job", "--", "sh", "-c", "echo held; exec sleep 600"];
+    let mut job = scene.start("job", &mut scene.spinglass(&agent, &sleeper));
+    scene.wait_for_text("job", "held");
+    agent.process.signal(Signal::KILL);
+    assert_eq!(job.finish().code(), Some(1));
+    assert!(scene.read("job.err").contains("(the agent has ended)"), "{}", scene.read("job.err"));
+}
+
+#[test]
+fn a_lease_outside_its_range_is_refused() {
+    let (scene, http) = (Scene::new("range"), Http::new());
+    let agent = scene.agent(0, &http.options());
+    for lease in ["9", "61"] {
+        let lock = ["lock", "job", "--lease", lease, "--", "touch", "ran"];
+        assert!(failure(scene.spinglass(&agent, &lock).output().unwrap()).contains("10 to 60 s"));
+        let (status, problem) = http.call(&format!("POST /v1/locks/job?lease={lease}"), "");
+        assert!(status == 400 && problem.contains("10 to 60 s"), "{problem}");
+    }
+    assert!(!scene.has("ran"));
+}
+
 #[test]
 fn a_suspended_job_is_stopped_when_its_lock_is_lost() {
     if !has_setsid() {
@@ -268,4 +369,17 @@ fn a_client_of_an_older_release_can_acquire_and_release_a_lock() {
     failure(try_lock().unwrap());
     assert_eq!(exchange(r#"{"is_done":true}"#), r#""done""#);
     stdout(try_lock().unwrap());
+}
+
+#[test]
+fn a_client_of_an_older_release_frees_its_lock_by_closing_its_connection() {
+    let scene = Scene::new("closing");
+    let agent = scene.durable_agent(0, &[]);
+    let mut socket = BufReader::new(UnixStream::connect(&agent.socket).unwrap());
+    let request = r#"{"request":"lock","name":"job","waits":true,"once":null,"lease":true}"#;
+    writeln!(socket.get_mut(), "{request}").unwrap();
+    let granted = socket.lines().next().unwrap().unwrap();
+    assert!(granted.starts_with(r#"{"leased":"#), "{granted}");
+    let next = ["lock", "job", "--", "true"];
+    stdout(scene.spinglass(&agent, &next).output().unwrap());
 }

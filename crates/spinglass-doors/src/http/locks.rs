@@ -2,6 +2,7 @@
 //! connection.
 
 use std::convert::Infallible;
+use std::time::Duration;
 
 use axum::Json;
 use axum::body::{Body, Bytes};
@@ -12,7 +13,7 @@ use axum::response::{IntoResponse as _, Response};
 use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
 use serde_json::json;
-use spinglass::{Guard, LOCK_GRACE, Locked};
+use spinglass::{Guard, LOCK_GRACE, LockOptions, Locked};
 use spinglass_agent::types::LockInfo;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
@@ -38,6 +39,8 @@ pub(super) struct Options {
     /// Whether the request waits while another caller holds the lock.
     #[serde(default)]
     wait: bool,
+    /// The least length of the lease, in seconds.
+    lease: Option<u64>,
 }
 
 /// Takes a lock, and holds it until the client closes the connection.
@@ -47,9 +50,10 @@ pub(super) async fn acquire(
     name: Result<Path<String>, PathRejection>,
     options: Result<Query<Options>, QueryRejection>,
 ) -> Result<Response, Problem> {
-    let (Path(name), Query(Options { wait })) = (name?, options?);
+    let (Path(name), Query(Options { wait, lease })) = (name?, options?);
     let permit = stream_permit(&api.streams)?;
-    let Locked::Held(guard) = api.agent.lock(&caller, &name, wait, None, None).await? else {
+    let options = LockOptions::default().wait(wait).lease(lease.map(Duration::from_secs));
+    let Locked::Held(guard) = api.agent.lock_with(&caller, &name, &options, None).await? else {
         let detail = format!("somebody else holds {name:?}: ?wait=true waits for it");
         return Err(Problem::new(StatusCode::CONFLICT, detail));
     };

@@ -15,12 +15,11 @@ from ._stream import Watch
 T = TypeVar("T")
 
 _TIMEOUT = 30.0
-# After this time, a lock that could not be released has expired anyway.
 _LEASE_SECONDS = 10.0
 
 
 class Store(Handle[M]):
-    """The fleet's store. A write that times out or is cancelled may still take effect."""
+    """The fleet's store. A write that times out or is cancelled commits only if a leader has it."""
 
     def __init__(self, context: Context[M], native: _native.Store) -> None:
         super().__init__(context)
@@ -75,19 +74,33 @@ class Store(Handle[M]):
         return Watch(self._context, self._native.watch(prefix, _revision(after)), _event)
 
     @opener
-    async def lock(self, name: str, *, wait: bool = True, timeout: float | None = None) -> Lock[M]:
-        """Acquire a lock. If it has another holder, wait, or raise `Busy` if `wait` is false."""
+    async def lock(
+        self,
+        name: str,
+        *,
+        wait: bool = True,
+        lease: float | None = None,
+        timeout: float | None = None,
+    ) -> Lock[M]:
+        """Acquire a lock. If it has another holder, wait, or raise `Busy` if `wait` is false.
+
+        A `lease` of 10 to 60 seconds outlasts a longer outage than the default of 10.
+        """
         if timeout is None and not wait:
             timeout = _TIMEOUT
-        return Lock(self._context, await self._call(self._native.lock(name, wait), timeout), name)
+        native = await self._call(self._native.lock(name, wait, lease), timeout)
+        return Lock(self._context, native, name, lease or _LEASE_SECONDS)
 
 
 class Lock(Resource[M]):
     """A lease that the node renews. Closing releases it, or raises `LockLost` if it was lost."""
 
-    def __init__(self, context: Context[M], native: _native.Lock, name: str) -> None:
+    def __init__(
+        self, context: Context[M], native: _native.Lock, name: str, lease: float = _LEASE_SECONDS
+    ) -> None:
         super().__init__(context)
         self._native = native
+        self._lease = lease
         self.name = name
         context.locks.add(self)
 
@@ -114,7 +127,8 @@ class Lock(Resource[M]):
 
     async def _release(self) -> None:
         self._context.locks.discard(self)
-        await self._wait(self._native.release(), _LEASE_SECONDS)
+        # After that time, a lock that could not be released has expired anyway.
+        await self._wait(self._native.release(), self._lease)
 
 
 def _revision(revision: int | None) -> int | None:

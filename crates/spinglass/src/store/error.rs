@@ -3,6 +3,7 @@
 use spinglass_core::MemberId;
 
 use super::command::Changed;
+use super::lease_length::Lease;
 use super::locks::{LOCKS_MAX, WAITING_MAX};
 use super::state::{KEY_BYTES_MAX, STORE_BYTES_MAX, VALUE_BYTES_MAX};
 use crate::ordered::{OrderedError, Position};
@@ -62,6 +63,13 @@ pub enum StoreError {
     /// An error from the consensus group that replicates the store.
     #[error(transparent)]
     Group(#[from] OrderedError),
+    /// The lease that a request for a lock asks for is too short or too long.
+    #[error(
+        "a lock's lease lasts {} to {} s",
+        Lease::BASE.length().as_secs(),
+        Lease::MAX.length().as_secs()
+    )]
+    BadLease,
 }
 
 fn revision_in_words(revision: &Position) -> String {

@@ -28,6 +28,12 @@ impl Lease {
     /// The longest lease. It bounds the time for which a dead holder keeps its lock.
     pub(super) const MAX: Self = Self(60);
 
+    /// The lease that a caller asks for, rounded up to whole seconds; `None` if it is out of range.
+    pub(super) fn of(length: Duration) -> Option<Self> {
+        let is_valid = (Self::BASE.length()..=Self::MAX.length()).contains(&length);
+        is_valid.then(|| Self(length.as_secs() + u64::from(length.subsec_nanos() > 0)))
+    }
+
     /// Returns a lease long enough to outlast a failover, given the round trip to the farthest
     /// voting replica or to a client's server.
     pub(super) fn for_round_trip(rtt: Duration) -> Self {
@@ -98,6 +104,13 @@ mod tests {
         for lease in (Lease::BASE.0..=Lease::MAX.0).map(Lease) {
             assert!((lease.held_for() + LOCK_GRACE).div_f64(0.9) < lease.length(), "{lease:?}");
         }
+    }
+
+    #[test]
+    fn a_requested_lease_is_rounded_up_and_refused_outside_its_range() {
+        let seconds = |ms| Lease::of(Duration::from_millis(ms)).map(|lease| lease.0);
+        assert_eq!([10_000, 10_001, 60_000].map(seconds), [Some(10), Some(11), Some(60)]);
+        assert_eq!([0, 9_999, 60_001, u64::MAX].map(seconds), [None; 4]);
     }
 
     #[test]

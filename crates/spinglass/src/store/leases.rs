@@ -8,7 +8,8 @@
 //!  10 s  the store may grant the lock again, counted from no earlier than that renewal's commit
 //! ```
 //!
-//! Over long paths and with slow disks, a renewal grants a [longer](super::lease_length) lease.
+//! On request, over long paths and with slow disks, a renewal grants a
+//! [longer](super::lease_length) lease.
 
 use std::collections::BTreeMap;
 use std::panic::{RefUnwindSafe, UnwindSafe};
@@ -21,6 +22,7 @@ use tokio::sync::watch;
 use super::backend::Backend;
 use super::command::{Change, Changed};
 use super::lease_length::{Lease, Renewal};
+use super::lock_options::{LockOptions, LockSession};
 use super::rpc::SESSIONS_MAX;
 use super::{Shared, Store, StoreError, check};
 use crate::env::{self, Instant, Scoped};
@@ -42,7 +44,8 @@ pub(super) struct Leases(Mutex<Table>);
 
 #[derive(Debug, Default)]
 struct Table {
-    deadlines: BTreeMap<u64, Deadline>,
+    /// Each session's deadline, and the least lease that it asks for.
+    deadlines: BTreeMap<u64, (Deadline, Lease)>,
     renewer: Option<Scoped>,
     /// The latencies of the last two lock grants or renewals. The shorter one is used, so that a
     /// single pause is ignored but a slow path or disk is not.
@@ -58,14 +61,14 @@ impl Leases {
 
     /// Ends all leases: the store was replaced, or the agent stops.
     pub(super) fn lose_all(&self) {
-        for deadline in std::mem::take(&mut self.table().deadlines).into_values() {
+        for (deadline, _) in std::mem::take(&mut self.table().deadlines).into_values() {
             deadline.send_replace(None);
         }
     }
 
     fn end(&self, session: u64) {
         let mut table = self.table();
-        table.deadlines.remove(&session).map(|deadline| deadline.send_replace(None));
+        table.deadlines.remove(&session).map(|(deadline, _)| deadline.send_replace(None));
         if table.deadlines.is_empty() {
             (table.renewer, table.is_late) = (None, false);
         }
@@ -90,11 +93,11 @@ impl Leases {
     async fn renew(
         &self,
         backend: &Backend,
-        sessions: Vec<u64>,
+        (sessions, least): (Vec<u64>, Lease),
     ) -> Result<(Vec<u64>, Instant), OrderedError> {
         let sent = Instant::now();
         let for_path = Lease::for_round_trip(backend.round_trip().await);
-        let lease = Some(Lease::for_commit_time(self.commit_time()).max(for_path));
+        let lease = Some(Lease::for_commit_time(self.commit_time()).max(for_path).max(least));
         let granted = backend.renew(Renewal { sessions, lease }).await?;
         self.note_commit_time(sent.elapsed());
         Ok((granted.sessions, sent + granted.lease.unwrap_or(Lease::BASE).held_for()))
@@ -106,7 +109,7 @@ impl Leases {
         alive.sort_unstable();
         let (mut table, now) = (self.table(), Instant::now());
         for session in asked {
-            let Some(deadline) = table.deadlines.get(session) else { continue };
+            let Some((deadline, _)) = table.deadlines.get(session) else { continue };
             deadline.send_modify(|until| {
                 let held =
                     until.filter(|until| now < *until && alive.binary_search(session).is_ok());
@@ -125,17 +128,21 @@ async fn renew(store: Weak<Shared>) {
         env::sleep(RENEW_EVERY).await;
         let Some(store) = store.upgrade().map(Store) else { return };
         let now = Instant::now();
-        let table = store.0.link.leases.table();
-        let deadlines = table.deadlines.iter().filter_map(|(id, it)| Some((*id, (*it.borrow())?)));
-        let held: Vec<(u64, Instant)> = deadlines.filter(|(_, until)| now < *until).collect();
-        drop(table);
+        let mut held: BTreeMap<Lease, Vec<(u64, Instant)>> = BTreeMap::new();
+        for (session, (deadline, least)) in &store.0.link.leases.table().deadlines {
+            let until = deadline.borrow().filter(|until| now < *until);
+            held.entry(*least).or_default().extend(until.map(|until| (*session, until)));
+        }
         // The lease takes the place of one session.
-        for held in held.chunks(SESSIONS_MAX - 1) {
+        let renewals = held
+            .iter()
+            .flat_map(|(least, held)| held.chunks(SESSIONS_MAX - 1).map(|it| (*least, it)));
+        for (least, held) in renewals {
             let sessions = held.iter().map(|(session, _)| *session).collect();
             let time_left =
                 held.iter().map(|(_, until)| until.since(now)).max().unwrap_or_default();
             let limit = time_left + Lease::BASE.held_for();
-            let renewal = renew_once(store.clone(), sessions);
+            let renewal = renew_once(store.clone(), sessions, least);
             env::spawn(async move { _ = env::timeout(limit, renewal).await });
         }
     }
@@ -144,12 +151,12 @@ async fn renew(store: Weak<Shared>) {
 /// Sends one lease renewal for these lock sessions. If renewals are late, as when the local replica
 /// waits behind a large write on a slow link, also sends it to the leader over a priority
 /// connection.
-async fn renew_once(store: Store, sessions: Vec<u64>) {
+async fn renew_once(store: Store, sessions: Vec<u64>, least: Lease) {
     let (link, lease_server) = (&store.0.link, store.0.route.borrow().lease_server.clone());
     let usual = async {
         let mut renewal = pin!(async {
             let backend = store.backend_in(&mut None).await.ok();
-            renew_at(backend, &link.leases, &sessions).await;
+            renew_at(backend, &link.leases, &sessions, least).await;
         });
         let overdue = RENEW_EVERY / 2 + 2 * link.leases.commit_time();
         let is_late = env::timeout(overdue, &mut renewal).await.is_none();
@@ -159,12 +166,12 @@ async fn renew_once(store: Store, sessions: Vec<u64>) {
             renewal.await;
         }
     };
-    tokio::join!(usual, renew_at(lease_server, &link.leases, &sessions));
+    tokio::join!(usual, renew_at(lease_server, &link.leases, &sessions, least));
 }
 
-async fn renew_at(backend: Option<Backend>, leases: &Leases, sessions: &[u64]) {
+async fn renew_at(backend: Option<Backend>, leases: &Leases, sessions: &[u64], least: Lease) {
     let Some(backend) = backend else { return };
-    if let Ok((alive, until)) = leases.renew(&backend, sessions.into()).await {
+    if let Ok((alive, until)) = leases.renew(&backend, (sessions.into(), least)).await {
         leases.confirm(sessions, alive, until);
     }
 }
@@ -214,9 +221,19 @@ impl Store {
         waits: bool,
         run: Option<&str>,
     ) -> Result<Locked, StoreError> {
+        self.lock_with(name, &LockOptions::default().wait(waits).once(run)).await
+    }
+
+    /// Acquires a distributed lock like [`lock`](Self::lock), with the given options.
+    ///
+    /// # Errors
+    /// See [`StoreError`].
+    pub async fn lock_with(&self, name: &str, options: &LockOptions) -> Result<Locked, StoreError> {
+        let (waits, run, least) = (options.waits, options.run.clone(), options.least_lease()?);
         check(name)?;
-        run.map_or(Ok(()), check)?;
-        let (session, run) = (env::random().max(Renewal::SESSION_MIN), run.map(String::from));
+        run.as_deref().map_or(Ok(()), check)?;
+        let resumed = options.session.unwrap_or_else(LockSession::random);
+        let session = resumed.id();
         let request = Change::Lock { name: name.into(), session, waits, run: run.clone() };
         let mut guard = Guard {
             store: self.clone(),
@@ -230,16 +247,26 @@ impl Store {
         };
         loop {
             let backend = self.backend_in(&mut guard.epoch).await?;
+            if resumed.store.is_some_and(|store| Some(store) != self.0.route.borrow().report.id) {
+                guard.is_released = true;
+                return Err(StoreError::Replaced);
+            }
             let sent = Instant::now();
             let outcome = match self.while_routed(&backend, backend.propose(&request)).await {
                 Ok(Changed::Held(fence)) => {
-                    let Some(until) = self.first_deadline(&backend, session, sent).await else {
+                    let Some(until) = self.first_deadline(&backend, (session, least), sent).await
+                    else {
                         continue;
                     };
-                    guard.hold(fence, until)?;
+                    guard.hold(fence, until, least)?;
                     return Ok(Locked::Held(guard));
                 }
                 Ok(Changed::Waiting) => {
+                    if least > Lease::BASE {
+                        // Its place lasts as long as the lock would. The next turn tries again.
+                        let renewal = self.0.link.leases.renew(&backend, (vec![session], least));
+                        drop(self.while_routed(&backend, renewal).await);
+                    }
                     env::timeout(WAITER_RENEWS_EVERY, backend.wait_in_queue(name, session)).await;
                     continue;
                 }
@@ -258,20 +285,20 @@ impl Store {
     }
 
     /// Returns the lease deadline of a newly granted lock, or `None` if there is too little time to
-    /// renew it. A grant carries the shortest lease, so after a slow grant the lease is renewed
-    /// first.
+    /// renew it. A grant carries the shortest lease, so a session that needs a longer one is
+    /// renewed first.
     async fn first_deadline(
         &self,
         backend: &Backend,
-        session: u64,
+        (session, least): (u64, Lease),
         sent: Instant,
     ) -> Option<Instant> {
         let (leases, commit_time) = (&self.0.link.leases, sent.elapsed());
         leases.note_commit_time(commit_time);
-        if Lease::for_commit_time(commit_time) == Lease::BASE {
+        if Lease::for_commit_time(commit_time).max(least) == Lease::BASE {
             return Some(sent + Lease::BASE.held_for());
         }
-        let (sent, renewal) = (Instant::now(), leases.renew(backend, vec![session]));
+        let (sent, renewal) = (Instant::now(), leases.renew(backend, (vec![session], least)));
         let (alive, until) = self.while_routed(backend, renewal).await.ok()?;
         (alive == [session] && until.since(Instant::now()) > sent.elapsed()).then_some(until)
     }
@@ -282,14 +309,14 @@ impl UnwindSafe for Guard {}
 impl RefUnwindSafe for Guard {}
 
 impl Guard {
-    fn hold(&mut self, fence: Position, until: Instant) -> Result<(), StoreError> {
+    fn hold(&mut self, fence: Position, until: Instant, least: Lease) -> Result<(), StoreError> {
         let shared = &self.store.0;
         let mut table = shared.link.leases.table();
         // Checked under the table's lock, so that `lose_all` can't miss this lease.
         shared.check_epoch(self.epoch)?;
         let (deadline, receiver) = watch::channel(Some(until));
         (self.fence, self.deadline) = (fence, Some(receiver));
-        table.deadlines.insert(self.session, deadline);
+        table.deadlines.insert(self.session, (deadline, least));
         table.renewer.get_or_insert_with(|| Scoped::spawn(renew(Arc::downgrade(shared))));
         Ok(())
     }

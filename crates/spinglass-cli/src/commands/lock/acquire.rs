@@ -1,17 +1,22 @@
 //! Asks the agent for a lock. No signal is handled yet: one that ends the process closes the
-//! connection, which withdraws the request.
+//! connection, which withdraws the request. After a restart of the agent, the request is repeated.
 
 use std::os::unix::net::UnixStream;
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, bail};
+use anyhow::{Result, bail, ensure};
+use spinglass::internal::LockSession;
 use spinglass_agent::kv::TIMEOUT;
 
 use super::LockCommand;
 use super::channel::{Channel, Received};
+use super::resume::Holding;
 use crate::error::Code;
+use crate::output::Format;
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, LockOptions, Request};
+use crate::socket::reconnect::Outage;
 
 /// The extra time that the CLI waits beyond the agent's lock timeout, so that the agent can report
 /// why it failed.
@@ -29,51 +34,120 @@ pub(super) enum Acquired {
 #[derive(Debug)]
 pub(super) struct Grant {
     pub(super) connection: UnixStream,
-    pub(super) fence: u64,
+    pub(super) holding: Holding,
     /// Whether the agent reports the time left of the lease. Older agents do not.
     pub(super) has_lease: bool,
 }
 
-pub(super) fn acquire(name: &str, options: &LockCommand) -> Result<Acquired> {
+pub(super) fn acquire(name: &str, options: &LockCommand, format: Format) -> Result<Acquired> {
     // As with flock(1), a timeout of zero means not to wait for another holder.
     let waits = !options.tries && options.timeout != Some(Duration::ZERO);
     let timeout = options.timeout.filter(|timeout| !timeout.is_zero());
     let timeout = timeout.or_else(|| (!waits).then_some(TIMEOUT));
-    let deadline = timeout.and_then(|it| Instant::now().checked_add(it.saturating_add(MARGIN)));
-    let request = Request::Lock(LockOptions {
+    let deadline = timeout.and_then(|timeout| Instant::now().checked_add(timeout));
+    let request = LockOptions {
         name: name.into(),
         waits,
         once: options.once.clone(),
         lease: true,
-        timeout_ms: timeout.and_then(|timeout| timeout.as_millis().try_into().ok()),
-    });
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_io().build()?;
-    let connection =
-        runtime.block_on(options.client.open_stream(&request))?.into_inner().into_std()?;
-    connection.set_nonblocking(false)?;
-    let mut agent = Channel::new(connection.try_clone()?);
+        timeout_ms: timeout.map(millis),
+        lease_ms: options.lease.map(millis),
+        session: Some(LockSession::random()),
+    };
+    let mut waiter = Waiter { request, deadline, has_session: false, outage: Outage::default() };
+    let mut connection = connect(&options.client, &waiter.request)?;
     let answer = loop {
-        let left = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
-        match agent.receive(left) {
-            Received::Message(answer) => break answer,
-            Received::Nothing if left == Some(Duration::ZERO) => {
-                bail!(Code::Unavailable.with(format!("timed out waiting for the lock {name:?}")))
-            }
-            Received::Nothing => (),
-            Received::Closed => {
-                bail!(Code::Unavailable.with(
-                    "the agent has ended, so the command was not run: try again once it is back"
-                ))
-            }
+        match waiter.answer(&connection)? {
+            Some(answer) => break answer,
+            None => connection = waiter.reconnect(&options.client, format)?,
         }
     };
-    match answer {
-        Answer::Leased(fence) => Ok(Acquired::Held(Grant { connection, fence, has_lease: true })),
-        Answer::Locked(fence) => Ok(Acquired::Held(Grant { connection, fence, has_lease: false })),
-        Answer::Busy => Ok(Acquired::Busy),
-        Answer::WasDone => Ok(Acquired::WasDone),
+    let (fence, has_lease) = match answer {
+        Answer::Leased(fence) => (fence, true),
+        Answer::Locked(fence) => (fence, false),
+        Answer::Busy => return Ok(Acquired::Busy),
+        Answer::WasDone => return Ok(Acquired::WasDone),
         Answer::Error(error) => bail!(error),
         Answer::Failure(failure) => bail!(failure),
-        _ => Err(unexpected()),
+        _ => return Err(unexpected()),
+    };
+    ensure!(
+        waiter.has_session || options.lease.is_none(),
+        "the agent is too old for --lease, so the command was not run: upgrade and restart it"
+    );
+    let socket = options.client.socket.clone().map(Into::into);
+    let holding = Holding { socket, request: waiter.request, fence };
+    Ok(Acquired::Held(Grant { connection, holding, has_lease }))
+}
+
+fn millis(time: Duration) -> u64 {
+    time.as_millis().try_into().unwrap_or(u64::MAX)
+}
+
+fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
+    tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(work)
+}
+
+/// Sends a request for a lock to the agent. Returns the connection, which blocks.
+pub(super) fn connect(client: &Client, request: &LockOptions) -> Result<UnixStream> {
+    let connection = block_on(async {
+        Ok(client.open_stream(&Request::Lock(request.clone())).await?.into_inner().into_std()?)
+    })?;
+    connection.set_nonblocking(false)?;
+    Ok(connection)
+}
+
+struct Waiter {
+    request: LockOptions,
+    deadline: Option<Instant>,
+    /// Whether the agent has accepted the session. Older agents ignore it.
+    has_session: bool,
+    outage: Outage,
+}
+
+impl Waiter {
+    /// The time until the deadline, plus `margin`. It fails once that has passed.
+    fn time_left(&self, margin: Duration) -> Result<Option<Duration>> {
+        let deadline = self.deadline.and_then(|deadline| deadline.checked_add(margin));
+        let left = deadline.map(|deadline| deadline.saturating_duration_since(Instant::now()));
+        ensure!(
+            left != Some(Duration::ZERO),
+            Code::Unavailable
+                .with(format!("timed out waiting for the lock {:?}", self.request.name))
+        );
+        Ok(left)
+    }
+
+    /// Waits for the outcome of the request; `None` if the agent has ended.
+    fn answer(&mut self, connection: &UnixStream) -> Result<Option<Answer>> {
+        let mut agent = Channel::new(connection.try_clone()?);
+        loop {
+            match agent.receive(self.time_left(MARGIN)?) {
+                Received::Message(Answer::LockSession(session)) => {
+                    (self.request.session, self.has_session) = (Some(session), true);
+                    self.outage.end();
+                }
+                Received::Message(answer) => return Ok(Some(answer)),
+                Received::Nothing => (),
+                Received::Closed => return Ok(None),
+            }
+        }
+    }
+
+    /// Repeats the request at the next agent.
+    fn reconnect(&mut self, client: &Client, format: Format) -> Result<UnixStream> {
+        ensure!(
+            self.request.session.is_some_and(LockSession::is_resumable),
+            Code::Unavailable
+                .with("the agent has ended, so the command was not run: try again once it is back")
+        );
+        self.has_session = false;
+        loop {
+            block_on(self.outage.wait(format))?;
+            self.request.timeout_ms = self.time_left(Duration::ZERO)?.map(millis);
+            if let Ok(connection) = connect(client, &self.request) {
+                return Ok(connection);
+            }
+        }
     }
 }

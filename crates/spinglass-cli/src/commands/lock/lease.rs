@@ -54,6 +54,11 @@ impl Lease {
         is_due
     }
 
+    /// Records that the caller asks a new agent, since the outstanding query has no answer.
+    pub(super) const fn on_resumed(&mut self, now: Instant) {
+        (self.queried, self.is_answered) = (now, false);
+    }
+
     pub(super) fn on_answer(&mut self, left: Duration) {
         (self.is_answered, self.is_confirmed) = (true, true);
         self.deadline = self.queried.checked_add(left).unwrap_or(self.queried);

@@ -5,12 +5,14 @@
 //!
 //! Invariant: the agent releases the lock when its connection closes. Parent and supervisor both
 //! hold that connection and both adopt orphans, so if either is killed, the other keeps the lock
-//! until the command and all its descendants are gone.
+//! until the command and all its descendants are gone. An agent that ends releases nothing, and the
+//! supervisor [resumes](resume) the lock at the next one.
 
 mod acquire;
 mod channel;
 mod lease;
 mod parent;
+mod resume;
 mod signals;
 mod supervisor;
 mod tree;
@@ -42,13 +44,14 @@ Examples:
   spinglass lock backup --try -- /usr/local/bin/backup                     or gives up at once
   spinglass lock backup --timeout 5m -- /usr/local/bin/backup              or after a while
   spinglass lock backup --once \"$(date +%F)\" -- /usr/local/bin/backup    on only one machine
+  spinglass lock backup --lease 30s -- /usr/local/bin/backup               outlasts 20 s offline
   spinglass lock                                      the locks that are held
 
 A signal is forwarded to the command and its descendants, which are killed 10 s later. If this
-machine cannot renew the lock for 6 s (longer over slow paths), they get SIGTERM, and are killed
-before another machine can take the lock. SPINGLASS_FENCE is greater than that of every earlier
-holder: storage that refuses a lower number than it has seen is safe even from a machine that
-was suspended.")]
+machine cannot renew the lock for 6 s (longer with --lease and over slow paths), they get SIGTERM,
+and are killed before another machine can take the lock. The agent may restart within that time.
+SPINGLASS_FENCE is greater than that of every earlier holder: storage that refuses a lower number
+than it has seen is safe even from a machine that was suspended.")]
 pub(crate) struct LockCommand {
     /// The lock's name; without one, the locks that are held are listed
     name: Option<String>,
@@ -62,6 +65,10 @@ pub(crate) struct LockCommand {
     /// machine, others skip it
     #[arg(long, value_name = "WORK", requires = "name")]
     once: Option<String>,
+    /// The lease, from 10s to 60s: a longer one outlasts a longer outage, but the lock of a dead
+    /// holder passes on later [default: 10s]
+    #[arg(long, value_name = "TIME", requires = "name", value_parser = parse_timeout)]
+    lease: Option<Duration>,
     /// The command, and its arguments
     #[arg(last = true, requires = "name")]
     command: Vec<OsString>,
@@ -102,8 +109,8 @@ impl LockCommand {
                 "missing the command to run under the lock: spinglass lock {name} -- COMMAND"
             )));
         }
-        match acquire::acquire(name, self)? {
-            Acquired::Held(grant) => parent::run(name, &self.command, &grant, format),
+        match acquire::acquire(name, self, format)? {
+            Acquired::Held(grant) => parent::run(&self.command, &grant, format),
             Acquired::Busy => {
                 let message = format!("somebody else holds {name:?}");
                 ensure!(format == Format::Text, Code::Conflict.with(message));

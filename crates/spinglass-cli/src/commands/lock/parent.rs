@@ -28,20 +28,16 @@ const SIGNAL_POLL: Duration = Duration::from_millis(250);
 const KILL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Runs the command under a supervisor. Returns the exit code.
-pub(super) fn run(
-    name: &str,
-    command: &[OsString],
-    grant: &Grant,
-    format: Format,
-) -> Result<ExitCode> {
+pub(super) fn run(command: &[OsString], grant: &Grant, format: Format) -> Result<ExitCode> {
     tree::adopt_orphans().context("cannot track the command's processes")?;
     // A shell that was replaced by this program may have left children, such as `>(tee log)`.
     let has_children = tree::reap(|_, _| ());
     let inherited = if has_children { tree::descendants(&[]) } else { Vec::new() };
     let inherited: Vec<Pid> = inherited.iter().map(|process| process.pid).collect();
     let mut signals = signals::listen()?;
+    let deposit = UnixStream::pair()?;
     let (mut child, mut supervisor) =
-        start_supervisor(name, command, grant).context("cannot start the lock's supervisor")?;
+        start_supervisor(command, grant, &deposit).context("cannot start the lock's supervisor")?;
     let (mut received, mut must_sync) = (None, false);
     loop {
         // If the supervisor is gone, sending fails, and the next receive shows it.
@@ -81,20 +77,21 @@ fn print(line: &str) {
 }
 
 fn start_supervisor(
-    name: &str,
     command: &[OsString],
     grant: &Grant,
+    deposit: &(UnixStream, UnixStream),
 ) -> Result<(std::process::Child, Channel)> {
     let (ours, theirs) = UnixStream::pair()?;
     // Copies by `dup` stay open across `exec`. Standard input and all else is inherited unchanged.
-    let (control, agent) = (rustix::io::dup(&theirs)?, rustix::io::dup(&grant.connection)?);
+    let sockets = [&theirs, &grant.connection, &deposit.0, &deposit.1].map(rustix::io::dup);
+    let sockets = sockets.into_iter().collect::<Result<Vec<_>, _>>()?;
     // This path works even if an upgrade has replaced the program's file.
     let mut program = Command::new("/proc/self/exe");
-    program.arg0(supervisor::NAME).args([&control, &agent].map(|it| it.as_raw_fd().to_string()));
+    program.arg0(supervisor::NAME).args(sockets.iter().map(|it| it.as_raw_fd().to_string()));
     let child = program.spawn()?;
-    drop((theirs, control, agent));
-    let Grant { fence, has_lease, .. } = *grant;
-    send(&ours, &Job { name: name.into(), command: command.to_vec(), fence, has_lease })?;
+    drop((theirs, sockets));
+    let (holding, has_lease) = (grant.holding.clone(), grant.has_lease);
+    send(&ours, &Job { command: command.to_vec(), holding, has_lease })?;
     Ok((child, Channel::new(ours)))
 }
 

@@ -5,6 +5,7 @@
 //! supervisor moves to a session of its own, where neither Ctrl-Z nor a signal to that group
 //! reaches it. It never writes to standard error, which could block it past the lease.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::os::fd::{FromRawFd as _, OwnedFd, RawFd};
 use std::os::unix::net::UnixStream;
@@ -17,13 +18,13 @@ use std::{io, thread};
 use anyhow::{Context as _, Result, bail, ensure};
 use rustix::io::{FdFlags, fcntl_setfd};
 use rustix::process::{Pid, Signal, WaitStatus, getpid, set_parent_process_death_signal, setsid};
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use spinglass::LOCK_GRACE;
 use spinglass_agent::kv::TIMEOUT;
 
 use super::channel::{Channel, send};
 use super::lease::Lease;
+use super::resume::{self, Deposit, FromAgent, Holding};
 use super::signals::{self, Interrupt};
 use super::tree::{self, Process};
 use crate::running::complain;
@@ -53,9 +54,8 @@ const CANNOT_RUN: u8 = 69;
 /// token and the command to run.
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Job {
-    pub(super) name: String,
     pub(super) command: Vec<OsString>,
-    pub(super) fence: u64,
+    pub(super) holding: Holding,
     pub(super) has_lease: bool,
 }
 
@@ -88,10 +88,10 @@ pub(super) enum ToParent {
 }
 
 /// An input to the supervisor's main thread: a message from the agent or the parent, or a signal.
-/// `None` means that the peer has disconnected.
+/// `None` means that the parent has disconnected.
 #[derive(Debug)]
 enum Event {
-    Agent(Option<Box<Answer>>),
+    Agent(FromAgent),
     Parent(Option<FromParent>),
     Signal(i32),
 }
@@ -102,7 +102,8 @@ pub(crate) fn is_supervisor(arguments: &[OsString]) -> bool {
     arguments.first().is_some_and(|name| name == NAME)
 }
 
-/// Runs the supervisor. Its arguments are the descriptors of the sockets to parent and agent.
+/// Runs the supervisor. Its arguments are the descriptors of the sockets to parent and agent, and
+/// of the [`Deposit`].
 pub(crate) fn supervise(arguments: &[OsString]) -> ExitCode {
     match Supervisor::new(arguments) {
         Ok(supervisor) => {
@@ -121,6 +122,9 @@ struct Supervisor {
     job: Job,
     parent: UnixStream,
     agent: UnixStream,
+    /// Whether the agent has ended, and no later one has resumed the lock yet.
+    is_agent_down: bool,
+    deposit: Deposit,
     events: Receiver<Event>,
     lease: Option<Lease>,
     /// The process group of the parent, in which the command starts.
@@ -141,17 +145,23 @@ struct Supervisor {
 
 impl Supervisor {
     fn new(arguments: &[OsString]) -> Result<Self> {
-        let [_, parent, agent] = arguments else { bail!("only `spinglass lock` runs {NAME}") };
-        ensure!(parent != agent, "only `spinglass lock` runs {NAME}");
+        let [_, parent, agent, sender, receiver] = arguments else {
+            bail!("only `spinglass lock` runs {NAME}")
+        };
+        let numbers = BTreeSet::from([parent, agent, sender, receiver]);
+        ensure!(numbers.len() == 4, "only `spinglass lock` runs {NAME}");
         let (parent, agent) = (inherited_socket(parent)?, inherited_socket(agent)?);
+        let deposit = Deposit::new([inherited_socket(sender)?, inherited_socket(receiver)?]);
         tree::adopt_orphans()?;
         let mut signals = signals::listen()?;
         signals.add_signal(Signal::CHILD.as_raw())?;
         let mut from_parent = Channel::new(parent.try_clone()?);
         let job: Job = from_parent.next().context("`spinglass lock` has ended")?;
         let (sender, events) = mpsc::sync_channel(EVENTS_MAX);
-        forward(from_parent, Event::Parent, sender.clone())?;
-        forward(Channel::new(agent.try_clone()?), Event::Agent, sender.clone())?;
+        forward(from_parent, sender.clone())?;
+        let from_agent = sender.clone();
+        let report = move |event| drop(from_agent.send(Event::Agent(event)));
+        resume::follow(agent.try_clone()?, job.holding.clone(), deposit.clone(), report)?;
         thread::Builder::new().spawn(move || {
             signals.forever().try_for_each(|info| sender.send(Event::Signal(info.si_signo)).ok())
         })?;
@@ -160,6 +170,8 @@ impl Supervisor {
             job,
             parent,
             agent,
+            is_agent_down: false,
+            deposit,
             events,
             group: Process::read(getpid()).map(|own| own.group),
             command: None,
@@ -178,6 +190,7 @@ impl Supervisor {
         if !self.is_lost {
             self.release(code == 0);
         }
+        self.deposit.close();
         self.report(&ToParent::Exit { code, signal });
     }
 
@@ -223,7 +236,7 @@ impl Supervisor {
     fn spawn(&mut self) -> Result<()> {
         let (program, arguments) = self.job.command.split_first().context("no command")?;
         let mut command = Command::new(program);
-        command.args(arguments).env("SPINGLASS_FENCE", self.job.fence.to_string());
+        command.args(arguments).env("SPINGLASS_FENCE", self.job.holding.fence.to_string());
         // The last resort if parent and supervisor are killed together.
         let die_with_supervisor = || Ok(set_parent_process_death_signal(Some(Signal::KILL))?);
         // SAFETY: the closure makes one system call, and neither allocates nor locks.
@@ -262,13 +275,7 @@ impl Supervisor {
 
     fn on_event(&mut self, event: Event) {
         match event {
-            Event::Agent(answer) => match (answer.as_deref(), &mut self.lease) {
-                (Some(Answer::LeaseLeft(left_ms)), Some(lease)) => {
-                    lease.on_answer(Duration::from_millis(*left_ms));
-                }
-                (Some(_), _) => self.on_lost("the agent could not renew it"),
-                (None, _) => self.on_lost("the agent has ended"),
-            },
+            Event::Agent(event) => self.on_agent(event),
             Event::Parent(Some(FromParent::Synced)) => self.is_synced = true,
             Event::Parent(Some(FromParent::Interrupt(interrupt))) => self.on_interrupt(interrupt),
             Event::Parent(None) => {
@@ -283,10 +290,31 @@ impl Supervisor {
         }
     }
 
+    fn on_agent(&mut self, event: FromAgent) {
+        match event {
+            FromAgent::Answer(answer) => match (*answer, &mut self.lease) {
+                (Answer::LeaseLeft(left_ms), Some(lease)) => {
+                    lease.on_answer(Duration::from_millis(left_ms));
+                }
+                _ => self.on_lost("the agent could not renew it"),
+            },
+            FromAgent::Restarting => self.is_agent_down = true,
+            FromAgent::Resumed(connection) => {
+                (self.agent, self.is_agent_down) = (connection, false);
+                self.lease.iter_mut().for_each(|lease| lease.on_resumed(Instant::now()));
+                self.query_lease();
+            }
+            FromAgent::NotHeld => self.on_lost("it has expired while the agent restarted"),
+            FromAgent::Ended => self.on_lost("the agent has ended"),
+        }
+    }
+
     fn on_timers(&mut self, now: Instant) {
         if let Some(lease) = self.lease.as_mut().filter(|_| !self.is_lost) {
             if now >= lease.deadline() {
-                self.on_lost("it was not renewed in time");
+                let (down, late) =
+                    ("the agent has not returned in time", "it was not renewed in time");
+                self.on_lost(if self.is_agent_down { down } else { late });
             } else if lease.poll_query(now) {
                 self.query_lease();
             }
@@ -326,7 +354,7 @@ impl Supervisor {
         let now = Instant::now();
         let lost_at = self.lease.as_ref().map_or(now, |lease| lease.deadline().min(now));
         self.terminate_by(lost_at + SHORT_GRACE);
-        let name = &self.job.name;
+        let name = &self.job.holding.request.name;
         let text = format!("the lock {name:?} is lost ({reason}): stopping the command");
         self.report(&ToParent::Lost(text));
     }
@@ -361,7 +389,7 @@ impl Supervisor {
     }
 
     /// Releases the lock, and waits for the confirmation until the lease expires.
-    fn release(&self, has_succeeded: bool) {
+    fn release(&mut self, has_succeeded: bool) {
         // A command that was asked to stop may exit with 0 without having done its work.
         let is_done = has_succeeded && self.interrupt.is_none();
         let _ = send(&self.agent, &Finished { is_done });
@@ -369,11 +397,21 @@ impl Supervisor {
         let deadline = deadline.unwrap_or_else(|| Instant::now() + TIMEOUT);
         let left = || deadline.saturating_duration_since(Instant::now());
         while let Ok(event) = self.events.recv_timeout(left()) {
-            let Event::Agent(answer) = event else { continue };
-            match answer.as_deref() {
-                Some(Answer::Done) => return,
-                Some(Answer::LeaseLeft(_)) => (),
-                _ => break,
+            let Event::Agent(event) = event else { continue };
+            match event {
+                FromAgent::Answer(answer) => match *answer {
+                    Answer::Done => return,
+                    Answer::LeaseLeft(_) => (),
+                    _ => break,
+                },
+                FromAgent::Restarting => (),
+                FromAgent::Resumed(connection) => {
+                    self.agent = connection;
+                    let _ = send(&self.agent, &Finished { is_done });
+                }
+                // The former agent has released it, since its lease cannot have run out yet.
+                FromAgent::NotHeld => return,
+                FromAgent::Ended => break,
             }
         }
         self.notify(String::from(
@@ -412,18 +450,14 @@ fn inherited_socket(number: &OsString) -> Result<UnixStream> {
     Ok(socket.into())
 }
 
-/// Spawns a thread that forwards each message from `peer` to `events`, followed by a `None` event
-/// when it disconnects.
-fn forward<T: DeserializeOwned + 'static>(
-    mut peer: Channel,
-    event: fn(Option<T>) -> Event,
-    events: SyncSender<Event>,
-) -> io::Result<()> {
+/// Spawns a thread that forwards each message from the parent to `events`, followed by a `None`
+/// event when it disconnects.
+fn forward(mut parent: Channel, events: SyncSender<Event>) -> io::Result<()> {
     let read = move || {
-        while let Some(message) = peer.next() {
-            let _ = events.send(event(Some(message)));
+        while let Some(message) = parent.next() {
+            let _ = events.send(Event::Parent(Some(message)));
         }
-        let _ = events.send(event(None));
+        let _ = events.send(Event::Parent(None));
     };
     thread::Builder::new().spawn(read).map(drop)
 }

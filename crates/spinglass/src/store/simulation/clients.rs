@@ -8,11 +8,14 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use super::dice::Dice;
-use super::ledger::{Ledger, Stretch};
+use super::ledger::{Held, Job, Ledger, Stretch};
 use crate::env::simulated::{time, true_duration};
 use crate::env::{self, timeout};
 use crate::ordered::{OrderedError, Position};
-use crate::store::{KeyChange, LOCK_GRACE, Locked, Store, StoreError, StoreId, WatchEvent};
+use crate::store::{
+    Guard, KeyChange, LOCK_GRACE, LockSession, Locked, Store, StoreError, StoreId, WatchEvent,
+    is_stopping,
+};
 
 /// The timeout of a simulated client's store request, which mirrors that of the command-line tool.
 const CALL_TIMEOUT: Duration = Duration::from_secs(15);
@@ -46,13 +49,29 @@ impl Client {
         ledger.next_value.to_string()
     }
 
+    /// Sets a key, and gives up after `limit`.
+    async fn set(
+        &self,
+        limit: Duration,
+        (key, value): (&str, &Bytes),
+        expected: Option<Position>,
+    ) -> Option<(StoreId, Result<Position, StoreError>)> {
+        let begun = time();
+        let result = self.call(limit, self.store.set(key, value.clone(), expected)).await;
+        let mut ledger = self.ledger.borrow_mut();
+        if let Some((id, Ok(revision))) = result {
+            ledger.book(id).begun.insert(revision, begun);
+        } else {
+            ledger.given_up.insert(value.clone(), time());
+        }
+        result
+    }
+
     /// Writes a key that must never be lost. Returns whether that was acknowledged.
     pub(super) async fn write_permanent(&self, limit: Duration) -> bool {
         let value = self.value();
         let (key, value) = (format!("permanent/{value}"), Bytes::from(value));
-        let Some((id, Ok(revision))) =
-            self.call(limit, self.store.set(&key, value.clone(), None)).await
-        else {
+        let Some((id, Ok(revision))) = self.set(limit, (&key, &value), None).await else {
             return false;
         };
         let mut ledger = self.ledger.borrow_mut();
@@ -84,9 +103,8 @@ impl Client {
                 4..=7 => {
                     let (value, expected) =
                         (Bytes::from(self.value()), dice.chance(60).then_some(known[register]));
-                    let set = self
-                        .call(CALL_TIMEOUT, self.store.set(&key, value.clone(), expected))
-                        .await;
+                    let patience = [CALL_TIMEOUT, dice.between(0, 3_000), dice.between(0, 5)];
+                    let set = self.set(patience[dice.below(3)], (&key, &value), expected).await;
                     let mut ledger = self.ledger.borrow_mut();
                     match set {
                         Some((id, Ok(revision))) => {
@@ -123,40 +141,103 @@ impl Client {
         }
     }
 
-    pub(super) async fn use_lock(self, mut dice: Dice) {
+    /// Runs one job after another under the lock. The first is the one that the machine's former
+    /// agent has left, if any.
+    pub(super) async fn use_lock(self, machine: usize, mut dice: Dice) {
+        let left = self.ledger.borrow().jobs.get(&machine).cloned();
+        let mut left = left.filter(|job| job.session.is_resumable());
         loop {
-            env::sleep(dice.between(100, 4_000)).await;
-            let work = dice.chance(30).then(|| format!("work {}", time().as_secs() / 30));
-            let done: Vec<StoreId> = {
-                let ledger = self.ledger.borrow();
-                let is_done =
-                    |id: &StoreId| work.as_ref().is_some_and(|it| ledger.books[id].is_done(it));
-                ledger.books.keys().copied().filter(is_done).collect()
+            let job = match left.take() {
+                Some(job) => job,
+                None => self.next_job(&mut dice).await,
             };
-            let longest_ms = if dice.chance(50) { 30_000 } else { 2_000 };
-            let hold = dice.between(0, longest_ms);
-            let request = self.store.lock("lock", dice.chance(70), work.as_deref());
-            let Some((id, Ok(Locked::Held(guard)))) =
-                self.call(dice.between(1_000, 40_000), request).await
-            else {
-                continue;
+            self.ledger.borrow_mut().jobs.insert(machine, job.clone());
+            let held = match job.held {
+                Some(held) => self.resume(&job, held).await,
+                None => self.acquire(&job, &mut dice).await,
             };
-            assert!(!done.contains(&id), "{work:?} was granted after it was done");
-            let (fence, end) = (guard.fence(), time() + hold);
-            self.ledger.borrow_mut().grants += 1;
-            self.ledger.borrow_mut().book(id).grant(fence);
-            while guard.is_held() && time() < end {
-                let until = time() + true_duration(guard.time_left() + LOCK_GRACE);
-                self.ledger.borrow_mut().book(id).hold(fence, until);
-                timeout(Duration::from_millis(500), guard.lost()).await;
+            if let Some(held) = held {
+                let longest_ms = if dice.chance(50) { 30_000 } else { 2_000 };
+                self.hold((machine, job), held, dice.between(0, longest_ms)).await;
             }
-            if guard.is_held() {
-                self.ledger.borrow_mut().book(id).hold(fence, time());
-                if let (Some(Ok(())), Some(work)) =
-                    (timeout(CALL_TIMEOUT, guard.release(true)).await, &work)
-                {
-                    self.ledger.borrow_mut().book(id).finish_work(work);
-                }
+            if is_stopping(&self.store) {
+                return;
+            }
+            self.ledger.borrow_mut().jobs.remove(&machine);
+        }
+    }
+
+    async fn next_job(&self, dice: &mut Dice) -> Job {
+        env::sleep(dice.between(100, 4_000)).await;
+        Job {
+            session: LockSession::random().at(&self.store),
+            work: dice.chance(30).then(|| format!("work {}", time().as_secs() / 30)),
+            lease: dice.chance(25).then(|| dice.between(10_000, 30_000)),
+            held: None,
+        }
+    }
+
+    async fn request(&self, job: &Job, waits: bool, limit: Duration) -> Option<(StoreId, Locked)> {
+        let options = job.session.options().wait(waits).once(job.work.as_deref()).lease(job.lease);
+        let (id, locked) = self.call(limit, self.store.lock_with("lock", &options)).await?;
+        Some((id, locked.ok()?))
+    }
+
+    async fn acquire(&self, job: &Job, dice: &mut Dice) -> Option<(StoreId, Guard)> {
+        let done: Vec<StoreId> = {
+            let ledger = self.ledger.borrow();
+            let is_done =
+                |id: &StoreId| job.work.as_ref().is_some_and(|it| ledger.books[id].is_done(it));
+            ledger.books.keys().copied().filter(is_done).collect()
+        };
+        let request = self.request(job, dice.chance(70), dice.between(1_000, 40_000));
+        let (id, Locked::Held(guard)) = request.await? else { return None };
+        assert!(!done.contains(&id), "{:?} was granted after it was done", job.work);
+        self.ledger.borrow_mut().grants += 1;
+        self.ledger.borrow_mut().book(id).grant(guard.fence());
+        Some((id, guard))
+    }
+
+    /// Asks for the lock of a job that has run on without its agent. An answer in time must be the
+    /// same fencing token.
+    async fn resume(&self, job: &Job, held: Held) -> Option<(StoreId, Guard)> {
+        // A request that ends releases the lock, so it must outlast the job, by any clock.
+        let until_stopped = || (held.lost_at + LOCK_GRACE).saturating_sub(time()) * 2;
+        let (id, locked) = self.request(job, false, until_stopped()).await?;
+        if time() >= held.lost_at {
+            env::sleep(until_stopped()).await;
+            return None;
+        }
+        match locked {
+            Locked::Held(guard) if (id, guard.fence()) == (held.store, held.fence) => {
+                Some((id, guard))
+            }
+            other => panic!("{held:?} was resumed in time, but got {other:?}"),
+        }
+    }
+
+    async fn hold(
+        &self,
+        (machine, mut job): (usize, Job),
+        (id, guard): (StoreId, Guard),
+        duration: Duration,
+    ) {
+        let (fence, end) = (guard.fence(), time() + duration);
+        while guard.is_held() && time() < end {
+            let lost_at = time() + true_duration(guard.time_left());
+            job.session = job.session.at(&self.store);
+            job.held = Some(Held { store: id, fence, lost_at });
+            self.ledger.borrow_mut().jobs.insert(machine, job.clone());
+            self.ledger.borrow_mut().book(id).hold(fence, lost_at + true_duration(LOCK_GRACE));
+            timeout(Duration::from_millis(500), guard.lost()).await;
+        }
+        if guard.is_held() {
+            self.ledger.borrow_mut().jobs.remove(&machine);
+            self.ledger.borrow_mut().book(id).hold(fence, time());
+            if let (Some(Ok(())), Some(work)) =
+                (timeout(CALL_TIMEOUT, guard.release(true)).await, &job.work)
+            {
+                self.ledger.borrow_mut().book(id).finish_work(work);
             }
         }
     }

@@ -186,7 +186,7 @@ impl Cluster {
             if machine.is_busy {
                 simulated::spawn(client.clone().use_keys(Dice::fork(), 100..2_500));
                 if chance(60) {
-                    simulated::spawn(client.clone().use_lock(Dice::fork()));
+                    simulated::spawn(client.clone().use_lock(number, Dice::fork()));
                 }
                 if chance(70) {
                     simulated::spawn(client.clone().watch(Rc::clone(&machine.cursor)));

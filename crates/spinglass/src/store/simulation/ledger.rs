@@ -10,10 +10,30 @@ use bytes::Bytes;
 
 use crate::env::simulated::time;
 use crate::ordered::Position;
-use crate::store::{Entry, Snapshot, StoreId};
+use crate::store::{Entry, LockSession, Snapshot, StoreId};
 
 /// The maximum rate error of a simulated clock, as a fraction.
 pub(super) const DRIFT: f64 = 0.04;
+
+/// How long after its caller has given up a write may still be on its way to a leader.
+const IN_FLIGHT_MAX: Duration = Duration::from_secs(3);
+
+/// A program that holds the lock or waits for it, and outlasts its agent as `spinglass lock` does.
+#[derive(Debug, Clone)]
+pub(super) struct Job {
+    pub(super) session: LockSession,
+    pub(super) work: Option<String>,
+    pub(super) lease: Option<Duration>,
+    pub(super) held: Option<Held>,
+}
+
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Held {
+    pub(super) store: StoreId,
+    pub(super) fence: Position,
+    /// When the holder gives up, unless its lease is renewed.
+    pub(super) lost_at: Duration,
+}
 
 /// An uninterrupted part of a watch, which must contain every change in its range of revisions.
 #[derive(Debug)]
@@ -50,6 +70,8 @@ pub(super) struct Book {
     /// Acknowledged keys that are written once and never deleted.
     pub(super) permanent: BTreeSet<String>,
     work_done: BTreeSet<String>,
+    /// For each acknowledged write, when its call began.
+    pub(super) begun: BTreeMap<Position, Duration>,
 }
 
 #[derive(Debug, Default)]
@@ -62,6 +84,10 @@ pub(super) struct Ledger {
     pub(super) blackout: Duration,
     pub(super) next_value: u64,
     pub(super) grants: usize,
+    /// The value of each write whose caller has given up, and when.
+    pub(super) given_up: BTreeMap<Bytes, Duration>,
+    /// The job of each machine.
+    pub(super) jobs: BTreeMap<usize, Job>,
     /// The number of reads that provably bypassed the log, because their replica applied no entry
     /// meanwhile.
     pub(super) unlogged_reads: usize,
@@ -119,7 +145,10 @@ impl Ledger {
     }
 
     pub(super) fn check_end(&self) {
-        self.books.values().for_each(Book::check_end);
+        for book in self.books.values() {
+            book.check_end();
+            self.given_up.iter().for_each(|(value, at)| book.check_given_up(value, *at));
+        }
     }
 }
 
@@ -203,6 +232,13 @@ impl Book {
 
     pub(super) fn finish_work(&mut self, work: &str) {
         assert!(self.work_done.insert(work.into()), "{work} was done twice");
+    }
+
+    /// Asserts that a write that was given up `at` that time follows none that began well after it.
+    fn check_given_up(&self, value: &Bytes, at: Duration) {
+        let Some(revision) = self.revisions.get(value) else { return };
+        let newer = self.begun.range(..revision).find(|(_, begun)| **begun > at + IN_FLIGHT_MAX);
+        assert_eq!(newer, None, "{value:?} was given up at {at:?}, and took effect at {revision}");
     }
 
     fn check_end(&self) {
