@@ -5,6 +5,7 @@
 mod backup;
 mod command_line;
 mod daemon;
+mod given_up;
 mod http;
 mod lock;
 mod monitoring;
