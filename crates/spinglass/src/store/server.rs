@@ -124,7 +124,8 @@ impl Server {
                     Some(Event::Message(message)) => {
                         let (caller, run) = (message.stream.sender, count_of(&message, REPLICA));
                         let confirms = count_of(&message, CONFIRMS).is_some();
-                        self.begin((caller, Via::Topic { confirms }), (run, &message.payload), &done);
+                        let via = Via::Topic { confirms };
+                        self.begin((caller, via), (run, &message.payload), &done);
                     }
                     Some(_) => (),
                     None => return,

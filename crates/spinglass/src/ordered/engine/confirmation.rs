@@ -7,7 +7,7 @@
 //!
 //! A confirmation covers the messages that the leader has by its *expiry*: a time of the leader's
 //! clock, which senders read from its control messages. The first one is a header of the message,
-//! so a message that arrives promptly costs no round trip. Further ones follow while it is unordered.
+//! so a message that arrives promptly costs no round trip. More follow while it is unordered.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
