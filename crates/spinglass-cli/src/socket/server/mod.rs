@@ -340,7 +340,7 @@ async fn answer(
             let (machines, is_complete) = agent.machines(timeout).await?;
             Answer::Machines { machines, is_complete }
         }
-        Request::MemberNames { ids } => Answer::MemberNames(names_of(&node, &ids).await),
+        Request::MemberNames { ids } => Answer::MemberNames(names_of(node, &ids).await),
         Request::Counters => Answer::Counters(counters(&node.stats().await)),
         Request::Alarms => Answer::Alarms(agent.alarms()?),
         Request::Paths => Answer::Paths(agent.paths(Duration::from_secs(2)).await?),

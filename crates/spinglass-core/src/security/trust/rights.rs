@@ -194,7 +194,7 @@ impl Trust {
         reported: &BTreeMap<MemberId, Arc<Holder>>,
         wall_s: u64,
     ) -> Result<(), Reject> {
-        let at = counts_at(row, self.holder(issuer).or(reported.get(&issuer)), wall_s);
+        let at = counts_at(row, self.holder(issuer).or_else(|| reported.get(&issuer)), wall_s);
         let holder = match (self.holder(issuer), reported.get(&issuer)) {
             (None, Some(reported)) if reported.certified.holds(at) => Arc::clone(reported),
             (None, Some(_)) => return Err(Reject::Expired),

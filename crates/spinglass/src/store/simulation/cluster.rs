@@ -167,6 +167,7 @@ impl Cluster {
             rpc: crate::rpc::Service::new(clock, 0),
             connections: Connections::new(clock, env::random()),
             state_lock: Weak::new(),
+            directives_saved: Default::default(),
         });
         let id = shared.id();
         // Wall clocks, from which incarnations come, are up to some days apart.

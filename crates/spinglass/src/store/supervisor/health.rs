@@ -41,7 +41,7 @@ impl Confirmations {
     ) {
         let advance = |awaited: &mut Awaited, reached: Index| {
             let done = awaited.take_if(|(entry, _)| reached >= *entry);
-            *awaited = awaited.or_else(|| (reached < *last).then(|| (*last, now)));
+            *awaited = awaited.or_else(|| (reached < *last).then_some((*last, now)));
             done.map(|(_, since)| now.since(since))
         };
         // Without a cap, one outage would delay the next alarm until requests have timed out.

@@ -43,7 +43,7 @@ impl Facts {
         // After a restart, the view is an old one until there is a leader again.
         let voters = self.member.as_ref().filter(|it| !it.is_live()).map(|it| &it.status.voters);
         let voters =
-            voters.filter(|it| !it.is_empty()).or(member.map(|it| &it.status.view.keepers));
+            voters.filter(|it| !it.is_empty()).or_else(|| Some(&member?.status.view.keepers));
         let (members, keepers) = match voters.map(Vec::len) {
             Some(count) => (member.map_or(0, |it| it.status.view.members.len()).max(count), count),
             None => leader.map_or((0, 0), |leader| (leader.members, leader.keepers)),
