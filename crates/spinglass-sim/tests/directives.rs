@@ -174,6 +174,37 @@ fn a_revoked_member_is_ignored_and_cannot_decrypt_after_the_next_key_rotation() 
 }
 
 #[test]
+fn a_member_gets_no_key_from_those_that_still_fetch_the_list_that_revokes_it() {
+    for seed in sweep(0..4, 0..40) {
+        let (mut world, _) = listening(seed, 0);
+        // A list this long travels as an object, and the rotation overtakes it.
+        let list = world.revocations(&[16; 40]);
+        world.give_directive(0, NewDirective::Revoke(list), &mut Blind).unwrap();
+        world.give_directive(0, NewDirective::Rotate, &mut Blind).unwrap();
+        world.run(Duration::from_secs(20), &mut Blind);
+        let expected: Vec<u32> = (0..AGENTS).map(|agent| (agent != 16).into()).collect();
+        assert_eq!(epochs(&world), expected, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_revocation_reaches_a_restarted_member_after_its_issuer_was_banned() {
+    for seed in sweep(0..2, 0..6) {
+        let (mut world, _) = listening(seed, 0);
+        let list = world.revocations(&[4]);
+        world.give_directive(1, NewDirective::Revoke(list), &mut Blind).unwrap();
+        world.run(Duration::from_secs(5), &mut Blind);
+        let who = NamePattern::parse("spiffe://sim.example/*/*/n0000001").unwrap();
+        world.give_directive(0, NewDirective::Quarantine { who, lasts: None }, &mut Blind).unwrap();
+        world.run(Duration::from_secs(5), &mut Blind);
+        world.crash(5);
+        world.restart(5);
+        world.run(Duration::from_secs(30), &mut Blind);
+        assert!(is_held(&world, 5) && !is_held(&world, 4), "seed {seed}");
+    }
+}
+
+#[test]
 fn a_quarantined_member_is_ignored_until_it_is_released_or_the_quarantine_expires() {
     for seed in sweep(0..2, 0..4) {
         let (mut world, topic) = listening(seed, 50_000);

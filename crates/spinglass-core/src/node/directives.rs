@@ -40,6 +40,9 @@ pub const ORDERS_TOPIC: &str = DIRECTIVES_TOPIC;
 /// Automatic group key rotations are delayed at random, by up to the rotation interval divided by
 /// this.
 const ROTATION_SPREAD: u64 = 8;
+/// How long after a revocation was issued a member that lacks its list gives the key to nobody. If
+/// the list were lost with its issuer, no member could join without this bound.
+const LIST_AWAITED_MS: u64 = 120_000;
 
 /// A node's state for fleet-wide commands (directives) and group key rotation, apart from the
 /// directives' table rows.
@@ -110,7 +113,18 @@ impl Node {
         now: Now,
         directive: NewDirective,
     ) -> Result<(), DirectiveError> {
-        self.input(now, |node| node.give(directive, now))
+        self.input(now, |node| {
+            let lists: Vec<_> = node.revocation_rows().cloned().collect();
+            node.give(directive, now)?;
+            // A list holds by its authority's signature, but its row goes with a member that is now
+            // locked out. Members that were off would never get it.
+            for list in lists {
+                if !node.revocation_rows().any(|row| row.name() == list.name()) {
+                    node.put_directive(list.name(), Some(list.attributes().clone()), now)?;
+                }
+            }
+            Ok(())
+        })
     }
 
     /// Publishes a signed fleet-wide command. This is the former name of
@@ -384,6 +398,23 @@ impl Node {
 
     // --- keys
 
+    fn revocation_rows(&self) -> impl Iterator<Item = &Arc<TableRow>> {
+        let rows = self.table.directives().filter(|row| !row.is_removed());
+        rows.filter(|row| matches!(Directive::of(row.attributes()), Some(Directive::Revoke(_))))
+    }
+
+    /// Whether a recent list of revocations is still being fetched. This member then gives the key
+    /// to nobody, since any asker may be on it.
+    pub(super) fn awaits_revocations(&self, now: Now) -> bool {
+        let Some(own) = &self.directives else { return false };
+        let is_recent =
+            |row: &&Arc<TableRow>| now.wall_ms.abs_diff(row.issued_ms()) < LIST_AWAITED_MS;
+        self.revocation_rows().filter(is_recent).any(|row| match Directive::of(row.attributes()) {
+            Some(Directive::Revoke(Body::Object(list))) => !own.objects_heeded.contains(&list),
+            _ => false,
+        })
+    }
+
     /// A random gossip partner.
     pub(super) fn choose_partner(&mut self) -> Option<SocketAddr> {
         self.members.follow_table(&self.table);
@@ -407,6 +438,7 @@ impl Node {
         ask: &KeyAsk,
         now: Now,
     ) -> Result<(), Reject> {
+        let awaits_revocations = self.awaits_revocations(now);
         let (Some(trust), Some(directives)) = (&mut self.trust, &mut self.directives) else {
             return Ok(());
         };
@@ -417,11 +449,15 @@ impl Node {
             let is_key = |row: &&Arc<TableRow>| {
                 matches!(Directive::of(row.attributes()), Some(Directive::Rekey { .. }))
             };
-            let rows: Vec<_> = self.table.directives().filter(is_key).cloned().collect();
-            if !rows.is_empty() {
+            if let Some(key) = self.table.directives().find(is_key) {
+                // The asker must know who is revoked before it passes the key on.
+                let rows = self.revocation_rows().chain([key]).cloned().collect();
                 let route = Route { to: Some(from.address), port: from.port, epoch: Some(under) };
                 self.outbox.add(route, Content::Rows(rows));
             }
+            return Ok(());
+        }
+        if awaits_revocations {
             return Ok(());
         }
         let holder = trust.check(from.id, now.wall_s())?;
@@ -446,14 +482,14 @@ impl Node {
     /// Accepts a new generation of the group key from a peer, and passes it on to the members that
     /// waited for it.
     pub(super) fn on_key_give(&mut self, give: &KeyGive, now: Now) {
-        let agents = self.table.agents_in_all();
+        let (agents, may_give) = (self.table.agents_in_all(), !self.awaits_revocations(now));
         let Some(directives) = &mut self.directives else { return };
         if !directives.epochs.on_give(give, agents, &mut self.link, &mut *self.crypto) {
             return;
         }
         for (asker, give) in directives.epochs.take_waiting(&mut *self.crypto) {
             let trust = self.trust.as_mut();
-            if trust.is_some_and(|trust| trust.check(asker.id, now.wall_s()).is_ok()) {
+            if may_give && trust.is_some_and(|trust| trust.check(asker.id, now.wall_s()).is_ok()) {
                 self.give_key(asker, give);
             }
         }

@@ -78,6 +78,9 @@ pub(super) struct Absorbed {
 }
 
 impl Absorbed {
+    /// The record by which a store replaces lost ones whose ids the operator's agent did not know.
+    pub(super) const UNKNOWN: Self = Self::presumed_lost(StoreId::LEGACY);
+
     /// A store that an operator has declared lost, and of which nothing was kept.
     pub(super) const fn presumed_lost(id: StoreId) -> Self {
         Self { id, has_ended: false, writes_kept: 0, is_alarming: false }

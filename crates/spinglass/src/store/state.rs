@@ -104,6 +104,9 @@ impl State {
                 identity.writes = copy.writes();
                 identity.absorbed =
                     copy.identity.iter().flat_map(|it| &it.absorbed).copied().collect();
+            } else {
+                // Only a copy would name the stores that the lost one had replaced.
+                identity.absorb(Absorbed::UNKNOWN);
             }
             let (has_ended, writes_kept, is_alarming) = (false, identity.writes, false);
             identity.absorb(Absorbed { id: former, has_ended, writes_kept, is_alarming });

@@ -77,6 +77,31 @@ fn a_client_that_was_off_during_a_recovery_joins_the_new_store_and_sees_revision
 }
 
 #[test]
+fn a_client_that_was_off_joins_a_store_whose_new_servers_knew_only_a_later_one() {
+    check(sweep(0..2, 0..20), || async {
+        let mut cluster = servers(3).await;
+        let client = grow(&mut cluster, 1, VotingRole::Client, true)[0];
+        set(&cluster, client, "key/old").await;
+        cluster.stop_as(&[client], true).await;
+        let second = replace_servers(&mut cluster).await;
+        recover(&cluster, second[0]).await.unwrap();
+        expect_keepers(&cluster, &second, 1).await;
+        // It sees the leader's last beacons, and asks to join in vain.
+        let last = grow(&mut cluster, 1, VotingRole::Server, true)[0];
+        Cluster::disk(last, |disk| disk.delay = S);
+        cluster
+            .until(20 * S, "it knows the store", |it| it.store(last).report().id.is_some())
+            .await;
+        cluster.crash(&second).await;
+        Cluster::disk(last, |disk| disk.delay = Duration::ZERO);
+        recover(&cluster, last).await.unwrap();
+        set(&cluster, last, "key/new").await;
+        cluster.start(client, true);
+        assert_eq!(keys(&cluster, client, "key/").await, ["key/new"]);
+    });
+}
+
+#[test]
 fn a_client_of_a_lost_store_joins_a_newly_founded_one_only_when_an_operator_says_so() {
     check(sweep(0..2, 0..20), || async {
         let mut cluster = servers(3).await;

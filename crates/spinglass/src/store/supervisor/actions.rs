@@ -6,7 +6,6 @@ use spinglass_core::MemberId;
 
 use super::Supervisor;
 use super::facts::{Log, Member, Phase, member_ids, number};
-use super::recovery::UNKNOWN_STORE;
 use super::rules::{Action, Start};
 use super::timing::{FRESH, SETTLE, SILENCE};
 use crate::env::{self, Instant, Scoped};
@@ -164,9 +163,9 @@ impl Supervisor {
         let view = self.facts.inside().map(|member| member.status.view.members.clone());
         if self.facts.recovery.take().is_some_and(|it| it.is_confirmed) && result.is_ok() {
             if view.is_some() {
-                self.propose(Extended::Absorb { stores: vec![UNKNOWN_STORE], floor: 0 });
+                self.propose(Extended::Absorb { stores: vec![Absorbed::UNKNOWN], floor: 0 });
             } else {
-                self.switch(self.facts.known.unwrap_or(UNKNOWN_STORE.id)).await;
+                self.switch(self.facts.known.unwrap_or(StoreId::LEGACY)).await;
                 self.start(Start::Recover).await;
             }
             if let Phase::Failed(error) = &self.facts.phase {

@@ -4,15 +4,12 @@ use std::time::Duration;
 
 use super::facts::Facts;
 use super::rules::Action;
-use super::timing::{FRESH, POLL};
+use super::timing::{FRESH, LIVE, POLL};
 use crate::ordered::{OrderedError, Position};
 use crate::store::StoreError;
 use crate::store::beacon::{Beacon, Stage};
 use crate::store::command::Extended;
 use crate::store::identity::{Absorbed, StoreId};
-
-/// The record by which a store replaces a lost one whose id the operator's agent did not know.
-pub(super) const UNKNOWN_STORE: Absorbed = Absorbed::presumed_lost(StoreId::LEGACY);
 
 impl Facts {
     /// Checks an operator's request, once the other agents have answered the poll.
@@ -21,7 +18,7 @@ impl Facts {
     /// while the store has a leader, and referred to an agent that has more of it and may recover
     /// it. Agents behind a partition cannot answer: the operator must rule them out.
     pub(super) fn recover(&self) -> Option<Action> {
-        self.recovery.filter(|request| self.now.since(request.since) >= POLL)?;
+        let waited = self.now.since(self.recovery?.since);
         let is_relevant = |it: &Beacon| it.store.is_some() && it.store == self.known.or(it.store);
         let peers = || self.beacons(FRESH).filter(|(_, it)| is_relevant(it));
         let own = self.copied_revision().0;
@@ -29,6 +26,10 @@ impl Facts {
         let better = peers().filter(|(_, it)| it.traits.may_keep && has_more(it));
         let is_live =
             self.is_within(self.live_at, POLL) || peers().any(|it| it.1.stage >= Stage::Live);
+        // Repair still brings a new agent the last beacons of a leader that has just died.
+        if waited < if is_live && self.inside().is_none() { LIVE } else { POLL } {
+            return None;
+        }
         Some(Action::Recover(match better.max_by_key(|(_, it)| (it.stage, it.revision)) {
             _ if self.is_serving() && !self.lost_stores().is_empty() => Ok(()),
             _ if self.inside().is_some() || is_live => Err(OrderedError::NotLost.into()),
@@ -61,7 +62,7 @@ impl Facts {
     /// stores as their agents appear, so that these move here. Revisions rise above theirs.
     pub(super) fn replace_lost_store(&self) -> Option<Action> {
         let member = self.inside()?;
-        member.identity.as_ref()?.find(UNKNOWN_STORE.id)?;
+        member.identity.as_ref()?.find(Absorbed::UNKNOWN.id)?;
         let (store, beacon) = self.lost_stores().into_iter().max_by_key(|it| it.1.recoveries)?;
         let floor = Position::after_recoveries(beacon.recoveries.saturating_add(1).into());
         let floor = if floor > member.applied { floor.0 } else { 0 };

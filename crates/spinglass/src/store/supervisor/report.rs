@@ -26,7 +26,7 @@ impl Facts {
         match self.known {
             _ if self.shutdown.is_some() => Availability::Stopped,
             _ if is_leaderless || is_stalled => Availability::NoQuorum,
-            _ if self.is_lagging() => Availability::Starting,
+            _ if works && self.is_lagging() => Availability::Starting,
             Some(_) if is_serving && (works || member.is_some()) => Availability::Available,
             Some(_) if is_closed => self.obstacle().unwrap_or(Availability::Starting),
             Some(_) if works && member.is_none() && !self.is_wanted() => Availability::Available,
