@@ -23,8 +23,8 @@ use crate::ordered::control::ControlMessage;
 const PROMPT: Duration = Duration::from_millis(250);
 const PATH_TIMEOUT_MAX: Duration = Duration::from_secs(5);
 const CONFIRM_EVERY: Duration = Duration::from_millis(150);
-/// How long the leader waits for a confirmation. Followers replace a leader that leaves a message
-/// undecided for twice as long.
+/// The least time that the leader waits for a confirmation. Followers replace a leader that leaves
+/// a message undecided for twice its wait.
 const WAIT: Duration = Duration::from_millis(500);
 /// How long a reading of the leader's clock is used: four heartbeats of an idle group.
 const READING_AGE_MAX: Duration = Duration::from_secs(4);
@@ -44,8 +44,8 @@ pub(super) struct Confirmations {
     /// When this member next confirms its unordered messages.
     due: Option<Duration>,
     senders: BTreeMap<MemberIncarnation, Sender>,
-    /// For each sender, the first messages that await a confirmation, and since when.
-    waiting: BTreeMap<MemberIncarnation, (Packets, Duration)>,
+    /// For each sender, the first messages that await a confirmation, since and until when.
+    waiting: BTreeMap<MemberIncarnation, (Packets, Duration, Duration)>,
 }
 
 /// A sender's confirmations, each with its expiry.
@@ -70,7 +70,7 @@ impl Confirmations {
     }
 
     pub(super) fn deadline(&self) -> Option<Duration> {
-        self.waiting.values().map(|(_, since)| *since + WAIT).chain(self.due).min()
+        self.waiting.values().map(|(.., until)| *until).chain(self.due).min()
     }
 
     fn clock(&self, now: Duration) -> u64 {
@@ -202,20 +202,21 @@ impl Engine {
         let (waited, mut has_decided) = (std::mem::take(&mut self.confirmations.waiting), false);
         for (sender, arrived) in internal::undecided(&self.member) {
             // Messages that have arrived meanwhile need a later confirmation.
-            let waited = waited.get(&sender).filter(|(packets, _)| packets.from == arrived.from);
-            let (packets, since) = waited.copied().unwrap_or((arrived, now));
+            let waited = waited.get(&sender).filter(|(packets, ..)| packets.from == arrived.from);
+            let wait = WAIT.max(self.response_timeout());
+            let (packets, since, until) = waited.copied().unwrap_or((arrived, now, now + wait));
             let none = Packets { from: packets.until, ..packets };
             let admitted = if sender == self.own {
                 Some(awaited(packets))
             } else {
                 let confirmed = self.confirmations.confirmed(sender, packets, since);
-                confirmed.or_else(|| (now >= since + WAIT).then_some(none))
+                confirmed.or_else(|| (now >= until).then_some(none))
             };
             if let Some(admitted) = admitted {
                 internal::admit(&mut self.member, now, sender, admitted);
                 has_decided = true;
             } else {
-                self.confirmations.waiting.insert(sender, (packets, since));
+                self.confirmations.waiting.insert(sender, (packets, since, until));
             }
         }
         has_decided
