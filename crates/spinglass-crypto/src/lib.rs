@@ -226,9 +226,12 @@ impl Crypto for RealCrypto {
     fn add_revocations(&mut self, list: &[u8], certifiers: &[&[u8]]) -> Result<Hash, Refusal> {
         let verifier = self.verifier.as_mut().ok_or(Refusal::BadRevocations)?;
         let new_list = Some(list).filter(|list| !verifier.holds(list));
-        let list = Revocations::parse(list.to_vec()).map_err(|_| Refusal::BadRevocations)?;
-        let issuer = hash(Domain::Line, list.issuer().as_bytes());
-        verifier.heed(list, certifiers).map_err(|_| Refusal::BadRevocations)?;
+        let parsed = Revocations::parse(list.to_vec()).map_err(|_| Refusal::BadRevocations)?;
+        let issuer = hash(Domain::Line, parsed.issuer().as_bytes());
+        verifier.heed(parsed, certifiers).map_err(|_| Refusal::BadRevocations)?;
+        if !verifier.holds(list) {
+            return Err(Refusal::OutdatedRevocations);
+        }
         self.update_mirror(new_list);
         Ok(issuer)
     }

@@ -41,3 +41,22 @@ fn writes_whose_clients_disconnect_without_a_quorum_take_no_effect() {
     let keys = agent.text(&["kv", "list"]);
     assert!(keys.contains("later") && !keys.contains("gone"), "{keys}");
 }
+
+#[test]
+fn writes_whose_clients_disconnect_from_a_paused_client_agent_take_no_effect() {
+    let (scene, http) = (Scene::new("paused"), Http::new());
+    let server = scene.durable_agent(0, &[]);
+    let options = [&["--seeds", &server.address, "--store-role", "client"][..], &http.options()];
+    let client = scene.durable_agent(1, &options.concat());
+    set(&client, "before", "v");
+    client.process.signal(Signal::STOP);
+    for number in 0..20 {
+        let head = format!("PUT /v1/kv/gone/{number} HTTP/1.1\r\nHost: localhost\r\n");
+        let request = format!("{head}Content-Length: 1\r\n\r\nv");
+        TcpStream::connect(&http.0).unwrap().write_all(request.as_bytes()).unwrap();
+    }
+    client.process.signal(Signal::CONT);
+    set(&client, "later", "v");
+    let keys = server.text(&["kv", "list"]);
+    assert!(keys.contains("later") && !keys.contains("gone"), "{keys}");
+}

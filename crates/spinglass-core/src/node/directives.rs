@@ -169,7 +169,11 @@ impl Node {
             if node.trust.is_none() {
                 return Err(DirectiveError::NotCertified);
             }
-            node.heed_list(list, now).map(|_| ()).map_err(DirectiveError::List)
+            match node.heed_list(list, now) {
+                // A directive may have brought a newer list than this member's file has.
+                Ok(_) | Err(Refusal::OutdatedRevocations) => Ok(()),
+                Err(refusal) => Err(DirectiveError::List(refusal)),
+            }
         })
     }
 

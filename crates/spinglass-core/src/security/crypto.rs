@@ -191,7 +191,7 @@ pub trait Crypto: Send {
     /// chain that can verify it. Returns the hash of its issuer's name.
     ///
     /// # Errors
-    /// The list is malformed, or too many are held.
+    /// The list is malformed or outdated, or too many are held.
     fn add_revocations(&mut self, _list: &[u8], _certifiers: &[&[u8]]) -> Result<Hash, Refusal> {
         Err(Refusal::BadRevocations)
     }

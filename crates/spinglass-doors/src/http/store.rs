@@ -109,6 +109,7 @@ pub(super) async fn delete_prefix(
     if expected(&headers)?.is_some() {
         return Err(bad_request("If-Match and If-None-Match apply to one key, not to a prefix"));
     }
+    notice_hangup().await;
     let deleted = api.agent.delete_prefix(&caller, &prefix).await?;
     Ok(Json(json!({ "deleted": deleted })).into_response())
 }
@@ -151,6 +152,7 @@ pub(super) async fn put(
     let (Path(key), PutOptions { ttl }, value) = (key?, write_parameters(options)?, Some(value?));
     let ttl = ttl.map(|seconds| Duration::from_secs(seconds.into()));
     let change = KeyChange { key: key.clone(), expected: expected(&headers)?, value, lasts: ttl };
+    notice_hangup().await;
     let revision = api.agent.change_keys(&caller, vec![change]).await.map_err(write_problem)?;
     let body = Json(json!({ "key": key, "revision": revision.0 }));
     Ok(([(header::ETAG, tag(revision))], body).into_response())
@@ -165,8 +167,15 @@ pub(super) async fn delete(
     headers: HeaderMap,
 ) -> Result<StatusCode, Problem> {
     let (Path(key), _) = (key?, write_parameters(query)?);
+    notice_hangup().await;
     api.agent.delete_key(&caller, &key, expected(&headers)?).await.map_err(write_problem)?;
     Ok(StatusCode::NO_CONTENT)
+}
+
+/// Lets the server drop this handler if the client has closed its connection behind the request, as
+/// when it gave up while the agent was paused. The write would otherwise leave first.
+async fn notice_hangup() {
+    tokio::task::yield_now().await;
 }
 
 fn tag(revision: Position) -> String {

@@ -74,6 +74,11 @@ impl Leases {
         }
     }
 
+    fn is_held(&self, session: u64) -> bool {
+        let until = self.table().deadlines.get(&session).and_then(|it| *it.0.borrow());
+        until.is_some_and(|until| Instant::now() < until)
+    }
+
     fn note_commit_time(&self, time: Duration) {
         let times = &mut self.table().commit_times;
         *times = [time, times[0]];
@@ -170,8 +175,10 @@ async fn renew_once(store: Store, sessions: Vec<u64>, least: Lease) {
 }
 
 async fn renew_at(backend: Option<Backend>, leases: &Leases, sessions: &[u64], least: Lease) {
-    let Some(backend) = backend else { return };
-    if let Ok((alive, until)) = leases.renew(&backend, (sessions.into(), least)).await {
+    // The wait for a backend may have outlasted a lease. A renewal would keep the lock from others.
+    let held: Vec<u64> = sessions.iter().copied().filter(|it| leases.is_held(*it)).collect();
+    let Some(backend) = backend.filter(|_| !held.is_empty()) else { return };
+    if let Ok((alive, until)) = leases.renew(&backend, (held, least)).await {
         leases.confirm(sessions, alive, until);
     }
 }

@@ -43,6 +43,8 @@ pub enum Refusal {
     Revoked,
     /// A list of revocations is malformed or not signed by its issuer, or too many lists are held.
     BadRevocations,
+    /// A newer list of revocations of the same issuer is in force.
+    OutdatedRevocations,
 }
 
 impl fmt::Display for Refusal {
@@ -96,6 +98,10 @@ impl fmt::Display for Refusal {
                  zone issue it, or one above"
             }
             Self::Revoked => "it, or a certifier of it, was revoked: have it issued with a new key",
+            Self::OutdatedRevocations => {
+                "a newer list of its issuer is in force: give the one that `spinglass ca revoke` \
+                 wrote last"
+            }
             Self::BadRevocations => {
                 "it is malformed or not signed by its issuer, or this member holds too many lists"
             }

@@ -123,6 +123,19 @@ fn directives_outlast_the_expiry_and_the_renewal_of_their_issuers_certificates()
 }
 
 #[test]
+fn an_outdated_list_of_revocations_is_refused() {
+    simulate(async |site| {
+        form(site, &[0, 1, 2]).await;
+        let outdated = site.revocation(2, 0);
+        site.run_for(2 * S).await;
+        lock_out(site, &[0, 1, 2]).await;
+        site.settle(&[0, 1, 2], 1).await;
+        let error = site.node(1).directives().give(outdated).await.unwrap_err();
+        assert!(error.to_string().contains("a newer list"), "{error}");
+    });
+}
+
+#[test]
 fn a_revocation_and_a_key_outlast_the_ban_of_their_issuer() {
     simulate(async |site| {
         form(site, &[0, 1, 2]).await;

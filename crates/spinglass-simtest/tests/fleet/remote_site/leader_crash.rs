@@ -24,6 +24,10 @@ fn run(seed: u64, round_trip: Duration) -> (Duration, bool) {
         let survivors = [REMOTE, 2].map(|machine| {
             start(machine, Some(VotingRole::Auto), async move |store| {
                 sleep(20 * S).await;
+                // A member more than a second away gets a vote only while the log is idle.
+                while store.report().keepers < 3 {
+                    sleep(S / 10).await;
+                }
                 let lock = store.lock(&machine.to_string(), false, None).await.unwrap();
                 let Locked::Held(guard) = lock else { panic!("the lock is free") };
                 sleep(CRASH + S / 100 - time()).await;
