@@ -52,7 +52,7 @@ pub(super) fn acquire(name: &str, options: &LockCommand, format: Format) -> Resu
         lease: true,
         timeout_ms: timeout.map(millis),
         lease_ms: options.lease.map(millis),
-        session: Some(LockSession::random()),
+        session: (!options.end_with_agent).then(LockSession::random),
     };
     let mut waiter = Waiter { request, deadline, has_session: false, outage: Outage::default() };
     let mut connection = connect(&options.client, &waiter.request)?;

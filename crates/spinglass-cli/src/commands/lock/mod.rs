@@ -69,6 +69,9 @@ pub(crate) struct LockCommand {
     /// holder passes on later [default: 10s]
     #[arg(long, value_name = "TIME", requires = "name", value_parser = parse_timeout)]
     lease: Option<Duration>,
+    /// Do not resume the lock after a restart of the agent; for the agent's own handlers
+    #[arg(long, hide = true, requires = "name", conflicts_with = "lease")]
+    end_with_agent: bool,
     /// The command, and its arguments
     #[arg(last = true, requires = "name")]
     command: Vec<OsString>,

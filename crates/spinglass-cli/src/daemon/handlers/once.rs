@@ -66,6 +66,18 @@ fn locked(command: &str, event: &str) -> Command {
     // This is the agent's own program, even after an upgrade has replaced the file.
     let mut lock = Command::new("/proc/self/exe");
     lock.arg0("spinglass");
-    lock.args(["lock", &name, "--once", event, "--", "sh", "-c", &script, command]);
+    // Nothing would enforce the timeout of a handler that outlived its agent.
+    lock.args([
+        "lock",
+        &name,
+        "--end-with-agent",
+        "--once",
+        event,
+        "--",
+        "sh",
+        "-c",
+        &script,
+        command,
+    ]);
     lock
 }

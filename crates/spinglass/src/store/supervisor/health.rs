@@ -127,8 +127,10 @@ impl Facts {
         let failing: Vec<u128> = view.keepers.iter().filter(is_failing).map(number).collect();
         // Agents take a silent half for a lost quorum. Keepers that only miss each other still
         // commit writes.
-        let minority = view.keepers.len().saturating_sub(1) / 2;
-        let silent_max = minority.max(view.keepers.iter().filter(is_silent).count());
+        let awaited_since = leadership.confirmations.quorum.map(|(_, since)| since);
+        let commits = awaited_since.is_none() || self.is_within(awaited_since, REPORT);
+        let minority = (view.keepers.len().saturating_sub(1) / 2).max(1);
+        let silent = view.keepers.iter().filter(is_silent).count();
         // A leader that stops counts no more than any other keeper that does.
         let works = |id: &MemberId| {
             !failing.contains(&number(id)) && (*id != self.own || self.shutdown.is_none())
@@ -141,7 +143,11 @@ impl Facts {
             keepers: view.keepers.len(),
             durable_keepers: view.keepers.iter().filter(|id| traits(id).is_durable).count(),
             view: view.number,
-            silent_keepers: failing.len().min(silent_max.max(1)),
+            silent_keepers: if commits {
+                failing.len().min(minority).max(silent)
+            } else {
+                failing.len()
+            },
             machines,
             tolerated_failures: Some(tolerated_failures(keepers())),
             voting_machines: working.filter(|_| machines >= 3).collect(),
