@@ -18,6 +18,7 @@ mod csv;
 mod discovery;
 pub mod experiment;
 mod guard;
+mod hangup;
 mod items;
 mod locks;
 mod metrics;
@@ -267,10 +268,14 @@ async fn serve_connection(
     let mut server = http1::Builder::new();
     server.timer(TokioTimer::new()).header_read_timeout(request_within);
     let routed = TowerToHyperService::new(router);
+    let hangup = hangup::Hangup::of(&stream);
     // Corrects the address before the router reads it.
     let service = service_fn(move |mut request: Request<Incoming>| {
         if let Some(address) = guard::own_address(request.uri(), &proxied) {
             *request.uri_mut() = address;
+        }
+        if let Some(hangup) = &hangup {
+            request.extensions_mut().insert(hangup.clone());
         }
         routed.call(request).map_ok(|mut response| {
             guard::restrict_use(response.headers_mut());

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use axum::Extension;
 use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::extract::rejection::{BytesRejection, PathRejection, QueryRejection};
@@ -16,6 +17,7 @@ use spinglass::{KeyChange, Position, Snapshot};
 use spinglass_agent::{Error, ErrorKind, kv};
 
 use super::auth::Authenticated;
+use super::hangup::{self, Hangup};
 use super::{Api, Problem, store_watch};
 
 /// Converts a store write error to an HTTP error. A revision conflict becomes 412, since the
@@ -101,6 +103,7 @@ pub(super) struct Prefix {
 /// Deletes all keys with a prefix, atomically.
 pub(super) async fn delete_prefix(
     State(api): State<Api>,
+    client: Option<Extension<Hangup>>,
     Authenticated(caller): Authenticated,
     prefix: Result<Query<Prefix>, QueryRejection>,
     headers: HeaderMap,
@@ -109,7 +112,7 @@ pub(super) async fn delete_prefix(
     if expected(&headers)?.is_some() {
         return Err(bad_request("If-Match and If-None-Match apply to one key, not to a prefix"));
     }
-    notice_hangup().await;
+    hangup::check(client)?;
     let deleted = api.agent.delete_prefix(&caller, &prefix).await?;
     Ok(Json(json!({ "deleted": deleted })).into_response())
 }
@@ -143,6 +146,7 @@ pub(super) struct PutOptions {
 /// Sets a key to the request's body.
 pub(super) async fn put(
     State(api): State<Api>,
+    client: Option<Extension<Hangup>>,
     Authenticated(caller): Authenticated,
     key: Result<Path<String>, PathRejection>,
     options: Result<Query<PutOptions>, QueryRejection>,
@@ -152,7 +156,7 @@ pub(super) async fn put(
     let (Path(key), PutOptions { ttl }, value) = (key?, write_parameters(options)?, Some(value?));
     let ttl = ttl.map(|seconds| Duration::from_secs(seconds.into()));
     let change = KeyChange { key: key.clone(), expected: expected(&headers)?, value, lasts: ttl };
-    notice_hangup().await;
+    hangup::check(client)?;
     let revision = api.agent.change_keys(&caller, vec![change]).await.map_err(write_problem)?;
     let body = Json(json!({ "key": key, "revision": revision.0 }));
     Ok(([(header::ETAG, tag(revision))], body).into_response())
@@ -161,21 +165,16 @@ pub(super) async fn put(
 /// Deletes a key from the store, subject to the request's `If-Match` or `If-None-Match` header.
 pub(super) async fn delete(
     State(api): State<Api>,
+    client: Option<Extension<Hangup>>,
     Authenticated(caller): Authenticated,
     key: Result<Path<String>, PathRejection>,
     query: Result<Query<NoParameters>, QueryRejection>,
     headers: HeaderMap,
 ) -> Result<StatusCode, Problem> {
     let (Path(key), _) = (key?, write_parameters(query)?);
-    notice_hangup().await;
+    hangup::check(client)?;
     api.agent.delete_key(&caller, &key, expected(&headers)?).await.map_err(write_problem)?;
     Ok(StatusCode::NO_CONTENT)
-}
-
-/// Lets the server drop this handler if the client has closed its connection behind the request, as
-/// when it gave up while the agent was paused. The write would otherwise leave first.
-async fn notice_hangup() {
-    tokio::task::yield_now().await;
 }
 
 fn tag(revision: Position) -> String {

@@ -86,14 +86,12 @@ fn a_client_that_was_off_joins_a_store_whose_new_servers_knew_only_a_later_one()
         let second = replace_servers(&mut cluster).await;
         recover(&cluster, second[0]).await.unwrap();
         expect_keepers(&cluster, &second, 1).await;
-        // It sees the leader's last beacons, and asks to join in vain.
-        let last = grow(&mut cluster, 1, VotingRole::Server, true)[0];
-        Cluster::disk(last, |disk| disk.delay = S);
-        cluster
-            .until(20 * S, "it knows the store", |it| it.store(last).report().id.is_some())
-            .await;
-        cluster.crash(&second).await;
-        Cluster::disk(last, |disk| disk.delay = Duration::ZERO);
+        // As a client, it learns the second store's id and nothing of the first.
+        let last = grow(&mut cluster, 1, VotingRole::Client, true)[0];
+        set(&cluster, last, "key/old").await;
+        cluster.crash(&[&second[..], &[last]].concat()).await;
+        cluster.machines[last].role = VotingRole::Server;
+        cluster.start(last, true);
         recover(&cluster, last).await.unwrap();
         set(&cluster, last, "key/new").await;
         cluster.start(client, true);
