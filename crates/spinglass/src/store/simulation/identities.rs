@@ -196,6 +196,25 @@ fn a_server_votes_again_after_a_copy_of_its_disk_has_run() {
     });
 }
 
+#[test]
+fn a_displaced_server_rejoins_while_another_keeper_reports_their_link_as_broken() {
+    check(sweep(0..4, 0..20), || async {
+        let mut cluster = servers(3).await;
+        let (_, mut others) = leader(&cluster);
+        // Of two ends that fail, the one with the lower id keeps reporting the link.
+        others.sort_by_key(|at| cluster.agent(*at).id);
+        let [third, original] = others[..] else { unreachable!() };
+        cluster.network.block(&[original], &[third]);
+        sleep(10 * S).await;
+        let copy = cluster.copy_machine(original);
+        cluster.start_copy(original, copy);
+        cluster.crash(&[copy]).await;
+        cluster.network.heal();
+        sleep(10 * S).await;
+        expect_keepers(&cluster, &[0, 1, 2], 1).await;
+    });
+}
+
 /// The leader and the copy commit a write that the third server misses. The original's log and that
 /// server's must not form a quorum, also after a restart.
 #[test]

@@ -161,7 +161,7 @@ impl Facts {
             let is_counted = !has_polled
                 && keepers.contains(&self.own)
                 && !leader.failing_keepers.contains(&number(&self.own));
-            if 2 * (leader.failing_keepers.len() + usize::from(is_counted)) < leader.keepers {
+            if 2 * (leader.silent_keepers + usize::from(is_counted)) < leader.keepers {
                 return Some(Start::Rejoin);
             }
         }
