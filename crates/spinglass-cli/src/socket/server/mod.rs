@@ -255,7 +255,8 @@ async fn serve(
                 biased;
                 () = store::until_closed(&mut stream), if is_write => return After::Nothing,
                 answer = answer(request, agent, streams, datagram) => {
-                    answer.unwrap_or_else(|error| Answer::failure(&error, &line, member_names(node)))
+                    let names = member_names(node);
+                    answer.unwrap_or_else(|error| Answer::failure(&error, &line, names))
                 }
             },
             Err(error) => Answer::Error(format!("{UNKNOWN_REQUEST}: {error}")),

@@ -16,7 +16,7 @@ use super::timing::{ANSWER, FRESH, POLL, SILENCE, TICK};
 use crate::env::Instant;
 use crate::store::report::Availability;
 
-/// The number of answers that suffices in a fleet of any size. Only a sample answers in a large one.
+/// This many answers suffice in a fleet of any size. Only a sample answers in a large one.
 const ANSWERS_ENOUGH: usize = 32;
 /// How long a member that has disappeared is presumed to be behind a partition.
 const MISSED_FOR: Duration = SILENCE.saturating_mul(6);
@@ -39,7 +39,7 @@ pub(super) struct Census {
 
 #[derive(Debug, Clone, Copy)]
 enum Founding {
-    /// Nobody asks for a store, or another agent should found it.
+    /// No caller needs a store, or another agent should found it.
     NotNeeded,
     Blocked(Availability),
     Polling(Availability),

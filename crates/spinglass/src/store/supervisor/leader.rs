@@ -117,7 +117,7 @@ impl Facts {
         *keepers_possible = placement::keepers_among(all());
     }
 
-    /// Whom the leader polls, and whether it also calls released agents.
+    /// Returns the poll that the leader sends, and whether it also calls released agents.
     pub(super) fn leader_query(&self) -> Option<(Query, bool)> {
         let (member, leadership) = self.inside().zip(self.leadership())?;
         let (report, identity) = (&leadership.report, member.identity.as_ref());
