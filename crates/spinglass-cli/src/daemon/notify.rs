@@ -1,4 +1,4 @@
-//! Tells the service manager that the agent is ready, as sd_notify(3) describes.
+//! Notifies the service manager that the agent is ready, as sd_notify(3) describes.
 
 use std::ffi::{OsStr, OsString};
 use std::io;

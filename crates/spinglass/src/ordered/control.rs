@@ -56,7 +56,7 @@ pub(crate) enum ControlMessage {
     /// Announces that the requested messages (sender and range) will follow, and how many
     /// milliseconds that may take, so that the requester does not retry.
     Wait(MemberIncarnation, Packets, u32),
-    /// Tells the leader that the callers of these messages of the sender still wait, and those of
+    /// Confirms that the callers of these messages of the sender still wait, and those of
     /// earlier ones do not. It expires at the given time of the leader's clock.
     Confirm(Packets, u64),
 }

@@ -30,7 +30,7 @@ const SIZE_CHECK_EVERY: Duration = Duration::from_secs(1);
 /// while rival stores meet.
 const STORES_MAX: usize = 4;
 
-/// A keeper's condition, as far as this agent can tell.
+/// A keeper's condition, as this agent observes it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum KeeperState {
     /// The leader counts on it.

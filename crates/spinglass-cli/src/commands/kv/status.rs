@@ -12,7 +12,7 @@ use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, StoreRequest, StoreStatus};
 
-/// The digits of a keeper's id that are shown, to tell keepers of the same name apart.
+/// The digits of a keeper's id that are shown, to distinguish keepers of the same name.
 const ID_DIGITS: usize = 8;
 const MIB: f64 = (1 << 20) as f64;
 

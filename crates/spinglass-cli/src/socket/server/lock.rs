@@ -100,7 +100,7 @@ impl Connection<'_> {
         self.finish(&answer).await
     }
 
-    /// Tells the client when its session becomes resumable, or ceases to be.
+    /// Notifies the client when its session becomes resumable, or ceases to be.
     async fn update_session(&mut self) -> Result<()> {
         let (Some(known), Ok(store)) = (self.session, self.agent.store()) else { return Ok(()) };
         let session = known.at(store);

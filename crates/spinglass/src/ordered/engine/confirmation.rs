@@ -37,7 +37,7 @@ const SENDERS_MAX: usize = 2 * MEMBERS_MAX;
 
 #[derive(Debug, Default)]
 pub(super) struct Confirmations {
-    /// The random start of this member's clock, which tells it from the clocks of other leaders.
+    /// The random start of this member's clock, which distinguishes it from other leaders' clocks.
     origin_ms: u64,
     /// The leader, the latest reading of its clock, and when that arrived.
     reading: Option<(MemberId, u64, Duration)>,

@@ -212,7 +212,7 @@ impl Facts {
         (latest > own.applied && self.known != Some(StoreId::LEGACY)).then_some(latest)
     }
 
-    /// Checks the facts at the end of a turn. `is_serving` is what callers are told.
+    /// Checks the facts at the end of a turn. `is_serving` is from the published route.
     pub(super) fn check_invariants(&self, is_serving: bool) {
         let has_replica = self.phase == Phase::Joining || self.inside().is_some();
         assert_eq!(self.member.is_some(), has_replica, "a replica exists in its phases only");
