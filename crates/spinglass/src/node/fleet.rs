@@ -1,5 +1,6 @@
 //! The fleet as ordered groups and the store see it from one node.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, PoisonError};
@@ -25,6 +26,8 @@ pub(crate) struct Fleet {
     pub(crate) is_displaced: bool,
     /// The other members of the region that run the store.
     pub(crate) near_stores: Vec<MemberId>,
+    /// The remaining members of the region.
+    pub(crate) near_others: BTreeSet<MemberId>,
     /// The number of members in the other zones in which some member runs the store.
     pub(crate) far_stores: usize,
     /// The longest round-trip time measured to any other member.
@@ -32,6 +35,11 @@ pub(crate) struct Fleet {
 }
 
 impl Fleet {
+    /// The number of members in other regions.
+    pub(crate) fn far(&self) -> usize {
+        self.size.saturating_sub(1 + self.near_stores.len() + self.near_others.len())
+    }
+
     /// A hash of the region's name, used as a failure domain: members with the same value may fail
     /// together.
     pub(crate) fn failure_domain(&self) -> u32 {
@@ -48,6 +56,10 @@ impl Shared {
         }
         self.inspect(|node: &CoreNode| {
             let (near_stores, far_stores) = internal::subscribers(node, id_of(WANTED));
+            let mut near_others: BTreeSet<_> = node.members().skip(1).map(|it| it.id).collect();
+            for id in &near_stores {
+                near_others.remove(id);
+            }
             Fleet {
                 incarnation: node.incarnation(),
                 region: node.table().region().to_string(),
@@ -55,6 +67,7 @@ impl Shared {
                 is_cut_off: node.is_isolated(),
                 is_displaced: node.duplicate_incarnation().is_some(),
                 near_stores,
+                near_others,
                 far_stores,
                 round_trip: node.longest_rtt(),
             }

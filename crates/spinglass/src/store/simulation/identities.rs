@@ -164,6 +164,25 @@ fn members_that_cannot_vote_do_not_keep_a_lone_agent_from_founding_its_store() {
 }
 
 #[test]
+fn a_member_that_seemed_to_run_the_store_while_it_joined_is_not_missed() {
+    check(sweep(0..2, 0..10), || async {
+        let mut cluster = Cluster::new(StoreOptions::default(), 0);
+        let agent = cluster.add(chance(50), 0, false);
+        cluster.start(agent, false);
+        let (process, id) = (Process::start(99, Duration::ZERO, 1.0), MemberId([9; 16]));
+        let (incarnation, region) = (Incarnation(1), "/region0".into());
+        let program = Host { machine: 99, process, id, incarnation, region, has_seeds: true };
+        let program = cluster.network.attach_sender(program);
+        cluster.network.show_store(program, true);
+        sleep(3 * S).await;
+        cluster.network.show_store(program, false);
+        let begun = time();
+        set(&cluster, agent, "key").await;
+        assert!(time() - begun < 5 * S, "{:?}", time() - begun);
+    });
+}
+
+#[test]
 fn an_agent_that_has_lost_sight_of_most_agents_founds_no_store_though_clients_remain() {
     check(sweep(0..2, 0..10), || async {
         let mut cluster = Cluster::new(StoreOptions::default(), 0);

@@ -213,7 +213,9 @@ impl State {
                 silent.into_iter().for_each(|gone| self.remove(at, gone, DownReason::Silent));
             }
             let others = self.hosts[at].members.keys().map(|it| &self.hosts[*it]);
-            let near_stores = others.filter(|it| it.runs_store).map(|it| it.host.id).collect();
+            let (stores, others): (Vec<_>, Vec<_>) = others.partition(|it| it.runs_store);
+            let near_stores = stores.iter().map(|it| it.host.id).collect();
+            let near_others = others.iter().map(|it| it.host.id).collect();
             let Entry { host, members, subscriptions, displaced_by, .. } = &mut self.hosts[at];
             subscriptions.retain(|(.., queue)| !queue.is_closed());
             let (incarnation, region, size) =
@@ -225,6 +227,7 @@ impl State {
                 is_cut_off,
                 is_displaced: displaced_by.is_some(),
                 near_stores,
+                near_others,
                 ..Fleet::default()
             });
         }
@@ -287,6 +290,11 @@ impl Network {
         let hosts = &mut self.0.0.borrow_mut().hosts;
         hosts.push(Entry::new(host));
         hosts.len() - 1
+    }
+
+    /// Sets whether a host's row shows it as running the store, as that of a joining member does.
+    pub(super) fn show_store(&self, host: usize, runs_store: bool) {
+        self.0.0.borrow_mut().hosts[host].runs_store = runs_store;
     }
 
     /// Makes all hosts refuse `original` in favour of a later one with its identity.

@@ -33,8 +33,16 @@ pub(super) struct Census {
     pub(super) jitter: f64,
     /// When each one of the region was last in the table.
     pub(super) near: BTreeMap<MemberId, Instant>,
-    /// The highest recent count of the members in other regions, and when it was seen.
-    pub(super) far: Option<(usize, Instant)>,
+    pub(super) far: Option<Peak>,
+}
+
+/// The highest recent count of such members in other regions.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Peak {
+    stores: usize,
+    /// All members in other regions at that time.
+    members: usize,
+    at: Instant,
 }
 
 #[derive(Debug, Clone, Copy)]
@@ -48,14 +56,19 @@ enum Founding {
 
 impl Facts {
     /// Counts the members that run the store. Those whose beacon shows that they cannot vote beside
-    /// this agent are left out.
+    /// this agent are left out. Only a member that has disappeared can be missed: the row of a
+    /// joining one shows it as running the store until it states its subscriptions.
     pub(super) fn update_census(&mut self) {
         let (now, Census { near, far, .. }) = (self.now, &mut self.census);
         near.extend(self.fleet.near_stores.iter().map(|id| (*id, now)));
         let may_vote = |id| self.peers.get(id).is_none_or(|it| it.traits.counts_for(&self.host));
-        near.retain(|id, at| now.since(*at) < MISSED_FOR && may_vote(*id));
-        far.take_if(|(count, at)| *count <= self.fleet.far_stores || now.since(*at) > MISSED_FOR);
-        far.get_or_insert((self.fleet.far_stores, now));
+        let others = &self.fleet.near_others;
+        near.retain(|id, at| now.since(*at) < MISSED_FOR && may_vote(*id) && !others.contains(id));
+        let (stores, members) = (self.fleet.far_stores, self.fleet.far());
+        far.take_if(|it| {
+            it.stores <= stores || it.members <= members || now.since(it.at) > MISSED_FOR
+        });
+        far.get_or_insert(Peak { stores, members, at: now });
     }
 
     /// Why this agent may not found a store, whatever the others answer.
@@ -63,7 +76,7 @@ impl Facts {
         let (fleet, census, expected) = (&self.fleet, &self.census, self.options.expect);
         let near = fleet.near_stores.iter().filter(|id| census.near.contains_key(id)).count();
         let present = 1 + near + fleet.far_stores;
-        let mut peak = 1 + census.near.len() + census.far.map_or(0, |(count, _)| count);
+        let mut peak = 1 + census.near.len() + census.far.map_or(0, |it| it.stores);
         if self.is_within(Some(self.started), MISSED_FOR) {
             peak = peak.max(census.remembered.1);
         }
