@@ -1,7 +1,7 @@
 //! Export, import, deletion by prefix, and listings of a full store.
 
 use serde_json::Value;
-use spinglass::{Entry, Position, Snapshot, VALUE_BYTES_MAX};
+use spinglass::{Entry, Position, STORE_BYTES_MAX, Snapshot, VALUE_BYTES_MAX};
 use spinglass_testbed::{Agent, wait_for};
 
 use super::http::Http;
@@ -41,6 +41,34 @@ fn an_export_restores_keys_byte_for_byte_in_another_store() {
 
     assert_eq!(stdout(source.ask(&["kv", "delete", "--prefix", "app/"])), "deleted 3 keys\n");
     assert_eq!(contents(&source).len(), 1);
+}
+
+#[test]
+fn a_backup_replaces_the_keys_of_a_full_store_unless_it_is_invalid() {
+    let scene = Scene::new("replace");
+    let agent = scene.agent(0, &[]);
+    let export = |prefix: &str, keys: usize| {
+        let value = vec![b'x'; VALUE_BYTES_MAX].into();
+        let entry = Entry { value, revision: Position(1), lasts: None };
+        let entries = (0..keys).map(|number| (format!("{prefix}/{number}"), entry.clone()));
+        let mut export = Vec::new();
+        Snapshot::new(Position(1), entries.collect()).write_json(&mut export).unwrap();
+        export
+    };
+    let keys = || stdout(agent.ask(&["kv", "list"]));
+    stdout(scene.feed(
+        &agent,
+        &["kv", "import"],
+        &export("old", STORE_BYTES_MAX / VALUE_BYTES_MAX - 1),
+    ));
+    let (before, backup) = (keys(), export("new", 2));
+    assert!(failure(scene.feed(&agent, &["kv", "import"], &backup)).contains("full"));
+
+    failure(scene.feed(&agent, &["kv", "import", "--replace"], &backup[..backup.len() - 10]));
+    assert_eq!(keys(), before);
+    stdout(scene.feed(&agent, &["kv", "import", "--replace"], &backup));
+    let after = keys();
+    assert_eq!((after.matches("new/").count(), after.matches("old/").count()), (2, 0), "{after}");
 }
 
 /// Imports `keys` keys with `value` into a new store, and checks that list, export, HTTP and watch

@@ -38,10 +38,18 @@ fn decode(EntryInfo { key, revision, ttl, value }: EntryInfo) -> Result<(String,
 }
 
 /// Imports keys from an export. Writes no key unless the whole input is valid.
-pub(super) async fn import(file: Option<&Path>, client: &Client, format: Format) -> Result<()> {
+pub(super) async fn import(
+    file: Option<&Path>,
+    replaces: bool,
+    client: &Client,
+    format: Format,
+) -> Result<()> {
     let file = file.filter(|file| *file != Path::new("-"));
     let name = file.map_or_else(|| "standard input".into(), |file| file.display().to_string());
     let snapshot = read(file).with_context(|| format!("nothing was imported from {name}"))?;
+    if replaces {
+        client::call(client, StoreRequest::DeletePrefix { prefix: String::new() }).await?;
+    }
     let (total, mut imported) = (snapshot.entries.len(), 0);
     for batch in snapshot.batches() {
         let count = batch.len();

@@ -123,6 +123,9 @@ pub(crate) enum KvCommand {
     Import {
         /// The export [default: standard input]
         file: Option<PathBuf>,
+        /// Delete all keys first, once the export has proved valid
+        #[arg(long)]
+        replace: bool,
         #[command(flatten)]
         client: Client,
     },
@@ -183,8 +186,8 @@ pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
         KvCommand::Export { prefix, displaced, client } => {
             backup::export(prefix, *displaced, client).await?;
         }
-        KvCommand::Import { file, client } => {
-            backup::import(file.as_deref(), client, format).await?;
+        KvCommand::Import { file, replace, client } => {
+            backup::import(file.as_deref(), *replace, client, format).await?;
         }
         KvCommand::Status { client } => return status::status(client, format).await,
         KvCommand::Dismiss { client } => {
