@@ -304,7 +304,7 @@ impl Supervisor {
                 self.lease.iter_mut().for_each(|lease| lease.on_resumed(Instant::now()));
                 self.query_lease();
             }
-            FromAgent::NotHeld => self.on_lost("it has expired while the agent restarted"),
+            FromAgent::NotHeld => self.on_lost("the restarted agent does not hold it"),
             FromAgent::Ended => self.on_lost("the agent has ended"),
         }
     }
