@@ -101,6 +101,12 @@ pub mod internal {
     pub use crate::node::saved::{directives_revision, restore_directives, save_directives};
     pub use crate::security::key_proof::KeyProof;
 
+    /// Whether the node still fetches the list or the rules of a recent directive.
+    #[must_use]
+    pub fn awaits_directives(node: &crate::Node, now: crate::Now) -> bool {
+        node.awaits_bodies(node.date(now))
+    }
+
     /// Returns the other members of the region that subscribe to an internal topic, and the number
     /// of members in the other zones in which any does. Rows may state too much interest.
     #[must_use]

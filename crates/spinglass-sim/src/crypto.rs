@@ -314,8 +314,13 @@ impl Crypto for SimCrypto {
     /// Verifies and applies a simulated revocation list, which consists of its issuer's number, the
     /// revoked hashes and a checksum.
     fn add_revocations(&mut self, list: &[u8], _certifiers: &[&[u8]]) -> Result<Hash, Refusal> {
-        let revoked = papers::revoked(&self.oracle, list)?;
-        self.epochs().revoked.extend(revoked);
+        let revoked = BTreeSet::from_iter(papers::revoked(&self.oracle, list)?);
+        let known = &mut self.epochs().revoked;
+        // Simulated lists have no date. Real ones only grow, so one that lacks entries is older.
+        if revoked.is_subset(known) && revoked.len() < known.len() {
+            return Err(Refusal::OutdatedRevocations);
+        }
+        known.extend(revoked);
         Ok(self.hash(Domain::Line, &list[..8]))
     }
 

@@ -194,13 +194,88 @@ fn a_revocation_reaches_a_restarted_member_after_its_issuer_was_banned() {
         let list = world.revocations(&[4]);
         world.give_directive(1, NewDirective::Revoke(list), &mut Blind).unwrap();
         world.run(Duration::from_secs(5), &mut Blind);
-        let who = NamePattern::parse("spiffe://sim.example/*/*/n0000001").unwrap();
-        world.give_directive(0, NewDirective::Quarantine { who, lasts: None }, &mut Blind).unwrap();
+        world.give_directive(0, ban(1), &mut Blind).unwrap();
         world.run(Duration::from_secs(5), &mut Blind);
         world.crash(5);
         world.restart(5);
         world.run(Duration::from_secs(30), &mut Blind);
         assert!(is_held(&world, 5) && !is_held(&world, 4), "seed {seed}");
+    }
+}
+
+/// Asserts that all agents but `excluded` use one key, which those lack, and ignore them.
+fn assert_locked_out(world: &World, excluded: &[usize], seed: u64) {
+    let epochs = epochs(world);
+    let newest = epochs.iter().copied().max().unwrap();
+    let without_key: Vec<usize> = (0..AGENTS).filter(|agent| epochs[*agent] < newest).collect();
+    assert_eq!(without_key, excluded, "seed {seed}");
+    for agent in (0..AGENTS).filter(|agent| !excluded.contains(agent)) {
+        let mut rows =
+            world.node(agent).unwrap().table().held().filter(|it| it.kind() == Kind::Agent);
+        let is_excluded = |id| excluded.iter().any(|it| world.node(*it).unwrap().id() == id);
+        assert!(!rows.any(|row| is_excluded(row.member())), "seed {seed}: agent {agent}");
+    }
+}
+
+fn ban(agent: usize) -> NewDirective {
+    let who = NamePattern::parse(&format!("spiffe://sim.example/*/*/n{agent:07}")).unwrap();
+    NewDirective::Quarantine { who, lasts: None }
+}
+
+#[test]
+fn an_older_list_that_is_given_at_the_same_time_does_not_replace_a_newer_one() {
+    for seed in sweep(0..6, 0..60) {
+        let (mut world, _) = listening(seed, 0);
+        world.crash(5);
+        let copies = if seed % 3 == 0 { 1 } else { 40 };
+        let (older, newer) = (vec![17; copies], [vec![17; copies], vec![16]].concat());
+        let (older, newer) = (world.revocations(&older), world.revocations(&newer));
+        world.give_directive(0, NewDirective::Revoke(newer), &mut Blind).unwrap();
+        // Its second directive has the higher version.
+        for _ in 0..2 {
+            world.give_directive(7, NewDirective::Revoke(older.clone()), &mut Blind).unwrap();
+        }
+        world.run(Duration::from_millis(200), &mut Blind);
+        world.give_directive(0, NewDirective::Rotate, &mut Blind).unwrap();
+        world.run(Duration::from_secs(10), &mut Blind);
+        world.restart(5);
+        world.run(Duration::from_secs(30), &mut Blind);
+        assert_locked_out(&world, &[16, 17], seed);
+    }
+}
+
+#[test]
+fn a_list_outlasts_its_sender_if_any_member_has_received_it_before_the_ban() {
+    for seed in sweep(0..6, 0..60) {
+        let (mut world, _) = listening(seed, 0);
+        // The ban comes from a member that has not seen the list.
+        world.crash(0);
+        let list = world.revocations(&[16; 40]);
+        world.give_directive(1, NewDirective::Revoke(list), &mut Blind).unwrap();
+        world.run(Duration::from_millis(200), &mut Blind);
+        world.restart(0);
+        world.give_directive(0, ban(1), &mut Blind).unwrap();
+        world.run(Duration::from_secs(30), &mut Blind);
+        world.give_directive(0, NewDirective::Rotate, &mut Blind).unwrap();
+        world.run(Duration::from_secs(20), &mut Blind);
+        assert_locked_out(&world, &[1, 16], seed);
+    }
+}
+
+#[test]
+fn a_list_that_is_lost_with_its_sender_refuses_rotations_until_the_sender_is_banned() {
+    for seed in sweep(0..2, 0..20) {
+        let (mut world, _) = listening(seed, 0);
+        let list = world.revocations(&[16; 40]);
+        world.give_directive(1, NewDirective::Revoke(list), &mut Blind).unwrap();
+        world.crash(1);
+        world.run(Duration::from_secs(3), &mut Blind);
+        let refused = world.give_directive(0, NewDirective::Rotate, &mut Blind);
+        assert_eq!(refused, Err(DirectiveError::ListMissing), "seed {seed}");
+        world.give_directive(0, ban(1), &mut Blind).unwrap();
+        world.give_directive(0, NewDirective::Rotate, &mut Blind).unwrap();
+        world.run(Duration::from_secs(10), &mut Blind);
+        assert_eq!(epochs(&world), [1; AGENTS - 1], "seed {seed}");
     }
 }
 

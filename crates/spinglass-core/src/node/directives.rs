@@ -11,6 +11,7 @@ use bytes::Bytes;
 use spinglass_summary::Row;
 
 use super::Node;
+use super::revocations::Lists;
 use crate::event::{Event, Reject};
 use crate::id::{MemberId, TopicId};
 use crate::members::Members;
@@ -23,7 +24,6 @@ use crate::security::directives::{
 };
 use crate::security::epochs::{Asker, Epochs, KeyAsk, KeyGive, byte};
 use crate::security::handshake::{Handshake, Rank};
-use crate::security::identity::Refusal;
 use crate::security::rules::{NamePattern, Policy};
 use crate::table::object::{ObjectName, ObjectState};
 use crate::table::{TableCx, TableRow, UnverifiedRow, row_name};
@@ -40,9 +40,9 @@ pub const ORDERS_TOPIC: &str = DIRECTIVES_TOPIC;
 /// Automatic group key rotations are delayed at random, by up to the rotation interval divided by
 /// this.
 const ROTATION_SPREAD: u64 = 8;
-/// How long after a revocation was issued a member that lacks its list gives the key to nobody. If
-/// the list were lost with its issuer, no member could join without this bound.
-const LIST_AWAITED_MS: u64 = 120_000;
+/// How long after a directive was issued members wait for its list or its rules. If these were lost
+/// with their issuer, no member could join or rotate the key without this bound.
+const BODY_AWAITED_MS: u64 = 120_000;
 
 /// A node's state for fleet-wide commands (directives) and group key rotation, apart from the
 /// directives' table rows.
@@ -54,6 +54,7 @@ pub(super) struct Directives {
     /// The downloaded objects whose revocation lists or access rules have been applied; at most one
     /// per directive.
     objects_heeded: BTreeSet<ObjectName>,
+    pub(super) lists: Lists,
     /// The address of a known member that has sent something under a key that this one lacks.
     behind: Option<SocketAddr>,
     /// The state of the join handshake, both for obtaining the group key and for giving it to
@@ -82,6 +83,7 @@ impl Directives {
             epochs: Epochs::new(own, epoch),
             topic,
             objects_heeded: BTreeSet::new(),
+            lists: Lists::default(),
             behind: None,
             handshake,
             next_rotation: None,
@@ -114,15 +116,9 @@ impl Node {
         directive: NewDirective,
     ) -> Result<(), DirectiveError> {
         self.input(now, |node| {
-            let lists: Vec<_> = node.revocation_rows().cloned().collect();
             node.give(directive, now)?;
-            // A list holds by its authority's signature, but its row goes with a member that is now
-            // locked out. Members that were off would never get it.
-            for list in lists {
-                if !node.revocation_rows().any(|row| row.name() == list.name()) {
-                    node.put_directive(list.name(), Some(list.attributes().clone()), now)?;
-                }
-            }
+            // A ban or a revocation may have taken a list's row with it.
+            node.restore_lists(now);
             Ok(())
         })
     }
@@ -160,34 +156,17 @@ impl Node {
         self.issue_directive(&directive, &tag, ttl, now)
     }
 
-    /// Applies a list of revocations (an X.509 CRL in DER) at this member alone.
-    ///
-    /// # Errors
-    /// The list is invalid, or this member is not in certified mode. Nothing changed.
-    pub fn heed_revocations(&mut self, now: Now, list: &[u8]) -> Result<(), DirectiveError> {
-        self.input(now, |node| {
-            if node.trust.is_none() {
-                return Err(DirectiveError::NotCertified);
-            }
-            match node.heed_list(list, now) {
-                // A directive may have brought a newer list than this member's file has.
-                Ok(_) | Err(Refusal::OutdatedRevocations) => Ok(()),
-                Err(refusal) => Err(DirectiveError::List(refusal)),
-            }
-        })
-    }
-
     fn tag(&mut self, who: &NamePattern) -> Hash {
         let who = who.to_string();
         self.crypto.hash(Domain::Line, who.as_bytes())
     }
 
-    fn check_right(&self, id: &str) -> Result<(), DirectiveError> {
+    pub(super) fn check_right(&self, id: &str) -> Result<(), DirectiveError> {
         let trust = self.trust.as_ref().ok_or(DirectiveError::NotCertified)?;
         trust.decide_own(&directives::right(id)).map_err(DirectiveError::Denied)
     }
 
-    fn issue_directive(
+    pub(super) fn issue_directive(
         &mut self,
         directive: &Directive,
         tag: &Hash,
@@ -235,15 +214,13 @@ impl Node {
         if is_moving {
             return Err(DirectiveError::UnderWay);
         }
+        // Members must receive the newest lists no later than the key.
+        self.restore_lists(now);
+        if self.awaits_bodies(now) {
+            return Err(DirectiveError::ListMissing);
+        }
         let hash = self.crypto.new_epoch(byte(epoch)).ok_or(DirectiveError::NoKey)?;
         self.issue_directive(&Directive::Rekey { epoch, hash }, &Hash::default(), None, now)
-    }
-
-    fn revoke(&mut self, list: Bytes, now: Now) -> Result<(), DirectiveError> {
-        self.check_right(&directives::list_name(&Hash::default()))?;
-        let issuer = self.heed_list(&list, now).map_err(DirectiveError::List)?;
-        let list = self.body(list)?;
-        self.issue_directive(&Directive::Revoke(list), &issuer, None, now)
     }
 
     /// Publishes a command that replaces the group's access rules with `policy`.
@@ -260,7 +237,7 @@ impl Node {
 
     /// Wraps a directive's payload: inline if it surely fits in a table row, or else as a
     /// separately fetched object.
-    fn body(&mut self, bytes: Bytes) -> Result<Body, DirectiveError> {
+    pub(super) fn body(&mut self, bytes: Bytes) -> Result<Body, DirectiveError> {
         if bytes.len() <= BODY_BYTES_MAX {
             return Ok(Body::Here(bytes));
         }
@@ -302,9 +279,15 @@ impl Node {
                     self.heed_rekey((epoch, hash), from);
                 }
                 (Some(Directive::Revoke(Body::Here(list))), false) => {
-                    // The giver can't check a list for all members; an invalid one does no harm.
-                    let _ = self.heed_list(&list, now);
+                    self.on_list(row.name(), list, now);
                 }
+                (
+                    Some(
+                        Directive::Revoke(Body::Object(body))
+                        | Directive::Rules(Body::Object(body)),
+                    ),
+                    false,
+                ) => self.fetch_body(body, from, now),
                 (Some(Directive::Clear), false) => self.table.clear(row.issued_ms()),
                 _ => is_standing = true,
             }
@@ -379,15 +362,6 @@ impl Node {
         trust.for_each(|trust| trust.impose(rules.clone(), &mut *self.crypto));
     }
 
-    /// Applies a list of revocations; returns the hash of its issuer's name.
-    fn heed_list(&mut self, list: &[u8], now: Now) -> Result<Hash, Refusal> {
-        let Some(trust) = &mut self.trust else { return Ok(Hash::default()) };
-        let (issuer, shunned) = trust.heed_list(list, now.wall_s(), &mut *self.crypto)?;
-        self.shun(&shunned);
-        self.note_directives_changed();
-        Ok(issuer)
-    }
-
     /// Forgets the keys and rows of members that are ignored from now on.
     pub(super) fn shun(&mut self, members: &[MemberId]) {
         for member in members {
@@ -402,21 +376,15 @@ impl Node {
 
     // --- keys
 
-    fn revocation_rows(&self) -> impl Iterator<Item = &Arc<TableRow>> {
-        let rows = self.table.directives().filter(|row| !row.is_removed());
-        rows.filter(|row| matches!(Directive::of(row.attributes()), Some(Directive::Revoke(_))))
-    }
-
-    /// Whether a recent list of revocations is still being fetched. This member then gives the key
-    /// to nobody, since any asker may be on it.
-    pub(super) fn awaits_revocations(&self, now: Now) -> bool {
-        let Some(own) = &self.directives else { return false };
-        let is_recent =
-            |row: &&Arc<TableRow>| now.wall_ms.abs_diff(row.issued_ms()) < LIST_AWAITED_MS;
-        self.revocation_rows().filter(is_recent).any(|row| match Directive::of(row.attributes()) {
-            Some(Directive::Revoke(Body::Object(list))) => !own.objects_heeded.contains(&list),
-            _ => false,
-        })
+    /// Whether this member gives the key to nobody, since it may not know yet who is locked out.
+    ///
+    /// The member that has drawn the key had all that it knew of then. If it also waited for what
+    /// others gave meanwhile, nobody could read its requests for that.
+    pub(super) fn withholds_key(&self, now: Now) -> bool {
+        let is_own =
+            |row: &Arc<TableRow>| row.name() == directives::KEY && row.member() == self.id();
+        self.directives.as_ref().is_some_and(|it| it.epochs.has_missed_rotation())
+            || self.awaits_bodies(now) && !self.table.directives().any(is_own)
     }
 
     /// A random gossip partner.
@@ -442,7 +410,7 @@ impl Node {
         ask: &KeyAsk,
         now: Now,
     ) -> Result<(), Reject> {
-        let awaits_revocations = self.awaits_revocations(now);
+        let withholds_key = self.withholds_key(now);
         let (Some(trust), Some(directives)) = (&mut self.trust, &mut self.directives) else {
             return Ok(());
         };
@@ -450,18 +418,18 @@ impl Node {
             return Ok(());
         }
         if ask.epoch < directives.epochs.newest() {
-            let is_key = |row: &&Arc<TableRow>| {
-                matches!(Directive::of(row.attributes()), Some(Directive::Rekey { .. }))
-            };
-            if let Some(key) = self.table.directives().find(is_key) {
-                // The asker must know who is revoked before it passes the key on.
-                let rows = self.revocation_rows().chain([key]).cloned().collect();
+            let in_force = self.table.directives().filter(|row| !row.is_removed());
+            let (key, mut rows): (Vec<_>, Vec<_>) =
+                in_force.cloned().partition(|row| row.name() == directives::KEY);
+            if !key.is_empty() {
+                // The asker must know who is locked out before it passes the key on.
+                rows.extend(key);
                 let route = Route { to: Some(from.address), port: from.port, epoch: Some(under) };
                 self.outbox.add(route, Content::Rows(rows));
             }
             return Ok(());
         }
-        if awaits_revocations {
+        if withholds_key {
             return Ok(());
         }
         let holder = trust.check(from.id, now.wall_s())?;
@@ -486,7 +454,7 @@ impl Node {
     /// Accepts a new generation of the group key from a peer, and passes it on to the members that
     /// waited for it.
     pub(super) fn on_key_give(&mut self, give: &KeyGive, now: Now) {
-        let (agents, may_give) = (self.table.agents_in_all(), !self.awaits_revocations(now));
+        let (agents, may_give) = (self.table.agents_in_all(), !self.withholds_key(now));
         let Some(directives) = &mut self.directives else { return };
         if !directives.epochs.on_give(give, agents, &mut self.link, &mut *self.crypto) {
             return;
@@ -567,22 +535,41 @@ impl Node {
 
     // --- bodies that are too long for a directive
 
+    /// Starts to fetch the body of a new directive, first from the member that has sent the row.
+    fn fetch_body(&mut self, body: ObjectName, from: Option<MemberId>, now: Now) {
+        // The row may replace one with the same body, and must be judged anew.
+        self.directives.iter_mut().for_each(|own| own.objects_heeded.retain(|it| *it != body));
+        self.maintain_objects(now);
+        if let Some(holder) = from.and_then(|from| self.members.address_of(from)) {
+            self.seek_object_at(body, holder, now.monotonic);
+        }
+    }
+
+    /// Whether the list or the rules of a recent directive are still being fetched.
+    pub(crate) fn awaits_bodies(&self, now: Now) -> bool {
+        let Some(own) = &self.directives else { return false };
+        self.table.directive_objects().any(|(row, object)| {
+            !own.objects_heeded.contains(&object)
+                && now.wall_ms.abs_diff(row.issued_ms()) < BODY_AWAITED_MS
+        })
+    }
+
     /// Applies the revocation lists and access rules that directives refer to, once they are
     /// downloaded. Returns the objects still to be downloaded.
     pub(super) fn heed_objects(&mut self, now: Now) -> Vec<ObjectName> {
-        let directives: Vec<(Directive, ObjectName)> = self.table.directive_objects().collect();
+        let rows = self.table.directive_objects().map(|(row, object)| (Arc::clone(row), object));
+        let directives: Vec<_> = rows.collect();
         let mut awaited = Vec::new();
-        for (directive, object) in &directives {
+        for (row, object) in &directives {
             let Some(own) = &mut self.directives else { break };
             match self.objects.state(object) {
                 _ if own.objects_heeded.contains(object) => (),
                 ObjectState::Held(bytes) => {
                     own.objects_heeded.insert(*object);
                     own.revision += 1;
-                    match directive {
-                        // As above: an invalid list does no harm.
-                        Directive::Revoke(_) => drop(self.heed_list(&bytes, now)),
-                        _ => self.heed_standing(now),
+                    match row.name() {
+                        directives::RULES => self.heed_standing(now),
+                        name => self.on_list(name, bytes, now),
                     }
                 }
                 _ => awaited.push(*object),

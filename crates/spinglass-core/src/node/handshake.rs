@@ -233,7 +233,7 @@ impl Node {
         petition: &Petition,
         now: Now,
     ) -> Result<(), Reject> {
-        let awaits_revocations = self.awaits_revocations(now);
+        let withholds_key = self.withholds_key(now);
         let (Some(trust), Some(directives)) = (&mut self.trust, &mut self.directives) else {
             return Ok(());
         };
@@ -248,7 +248,7 @@ impl Node {
             }
             return Ok(());
         }
-        if awaits_revocations || directives.epochs.is_withholding() {
+        if withholds_key {
             return Ok(());
         }
         let holder = trust.admit(petition.chain.clone(), now.wall_s(), &mut *self.crypto)?;

@@ -117,6 +117,7 @@ mod path;
 mod query;
 pub mod record;
 mod reply;
+mod revocations;
 pub(crate) mod saved;
 mod sealer;
 mod signal;
@@ -409,6 +410,7 @@ impl Node {
             match timer {
                 Timer::Round => {
                     self.on_round(monotonic);
+                    self.restore_lists_if_due(now);
                     self.rotate_if_due(now);
                     self.on_twin_round(now);
                 }
@@ -669,7 +671,7 @@ impl Node {
             }
             Frame::Query(message) => return self.on_query(from, message, now),
             Frame::Seek(_) | Frame::Have(_) | Frame::Ask(_) | Frame::Piece(_) => {
-                return self.on_object_frame(&frame, from, at);
+                return self.on_object_frame(&frame, from, now);
             }
             Frame::TableDigest(_)
             | Frame::Inventory(_)

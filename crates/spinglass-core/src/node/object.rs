@@ -89,6 +89,11 @@ impl Node {
         Ok(())
     }
 
+    /// Asks `holder` for an object that is being fetched.
+    pub(super) fn seek_object_at(&mut self, object: ObjectName, holder: SocketAddr, now: Instant) {
+        self.objects.seek_at(object, holder, &mut object_cx!(self, now));
+    }
+
     fn set_object_timer(&mut self, now: Instant) {
         if let Some(due) = self.objects.next_due(now) {
             self.timers.set_earlier(Timer::Object, due);
@@ -136,7 +141,7 @@ impl Node {
         &mut self,
         frame: &Frame<'_>,
         peer: &Peer,
-        now: Instant,
+        at: Now,
     ) -> Result<(), Reject> {
         if self.has_left {
             self.stats.frames_skipped += 1;
@@ -145,6 +150,7 @@ impl Node {
         if let (Frame::Piece(piece), Some(windows)) = (frame, self.path_table.windows_mut()) {
             windows.on_received(peer.id, received_bytes(piece) as u64);
         }
+        let now = at.monotonic;
         let (from, cx) = (peer.address, &mut object_cx!(self, now));
         match frame {
             Frame::Seek(name) => self.objects.on_seek(from, *name, cx),
@@ -155,6 +161,7 @@ impl Node {
                     && let ObjectState::Held(bytes) = self.objects.state(&piece.name)
                 {
                     self.table.on_object(piece.name, &bytes);
+                    self.heed_objects(at);
                 }
             }
             _ => (),

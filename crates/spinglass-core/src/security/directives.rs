@@ -140,6 +140,9 @@ pub enum DirectiveError {
     NoKey,
     /// The directive's row could not be stored in the membership table.
     Table(SetError),
+    /// A new key was asked for while this member still lacks a list of revocations or rules that
+    /// another has given.
+    ListMissing,
 }
 
 impl fmt::Display for DirectiveError {
@@ -160,7 +163,16 @@ impl fmt::Display for DirectiveError {
             ),
             Self::NoSuchOrder => formatter.write_str("there is no such directive to lift"),
             Self::NoKey => formatter.write_str("this member can't draw a key"),
+            Self::Table(SetError::Closed) => write!(
+                formatter,
+                "the fleet holds {DIRECTIVES_MAX} directives, which is the limit: lift bans, or \
+                 replace several by one with a pattern, and try again in a minute"
+            ),
             Self::Table(error) => error.fmt(formatter),
+            Self::ListMissing => formatter.write_str(
+                "a list of revocations or rules has not arrived here yet, so a member that it \
+                 locks out would get the new key: try again soon, or give it here again",
+            ),
         }
     }
 }

@@ -262,8 +262,8 @@ impl Epochs {
         self.is_wanting() && self.round < self.announced.saturating_add(GRACE_ROUNDS)
     }
 
-    /// Whether this member gives its key to nobody, because it may not know yet who is revoked.
-    pub(crate) const fn is_withholding(&self) -> bool {
+    /// Whether this member has lately missed a rotation, and so may lack other directives too.
+    pub(crate) const fn has_missed_rotation(&self) -> bool {
         self.round < self.withheld_until
     }
 
@@ -348,7 +348,7 @@ impl Epochs {
         ask: &KeyAsk,
         crypto: &mut dyn Crypto,
     ) -> Option<KeyGive> {
-        if ask.epoch != self.newest() || self.is_withholding() {
+        if ask.epoch != self.newest() {
             return None;
         }
         if self.is_wanting() {

@@ -36,16 +36,13 @@ impl Table {
 
     /// Directives whose list of revocations or rules did not fit the row, with the name of the
     /// object that contains it.
-    pub(crate) fn directive_objects(&self) -> impl Iterator<Item = (Directive, ObjectName)> {
+    pub(crate) fn directive_objects(&self) -> impl Iterator<Item = (&Arc<TableRow>, ObjectName)> {
         let directives = self.directives().filter(|row| !row.is_removed());
-        directives.filter_map(|row| {
-            let directive = Directive::of(row.attributes())?;
-            let object = match &directive {
-                Directive::Revoke(Body::Object(object))
-                | Directive::Rules(Body::Object(object)) => *object,
-                _ => return None,
-            };
-            Some((directive, object))
+        directives.filter_map(|row| match Directive::of(row.attributes())? {
+            Directive::Revoke(Body::Object(object)) | Directive::Rules(Body::Object(object)) => {
+                Some((row, object))
+            }
+            _ => None,
         })
     }
 
@@ -57,7 +54,7 @@ impl Table {
 
     /// Whether the table can store a directive of this name: it replaces an existing one, or fewer
     /// than `DIRECTIVES_MAX` are held.
-    pub(super) fn has_capacity_for_directive(&self, name: &str) -> bool {
+    pub(crate) fn has_capacity_for_directive(&self, name: &str) -> bool {
         self.directives().count() < DIRECTIVES_MAX
             || self.directives().any(|row| row.name() == name)
     }

@@ -5,15 +5,19 @@ use std::time::Duration;
 
 use spinglass_core::MemberId;
 use spinglass_core::directives::{Directive, NewDirective};
-use spinglass_core::internal::directives_revision;
+use spinglass_core::internal::{awaits_directives, directives_revision};
 use spinglass_core::table::TableRow;
 
-use crate::env::timeout;
+use crate::env::{sleep, timeout};
 use crate::error::{Closed, DirectiveError};
 use crate::node::{NodeStatus, Shared};
 
 /// How long the issuer of a directive waits for the disk before it warns.
 const SAVE_WITHIN: Duration = Duration::from_secs(5);
+/// How long it waits for the lists and rules of earlier directives. The wait has a bound so that a
+/// member can be banned whose list never arrives.
+const FETCH_WITHIN: Duration = Duration::from_secs(5);
+const FETCH_POLL: Duration = Duration::from_millis(20);
 
 /// A handle for issuing and listing directives: signed commands to all members, for group key
 /// rotation, revocations, bans and packet dissemination.
@@ -73,6 +77,15 @@ impl Directives {
     /// This member may not issue the directive, it is invalid now, or the node is gone. Nothing
     /// changes then.
     pub async fn give(&self, directive: NewDirective) -> Result<(), DirectiveError> {
+        // A directive may depend on earlier ones: a list must be newer, a ban must keep the lists
+        // of its member, and a key must not reach revoked members.
+        let awaits = || self.shared.act(|driver, now| awaits_directives(driver.node(), now));
+        let fetched = async {
+            while awaits().await == Some(true) {
+                sleep(FETCH_POLL).await;
+            }
+        };
+        timeout(FETCH_WITHIN, fetched).await;
         let given = self.shared.act(|driver, now| driver.give_directive(now, directive)).await;
         given.ok_or(DirectiveError::Closed)??;
         if let Some(warning) = unsaved_directives(self).await {

@@ -142,19 +142,28 @@ impl Fetch {
         }
         self.last_seek = Some(round);
         for to in cx.table.choose_holders(&self.name, cx.rng) {
-            let is_source = self.sources.iter().any(|source| source.address == to);
-            let cost = super::SEEK_BYTES_MAX;
-            if is_source || self.forgers.contains(&to) || allowance.spent + cost > allowance.limit {
-                continue;
-            }
-            allowance.spent += cost;
-            if self.sought.len() >= SOUGHT_MAX {
-                self.sought.pop_front();
-            }
-            self.sought.push_back(to);
-            cx.stats.object_seeks_sent += 1;
-            cx.outbox.later(to, Content::Object(Intent::Seek(self.name)));
+            self.seek_at(to, allowance, cx);
         }
+    }
+
+    pub(super) fn seek_at(
+        &mut self,
+        to: SocketAddr,
+        allowance: &mut Allowance,
+        cx: &mut ObjectCx<'_>,
+    ) {
+        let is_source = self.sources.iter().any(|source| source.address == to);
+        let cost = super::SEEK_BYTES_MAX;
+        if is_source || self.forgers.contains(&to) || allowance.spent + cost > allowance.limit {
+            return;
+        }
+        allowance.spent += cost;
+        if self.sought.len() >= SOUGHT_MAX {
+            self.sought.pop_front();
+        }
+        self.sought.push_back(to);
+        cx.stats.object_seeks_sent += 1;
+        cx.outbox.later(to, Content::Object(Intent::Seek(self.name)));
     }
 
     /// Adds `from` as a download source after it reports having the object. Unsolicited reports are

@@ -308,6 +308,13 @@ impl Objects {
         Ok(())
     }
 
+    /// Asks an agent that probably has it for an object that is being fetched.
+    pub(crate) fn seek_at(&mut self, name: ObjectName, holder: SocketAddr, cx: &mut ObjectCx<'_>) {
+        if let Some(fetch) = self.fetches.get_mut(&name) {
+            fetch.seek_at(holder, &mut self.allowance, cx);
+        }
+    }
+
     // --- reads by the application
 
     /// Returns whether an object is held locally, is being downloaded, failed to download, or is
