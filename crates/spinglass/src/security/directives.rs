@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::MemberId;
-use spinglass_core::directives::{Directive, NewDirective};
+use spinglass_core::directives::{Body, Directive, NewDirective};
 use spinglass_core::internal::{awaits_directives, directives_revision};
 use spinglass_core::table::TableRow;
 
@@ -80,8 +80,9 @@ impl Directives {
         // A directive may depend on earlier ones: a list must be newer, a ban must keep the lists
         // of its member, and a key must not reach revoked members.
         let awaits = || self.shared.act(|driver, now| awaits_directives(driver.node(), now));
+        let is_rotation = directive == NewDirective::Rotate;
         let fetched = async {
-            while awaits().await == Some(true) {
+            while awaits().await == Some(true) || is_rotation && self.has_fresh_list().await {
                 sleep(FETCH_POLL).await;
             }
         };
@@ -118,6 +119,19 @@ impl Directives {
     /// The node is gone.
     pub async fn epoch(&self) -> Result<u32, Closed> {
         self.inspect(spinglass_core::Node::epoch).await
+    }
+
+    /// Whether a long list of revocations was given so lately that others may still fetch it. Agents
+    /// of 0.1.3 pass a new key on meanwhile.
+    async fn has_fresh_list(&self) -> bool {
+        let has_fresh = self.inspect(|node| {
+            let now = NodeStatus::of(node, None).wall();
+            node.table().directives().any(|row| {
+                matches!(Directive::of(row.attributes()), Some(Directive::Revoke(Body::Object(_))))
+                    && now.abs_diff(Duration::from_millis(row.issued_ms())) < FETCH_WITHIN
+            })
+        });
+        has_fresh.await.unwrap_or(false)
     }
 
     async fn inspect<T: Send + 'static>(
