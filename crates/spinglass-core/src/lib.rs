@@ -101,7 +101,7 @@ pub mod internal {
     pub use crate::node::saved::{directives_revision, restore_directives, save_directives};
     pub use crate::security::key_proof::KeyProof;
 
-    /// Whether the node still fetches the list or the rules of a recent directive.
+    /// Whether the node still fetches the list or the rules of a directive.
     #[must_use]
     pub fn awaits_directives(node: &crate::Node, now: crate::Now) -> bool {
         node.awaits_bodies(node.date(now))

@@ -280,6 +280,26 @@ fn a_list_that_is_lost_with_its_sender_refuses_rotations_until_the_sender_is_ban
 }
 
 #[test]
+fn an_earlier_list_returns_if_the_next_one_is_lost_with_its_sender() {
+    for seed in sweep(0..2, 0..20) {
+        let (mut world, _) = listening(seed, 0);
+        let earlier = world.revocations(&[16; 40]);
+        world.give_directive(0, NewDirective::Revoke(earlier), &mut Blind).unwrap();
+        world.give_directive(0, NewDirective::Rotate, &mut Blind).unwrap();
+        world.run(Duration::from_secs(10), &mut Blind);
+        let lost = world.revocations(&[vec![16; 40], vec![17]].concat());
+        world.give_directive(1, NewDirective::Revoke(lost), &mut Blind).unwrap();
+        world.crash(1);
+        world.run(Duration::from_secs(130), &mut Blind);
+        world.crash(15);
+        world.restart(15);
+        world.run(Duration::from_secs(60), &mut Blind);
+        let epoch = |agent| world.node(agent).unwrap().epoch();
+        assert_eq!((epoch(15), epoch(16), is_held(&world, 16)), (1, 0, false), "seed {seed}");
+    }
+}
+
+#[test]
 fn a_quarantined_member_is_ignored_until_it_is_released_or_the_quarantine_expires() {
     for seed in sweep(0..2, 0..4) {
         let (mut world, topic) = listening(seed, 50_000);

@@ -40,8 +40,8 @@ pub const ORDERS_TOPIC: &str = DIRECTIVES_TOPIC;
 /// Automatic group key rotations are delayed at random, by up to the rotation interval divided by
 /// this.
 const ROTATION_SPREAD: u64 = 8;
-/// How long after a directive was issued members wait for its list or its rules. If these were lost
-/// with their issuer, no member could join or rotate the key without this bound.
+/// How long after a directive was issued members wait for a body that they have failed to fetch. If
+/// it were lost with its issuer, no member could join or rotate the key without this bound.
 const BODY_AWAITED_MS: u64 = 120_000;
 
 /// A node's state for fleet-wide commands (directives) and group key rotation, apart from the
@@ -54,6 +54,8 @@ pub(super) struct Directives {
     /// The downloaded objects whose revocation lists or access rules have been applied; at most one
     /// per directive.
     objects_heeded: BTreeSet<ObjectName>,
+    /// The objects of directives whose download has failed at least once.
+    objects_failed: BTreeSet<ObjectName>,
     pub(super) lists: Lists,
     /// The address of a known member that has sent something under a key that this one lacks.
     behind: Option<SocketAddr>,
@@ -83,6 +85,7 @@ impl Directives {
             epochs: Epochs::new(own, epoch),
             topic,
             objects_heeded: BTreeSet::new(),
+            objects_failed: BTreeSet::new(),
             lists: Lists::default(),
             behind: None,
             handshake,
@@ -545,12 +548,13 @@ impl Node {
         }
     }
 
-    /// Whether the list or the rules of a recent directive are still being fetched.
+    /// Whether the list or the rules of a directive are still being fetched.
     pub(crate) fn awaits_bodies(&self, now: Now) -> bool {
         let Some(own) = &self.directives else { return false };
         self.table.directive_objects().any(|(row, object)| {
             !own.objects_heeded.contains(&object)
-                && now.wall_ms.abs_diff(row.issued_ms()) < BODY_AWAITED_MS
+                && (!own.objects_failed.contains(&object)
+                    || now.wall_ms.abs_diff(row.issued_ms()) < BODY_AWAITED_MS)
         })
     }
 
@@ -572,11 +576,19 @@ impl Node {
                         name => self.on_list(name, bytes, now),
                     }
                 }
+                ObjectState::Failed(_) => {
+                    own.objects_failed.insert(*object);
+                    own.lists.on_replaced(row.name());
+                    awaited.push(*object);
+                }
                 _ => awaited.push(*object),
             }
         }
         let is_named = |object: &ObjectName| directives.iter().any(|(_, named)| named == object);
-        self.directives.iter_mut().for_each(|own| own.objects_heeded.retain(is_named));
+        if let Some(own) = &mut self.directives {
+            own.objects_heeded.retain(is_named);
+            own.objects_failed.retain(is_named);
+        }
         awaited
     }
 }

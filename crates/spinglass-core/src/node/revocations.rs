@@ -27,8 +27,15 @@ pub(super) struct Lists {
 #[derive(Debug)]
 struct List {
     bytes: Bytes,
-    /// Whether its row has an older list now.
+    /// Whether its row now has an older list, or one that cannot be fetched.
     is_replaced: bool,
+}
+
+impl Lists {
+    /// Notes that the row `name` has a list that is worth less than the one held.
+    pub(super) fn on_replaced(&mut self, name: &str) {
+        self.newest.get_mut(name).into_iter().for_each(|list| list.is_replaced = true);
+    }
 }
 
 impl Node {
@@ -69,16 +76,14 @@ impl Node {
     /// Applies the list of the directive in the row `name`.
     pub(super) fn on_list(&mut self, name: &str, bytes: Bytes, now: Now) {
         let applied = self.apply_list(&bytes, now);
-        let Some(Lists { newest, .. }) = self.directives.as_mut().map(|it| &mut it.lists) else {
-            return;
-        };
-        match (applied, newest.get_mut(name)) {
-            (Ok(issuer), _) => {
-                newest.insert(list_name(&issuer), List { bytes, is_replaced: false });
+        let Some(lists) = self.directives.as_mut().map(|it| &mut it.lists) else { return };
+        match applied {
+            Ok(issuer) => {
+                lists.newest.insert(list_name(&issuer), List { bytes, is_replaced: false });
             }
-            (Err(Refusal::OutdatedRevocations), Some(list)) => list.is_replaced = true,
+            Err(Refusal::OutdatedRevocations) => lists.on_replaced(name),
             // The giver can't check a list for all members; an invalid one does no harm.
-            (Err(_), _) => (),
+            Err(_) => (),
         }
     }
 
