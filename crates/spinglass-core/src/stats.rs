@@ -234,6 +234,14 @@ pub struct LimitStats {
     /// Streams that ended before their topic's name was known, so that no wildcard subscription
     /// could match them.
     pub topics_unnamed: u64,
+    /// The memory that this node's history takes, in bytes.
+    pub history_bytes: u64,
+    /// Packets that this node has sent from its history.
+    pub history_packets_sent: u64,
+    /// How often this node has asked a publisher what it has missed.
+    pub history_calls: u64,
+    /// Catch-ups that this node has given up, with a gap, because it could not keep up.
+    pub history_abandoned: u64,
     /// Member records evicted because the limit `members.records_max` was reached.
     pub records_evicted: u64,
     /// Peers' announcements of packets that this node lacks, dropped because too many were held.

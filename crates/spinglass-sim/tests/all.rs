@@ -16,6 +16,7 @@ mod discovery;
 mod equivocation;
 mod fast_streams;
 mod flood;
+mod history;
 mod incarnations;
 mod insiders;
 mod joining;

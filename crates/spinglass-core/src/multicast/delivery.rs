@@ -28,6 +28,8 @@ pub(crate) enum Layer {
     /// The handler of signed fleet-wide commands, which also spread through the table: see
     /// [`directives`](crate::security::directives).
     Directives,
+    /// The notices about [histories](super::history).
+    History,
 }
 
 /// The consumer of a topic's events.

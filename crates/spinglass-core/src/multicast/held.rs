@@ -246,6 +246,11 @@ impl HeldRun {
         self.at(self.range().end - 1 - self.first)
     }
 
+    /// The size of the buffer that the run keeps alive.
+    pub(super) const fn buffer_bytes(&self) -> usize {
+        self.head.buffer.len()
+    }
+
     pub(super) const fn packets(&self) -> usize {
         self.held.count_ones() as usize
     }

@@ -93,6 +93,7 @@ impl Multicast {
             active_streams: self.streams.active_len() as u64,
             positions: self.idle.as_ref().map_or(0, |it| it.positions.len() as u64),
             claims_dropped: self.claims.dropped,
+            history_bytes: self.history_bytes() as u64,
             ..self.idle.as_ref().map(|it| it.stats.clone()).unwrap_or_default()
         }
     }

@@ -40,6 +40,7 @@ mod fragment;
 mod framing;
 mod held;
 mod held_runs;
+pub(crate) mod history;
 mod idle;
 mod keep;
 mod ledger;
@@ -101,6 +102,7 @@ use self::claims::Claims;
 pub(crate) use self::fragment::{Fragment, Fragments};
 use self::held::HeldRun;
 pub(crate) use self::held::{Held, HeldRef, UNSHARED_BYTES};
+use self::history::History;
 use self::idle::Idle;
 use self::keep::{Audience, TAIL_ROUNDS};
 use self::ledger::{Ledger, MULTICAST_REQUESTS_MIN};
@@ -211,6 +213,8 @@ pub(crate) struct Multicast {
     streams: Streams,
     /// The resume positions of freed idle streams. Boxed, since many members have none.
     idle: Option<Box<Idle>>,
+    /// This member's history, and its calls for others'. `None` in the paper's protocol.
+    history: Option<Box<History>>,
     /// The sending state of each topic on which this member has a stream or queued messages.
     senders: BTreeMap<TopicId, Box<Sender>>,
     /// The settings of topics that differ from the defaults.
@@ -301,6 +305,7 @@ impl Multicast {
             round: 1,
             streams: Streams::default(),
             idle: None,
+            history: None,
             senders: BTreeMap::new(),
             settings: BTreeMap::new(),
             latest_topics: VecDeque::new(),
@@ -443,6 +448,11 @@ impl Multicast {
         self.starts.as_ref().is_some_and(|starts| starts.skipping.contains(&topic.plain()))
     }
 
+    /// Whether a component of the node consumes a topic.
+    pub(crate) fn is_layer(&self, topic: TopicId) -> bool {
+        self.layers.contains_key(&topic)
+    }
+
     pub(crate) fn skip_stale(&mut self, topic: TopicId) {
         self.starts.get_or_insert_default().skipping.insert(topic.plain());
     }
@@ -548,11 +558,13 @@ impl Multicast {
         &'a self,
         id: &StreamId,
     ) -> impl Fn(u64) -> Option<HeldRef<'a>> + use<'a> {
+        let id = *id;
         // Most lookups are in the same run as the one before.
-        let (stream, last) = (self.streams.get(id), Cell::new(None::<&HeldRun>));
+        let (stream, last) = (self.streams.get(&id), Cell::new(None::<&HeldRun>));
         move |sequence| {
             last.get().and_then(|run| run.get(sequence)).or_else(|| {
-                last.set(stream?.run_of(sequence));
+                let buffered = stream.and_then(|stream| stream.run_of(sequence));
+                last.set(buffered.or_else(|| self.recorded(&id, sequence)));
                 last.get()?.get(sequence)
             })
         }
@@ -581,6 +593,7 @@ impl Multicast {
         assert!(held + dropped == account, "{held} and {dropped} packets held, {account} counted");
         self.streams.check_invariants();
         self.check_limits();
+        self.check_history();
     }
 }
 

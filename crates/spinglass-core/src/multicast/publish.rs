@@ -144,6 +144,7 @@ impl Multicast {
     ) {
         self.incarnation = incarnation;
         self.queue = SendQueue::default();
+        self.clear_history();
         if let Some(idle) = &mut self.idle {
             idle.positions.forget(self.own, |_| true);
             idle.own_floor = 0;
@@ -361,6 +362,7 @@ impl Multicast {
         cx.stats.packets_published += until - start;
         self.pacer.spend(bytes);
         self.pace.published(bytes);
+        self.record(id.topic, &burst, cx);
         if !self.streams.contains(&id) {
             self.add_stream(Stream::new(id, start, now, round), cx);
         }

@@ -22,6 +22,7 @@ use super::catch_up::BACKLOG_BYTES;
 use super::framing::Assembler;
 use super::held::{Held, HeldRef, HeldRun};
 use super::held_runs::{HeldRuns, shrink};
+use super::history;
 use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, Newest, TAIL_ROUNDS};
 use super::packet::PacketHeader;
 use super::pool::Pool;
@@ -43,7 +44,7 @@ use crate::time::Instant;
 const WINDOW_PACKETS: usize = 1 << 18;
 /// Maximum number of packets that one jump in sequence numbers can mark as missing. Earlier ones
 /// are given up at once.
-const HOLES_PER_PACKET_MAX: u64 = 1 << 16;
+pub(super) const HOLES_PER_PACKET_MAX: u64 = 1 << 16;
 /// Rounds for which packets lost in an outage are still requested, on topics that skip stale
 /// packets.
 const STALE_ROUNDS: u32 = 5;
@@ -91,6 +92,7 @@ pub(super) struct Stream {
     pub(super) tail: Tail,
     pub(super) upstream: Upstream,
     pub(super) request_credit: RequestCredit,
+    pub(super) history: history::Held,
     pub(super) class: Class,
     packet_bytes: usize,
     /// The stream's data rate, as stated in its newest packet.
@@ -159,6 +161,7 @@ impl Stream {
             tail: Tail::default(),
             upstream: Upstream::default(),
             request_credit: RequestCredit::default(),
+            history: history::Held::default(),
             class: Class::Application,
             packet_bytes: 0,
             load: Load::NONE,
@@ -329,6 +332,7 @@ impl Stream {
             self.runs.insert(held);
         }
         let filled = self.holes.remove(&sequence);
+        self.history.on_repair(sequence, round);
         if filled.is_some_and(|hole| hole.is_kept || self.is_replayed) && self.is_retained(sequence)
         {
             self.fetched_round = round;
@@ -664,7 +668,41 @@ impl Stream {
             let patience = (patience + u32::from(hole.slept)).min(rounds_max.max(patience));
             round.saturating_sub(hole.since_round) >= patience
         };
-        self.give_up_while(old)
+        self.give_up_below(self.history.awaited_from(), old)
+    }
+
+    /// Gives up the packets below `until` that were already old when they were missed, and are not
+    /// retained. Returns how many.
+    pub(super) fn give_up_old(&mut self, until: u64) -> u64 {
+        let retained = self.newest.end.saturating_sub(self.newest.retained().into());
+        let until = if self.newest.is_retained() { until.min(retained) } else { until };
+        self.give_up_below(until, |hole| hole.is_kept)
+    }
+
+    /// Whether the stream has begun after the packet `sequence`, and has delivered nothing yet.
+    pub(super) const fn has_skipped(&self, sequence: u64) -> bool {
+        self.deliver_from > sequence
+            && sequence >= self.floor
+            && self.tally.messages_delivered == 0
+            && self.assembler.is_some()
+    }
+
+    /// Marks the packets up to the end of `sent` as missing, since their sender has listed those.
+    pub(super) fn expect(&mut self, sent: Range<u64>, load: Load, now: Instant, round: u32) {
+        if self.would_jump(sent.end) {
+            self.jump(sent.end - HOLES_PER_PACKET_MAX);
+        }
+        for sequence in self.high()..sent.end {
+            let is_meant = sequence >= sent.start || self.took(sequence);
+            let slot = if is_meant { self.unseen(sequence, load) } else { Slot::PassedOver };
+            if slot == Slot::Missing {
+                self.holes.insert(sequence, Hole { is_kept: true, ..Hole::new(now, round, load) });
+            }
+            self.slots.push_back(slot);
+        }
+        self.take_from(sent.start);
+        self.deliver_from =
+            if self.deliver_from == NOTHING { sent.start } else { self.deliver_from };
     }
 
     /// Whether the oldest missing packet is a retained one, and its recovery started or progressed
@@ -717,8 +755,12 @@ impl Stream {
     }
 
     fn give_up_while(&mut self, old: impl Fn(&Hole) -> bool) -> u64 {
+        self.give_up_below(u64::MAX, old)
+    }
+
+    fn give_up_below(&mut self, until: u64, old: impl Fn(&Hole) -> bool) -> u64 {
         let mut given_up = 0;
-        while let Some((sequence, _)) = self.holes.first_key_value().filter(|(_, hole)| old(hole)) {
+        while let Some((sequence, _)) = self.holes.range(..until).next().filter(|(_, it)| old(it)) {
             let sequence = *sequence;
             self.lose(sequence);
             given_up += 1;

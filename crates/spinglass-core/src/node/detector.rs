@@ -7,6 +7,7 @@ use crate::config::Config;
 use crate::event::Reject;
 use crate::id::MemberId;
 use crate::members::detector::{Detector, DetectorCx};
+use crate::multicast::history::ZONE_PROBE;
 use crate::node::origin::Peer;
 use crate::rng::Prng;
 use crate::security::crypto::Hash;
@@ -58,6 +59,7 @@ impl Node {
             Frame::Probe(number) if !self.has_left => {
                 self.outbox.post(Some(from)).later(from.address, Content::Answer(number));
             }
+            Frame::Answer(ZONE_PROBE) => self.on_zone_answer(from.id, now),
             Frame::Answer(number) => {
                 self.path_table.on_answer(from.address, number, now, &mut self.outbox.post(None));
                 self.on_ack(from, Answer { number, counts: None, is_busy: false }, now);

@@ -7,6 +7,7 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::num::{NonZeroU16, NonZeroU32};
 use core::ops::ControlFlow;
+use core::time::Duration;
 
 use bytes::Bytes;
 use spinglass_summary::{Name, Value};
@@ -360,6 +361,12 @@ impl Driver {
     pub fn add_seeds(&mut self, now: Now, seeds: &[SocketAddr]) {
         let now = self.note(now, || Call::AddSeeds { seeds: seeds.into() });
         self.node.add_seeds(now, seeds);
+    }
+
+    /// Keeps a history, and reads those of others: see [`Node::keep_history`].
+    pub fn keep_history(&mut self, now: Now, bytes: usize, age: Duration) {
+        let age_ms = usize::try_from(age.as_millis()).unwrap_or(usize::MAX);
+        self.make(now, Call::KeepHistory { bytes, age_ms });
     }
 
     /// Turns fast rejoin on or off: see [`Node::set_fast_rejoin`].

@@ -107,6 +107,7 @@ mod equivocation;
 mod forgery_limiter;
 mod getters;
 mod handshake;
+mod history;
 mod incarnations;
 mod jumbo;
 mod member_records;
@@ -484,6 +485,7 @@ impl Node {
         while let Some((layer, event)) = self.deliveries.poll_inner() {
             match layer {
                 Layer::Directives => self.on_directive_event(&event, now),
+                Layer::History => self.on_history_event(&event, now.monotonic),
             }
         }
     }
@@ -652,6 +654,7 @@ impl Node {
             Frame::Position(position) => {
                 self.multicast.on_position(from, position, &mut cx!(self, at, Some(from)));
             }
+            Frame::History(message) => self.on_history(from, message, at),
             Frame::Ack(ack) => self.on_ack_frame(from, &ack, at),
             Frame::Mtu(frame) => self.on_mtu_frame(from, frame),
             Frame::WhoIs(members) => self.on_who_is(from, &members),
@@ -738,6 +741,7 @@ impl Node {
         self.equivocators.on_round();
         self.pass_proofs_on();
         self.members.on_round(round, self.table.agents_in_all());
+        self.on_history_round(round, now);
         self.multicast.on_round(round, self.reply_port.is_some(), &mut cx!(self, now));
         self.multicast.is_link_full |= self.path_table.has_long_queue();
         if self.table.is_suspended() {

@@ -160,6 +160,7 @@ impl Node {
         self.update_clock(at);
         self.maintain_objects(at);
         self.maintain_directives(at);
+        self.watch_zones(now);
     }
 
     /// Frees what is kept about members that have left, unless messages of theirs are retained.

@@ -265,7 +265,7 @@ impl Node {
         }
         let Some(text) = self.members.text(topic).cloned() else { return };
         let members = &self.members;
-        let allowed = Some(topic) != self.directives_topic()
+        let allowed = !self.multicast.is_layer(topic)
             && self.trust.as_ref().is_none_or(|it| it.check_subscribe(topic, members).is_ok());
         self.multicast.resolve(topic, &text, allowed, &mut cx!(self, now));
     }
@@ -321,7 +321,7 @@ impl Node {
         self.input(now, |node| node.multicast.skip_stale(topic));
     }
 
-    fn on_interest_changed(&mut self) {
+    pub(super) fn on_interest_changed(&mut self) {
         self.published_ceiling = None;
         if self.multicast.subscription_count() <= FEW_SUBSCRIPTIONS {
             self.publish_interest();

@@ -81,12 +81,12 @@ impl Node {
     pub(super) fn check_origin(&mut self, stream: &StreamId, now: Now) -> Result<(), Reject> {
         let sender = stream.sender;
         self.check_equivocator(sender)?;
-        let is_about_directives = Some(stream.topic) == self.directives_topic();
+        let is_internal = self.multicast.is_layer(stream.topic);
         match &mut self.trust {
             // Unknown senders pass: the multicast refuses them, and their records are asked for.
             Some(trust) if self.members.find(sender).is_some() => {
-                if is_about_directives {
-                    // Rights are checked on the row in the order's message.
+                if is_internal {
+                    // A directive's right is checked on its row, and a notice needs none.
                     return trust.check(sender, now.wall_s()).map(|_| ());
                 }
                 trust.check_origin(stream, &self.members, now.wall_s())

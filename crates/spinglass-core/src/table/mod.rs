@@ -242,6 +242,7 @@ pub struct Table {
     /// Whether the optimization that speeds up an agent's return to its region (fast rejoin) is
     /// enabled.
     rejoins_fast: bool,
+    is_subscriber: bool,
     join: Join,
     /// This round's remaining byte budget for serving table downloads to joining agents.
     listing_bytes: usize,
@@ -352,6 +353,7 @@ impl Table {
             has_left: false,
             is_suspended: false,
             rejoins_fast: false,
+            is_subscriber: false,
             join: Join::default(),
             released_round: None,
             departed: Vec::new(),

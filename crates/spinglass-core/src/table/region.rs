@@ -66,14 +66,19 @@ impl Table {
 
     /// See [`crate::internal::subscribers`]. No pattern matches an internal topic.
     pub(crate) fn subscribers(&self, topic: TopicId) -> (Vec<MemberId>, usize) {
-        let subscribes = |row: &&Arc<TableRow>| {
-            let said = interest::said(row.attributes()).map(AsRef::as_ref);
-            interest::share_in(said, topic, &Matching::Tags(Vec::new())).rating > Rating::NONE
-        };
+        let subscribes = |row: &&Arc<TableRow>| row.lists(topic);
         let near = self.agents().filter(|row| row.key() != self.own).filter(subscribes);
         let far = (0..self.levels.len()).flat_map(|depth| self.child_zones(depth));
         let far = far.filter(subscribes).map(|row| row.members()).fold(0, usize::saturating_add);
         (near.map(|row| row.member()).collect(), far)
+    }
+
+    /// Whether this agent represents its zone below the one at `depth`, and that zone has
+    /// subscribers of an internal topic.
+    pub(crate) fn represents_subscribers(&self, depth: usize, topic: TopicId) -> bool {
+        let own = self.levels.get(depth).zip(self.zone_keys.get(depth + 1));
+        let row = own.and_then(|(level, key)| level.find(*key)).map(|line| &line.row);
+        row.is_some_and(|row| self.rank(row.contacts()).is_some() && row.lists(topic))
     }
 
     /// Number of agents in the region, this one included.
@@ -231,4 +236,12 @@ pub(crate) fn member(row: &TableRow) -> Option<Member> {
     let address = *row.contacts().first()?;
     let (id, incarnation) = (row.member(), row.version().incarnation);
     Some(Member { id, incarnation, address, region: String::from(row.zone().as_str()) })
+}
+
+impl TableRow {
+    /// Whether the row states a subscription to an internal topic. It may state too much.
+    pub(crate) fn lists(&self, topic: TopicId) -> bool {
+        let said = interest::said(self.attributes()).map(AsRef::as_ref);
+        interest::share_in(said, topic, &Matching::Tags(Vec::new())).rating > Rating::NONE
+    }
 }

@@ -18,14 +18,19 @@ impl Table {
         self.rejoins_fast = is_on;
     }
 
+    /// A member that reads histories always rejoins fast: no penalty delays its messages.
+    pub(crate) const fn set_subscriber(&mut self, is_subscriber: bool) {
+        self.is_subscriber = is_subscriber;
+    }
+
     pub(crate) const fn rejoins_fast(&self) -> bool {
-        self.rejoins_fast
+        self.rejoins_fast || self.is_subscriber
     }
 
     /// With fast rejoin, picks known addresses that are missing from the membership table as gossip
     /// partners for this round.
     pub(super) fn choose_missing(&mut self) -> Vec<SocketAddr> {
-        if !self.rejoins_fast {
+        if !self.rejoins_fast() {
             return Vec::new();
         }
         let rows = self.levels.iter().flat_map(Level::children);
@@ -49,7 +54,7 @@ impl Table {
         theirs: &Inventory,
         cx: &mut TableCx<'_>,
     ) {
-        let Some(level) = self.levels.last().filter(|_| self.rejoins_fast) else { return };
+        let Some(level) = self.levels.last().filter(|_| self.rejoins_fast()) else { return };
         let offered = theirs.lines.iter().find(|line| line.key == agent);
         let is_refused = offered.is_some_and(|line| Some(line.version) <= level.highest(agent));
         if is_refused && level.find(agent).is_none() {
@@ -65,7 +70,7 @@ impl Table {
     /// row-version list omits it. The peer may have dropped the row, and then accepts only a higher
     /// version.
     pub(super) fn reissue_if_missing(&mut self, theirs: &Inventory, cx: &mut TableCx<'_>) {
-        if self.rejoins_fast
+        if self.rejoins_fast()
             && usize::from(theirs.depth) + 1 == self.levels.len()
             && (theirs.from..=theirs.to).contains(&self.own)
             && theirs.lines.iter().all(|line| line.key != self.own)

@@ -107,6 +107,14 @@ pub fn row(bytes: &[u8]) {
     assert_eq!(again, bytes);
 }
 
+/// Fuzz target: a message about a history that parses must re-encode to the same bytes.
+pub fn history(bytes: &[u8]) {
+    let Ok(message) = spinglass_core::internal::HistoryMessage::parse(bytes) else { return };
+    let mut again = Vec::new();
+    message.encode(&mut again);
+    assert_eq!(again, bytes);
+}
+
 /// Fuzz target: a join handshake datagram that parses must re-encode to the same bytes.
 pub fn strange(bytes: &[u8]) {
     if let Ok(proof) = spinglass_core::internal::KeyProof::parse(bytes) {

@@ -23,7 +23,7 @@ type Body = fn(&[u8]);
 
 /// Each fuzz target of this crate: its name, its function, and the number of mutations to try per
 /// seed file.
-const TARGETS: [(&str, Body, usize); 17] = [
+const TARGETS: [(&str, Body, usize); 18] = [
     ("header", bodies::header, MUTATIONS),
     ("frames", bodies::frames, MUTATIONS),
     ("packet", bodies::packet, MUTATIONS),
@@ -31,6 +31,7 @@ const TARGETS: [(&str, Body, usize); 17] = [
     ("solicit", bodies::solicit, MUTATIONS),
     ("record", bodies::record, MUTATIONS),
     ("row", bodies::row, MUTATIONS),
+    ("history", bodies::history, MUTATIONS),
     ("strange", bodies::strange, MUTATIONS),
     ("question", bodies::question, MUTATIONS),
     ("report", bodies::report, MUTATIONS),

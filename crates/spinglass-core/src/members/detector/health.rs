@@ -1,5 +1,6 @@
 //! An agent's own health, judged by its probes, and the time at which a removed agent may return.
 
+use crate::multicast::history::Contact;
 use crate::table::Table;
 
 /// The number of healthy failure detector ticks that clears an agent's rejoin delay. A tick is
@@ -48,6 +49,8 @@ pub(crate) struct Health {
     silent: u32,
     /// Consecutive detector ticks in which probes were sent and none was answered in time.
     unanswered: u8,
+    /// Whether a third or more of the last tick's probes went unanswered.
+    is_impaired: bool,
     /// Whether the region removed this agent in its current incarnation.
     is_removed: bool,
     /// The moving average of the loss rate of probes to unsuspected agents, in fixed point where
@@ -58,6 +61,15 @@ pub(crate) struct Health {
 impl Health {
     pub(crate) const fn is_removed(&self) -> bool {
         self.is_removed
+    }
+
+    pub(crate) const fn contact(&self) -> Contact {
+        match (self.is_impaired, self.is_removed) {
+            (true, _) if self.silent > 0 => Contact::Lost,
+            (true, _) => Contact::Poor,
+            (false, true) => Contact::Removed,
+            (false, false) => Contact::Good,
+        }
     }
 
     pub(crate) const fn probes_time_out(&self) -> bool {
@@ -110,6 +122,7 @@ impl Health {
     /// Updates the health counters from the numbers of probes sent and answered in one detector
     /// tick.
     pub(crate) fn judge(&mut self, sent: usize, answered: usize) {
+        self.is_impaired = sent > 0 && 3 * answered <= 2 * sent;
         if answered > 0 {
             if self.silent >= CUT_OFF_TICKS {
                 self.sick = 0;

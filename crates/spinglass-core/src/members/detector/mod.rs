@@ -48,6 +48,7 @@ pub use messages::{ACCUSATIONS_MAX, Accusation, Verdict, accuse, is_genuine};
 use crate::config::DetectorConfig;
 use crate::event::Reject;
 use crate::id::Incarnation;
+use crate::multicast::history::Contact;
 use crate::rng::Prng;
 use crate::security::crypto::Crypto;
 use crate::stats::Stats;
@@ -435,6 +436,10 @@ impl Detector {
     /// from them for a long time.
     pub(crate) const fn is_cut_off(&self) -> bool {
         self.outlook.is_cut_off()
+    }
+
+    pub(crate) const fn contact(&self) -> Contact {
+        self.health.contact()
     }
 
     pub(crate) const fn probes_time_out(&self) -> bool {

@@ -28,7 +28,7 @@ use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, TAIL_ROUNDS};
 use super::patience::round_trip_to;
 use super::positions::Position as IdlePosition;
 use super::request_backoff::is_local;
-use super::stream::Stream;
+use super::stream::{HOLES_PER_PACKET_MAX, Stream};
 use super::{Cx, Multicast, PacketHeader};
 use crate::event::Event;
 use crate::id::{MemberId, Sequence, StreamId, TopicId};
@@ -57,7 +57,7 @@ pub(super) const RESPONSES_PER_ROUND: u16 = 1024;
 /// Maximum number of packets scanned for one that is in a subscriber's sample. A longer range is
 /// assumed to contain one.
 const SCAN_PACKETS_MAX: u64 = 4096;
-/// More missed packets than this are reported without an attempt to fetch them.
+/// Without histories, more missed packets than this are reported without an attempt to fetch them.
 const FETCH_PACKETS_MAX: u64 = 1024;
 
 /// The time and the round in which a subscription began.
@@ -159,12 +159,33 @@ impl Multicast {
     /// its sender must know of the subscription.
     fn owed_since(&self, id: StreamId, cx: &Cx<'_>) -> Option<Instant> {
         let (starts, topic) = (self.starts.as_ref()?, id.topic.plain());
-        let matches = |it: &Pattern| cx.members.text(topic).is_some_and(|text| it.matches(text));
-        let (since, _) = starts.since(topic, matches)?;
+        let since = self.subscribed_since(topic, cx)?;
         let known = if cx.members.is_near(id.sender) { KNOWN_IN_REGION } else { KNOWN_EVERYWHERE };
         let wants_gaps = matches!(self.consumer(topic), Consumer::Application)
             && !starts.skipping.contains(&topic);
         (wants_gaps && cx.now >= since + known).then_some(since + OWED_AFTER)
+    }
+
+    /// The start of the oldest subscription to a topic.
+    pub(super) fn subscribed_since(&self, topic: TopicId, cx: &Cx<'_>) -> Option<Instant> {
+        let matches = |it: &Pattern| cx.members.text(topic).is_some_and(|text| it.matches(text));
+        self.starts.as_ref()?.since(topic, matches).map(|(since, _)| since)
+    }
+
+    /// The starts of the subscriptions that histories serve.
+    fn subscription_starts(&self, cx: &Cx<'_>) -> impl Iterator<Item = Instant> {
+        self.starts.iter().flat_map(move |starts| {
+            let topics = starts.topics.iter().filter(move |(it, _)| self.is_historic(**it, cx));
+            starts.patterns.values().chain(topics.map(|(_, since)| since)).map(|(since, _)| *since)
+        })
+    }
+
+    pub(super) fn has_subscribed(&self, cx: &Cx<'_>) -> bool {
+        self.subscription_starts(cx).next().is_some()
+    }
+
+    pub(super) fn first_subscribed(&self, cx: &Cx<'_>) -> Option<Instant> {
+        self.subscription_starts(cx).min()
     }
 
     /// Whether the application has stayed subscribed since the stream went idle at `idle`. If the
@@ -189,7 +210,9 @@ impl Multicast {
             return false;
         }
         let subscribers = cx.members.subscriber_count(id.topic);
-        subscribers <= REQUESTERS_MAX || self.rng.index(subscribers) < REQUESTERS_MAX
+        subscribers <= REQUESTERS_MAX
+            || self.was_absent(cx.now)
+            || self.rng.index(subscribers) < REQUESTERS_MAX
     }
 
     /// Repeats unanswered start position requests, and starts delivery anyway on streams whose
@@ -243,6 +266,7 @@ impl Multicast {
         let consumer = self.consumer(id.topic);
         // If positions were evicted, owed packets may have been delivered already.
         let has_forgotten = self.idle.as_ref().is_some_and(|idle| idle.has_forgotten);
+        let reads_histories = self.reads_histories();
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let may_fetch = !has_forgotten || stream.floor > 0;
         let owed = owed.max(point.skipped.start);
@@ -251,7 +275,7 @@ impl Multicast {
             cx.deliveries.push(consumer, Event::Kept { stream: id, until });
         }
         stream.owed_from = stream.owed_from.min(owed);
-        if may_fetch && can_fetch(stream, owed..point.skipped.end) {
+        if may_fetch && can_fetch(stream, owed..point.skipped.end, reads_histories) {
             // The packets are about to be released. Backdating makes them overdue, so that a far
             // sender is asked at once, and shortens the wait if they are gone.
             let age = KEPT_GIVE_UP_ROUNDS.saturating_sub(self.config.give_up_rounds_min.into());
@@ -313,12 +337,15 @@ fn track<K: Ord>(since: &mut BTreeMap<K, Since>, key: K, is_active: bool, now: S
 
 /// Whether the `missed` packets can be left to repair: peers may still buffer them, and each
 /// unrecovered one would be reported as a gap.
-fn can_fetch(stream: &Stream, mut missed: Range<u64>) -> bool {
+fn can_fetch(stream: &Stream, mut missed: Range<u64>, reads_histories: bool) -> bool {
+    let most = if reads_histories { HOLES_PER_PACKET_MAX } else { FETCH_PACKETS_MAX };
+    // Without histories, nobody holds packets that are older than the ones met here.
+    let is_recent = stream.starts_at(missed.end) && stream.deliver_from != NOTHING;
+    let is_unread = stream.tally.messages_delivered == 0 && stream.suspended.is_none();
     let sieve = stream.sieve();
     let is_thinned = |sequence| sieve.takes(sequence) && !sieve.bears(sequence, stream.load());
-    (1..=FETCH_PACKETS_MAX).contains(&missed.end.saturating_sub(missed.start))
-        && stream.starts_at(missed.end)
-        && stream.deliver_from != NOTHING
+    (1..=most).contains(&missed.end.saturating_sub(missed.start))
+        && (is_recent || reads_histories && is_unread)
         && !(stream.begins && stream.newest.is_truncated())
         && missed.all(|sequence| stream.took(sequence) && !is_thinned(sequence))
 }

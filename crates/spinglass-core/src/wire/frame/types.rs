@@ -9,6 +9,7 @@ use crate::interest::pattern::TEXT_BYTES_MAX;
 use crate::members::UnverifiedRecord;
 use crate::members::detector::Verdict;
 use crate::members::path::{PathAnswer, PathQuestion};
+use crate::multicast::history::HistoryMessage;
 use crate::multicast::{Digest, Fragment, PaceAsk, PaceReport, PacketRef, Position, Solicit};
 use crate::node::{SignedDirect, SignedSignal};
 use crate::security::epochs::{KeyAsk, KeyGive};
@@ -160,6 +161,8 @@ frames! {
         /// A signed signalling message from the embedding application about network paths to a
         /// peer, not yet verified.
         SIGNAL = 60: Signal(SignedSignal<'a>),
+        /// A request to a publisher about its history, or the answer.
+        HISTORY = 61: History(HistoryMessage),
     }
     others {
         /// A fleet query, its acknowledgment, a fragment of its response, or a request for

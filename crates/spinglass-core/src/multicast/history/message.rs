@@ -1,0 +1,212 @@
+//! The messages of the history. Times are ages in milliseconds, so clocks need not agree.
+
+use alloc::string::String;
+use alloc::vec::Vec;
+use core::ops::Range;
+use core::time::Duration;
+
+use crate::id::{Incarnation, TopicId};
+use crate::interest::load::Load;
+use crate::interest::pattern::TEXT_BYTES_MAX;
+use crate::table::ZonePath;
+use crate::wire::{Malformed, Put as _, Reader, varint_bytes};
+
+/// Maximum number of ranges in a request for packets, so that it fits in a datagram.
+pub(super) const RANGES_MAX: usize = 36;
+/// Maximum number of packets in one range.
+pub(super) const RANGE_PACKETS_MAX: u64 = 1024;
+
+/// A message between a publisher and a subscriber, or one to all of either kind.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct HistoryMessage(pub(super) Body);
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Body {
+    /// To all publishers: the sender may have missed what `interest` matches.
+    Missed { age: Duration, interest: Vec<u8> },
+    /// To all publishers: a zone may have missed what those outside it have published.
+    ZoneMissed { age: Duration, zone: ZonePath },
+    /// To one subscriber or to all: those in `zone` should call the sender.
+    Offer { age: Duration, zone: ZonePath },
+    /// Asks what the publisher has sent on the topics that `interest` matches, from `cursor` on.
+    List { call: u32, age: Duration, cursor: u64, interest: Vec<u8> },
+    /// The part of the list from `cursor` to `next`.
+    Page { call: u32, incarnation: Incarnation, cursor: u64, next: Next, entries: Vec<Listed> },
+    /// Asks for packets, which come as repairs.
+    Fetch { incarnation: Incarnation, ranges: Vec<(TopicId, Range<u64>)> },
+    /// Answers each `Fetch`: on these topics, the publisher holds no packet below the number.
+    Gone { incarnation: Incarnation, topics: Vec<(TopicId, u64)> },
+}
+
+/// The continuation of a list after a page.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Next {
+    End,
+    /// The page at this cursor, which is on its way.
+    Sent(u64),
+    /// The page at this cursor, which must be asked for.
+    Unsent(u64),
+}
+
+/// Consecutive packets of one topic.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Listed {
+    pub(super) topic: TopicId,
+    pub(super) packets: Range<u64>,
+    /// The age of the last of them.
+    pub(super) age: Duration,
+    pub(super) load: Load,
+    /// The topic's name, or nothing if the subscriber has no patterns or an earlier entry has it.
+    pub(super) text: String,
+}
+
+impl Listed {
+    /// An upper bound on the encoded size.
+    pub(super) const fn bytes(&self) -> usize {
+        8 + varint_bytes(self.packets.start) + 2 + 4 + 1 + 2 + self.text.len()
+    }
+}
+
+fn age(reader: &mut Reader<'_>) -> Result<Duration, Malformed> {
+    Ok(Duration::from_millis(reader.u32()?.into()))
+}
+
+fn put_age(age: Duration, buffer: &mut Vec<u8>) {
+    buffer.put_u32(u32::try_from(age.as_millis()).unwrap_or(u32::MAX));
+}
+
+fn rest(reader: &mut Reader<'_>) -> Result<Vec<u8>, Malformed> {
+    Ok(reader.bytes(reader.rest().len())?.into())
+}
+
+fn zone(reader: &mut Reader<'_>) -> Result<ZonePath, Malformed> {
+    let text = String::from_utf8(rest(reader)?).map_err(|_| Malformed)?;
+    ZonePath::parse(&text).ok().filter(|zone| zone.as_str() == text).ok_or(Malformed)
+}
+
+fn range(reader: &mut Reader<'_>) -> Result<(TopicId, Range<u64>), Malformed> {
+    let (topic, from, count) = (TopicId(reader.array()?), reader.varint()?, reader.varint()?);
+    let until = from.checked_add(count).filter(|_| (1..=RANGE_PACKETS_MAX).contains(&count));
+    Ok((topic, from..until.ok_or(Malformed)?))
+}
+
+fn put_range(topic: TopicId, packets: &Range<u64>, buffer: &mut Vec<u8>) {
+    buffer.put(&topic.0);
+    buffer.put_varint(packets.start);
+    buffer.put_varint(packets.end - packets.start);
+}
+
+fn listed(reader: &mut Reader<'_>) -> Result<Listed, Malformed> {
+    let ((topic, packets), age, load) = (range(reader)?, age(reader)?, Load(reader.u8()?));
+    Ok(Listed { topic, packets, age, load, text: reader.text(TEXT_BYTES_MAX)?.into() })
+}
+
+/// Reads items up to the end, and at most `most`.
+fn items<T>(
+    reader: &mut Reader<'_>,
+    most: usize,
+    item: impl Fn(&mut Reader<'_>) -> Result<T, Malformed>,
+) -> Result<Vec<T>, Malformed> {
+    let mut items = Vec::new();
+    while !reader.is_empty() && items.len() < most {
+        items.push(item(reader)?);
+    }
+    if reader.is_empty() { Ok(items) } else { Err(Malformed) }
+}
+
+impl HistoryMessage {
+    /// Parses a frame's body, or a message on one of the history's topics.
+    ///
+    /// # Errors
+    /// It is malformed.
+    pub fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
+        let reader = &mut Reader::new(bytes);
+        Ok(Self(match reader.u8()? {
+            0 => Body::Missed { age: age(reader)?, interest: rest(reader)? },
+            1 => Body::ZoneMissed { age: age(reader)?, zone: zone(reader)? },
+            2 => Body::Offer { age: age(reader)?, zone: zone(reader)? },
+            3 => Body::List {
+                call: reader.u32()?,
+                age: age(reader)?,
+                cursor: reader.u64()?,
+                interest: rest(reader)?,
+            },
+            4 => Body::Page {
+                call: reader.u32()?,
+                incarnation: Incarnation(reader.u64()?),
+                cursor: reader.u64()?,
+                next: match reader.u8()? {
+                    0 => Next::End,
+                    1 => Next::Sent(reader.u64()?),
+                    2 => Next::Unsent(reader.u64()?),
+                    _ => return Err(Malformed),
+                },
+                entries: items(reader, 64, listed)?,
+            },
+            5 => Body::Fetch {
+                incarnation: Incarnation(reader.u64()?),
+                ranges: items(reader, RANGES_MAX, range)?,
+            },
+            6 => Body::Gone {
+                incarnation: Incarnation(reader.u64()?),
+                topics: items(reader, RANGES_MAX, |it| Ok((TopicId(it.array()?), it.varint()?)))?,
+            },
+            _ => return Err(Malformed),
+        }))
+    }
+
+    /// Appends the message's encoding to `buffer`.
+    pub fn encode(&self, buffer: &mut Vec<u8>) {
+        match &self.0 {
+            Body::Missed { age, interest } => {
+                buffer.put_u8(0);
+                put_age(*age, buffer);
+                buffer.put(interest);
+            }
+            body @ (Body::ZoneMissed { age, zone } | Body::Offer { age, zone }) => {
+                buffer.put_u8(if matches!(body, Body::Offer { .. }) { 2 } else { 1 });
+                put_age(*age, buffer);
+                buffer.put(zone.as_str().as_bytes());
+            }
+            Body::List { call, age, cursor, interest } => {
+                buffer.put_u8(3);
+                buffer.put_u32(*call);
+                put_age(*age, buffer);
+                buffer.put_u64(*cursor);
+                buffer.put(interest);
+            }
+            Body::Page { call, incarnation, cursor, next, entries } => {
+                buffer.put_u8(4);
+                buffer.put_u32(*call);
+                buffer.put_u64(incarnation.0);
+                buffer.put_u64(*cursor);
+                match next {
+                    Next::End => buffer.put_u8(0),
+                    Next::Sent(cursor) | Next::Unsent(cursor) => {
+                        buffer.put_u8(if matches!(next, Next::Sent(_)) { 1 } else { 2 });
+                        buffer.put_u64(*cursor);
+                    }
+                }
+                for Listed { topic, packets, age, load, text } in entries {
+                    put_range(*topic, packets, buffer);
+                    put_age(*age, buffer);
+                    buffer.put_u8(load.0);
+                    buffer.put_text(text);
+                }
+            }
+            Body::Fetch { incarnation, ranges } => {
+                buffer.put_u8(5);
+                buffer.put_u64(incarnation.0);
+                ranges.iter().for_each(|(topic, packets)| put_range(*topic, packets, buffer));
+            }
+            Body::Gone { incarnation, topics } => {
+                buffer.put_u8(6);
+                buffer.put_u64(incarnation.0);
+                for (topic, below) in topics {
+                    buffer.put(&topic.0);
+                    buffer.put_varint(*below);
+                }
+            }
+        }
+    }
+}
