@@ -152,6 +152,14 @@ pub(crate) struct Join {
     #[arg(long, value_name = "BYTES", value_parser = forms::length)]
     #[arg(help_heading = heading::TUNING)]
     buffer_max: Option<usize>,
+    /// Keep this many bytes of published messages for subscribers that miss them [default: 32M]
+    #[arg(long, value_name = "BYTES", value_parser = forms::length)]
+    #[arg(help_heading = heading::TUNING)]
+    history_max: Option<usize>,
+    /// Keep a published message for this long at most [default: 15m]
+    #[arg(long, value_name = "TIME", value_parser = crate::duration::parse)]
+    #[arg(help_heading = heading::TUNING)]
+    history_age: Option<Duration>,
     /// Send each packet to other regions twice, and wait longer before asking for a repair
     #[arg(long, help_heading = heading::TUNING)]
     wan: bool,
@@ -369,6 +377,8 @@ impl Join {
         builder = self.region_max.into_iter().fold(builder, Builder::region_max);
         builder = self.members_max.into_iter().fold(builder, Builder::members_max);
         builder = self.buffer_max.into_iter().fold(builder, Builder::buffer_bytes_max);
+        builder = self.history_max.into_iter().fold(builder, Builder::history_bytes_max);
+        builder = self.history_age.into_iter().fold(builder, Builder::history_age_max);
         if let Some(nines) = self.nines {
             builder = builder.reliability(nines);
         }

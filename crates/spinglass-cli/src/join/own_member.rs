@@ -49,6 +49,8 @@ impl Join {
             region_max,
             members_max,
             buffer_max,
+            history_max,
+            history_age,
             wan,
             nines,
             reply_ports,
@@ -69,6 +71,8 @@ impl Join {
             || paces.contains(&true)
             || [streams_max, region_max, members_max, buffer_max].iter().any(|it| it.is_some())
             || [region, name].iter().any(|text| !text.is_empty())
+            || history_max.is_some()
+            || history_age.is_some()
             || rotate_every.is_some()
             || *wan
             || *keep_identity

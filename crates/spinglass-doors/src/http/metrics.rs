@@ -310,6 +310,7 @@ fn register_limits(registry: &mut Registry, limits: &LimitStats) {
         ("streams_active", "Streams that each round visits", limits.active_streams),
         ("stream_positions", "Idle streams whose position is remembered", limits.positions),
         ("topic_names", "Topics whose names are known", limits.topic_names),
+        ("history_bytes", "Memory that this agent's history takes", limits.history_bytes),
     ] {
         let gauge: Gauge = Gauge::default();
         gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
@@ -324,6 +325,9 @@ fn register_limits(registry: &mut Registry, limits: &LimitStats) {
         ("claims_dropped", "Announcements of missing packets forgotten", limits.claims_dropped),
         ("packets_dropped", "Packets that did not fit a network path", limits.packets_dropped),
         ("packets_resent", "Packets sent again over a congested path", limits.packets_resent),
+        ("history_packets_sent", "Packets sent from the history", limits.history_packets_sent),
+        ("history_calls", "Questions to publishers about missed packets", limits.history_calls),
+        ("history_abandoned", "Catch-ups given up as too slow", limits.history_abandoned),
     ] {
         let counter: Counter = Counter::default();
         counter.inc_by(value);

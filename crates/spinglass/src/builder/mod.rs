@@ -69,6 +69,9 @@ const ANNOUNCE_TURN: Duration = Duration::from_secs(1);
 const SUBSCRIPTION_EVENTS_MAX: usize = 1 << 17;
 /// The default limit on the bytes of messages queued for a subscriber.
 const SUBSCRIPTION_BYTES_MAX: usize = 64 << 20;
+/// The default limits of a publisher's history.
+const HISTORY_BYTES: usize = 32 << 20;
+const HISTORY_AGE: Duration = Duration::from_secs(15 * 60);
 
 /// A key, or the file to read it from.
 #[derive(Debug)]
@@ -99,6 +102,7 @@ pub struct Builder {
     dissemination: Option<Dissemination>,
     multicast: Option<MulticastPath>,
     limits: Limits,
+    history: (usize, Duration),
     topic_names_max: Option<usize>,
     record: Option<PathBuf>,
     drops: Option<(f64, u64)>,
@@ -127,6 +131,7 @@ impl Default for Builder {
             dissemination: None,
             multicast: None,
             limits,
+            history: (HISTORY_BYTES, HISTORY_AGE),
             topic_names_max: None,
             record: None,
             drops: None,
@@ -391,6 +396,19 @@ impl Builder {
         self
     }
 
+    /// Sets the memory in which this node keeps the messages that it has published, for subscribers
+    /// that have missed them in an outage. With 0 it keeps none. Default: 32 MiB.
+    pub const fn history_bytes_max(mut self, bytes: usize) -> Self {
+        self.history.0 = bytes;
+        self
+    }
+
+    /// Sets for how long a message stays in this node's history at most. Default: 15 minutes.
+    pub const fn history_age_max(mut self, age: Duration) -> Self {
+        self.history.1 = age;
+        self
+    }
+
     /// Sets the target probability that a given member misses a given message to `10^-nines`.
     pub const fn reliability(mut self, nines: u8) -> Self {
         self.config.multicast.reliability = Reliability { nines };
@@ -542,6 +560,7 @@ impl Builder {
         if self.may_use_jumbo() && !own.may_fragment() {
             driver.allow_jumbo_datagrams(clock.now());
         }
+        driver.keep_history(clock.now(), self.history.0, self.history.1);
         if let Some(limit) = self.topic_names_max {
             driver.limit_topic_names(clock.now(), limit);
         }
