@@ -17,6 +17,8 @@ pub(crate) enum Promise {
     FirstLossReported,
     /// With little loss and a load within capacity, there is no gap.
     NoGap,
+    /// With a load within capacity, no outage costs a message of a publisher that runs on.
+    History,
     /// A light topic has no gap and little delay beside a stream that exceeds the link.
     LightTopic,
     /// A sender slows down if most of its subscribers are behind a full link.

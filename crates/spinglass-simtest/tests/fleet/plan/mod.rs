@@ -281,6 +281,11 @@ impl Plan {
         self.is_undisturbed() && self.utilization() <= 0.5
     }
 
+    /// Whether subscribers can keep up, so that they must get all that histories hold.
+    pub(crate) fn keeps_up(&self) -> bool {
+        self.is_in_range() && self.utilization() <= 0.5 && !self.overflows() && !self.tiny.streams
+    }
+
     /// The time in which each operation must succeed once faults and load have ended. A member that
     /// was removed may stay out for 70 s.
     pub(crate) fn recovery_bound(&self, backlog_bytes: usize) -> Duration {

@@ -97,6 +97,10 @@ impl Ledger {
         self.published.keys().copied()
     }
 
+    pub(super) fn published_at(&self, stream: Stream, number: usize) -> Option<Duration> {
+        self.published.get(&stream)?.get(number).map(|(_, at)| *at)
+    }
+
     pub(super) fn length(&self, stream: Stream) -> usize {
         self.published.get(&stream).map_or(0, Vec::len)
     }

@@ -45,6 +45,8 @@ pub(super) struct Topics {
     lengths: RefCell<BTreeMap<Stream, usize>>,
     /// The number and total bytes of the messages published so far in the load phase.
     spent: Cell<(usize, usize)>,
+    /// The first loss of each publisher's messages. It breaks a promise if the publisher runs on.
+    losses: RefCell<BTreeMap<usize, String>>,
 }
 
 fn name(topic: usize) -> String {
@@ -63,8 +65,9 @@ async fn expect_alarm(world: Rc<World>, member: Rc<Member>, kind: &'static str) 
 
 impl Topics {
     pub(super) fn new(world: Rc<World>, load: TopicLoad) -> Self {
-        let (ledger, topics, senders, subscriptions, busy, lengths, spent) = Default::default();
-        Self { world, load, ledger, topics, senders, subscriptions, busy, lengths, spent }
+        let (ledger, topics, senders, subscriptions, busy, lengths, spent, losses) =
+            Default::default();
+        Self { world, load, ledger, topics, senders, subscriptions, busy, lengths, spent, losses }
     }
 
     async fn publish(self: Rc<Self>, member: Rc<Member>) -> Option<()> {
@@ -86,10 +89,15 @@ impl Topics {
             .borrow_mut()
             .extend(own.iter().map(|it| (*it, self.ledger.borrow().length(*it))));
         self.busy.borrow_mut().remove(&member.number);
-        // A gap is only owed once a later message arrives.
+        // Where the history promises nothing, a gap is only owed once a later message arrives.
         while env::timeout(NUDGE_INTERVAL, self.world.until(Phase::Idle)).await.is_none() {
             let subscribers = self.world.running();
-            let is_open = |it: &&Stream| subscribers.iter().any(|member| self.awaits(member, **it));
+            let is_open = |it: &&Stream| {
+                let last = |it| self.lengths.borrow()[it] - 1;
+                let needs_nudge =
+                    |member| self.awaits(member, **it) && !self.is_owed(member, **it, last(*it));
+                subscribers.iter().any(|member| needs_nudge(member))
+            };
             for stream in own.iter().filter(is_open).take(NUDGES_MAX) {
                 self.send(&member, &mut publishers, *stream, 8).await?;
             }
@@ -196,33 +204,54 @@ impl Topics {
         format!("{} of {}", name(stream.topic), self.world.member(stream.publisher))
     }
 
+    /// Whether the history must bring a message to a subscriber, if its publisher runs on.
+    fn is_owed(&self, member: &Member, stream: Stream, number: usize) -> bool {
+        let (plan, published_at) =
+            (&self.world.plan, self.ledger.borrow().published_at(stream, number));
+        plan.keeps_up()
+            && member.kind != Kind::ShortLived
+            && published_at >= Some(member.started_at.get() + subscription_delay(plan))
+    }
+
+    fn on_loss(&self, member: &Member, stream: Stream, number: usize) {
+        if self.is_owed(member, stream, number) {
+            let (what, at) = (self.describe(stream), time());
+            let detail = format!("{member} has lost message {number} on {what} at {at:.1?}");
+            self.losses.borrow_mut().entry(stream.publisher).or_insert(detail);
+        }
+    }
+
     fn on_message(&self, member: &Member, stream: Stream, payload: &[u8]) {
         let (world, plan) = (&self.world, &self.world.plan);
-        let (promise, problem) =
-            match self.ledger.borrow_mut().on_message(member.number, stream, payload) {
-                Arrival::InOrder => return,
-                Arrival::First(published_at) => {
-                    let publisher = world.member(stream.publisher);
-                    let is_owed =
-                        published_at >= member.started_at.get() + subscription_delay(plan);
-                    // The manual promises a gap only if the sender answers a question.
-                    let answers = plan.is_undisturbed()
-                        || world.phase() == Phase::Recovery && plan.highest_loss() == 0.0;
-                    if !is_owed || !answers || !publisher.is_running() {
-                        return;
-                    }
-                    (Promise::FirstLossReported, "misses the first messages".into())
+        let (before, _) = self.ledger.borrow().position(member.number, stream);
+        let arrival = self.ledger.borrow_mut().on_message(member.number, stream, payload);
+        let (after, _) = self.ledger.borrow().position(member.number, stream);
+        if after > before + 1 {
+            self.on_loss(member, stream, after - 2);
+        }
+        let (promise, problem) = match arrival {
+            Arrival::InOrder => return,
+            Arrival::First(published_at) => {
+                let publisher = world.member(stream.publisher);
+                let is_owed = published_at >= member.started_at.get() + subscription_delay(plan);
+                // The manual promises a gap only if the sender answers a question.
+                let answers = plan.is_undisturbed()
+                    || world.phase() == Phase::Recovery && plan.highest_loss() == 0.0;
+                if !is_owed || !answers || !publisher.is_running() {
+                    return;
                 }
-                Arrival::Skipped(count) => {
-                    (Promise::LossReported, format!("misses {count} messages"))
-                }
-                Arrival::Unexpected => (Promise::MessageOrder, "gets an unexpected message".into()),
-            };
+                (Promise::FirstLossReported, "misses the first messages".into())
+            }
+            Arrival::Skipped(count) => (Promise::LossReported, format!("misses {count} messages")),
+            Arrival::Unexpected => (Promise::MessageOrder, "gets an unexpected message".into()),
+        };
         world.report(promise, format!("{member} {problem} on {}", self.describe(stream)));
     }
 
     fn on_gap(&self, member: &Member, stream: Stream) {
         self.ledger.borrow_mut().on_gap(member.number, stream);
+        let (next, _) = self.ledger.borrow().position(member.number, stream);
+        self.on_loss(member, stream, next);
         let (world, publisher) = (&self.world, self.world.member(stream.publisher));
         if member.kind == Kind::ShortLived || !publisher.is_agent() || !world.plan.is_undisturbed()
         {
@@ -322,6 +351,11 @@ impl Workload for Topics {
     }
 
     fn finish(self: Rc<Self>, _fleet: Rc<Fleet>) -> Task<()> {
+        for (publisher, detail) in self.losses.take() {
+            if self.world.member(publisher).is_running() {
+                self.world.report(Promise::History, detail);
+            }
+        }
         drop((self.ledger.take(), self.lengths.take()));
         Box::pin(async {})
     }
