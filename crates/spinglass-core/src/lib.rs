@@ -98,7 +98,7 @@ pub use wire::{frame, link};
 /// Items for the project's own crates, which may change in any release.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::multicast::history::HistoryMessage;
+    pub use crate::multicast::history::{HistoryEvent, HistoryMessage, SentRun};
     pub use crate::node::saved::{directives_revision, restore_directives, save_directives};
     pub use crate::security::key_proof::KeyProof;
 

@@ -63,6 +63,9 @@ const LONG_TURNS: u8 = 1;
 /// Feature flag: the agent frees idle streams, and sends joining members a listing of its
 /// membership table. A zone has the flag if all its agents do.
 const SCALES: u8 = 2;
+/// Feature flag: the agent reads histories, and hides the header that orders messages across
+/// topics. A zone has the flag if all its agents do.
+const HISTORY: u8 = 4;
 
 type Filter = [u8; FILTER_BYTES];
 
@@ -201,11 +204,11 @@ fn put_entry((tag, fraction): (&Tag, &Rating), buffer: &mut Vec<u8>) {
 
 /// Adds the feature flags byte to encoded subscriptions, if the result fits in `capacity` bytes. It
 /// goes where older agents ignore it: after a list, or before a filter's bits.
-pub(crate) fn with_features(encoded: Value, capacity: usize) -> Value {
+pub(crate) fn with_features(encoded: Value, has_history: bool, capacity: usize) -> Value {
     let Value::Bytes(bytes) = &encoded else { return encoded };
     let bits = if bytes.first() == Some(&FILTER) { FILTER_BYTES } else { 0 };
     let mut bytes = bytes.to_vec();
-    bytes.insert(bytes.len() - bits, LONG_TURNS | SCALES);
+    bytes.insert(bytes.len() - bits, LONG_TURNS | SCALES | if has_history { HISTORY } else { 0 });
     Some(Value::bytes(&bytes)).filter(|it| it.encoded_bytes() <= capacity).unwrap_or(encoded)
 }
 
@@ -224,6 +227,11 @@ pub(crate) fn scales(row: &Row) -> bool {
 /// [`SCALES`]. A joining member's row has neither.
 pub(crate) fn is_released(row: &Row) -> bool {
     said(row).is_some() && !scales(row)
+}
+
+/// Whether a table row lists subscriptions without the flag [`HISTORY`].
+pub(crate) fn lacks_history(row: &Row) -> bool {
+    said(row).is_some_and(|said| features(Some(said)) & HISTORY == 0)
 }
 
 fn features(said: Option<&[u8]>) -> u8 {
@@ -486,8 +494,8 @@ mod tests {
         for topics in [0, 1, 80, 200] {
             let interest = Interest::of((0..topics).map(|it| (topic(it), Rating::ALL)), Load::ANY);
             let plain = interest.encode(600).expect("the interest fits in 600 bytes");
-            assert_eq!(with_features(plain.clone(), plain.encoded_bytes()), plain);
-            let both = [plain.clone(), with_features(plain, 600)].map(bytes);
+            assert_eq!(with_features(plain.clone(), true, plain.encoded_bytes()), plain);
+            let both = [plain.clone(), with_features(plain, true, 600)].map(bytes);
             assert_eq!(both.each_ref().map(|it| has_long_turns(Some(it))), [false, true]);
             for topic in (0..300).map(topic) {
                 let [old, new] =

@@ -1,7 +1,12 @@
 //! Delivery: passes each stream's messages and gaps to its topic's consumer, in order.
 
+use core::mem::replace;
+use core::time::Duration;
+
 use super::framing::{Assembled, Assembler, Contents, MessageBatch, Whole};
+use super::history::HistoryEvent;
 use super::slot::Next;
+use super::streams::Class;
 use super::tally::TopicTally;
 use super::{Cx, Multicast};
 use crate::event::{Event, Gap, Message};
@@ -19,6 +24,7 @@ impl Multicast {
             return;
         }
         let consumer = self.consumer(id.topic);
+        let has_history = self.history.is_some() && self.has_history_topic(id.topic);
         let Some(stream) = self.streams.get_mut(&id) else { return };
         if stream.discover_until_round.is_some_and(|until| self.round < until) {
             return;
@@ -28,6 +34,8 @@ impl Multicast {
         let takes_batches = consumer == Consumer::Application
             && sieve.rating() == Rating::ALL
             && !cx.tracer.is_enabled();
+        let has_history = has_history && stream.class == Class::Application;
+        let mut delay = Duration::ZERO;
         while stream.credit > 0 {
             stream.end_replay(stream.next());
             if stream.want_next(cx.now, self.round) {
@@ -39,7 +47,7 @@ impl Multicast {
             stream.end_replay(stream.next() - 1);
             match next {
                 Next::Packet(sequence, held) => {
-                    let is_first = sequence >= deliver_from && core::mem::take(&mut stream.begins);
+                    let is_first = sequence >= deliver_from && replace(&mut stream.begins, false);
                     if is_first && stream.newest.is_truncated() {
                         let dropped = stream.kept_from(self.round).min(sequence);
                         if dropped > 0 {
@@ -49,6 +57,12 @@ impl Multicast {
                     stream.credit = stream.credit.saturating_sub(held.len());
                     let content = &stream.joined_content(&held);
                     let Some(assembler) = &mut stream.assembler else { continue };
+                    let waited = self.config.round * self.round.saturating_sub(held.round + 1);
+                    let sent = stream.history.on_delivery(sequence);
+                    let age = sent.map_or(waited, |sent| cx.now.since(sent).max(waited));
+                    if has_history && replace(&mut delay, age) != age {
+                        cx.deliveries.emit_history(HistoryEvent::Delayed(age));
+                    }
                     let run = Contents { sequence, packet_bytes: held.content_bytes(), content };
                     let tally = &mut stream.tally;
                     let pushed = assembler.push_run(id, run, held.first(), |it| match it {
@@ -87,11 +101,19 @@ impl Multicast {
                         .open_since()
                         .filter(|first| sieve.takes(first.0) && first.0 >= deliver_from);
                     if open.is_some() || are_meant {
+                        if let Some(Some(count)) = stream.history.count(&(from..from + packets)) {
+                            let gap = Gap { stream: id, from: Sequence(from), packets };
+                            let count = u64::from(count) + u64::from(open.is_some());
+                            cx.deliveries.emit_history(HistoryEvent::Counted(gap, count));
+                        }
                         emit_gap(consumer, id, from, packets, cx);
                     }
                     assembler.cut();
                 }
             }
+        }
+        if !delay.is_zero() {
+            cx.deliveries.emit_history(HistoryEvent::Delayed(Duration::ZERO));
         }
     }
 }

@@ -19,6 +19,7 @@
 use alloc::collections::VecDeque;
 
 use super::MessageBatch;
+use super::history::HistoryEvent;
 use crate::event::Event;
 
 /// An internal component of the node that consumes the events of certain topics instead of the
@@ -46,6 +47,7 @@ enum Delivery {
     One(Event),
     /// A non-empty batch of messages.
     Batch(MessageBatch),
+    History(HistoryEvent),
 }
 
 /// Queues of events for the application and for the node's internal consumers.
@@ -75,6 +77,17 @@ impl Deliveries {
         self.events.push_back(Delivery::Batch(batch));
     }
 
+    pub(super) fn emit_history(&mut self, event: HistoryEvent) {
+        self.events.push_back(Delivery::History(event));
+    }
+
+    /// Dequeues the next event if it is about a history. [`poll`](Self::poll) skips those.
+    pub(crate) fn poll_history(&mut self) -> Option<HistoryEvent> {
+        self.events.front().filter(|first| matches!(first, Delivery::History(_)))?;
+        let Delivery::History(event) = self.events.pop_front()? else { return None };
+        Some(event)
+    }
+
     /// Dequeues the application's next events if they form a batch of messages.
     pub(crate) fn poll_batch(&mut self) -> Option<MessageBatch> {
         self.events.front().filter(|first| matches!(first, Delivery::Batch(_)))?;
@@ -84,6 +97,7 @@ impl Deliveries {
 
     /// The next event for the application.
     pub(crate) fn poll(&mut self) -> Option<Event> {
+        while self.poll_history().is_some() {}
         if let Some(Delivery::Batch(batch)) = self.events.front_mut()
             && batch.len() > 1
         {
@@ -92,6 +106,7 @@ impl Deliveries {
         match self.events.pop_front()? {
             Delivery::One(event) => Some(event),
             Delivery::Batch(mut last) => last.next().map(Event::Message),
+            Delivery::History(_) => None,
         }
     }
 

@@ -36,6 +36,8 @@ pub struct Framer {
     bytes: usize,
     /// The number of queued messages of which no byte has been put in a packet yet.
     unstarted: usize,
+    /// When the last message that was put in a packet, wholly or in part, was published.
+    started: Instant,
 }
 
 /// The part of a queued message that has not been put in a packet yet.
@@ -76,6 +78,10 @@ impl Framer {
         self.unstarted
     }
 
+    pub(super) fn oldest(&self) -> Option<Instant> {
+        self.waiting.front().map(|piece| piece.starts.unwrap_or(self.started))
+    }
+
     /// Moves up to `capacity` bytes to the end of `packet`. Returns the offset in them at which the
     /// first message starts, or [`NO_FIRST`], and when that message was published.
     pub fn fill(&mut self, capacity: usize, packet: &mut Vec<u8>) -> (u16, Option<Instant>) {
@@ -88,6 +94,7 @@ impl Framer {
             }
             let starts = piece.starts.take();
             self.unstarted -= usize::from(starts.is_some());
+            self.started = starts.unwrap_or(self.started);
             if starts.is_some() && since.is_none() {
                 first = u16::try_from(filled).unwrap_or(NO_FIRST);
                 since = starts;

@@ -102,7 +102,7 @@ use self::claims::Claims;
 pub(crate) use self::fragment::{Fragment, Fragments};
 use self::held::HeldRun;
 pub(crate) use self::held::{Held, HeldRef, UNSHARED_BYTES};
-use self::history::History;
+use self::history::{History, ago};
 use self::idle::Idle;
 use self::keep::{Audience, TAIL_ROUNDS};
 use self::ledger::{Ledger, MULTICAST_REQUESTS_MIN};
@@ -488,6 +488,11 @@ impl Multicast {
             if self.starts.as_ref().is_some_and(|it| it.skipping.contains(&stream.id.topic.plain()))
             {
                 lost += stream.give_up_stale(round, self.config.give_up_rounds_min.into());
+            }
+            if stream.has_holes()
+                && let Some(age) = self.starts.as_ref().and_then(|it| it.age_max(stream.id, cx))
+            {
+                lost += stream.give_up_before(ago(cx.now, age));
             }
             let discovered = stream.discover_until_round.is_some_and(|until| round >= until);
             let is_delayed = core::mem::replace(&mut stream.credit, BACKLOG_BYTES) == 0;

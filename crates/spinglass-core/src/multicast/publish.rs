@@ -8,8 +8,9 @@ use bytes::Bytes;
 
 use super::framing::Assembler;
 use super::held::HeldRun;
+use super::history::ago;
 use super::send_queue::SendQueue;
-use super::sender::{Sender, Settings};
+use super::sender::{Burst, Sender, Settings};
 use super::start::SendLog;
 use super::stream::Stream;
 use super::{Cx, LEAF_HEADER_BYTES, Multicast, proof_bytes};
@@ -97,8 +98,7 @@ impl Multicast {
             return (self.idle.as_ref().map_or(0, |idle| idle.own_floor), SendLog::default());
         };
         let age = self.config.round * self.round.saturating_sub(position.round + 1);
-        let ended = Instant::default() + now.since(Instant::default()).saturating_sub(age);
-        (position.next, SendLog::until(0, ended))
+        (position.next, SendLog::until(0, ago(now, age)))
     }
 
     /// The number of this member's next packet on a topic.
@@ -110,6 +110,9 @@ impl Multicast {
     /// The sequence number of this member's first packet on `topic` that may be at most `age` old,
     /// or else of its next packet.
     pub(super) fn first_sent_within(&self, topic: TopicId, age: Duration, now: Instant) -> u64 {
+        if let Some(first) = self.first_recorded_since(topic, ago(now, age)) {
+            return first;
+        }
         let idle = || self.resumption(topic, now).1.first_within(age, now);
         let sender = self.senders.get(&topic);
         let first = sender.map_or_else(idle, |sender| sender.log.first_within(age, now));
@@ -190,6 +193,13 @@ impl Multicast {
     /// Bytes of messages waiting to be sent, except on stalled topics.
     pub(crate) fn shared_waiting(&self) -> usize {
         self.queue.shared_bytes(true) + self.queue.shared_bytes(false)
+    }
+
+    /// The age of the oldest message that waits to be sent, except on stalled topics.
+    pub(super) fn unsent_age(&self, now: Instant) -> Duration {
+        let topics = self.queue.topics().filter(|topic| !self.is_stalled(*topic));
+        let oldest = topics.filter_map(|topic| self.senders.get(&topic)?.waiting_since()).min();
+        oldest.map_or(Duration::ZERO, |oldest| now.since(oldest))
     }
 
     pub(crate) fn is_stalled(&self, topic: TopicId) -> bool {
@@ -354,10 +364,10 @@ impl Multicast {
     }
 
     /// Holds a burst of this member's own packets for repair, and queues it for sending.
-    fn keep_own(&mut self, id: StreamId, burst: Vec<HeldRun>, cx: &mut Cx<'_>) {
-        let Some((first, last)) = burst.first().zip(burst.last()) else { return };
+    fn keep_own(&mut self, id: StreamId, burst: Burst, cx: &mut Cx<'_>) {
+        let Some((first, last)) = burst.runs.first().zip(burst.runs.last()) else { return };
         let (start, until) = (first.range().start, last.range().end);
-        let bytes = burst.iter().map(HeldRun::bytes).sum();
+        let bytes = burst.runs.iter().map(HeldRun::bytes).sum();
         let (now, round) = (cx.now, self.round);
         cx.stats.packets_published += until - start;
         self.pacer.spend(bytes);
@@ -367,7 +377,7 @@ impl Multicast {
             self.add_stream(Stream::new(id, start, now, round), cx);
         }
         if let Some(stream) = self.streams.get_mut(&id).filter(|stream| stream.high() == start) {
-            for run in burst {
+            for run in burst.runs {
                 self.buffered.add(&run);
                 stream.append(run, now, round);
             }

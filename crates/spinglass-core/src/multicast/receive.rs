@@ -282,7 +282,7 @@ impl Multicast {
         self.revive(id, cx);
         let age = self.age_of(&id, *via);
         match self.streams.get(&id) {
-            None => self.begin_stream(packet, age, cx),
+            None => self.begin_stream(packet, *via, age, cx),
             Some(stream) if stream.is_raised() && packet.header.sequence.0 >= stream.high() => {
                 self.resume(&packet.header, *via == Via::Repair, cx);
             }

@@ -6,6 +6,7 @@ use core::ops::Range;
 use core::time::Duration;
 
 use bytes::Bytes;
+use smallvec::SmallVec;
 
 use super::Cx;
 use super::framing::Framer;
@@ -61,6 +62,14 @@ impl Default for Settings {
     fn default() -> Self {
         Self { keep: Keep::Last(0), stretch: 1 }
     }
+}
+
+/// Packets that share a signature.
+#[derive(Debug)]
+pub(super) struct Burst {
+    pub(super) runs: Vec<HeldRun>,
+    /// The number of messages that start in each packet.
+    pub(super) starts: SmallVec<[u32; 8]>,
 }
 
 /// This member's stream on one topic.
@@ -145,6 +154,11 @@ impl Sender {
         self.framer.bytes()
     }
 
+    /// When the oldest message that is not completely sent was published.
+    pub(super) fn waiting_since(&self) -> Option<Instant> {
+        self.framer.oldest()
+    }
+
     /// Whether queued bytes that exceed one packet may wait for the next burst. They may if they
     /// are few and not urgent, since a second datagram wakes all receivers again.
     pub(super) fn rest_may_wait(&self, packet_bytes: usize) -> bool {
@@ -161,7 +175,7 @@ impl Sender {
         bytes_max: usize,
         pool: &mut Pool,
         cx: &mut Cx<'_>,
-    ) -> Vec<HeldRun> {
+    ) -> Burst {
         let most = (bytes_max.min(BURST_BYTES_MAX) / packet_bytes).clamp(1, BURST_PACKETS_MAX);
         let (count, capacity) = self.burst_shape(most, packet_bytes);
         let recent = self.recent(round);
@@ -169,13 +183,15 @@ impl Sender {
         let contents = self.framer.bytes().min(count * capacity);
         let mut buffer = Vec::with_capacity(contents + count * LEAF_HEADER_BYTES);
         let mut encoded = Vec::with_capacity(LEAF_HEADER_BYTES);
-        let start = self.next;
+        let (start, mut starts) = (self.next, SmallVec::with_capacity(count));
         while self.next - start < count as u64 && self.framer.bytes() > 0 {
             let at = buffer.len();
             buffer.extend_from_slice(&[0; LEAF_HEADER_BYTES]);
             let unstarted = self.framer.unstarted();
             let (first, since) = self.framer.fill(capacity, &mut buffer);
-            let kept = self.keeper.note(self.next, (unstarted - self.framer.unstarted()) as u64);
+            let started = (unstarted - self.framer.unstarted()) as u32;
+            starts.push(started);
+            let kept = self.keeper.note(self.next, started.into());
             let (stream, sequence) = (self.stream, Sequence(self.next));
             let recent = u32::try_from(self.next - recent).unwrap_or(u32::MAX);
             let bytes = buffer.len() - at + proof_bytes(count) + ENVELOPE_BYTES;
@@ -192,7 +208,8 @@ impl Sender {
         let leaves: Vec<_> = buffer.chunks(LEAF_HEADER_BYTES + capacity).collect();
         self.last.extend(leaves.iter().take(FEW_PACKETS).map(|_| round));
         self.last.drain(..self.last.len().saturating_sub(FEW_PACKETS));
-        HeldRun::pack(start, &leaves, &RunProof::sign(&leaves, cx.crypto), pool, round)
+        let runs = HeldRun::pack(start, &leaves, &RunProof::sign(&leaves, cx.crypto), pool, round);
+        Burst { runs, starts }
     }
 
     /// Numbers of the packets made in the last [`RECENT_ROUNDS`].

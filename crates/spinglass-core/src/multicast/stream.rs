@@ -22,7 +22,7 @@ use super::catch_up::BACKLOG_BYTES;
 use super::framing::Assembler;
 use super::held::{Held, HeldRef, HeldRun};
 use super::held_runs::{HeldRuns, shrink};
-use super::history;
+use super::history::Progress;
 use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, Newest, TAIL_ROUNDS};
 use super::packet::PacketHeader;
 use super::pool::Pool;
@@ -92,7 +92,7 @@ pub(super) struct Stream {
     pub(super) tail: Tail,
     pub(super) upstream: Upstream,
     pub(super) request_credit: RequestCredit,
-    pub(super) history: history::Held,
+    pub(super) history: Progress,
     pub(super) class: Class,
     packet_bytes: usize,
     /// The stream's data rate, as stated in its newest packet.
@@ -114,6 +114,8 @@ pub(super) struct Stream {
     pub(super) deliver_from: u64,
     /// The round in which the stream was created or revived.
     pub(super) first_round: u32,
+    /// Whether the stream began here with its first packet, as that was spread.
+    pub(super) is_fresh: bool,
     /// Packets below this number were already delivered or reported as lost when the idle stream
     /// was last freed.
     pub(super) floor: u64,
@@ -155,13 +157,14 @@ impl Stream {
             pause: Duration::ZERO,
             active_round: round,
             first_round: round,
+            is_fresh: false,
             awaited_until: 0,
             fetched_round: 0,
             credit: BACKLOG_BYTES,
             tail: Tail::default(),
             upstream: Upstream::default(),
             request_credit: RequestCredit::default(),
-            history: history::Held::default(),
+            history: Progress::default(),
             class: Class::Application,
             packet_bytes: 0,
             load: Load::NONE,
@@ -677,6 +680,12 @@ impl Stream {
         let retained = self.newest.end.saturating_sub(self.newest.retained().into());
         let until = if self.newest.is_retained() { until.min(retained) } else { until };
         self.give_up_below(until, |hole| hole.is_kept)
+    }
+
+    /// Gives up the packets that are known to have been sent before `time`. Returns how many.
+    pub(super) fn give_up_before(&mut self, time: Instant) -> u64 {
+        self.give_up_below(self.history.sent_before(time), |_| true)
+            + self.give_up_while(|hole| hole.since < time)
     }
 
     /// Whether the stream has begun after the packet `sequence`, and has delivered nothing yet.

@@ -3,12 +3,13 @@
 use alloc::vec::Vec;
 
 use super::framing::Assembler;
+use super::history::ago;
 use super::keep::{NOTHING, TAIL_ROUNDS};
 use super::packet::{PacketHeader, PacketRef};
 use super::sender::RECENT_ROUNDS;
 use super::start::StartPoint;
 use super::stream::Stream;
-use super::{Cx, DISCOVER_ROUNDS, Multicast};
+use super::{Cx, DISCOVER_ROUNDS, Multicast, Via};
 use crate::config::Start;
 use crate::id::{StreamId, TopicId};
 use crate::interest::Interest;
@@ -286,7 +287,13 @@ impl Multicast {
 
     /// Creates a stream from the first packet met, which is `age` rounds old, and decides where it
     /// starts for this member.
-    pub(super) fn begin_stream(&mut self, packet: &PacketRef<'_>, age: u32, cx: &mut Cx<'_>) {
+    pub(super) fn begin_stream(
+        &mut self,
+        packet: &PacketRef<'_>,
+        via: Via,
+        age: u32,
+        cx: &mut Cx<'_>,
+    ) {
         let PacketHeader { stream: id, sequence, recent, kept, .. } = packet.header;
         let start = self.start(id.topic);
         // A member that was there when the recent packets were sent, or that wants buffered ones,
@@ -305,6 +312,10 @@ impl Multicast {
         let live_from = if is_old { NOTHING } else { sequence.0 - recent };
         let mut stream = Stream::new(id, first, cx.now, self.round);
         stream.floor = floor.min(first);
+        stream.is_fresh = sequence.0 == 0 && via == Via::Spread;
+        if self.history.is_some() && (2..=TAIL_ROUNDS).contains(&age) {
+            stream.history.on_sent(sequence.0 + 1, ago(cx.now, self.config.round * (age - 1)));
+        }
         if buffered && !was_there && first > 0 {
             stream.discover_until_round = Some(self.round + DISCOVER_ROUNDS);
         }

@@ -142,9 +142,13 @@ calls! {
             => |node, now| node.send_unsigned(now, address, is_urgent, &payload),
         13 RestoreDirectives { has_key: bool, saved: Cow<'a, [u8]> }
             => |node, now| node.restore_directives(now, &saved, has_key),
-        14 KeepHistory { bytes: usize, age_ms: usize } => |node, now| {
-            node.keep_history(now, bytes, Duration::from_millis(age_ms as u64));
-        },
+        14 KeepHistory { bytes: usize, age: Duration }
+            => |node, now| node.keep_history(now, bytes, age),
+        15 FindPublishers { age: Duration } => |node, now| node.find_publishers(now, age),
+        16 ConfirmDelivery { publisher: MemberId, least: Duration, most: Duration }
+            => |node, now| node.confirm_delivery(now, publisher, least..most),
+        17 LimitAge { age: Option<Duration>, filter: Cow<'a, str> }
+            => |node, _| node.multicast.limit_age(&filter, age),
         60 SealSignal { bytes: usize, payload: Cow<'a, [u8]> }
             => |node, now| node.seal_signal(now, &payload, bytes),
         61 SealCertificate => |node, now| node.seal_certificate(now),

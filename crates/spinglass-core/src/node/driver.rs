@@ -6,7 +6,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::num::{NonZeroU16, NonZeroU32};
-use core::ops::ControlFlow;
+use core::ops::{ControlFlow, Range};
 use core::time::Duration;
 
 use bytes::Bytes;
@@ -21,6 +21,7 @@ use crate::interest::pattern::{Pattern, PatternError};
 use crate::interest::share::Rating;
 use crate::members::path::PathQuestion;
 use crate::multicast::draft::Draft;
+use crate::multicast::history::HistoryEvent;
 use crate::multicast::{MatchChange, MessageBatch};
 use crate::node::Node;
 use crate::node::call::Call;
@@ -59,6 +60,11 @@ pub trait Host {
     /// each pattern that may match; with [`Start::Buffered`], only those that want retained
     /// messages.
     fn missed(&mut self, _gap: Gap, _text: Option<&str>, _start: Start) {}
+
+    /// Called between events, on a node that [keeps a history](Node::keep_history). Recordings omit
+    /// it.
+    #[doc(hidden)]
+    fn history(&mut self, _event: HistoryEvent) {}
 
     /// Called with the result of a distributed query that the host started.
     fn answer(&mut self, _question: QuestionId, _answer: Answer) {}
@@ -365,8 +371,35 @@ impl Driver {
 
     /// Keeps a history, and reads those of others: see [`Node::keep_history`].
     pub fn keep_history(&mut self, now: Now, bytes: usize, age: Duration) {
-        let age_ms = usize::try_from(age.as_millis()).unwrap_or(usize::MAX);
-        self.make(now, Call::KeepHistory { bytes, age_ms });
+        self.make(now, Call::KeepHistory { bytes, age });
+    }
+
+    /// Asks the publishers that have sent on a subscribed topic within `age` to make themselves
+    /// known, by [`HistoryEvent::Offered`].
+    #[doc(hidden)]
+    pub fn find_publishers(&mut self, now: Now, age: Duration) {
+        self.make(now, Call::FindPublishers { age });
+    }
+
+    /// Makes sure that no message is missing that `publisher` has published within `ages` before
+    /// now. Call it until it returns an age: all older messages were then delivered or given up.
+    #[doc(hidden)]
+    pub fn confirm_delivery(
+        &mut self,
+        now: Now,
+        publisher: MemberId,
+        ages: Range<Duration>,
+    ) -> Option<Duration> {
+        let Range { start: least, end: most } = ages;
+        let now = self.note(now, || Call::ConfirmDelivery { publisher, least, most });
+        self.node.confirm_delivery(now, publisher, ages)
+    }
+
+    /// Sets the age at which the subscription to a topic or pattern gives up a missing packet. The
+    /// most patient subscription to a topic decides.
+    #[doc(hidden)]
+    pub fn limit_age(&mut self, now: Now, filter: &str, age: Option<Duration>) {
+        self.make(now, Call::LimitAge { age, filter: filter.into() });
     }
 
     /// Turns fast rejoin on or off: see [`Node::set_fast_rejoin`].
@@ -503,14 +536,18 @@ impl Driver {
             }
         }
         loop {
-            // A recording has an entry for each message.
-            while self.recorder.is_none()
+            if let Some(event) = self.node.deliveries.poll_history() {
+                host.history(event);
+            } else if self.recorder.is_none()
+                // A recording has an entry for each message.
                 && let Some(batch) = self.node.poll_batch()
             {
                 host.deliver_batch(batch);
+            } else if let Some(event) = self.next_event() {
+                host.deliver(event);
+            } else {
+                return;
             }
-            let Some(event) = self.next_event() else { return };
-            host.deliver(event);
         }
     }
 

@@ -1,14 +1,16 @@
 //! A node's part in histories: what the failure detector, the table and the rules say about them.
 
 use alloc::vec::Vec;
+use core::ops::Range;
 use core::time::Duration;
 
 use super::Node;
 use super::origin::Peer;
 use crate::event::{Event, Reject};
 use crate::id::MemberId;
+use crate::interest;
 use crate::multicast::Cx;
-use crate::multicast::history::{HistoryMessage, Sibling};
+use crate::multicast::history::{Contact, HistoryMessage, SentRun, Sibling, ago};
 use crate::security::rules::Action;
 use crate::security::trust::Trust;
 use crate::time::{Instant, Now};
@@ -25,10 +27,52 @@ impl Node {
     /// most `age`, for subscribers that have missed them. It also makes this node fetch what it has
     /// missed from other publishers, even if `bytes` is 0. By default it does neither, as in the
     /// paper.
+    ///
+    /// Its messages from others may then have the header `&n`, which orders them across topics.
     pub fn keep_history(&mut self, now: Now, bytes: usize, age: Duration) {
         self.input(now, |node| {
             node.multicast.keep_history(bytes, age, &mut cx!(node, now.monotonic));
+            node.table.announce_history();
         });
+    }
+
+    /// The runs of this node's history that were sent at `from` or later, in that order.
+    #[doc(hidden)]
+    pub fn history(&self, from: Instant) -> impl Iterator<Item = SentRun<'_>> {
+        self.multicast.sent_since(from)
+    }
+
+    /// Whether every member in the table, and in the zones that it lists, reads histories.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn all_read_histories(&self) -> bool {
+        let region = self.table.region();
+        let levels = (0..=region.depth()).filter_map(|it| self.table.rows(&region.ancestor(it)));
+        levels.flatten().all(|row| !interest::lacks_history(row.attributes()))
+    }
+
+    pub(super) fn find_publishers(&mut self, now: Now, age: Duration) {
+        self.input(now, |node| node.multicast.find_publishers(age, now.monotonic));
+    }
+
+    pub(super) fn confirm_delivery(
+        &mut self,
+        now: Now,
+        publisher: MemberId,
+        ages: Range<Duration>,
+    ) -> Option<Duration> {
+        self.input(now, |node| {
+            let now = now.monotonic;
+            let period = ago(now, ages.end)..ago(now, ages.start);
+            let until = node.multicast.confirm(publisher, period, &mut cx!(node, now))?;
+            Some(now.since(until))
+        })
+    }
+
+    /// Whether the others of its region have removed this member, although they answer it.
+    #[must_use]
+    pub fn is_removed(&self) -> bool {
+        self.detector.contact() == Contact::Removed
     }
 
     pub(super) fn on_history_round(&mut self, round: u32, now: Instant) {
@@ -86,7 +130,7 @@ impl Node {
         let it_may_read = |text: Option<&str>| may_read(trust, own, text);
         let cx = &mut cx!(self, now, Some(from));
         let rights = [&they_may_read as _, &it_may_read as _];
-        let topics = self.multicast.on_history(from, message, self.table.region(), rights, cx);
+        let topics = self.multicast.on_history(from, message, &self.table, rights, cx);
         self.trust.iter_mut().filter(|_| !topics.is_empty()).for_each(|trust| trust.on_text());
         self.name_topics(topics.into_iter().map(|topic| (topic, Some(from.id))), now);
     }

@@ -216,8 +216,9 @@ impl Summaries {
         // A released agent would compute the row without the features, and report it as false.
         let scales = rows.iter().any(|(_, row)| interest::scales(row))
             && !rows.iter().any(|(_, row)| interest::is_released(row));
-        let encoded =
-            encoded.map(|it| if scales { interest::with_features(it, capacity) } else { it });
+        let has_history = !rows.iter().any(|(_, row)| interest::lacks_history(row));
+        let with_features = |it| interest::with_features(it, has_history, capacity);
+        let encoded = encoded.map(|it| if scales { with_features(it) } else { it });
         for value in encoded.iter().filter(|_| !rows.is_empty()) {
             let _ = put(&mut builder, &mut left, &topics, value);
         }

@@ -243,6 +243,7 @@ pub struct Table {
     /// enabled.
     rejoins_fast: bool,
     is_subscriber: bool,
+    has_history: bool,
     join: Join,
     /// This round's remaining byte budget for serving table downloads to joining agents.
     listing_bytes: usize,
@@ -354,6 +355,7 @@ impl Table {
             is_suspended: false,
             rejoins_fast: false,
             is_subscriber: false,
+            has_history: false,
             join: Join::default(),
             released_round: None,
             departed: Vec::new(),
@@ -406,6 +408,11 @@ impl Table {
             self.has_new_interest |= self.interest.is_some() || !self.is_synchronized();
             (self.interest, self.own_changed) = (Some(interest), true);
         }
+    }
+
+    pub(crate) const fn announce_history(&mut self) {
+        self.has_history = true;
+        self.own_changed |= self.interest.is_some();
     }
 
     /// Installs or replaces a summary function in a zone that encloses this agent. `object` holds
@@ -588,7 +595,7 @@ impl Table {
         };
         let mut builder = RowBuilder::default();
         row.iter().for_each(|(name, value)| builder.set(name.clone(), value.clone()));
-        builder.set(topics, with_features(encoded, capacity));
+        builder.set(topics, with_features(encoded, self.has_history, capacity));
         builder.build()
     }
 

@@ -5,19 +5,21 @@
 //! up. Packets arrive as repairs, so they are verified and delivered like any other.
 
 use alloc::collections::{BTreeSet, VecDeque};
+use alloc::string::String;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::ops::Range;
 use core::time::Duration;
 
-use super::message::{Body, Listed, Next, RANGE_PACKETS_MAX, RANGES_MAX};
-use super::{MayRead, ago, send};
+use super::message::{Body, Evicted, Listed, Next, RANGES_MAX};
+use super::{HistoryEvent, MayRead, Progress, ago, send};
 use crate::id::{Incarnation, MemberId, StreamId, TopicId};
 use crate::interest::share::Rating;
 use crate::multicast::idle::is_over;
 use crate::multicast::patience::round_trip_to;
 use crate::multicast::positions::Position;
 use crate::multicast::slot::Hole;
+use crate::multicast::start::{START_MARGIN, StartPoint};
 use crate::multicast::stream::Stream;
 use crate::multicast::streams::Class;
 use crate::multicast::{Cx, Multicast};
@@ -37,7 +39,8 @@ const MISSING_MAX: usize = 512;
 const OLD_ROUNDS: u32 = 2;
 /// Rounds without a repair after which packets that the publisher lacks are given up.
 const GONE_ROUNDS: u32 = 5;
-/// A subscriber cannot keep up if its backlog has grown in this many periods in a row.
+/// A subscriber cannot keep up if, in this many periods in a row, its backlog has grown or none of
+/// it has arrived.
 const GROWTHS_MAX: u8 = 2;
 const GROWTH_PERIOD: Duration = Duration::from_secs(10);
 /// The longest time for which such a subscriber then does without the publisher's history.
@@ -50,6 +53,9 @@ const ATTEMPTS_UNANSWERED: u32 = 15;
 /// `RETRY_MAX`.
 const BACKOFF_PART: u32 = 16;
 const RETRY_MAX: Duration = Duration::from_millis(500);
+/// Lists reach further before a subscription than the start of any of its streams does, so that no
+/// earlier message turns up after a list was complete.
+const LISTED_MARGIN: Duration = START_MARGIN.saturating_add(Duration::from_millis(50));
 /// How long a publisher is remembered after its last call.
 const REMEMBERED: Duration = Duration::from_secs(30);
 
@@ -60,6 +66,9 @@ pub(super) struct Source {
     wanted: Option<Instant>,
     /// The period that was listed last.
     listed: Option<Range<Instant>>,
+    /// The time before which all published messages are listed or out of reach, and the round in
+    /// which that was learned.
+    confirmed: Option<(Instant, u32)>,
     /// The last absence of this member for which a list was wanted.
     absence: u32,
     call: Option<Call>,
@@ -77,6 +86,8 @@ struct Call {
     queue: VecDeque<StreamId>,
     queued: BTreeSet<StreamId>,
     batch: Batch,
+    /// Whether packets are fetched only once they are listed, since their ages are needed.
+    follows_list: bool,
     window: usize,
     /// Requests in a row that got no answer, and whether any got one.
     unanswered: u32,
@@ -87,6 +98,8 @@ struct Call {
     backoff: Duration,
     /// The backlog at the start of the current period, and for how many periods it has grown.
     backlog: (Instant, usize, u8),
+    /// Whether any packet or page has arrived in the current period.
+    has_progressed: bool,
 }
 
 #[derive(Debug)]
@@ -115,12 +128,14 @@ impl Source {
             queue: VecDeque::new(),
             queued: BTreeSet::new(),
             batch: Batch::default(),
+            follows_list: false,
             window: 2 * WINDOW.start,
             unanswered: 0,
             is_answered: false,
             heard: now,
             backoff: Duration::ZERO,
             backlog: (now, usize::MAX, 0),
+            has_progressed: false,
         })
     }
 
@@ -137,32 +152,14 @@ impl Call {
         }
     }
 
+    /// A stream's missing packets that may be fetched now.
+    fn holes<'a>(&self, stream: &'a Stream) -> impl Iterator<Item = (&'a u64, &'a Hole)> + use<'a> {
+        let until = if self.follows_list { stream.history.dated_until() } else { u64::MAX };
+        stream.holes().range(stream.history.gone_below.min(until)..until)
+    }
+
     const fn on_answer(&mut self, now: Instant) {
         (self.unanswered, self.is_answered, self.heard) = (0, true, now);
-    }
-}
-
-/// A stream's knowledge of its publisher's history.
-#[derive(Debug, Default, Clone, Copy)]
-pub(in crate::multicast) struct Held {
-    /// Whether the stream's holes are being fetched.
-    is_asked: bool,
-    /// The publisher holds no packet below this number.
-    gone_below: u64,
-    /// The last round in which that number rose, or a packet below it was repaired.
-    hoped_round: u32,
-}
-
-impl Held {
-    /// The packets from this number on are not given up.
-    pub(in crate::multicast) const fn awaited_from(self) -> u64 {
-        if self.is_asked { self.gone_below } else { u64::MAX }
-    }
-
-    pub(in crate::multicast) const fn on_repair(&mut self, sequence: u64, round: u32) {
-        if sequence < self.gone_below {
-            self.hoped_round = round;
-        }
     }
 }
 
@@ -182,17 +179,46 @@ impl Multicast {
     }
 
     fn is_calling(&self, sender: MemberId) -> bool {
-        self.history.as_ref().and_then(|it| it.sources.get(&sender)).is_some_and(Source::is_calling)
+        self.history.as_ref().is_some_and(|history| history.is_calling(sender))
     }
 
     /// Asks a publisher what it has sent since this time.
     pub(super) fn list_since(&mut self, sender: MemberId, since: Instant, cx: &mut Cx<'_>) {
-        let Some(since) = self.first_subscribed(cx).map(|first| first.max(since)) else { return };
+        let Some(first) = self.first_subscribed(cx) else { return };
+        let since = since.max(ago(first, LISTED_MARGIN));
         self.with_source(sender, |multicast, source| {
             source.wanted = Some(source.wanted.map_or(since, |wanted| wanted.min(since)));
             source.call(cx.now);
             multicast.advance(sender, source, cx);
         });
+    }
+
+    /// Lists what a publisher has sent in a period, unless that was done. Once nothing of it is
+    /// awaited any more, returns the time before which that holds.
+    pub(crate) fn confirm(
+        &mut self,
+        sender: MemberId,
+        period: Range<Instant>,
+        cx: &mut Cx<'_>,
+    ) -> Option<Instant> {
+        if sender == self.own {
+            return Some(ago(cx.now, self.unsent_age(cx.now)));
+        }
+        let source = self.history.as_ref().and_then(|it| it.sources.get(&sender));
+        let confirmed = source.and_then(|it| it.confirmed).filter(|it| it.0 >= period.end);
+        let Some((until, round)) = confirmed else {
+            if source.and_then(|it| it.call.as_ref()).is_none_or(|call| call.listing.is_none()) {
+                self.list_since(sender, period.start, cx);
+            }
+            return (!self.is_calling(sender)).then_some(cx.now);
+        };
+        let is_awaited = |it: &Stream| {
+            it.holes().values().next().is_some_and(|hole| hole.since_round <= round)
+                || it.held(it.next()).is_some_and(|held| held.round <= round || it.credit == 0)
+                || it.first_round <= round && self.is_unresolved(it.id.topic)
+        };
+        let mut streams = self.streams.active().filter(|it| it.id.sender == sender);
+        (!streams.any(|it| self.reads_history(it) && is_awaited(it))).then_some(until)
     }
 
     /// Continues a catch-up after packets of a stream have arrived. Around an absence of this
@@ -237,10 +263,15 @@ impl Multicast {
         };
         let overdue = self.streams.active().filter(is_overdue).filter(|it| self.reads_history(it));
         for id in overdue.map(|stream| stream.id).collect::<Vec<_>>() {
+            let limits_ages = self.limits_ages();
             self.with_source(id.sender, |multicast, source| {
+                let first = multicast.first_subscribed(cx).filter(|_| limits_ages);
                 if let Some(stream) =
                     multicast.streams.peek_mut(&id).filter(|_| cx.now >= source.resumes)
                 {
+                    if stream.holes().values().next().is_some_and(|hole| hole.is_kept) {
+                        source.wanted = source.wanted.into_iter().chain(first).min();
+                    }
                     source.call(cx.now).add(stream);
                 }
             });
@@ -275,22 +306,32 @@ impl Multicast {
     fn look_at_holes(&mut self, source: &mut Source, cx: &mut Cx<'_>) {
         let Some(call) = &mut source.call else { return };
         let (round, mut backlog, mut changed) = (self.round, 0, Vec::new());
+        let mut uncounted = Vec::new();
         for id in &call.queue {
             let Some(stream) = self.streams.peek_mut(id).filter(|it| it.has_holes()) else {
                 continue;
             };
             stream.upstream.awaited_round = round;
-            let Held { gone_below, hoped_round, .. } = stream.history;
+            let Progress { gone_below, hoped_round, .. } = stream.history;
             if round >= hoped_round + GONE_ROUNDS && stream.give_up_old(gone_below) > 0 {
                 changed.push(*id);
             }
             backlog += stream.holes().len();
+            let gone = runs(stream.holes().range(..gone_below).map(|(sequence, _)| *sequence));
+            let gone = gone.take(RANGES_MAX).filter(|it| stream.history.count(it).is_none());
+            uncounted.extend(gone.map(|packets| (*id, packets)));
+        }
+        if let Some(to) = uncounted.first().and_then(|(id, _)| cx.members.address_of(id.sender)) {
+            // The answer says how many messages each gap has.
+            uncounted.truncate(REQUESTS_MAX * RANGES_MAX);
+            request(to, &uncounted, cx);
         }
         let (since, before, growths) = call.backlog;
         if cx.now.since(since) >= GROWTH_PERIOD {
             // While a list is read, the backlog grows by what the subscriber asks for.
             let has_grown = backlog > before.saturating_add(WINDOW.start) && call.listing.is_none();
-            call.backlog = (cx.now, backlog, if has_grown { growths + 1 } else { 0 });
+            let is_stuck = !core::mem::take(&mut call.has_progressed);
+            call.backlog = (cx.now, backlog, if has_grown || is_stuck { growths + 1 } else { 0 });
         } else if before == usize::MAX {
             call.backlog.1 = backlog;
         }
@@ -302,25 +343,29 @@ impl Multicast {
             source.backoff = (source.backoff * 2).clamp(GROWTH_PERIOD, BACKOFF_MAX);
             source.wanted = None;
             self.limit_stats_mut().history_abandoned += 1;
-            self.end_call(source, cx.now + source.backoff);
+            self.end_call(source, source.backoff, cx.now);
         }
         changed.into_iter().for_each(|id| self.deliver(id, cx));
     }
 
-    fn end_call(&mut self, source: &mut Source, resumes: Instant) {
+    /// Ends a call. The next one for holes may begin after `pause`.
+    fn end_call(&mut self, source: &mut Source, pause: Duration, now: Instant) {
         let Some(call) = source.call.take() else { return };
         for id in call.queue {
             self.streams.peek_mut(&id).into_iter().for_each(|it| it.history.is_asked = false);
         }
         if let Some(Listing { period, .. }) = call.listing {
             source.wanted = Some(source.wanted.map_or(period.start, |it| it.min(period.start)));
+            source.confirmed = Some((now, self.round));
         }
-        source.resumes = resumes;
+        source.resumes = now + pause;
     }
 
     /// Sends the requests that are due, or ends the call.
     fn advance(&mut self, sender: MemberId, source: &mut Source, cx: &mut Cx<'_>) {
-        let Some(to) = cx.members.address_of(sender) else { return self.end_call(source, cx.now) };
+        let Some(to) = cx.members.address_of(sender) else {
+            return self.end_call(source, Duration::ZERO, cx.now);
+        };
         let Some(call) = &mut source.call else { return };
         let round_trip = match cx.paths.rtt(to) {
             None if !cx.members.is_near(sender) => RTT_INITIAL.max(cx.paths.longest()),
@@ -331,8 +376,10 @@ impl Multicast {
         let longest = (self.config.round * self.patience().rounds_max).max(4 * timeout);
         let timeout = timeout.max(call.backoff);
         if call.unanswered >= attempts || timeout * call.unanswered > longest {
-            return self.end_call(source, cx.now + self.config.round * self.give_up_rounds);
+            return self.end_call(source, self.config.round * self.give_up_rounds, cx.now);
         }
+        call.follows_list =
+            self.limits_ages() && (call.listing.is_some() || source.wanted.is_some());
         let has_timed_out = self.advance_batch(to, call, timeout, cx);
         if call.listing.is_none()
             && let Some(since) = source.wanted.take()
@@ -345,10 +392,9 @@ impl Multicast {
                 Some(Listing { call: number, period: since..cx.now, cursor: 0, due: None });
             self.limit_stats_mut().history_calls += 1;
         }
-        let missing = || call.queue.iter().filter_map(|id| self.streams.get(id)).map(wanted);
-        let is_due = |it: &Listing| {
-            it.due.map_or_else(|| missing().sum::<usize>() < MISSING_MAX, |due| due <= cx.now)
-        };
+        let streams = || call.queue.iter().filter_map(|id| self.streams.get(id));
+        let has_room = || streams().flat_map(|it| call.holes(it)).nth(MISSING_MAX).is_none();
+        let is_due = |it: &Listing| it.due.map_or_else(has_room, |due| due <= cx.now);
         let is_listing_due = call.listing.as_ref().is_some_and(is_due);
         let mut is_repeated = has_timed_out;
         if let Some(listing) = call.listing.as_mut().filter(|_| is_listing_due) {
@@ -364,7 +410,7 @@ impl Multicast {
             cx.refresh_path(to);
         }
         if call.listing.is_none() && call.queue.is_empty() {
-            self.end_call(source, cx.now);
+            self.end_call(source, Duration::ZERO, cx.now);
         }
     }
 
@@ -385,7 +431,7 @@ impl Multicast {
         let last = call.batch.ranges.last().map(|(id, it)| (*id, it.end - 1..it.end));
         let missing = call.batch.ranges.iter().map(lacks).sum();
         if missing < core::mem::replace(&mut call.batch.missing, missing) {
-            (call.batch.due, call.unanswered) = (cx.now + timeout, 0);
+            (call.batch.due, call.unanswered, call.has_progressed) = (cx.now + timeout, 0, true);
         }
         // Packets come in the order asked for, so those still missing after the last one are lost.
         let is_open = last.as_ref().is_some_and(|last| lacks(last) > 0);
@@ -413,33 +459,27 @@ impl Multicast {
             is_left
         });
         call.batch = self.next_batch(call, cx.now + timeout);
-        let by_incarnation = call.batch.ranges.chunk_by(|a, b| a.0.incarnation == b.0.incarnation);
-        for ranges in by_incarnation.flat_map(|ranges| ranges.chunks(RANGES_MAX)) {
-            let incarnation = ranges.first().map_or(Incarnation(0), |(id, _)| id.incarnation);
-            let ranges = ranges.iter().map(|(id, packets)| (id.topic, packets.clone())).collect();
-            send(to, Body::Fetch { incarnation, ranges }, cx);
-        }
+        request(to, &call.batch.ranges, cx);
         is_open
     }
 
+    /// Chooses the next packets. Each stream gets its share of the window, so that the packets of
+    /// all arrive about in the order of publishing.
     fn next_batch(&self, call: &Call, due: Instant) -> Batch {
         let mut batch = Batch { due, ..Batch::default() };
-        for stream in call.queue.iter().filter_map(|id| self.streams.get(id)) {
-            let holes = stream.holes().range(stream.history.gone_below..);
-            for (&sequence, _) in holes.take_while(|(_, hole)| is_wanted(hole, self.round)) {
-                let is_full = batch.ranges.len() >= REQUESTS_MAX * RANGES_MAX;
-                match batch.ranges.last_mut() {
-                    _ if batch.packets >= call.window => return batch,
-                    Some((id, packets))
-                        if (*id, packets.end) == (stream.id, sequence)
-                            && sequence - packets.start < RANGE_PACKETS_MAX =>
-                    {
-                        packets.end += 1;
-                    }
-                    _ if is_full => return batch,
-                    _ => batch.ranges.push((stream.id, sequence..sequence + 1)),
+        let streams = || call.queue.iter().filter_map(|id| self.streams.get(id));
+        let total = streams().map(wanted).sum::<usize>().max(1);
+        for stream in streams() {
+            let share = (call.window * wanted(stream)).div_ceil(total);
+            let holes = call.holes(stream).take_while(|(_, hole)| is_wanted(hole, self.round));
+            let holes = holes.take(share.min(call.window - batch.packets));
+            for packets in runs(holes.map(|(sequence, _)| *sequence)) {
+                if batch.ranges.len() >= REQUESTS_MAX * RANGES_MAX {
+                    return batch;
                 }
-                (batch.packets, batch.missing) = (batch.packets + 1, batch.packets + 1);
+                batch.packets += (packets.end - packets.start) as usize;
+                batch.missing = batch.packets;
+                batch.ranges.push((stream.id, packets));
             }
         }
         batch
@@ -448,18 +488,23 @@ impl Multicast {
     pub(super) fn on_gone(
         &mut self,
         (sender, incarnation): (MemberId, Incarnation),
-        topics: Vec<(TopicId, u64)>,
+        name: String,
+        ranges: Vec<Evicted>,
         cx: &mut Cx<'_>,
     ) {
         if !self.is_calling(sender) {
             return;
         }
-        let has_gone = !topics.is_empty();
-        for (topic, below) in topics {
-            let stream = self.streams.peek_mut(&StreamId { topic, sender, incarnation });
-            if let Some(held) = stream.map(|it| &mut it.history).filter(|it| below > it.gone_below)
-            {
-                (held.gone_below, held.hoped_round) = (below, self.round);
+        if !name.is_empty() {
+            cx.deliveries.emit_history(HistoryEvent::Named(sender, name.into()));
+        }
+        let mut has_gone = false;
+        for evicted in ranges {
+            let id = StreamId { topic: evicted.topic, sender, incarnation };
+            if let Some(Stream { history, .. }) = self.streams.peek_mut(&id) {
+                let before = history.gone_below;
+                history.on_evicted(evicted, self.round);
+                has_gone |= history.gone_below > before;
             }
         }
         self.with_source(sender, |multicast, source| {
@@ -491,7 +536,8 @@ impl Multicast {
             match next {
                 Next::Sent(cursor) => listing.cursor = cursor,
                 Next::Unsent(cursor) => (listing.cursor, listing.due) = (cursor, None),
-                Next::End => {
+                Next::End(unsent) => {
+                    source.confirmed = Some((ago(listing.period.end, unsent), multicast.round));
                     let earlier =
                         source.listed.as_ref().filter(|it| it.end >= listing.period.start);
                     let start = earlier
@@ -500,11 +546,15 @@ impl Multicast {
                 }
             }
             call.on_answer(cx.now);
-            for entry in entries {
+            call.has_progressed |= next != Next::Unsent(cursor);
+            let rtt = cx.members.address_of(sender).and_then(|address| cx.paths.rtt(address));
+            for mut entry in entries {
+                entry.age += rtt.map_or(Duration::ZERO, |rtt| rtt.expected() / 2);
                 let id = StreamId { topic: entry.topic, sender, incarnation };
                 if multicast.expect_listed(id, &entry, may_read, cx)
                     && let Some(stream) = multicast.streams.peek_mut(&id)
                 {
+                    stream.history.on_sent(entry.packets.end, ago(cx.now, entry.age));
                     call.add(stream);
                     topics.push(id.topic);
                 }
@@ -530,8 +580,8 @@ impl Multicast {
         if !entry.text.is_empty() && TopicId::of_text(&entry.text, cx.crypto) == plain {
             cx.members.learn_text(plain, &entry.text);
         }
-        let is_owed =
-            self.subscribed_since(plain, cx).is_some_and(|it| it <= ago(cx.now, entry.age));
+        let sent = ago(cx.now, entry.age) + LISTED_MARGIN;
+        let is_owed = self.subscribed_since(plain, cx).is_some_and(|since| since <= sent);
         if !is_owed
             || !self.has_history_topic(plain)
             || !may_read(cx.members.text(plain).map(AsRef::as_ref))
@@ -542,7 +592,8 @@ impl Multicast {
         }
         if !self.streams.contains(&id) {
             let known = self.position(&id);
-            match known.filter(|position| self.is_still_subscribed(id, *position, cx)) {
+            let resumed = known.filter(|position| self.is_still_subscribed(id, *position, cx));
+            match resumed {
                 Some(position) if position.next >= end => return false,
                 Some(_) => (),
                 // Its packets may have been delivered.
@@ -559,6 +610,16 @@ impl Multicast {
                 }
             }
             self.revive(id, cx);
+            if let Some(stream) =
+                self.streams.get_mut(&id).filter(|_| resumed.is_none() && start > 0)
+            {
+                // The list may begin later than the subscription, so the publisher is asked.
+                (stream.floor, stream.resumes) = (known.map_or(0, |it| it.next.min(start)), None);
+                if stream.assembler.is_some() {
+                    let point = StartPoint { skipped: 0..start, live: start, is_buffered: false };
+                    self.start_at(id, point, cx);
+                }
+            }
         }
         let is_starting = self.is_starting(&id);
         if self.streams.get(&id).is_some_and(|it| it.would_jump(end)) && !is_starting {
@@ -576,6 +637,25 @@ impl Multicast {
         stream.expect(start..end, entry.load, cx.now, self.round);
         stream.has_holes()
     }
+}
+
+fn request(to: SocketAddr, ranges: &[(StreamId, Range<u64>)], cx: &mut Cx<'_>) {
+    let by_incarnation = ranges.chunk_by(|a, b| a.0.incarnation == b.0.incarnation);
+    for ranges in by_incarnation.flat_map(|ranges| ranges.chunks(RANGES_MAX)) {
+        let incarnation = ranges.first().map_or(Incarnation(0), |(id, _)| id.incarnation);
+        let ranges = ranges.iter().map(|(id, packets)| (id.topic, packets.clone())).collect();
+        send(to, Body::Fetch { incarnation, ranges }, cx);
+    }
+}
+
+/// Joins rising numbers into ranges.
+fn runs(numbers: impl Iterator<Item = u64>) -> impl Iterator<Item = Range<u64>> {
+    let mut numbers = numbers.peekable();
+    core::iter::from_fn(move || {
+        let start = numbers.next()?;
+        let length = (1..).take_while(|it| numbers.next_if_eq(&(start + it)).is_some()).count();
+        Some(start..start + 1 + length as u64)
+    })
 }
 
 /// Whether gossip has had its chance to fill a hole.

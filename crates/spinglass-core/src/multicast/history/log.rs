@@ -7,6 +7,8 @@ use alloc::sync::Arc;
 use core::ops::Range;
 use core::time::Duration;
 
+use bytes::Bytes;
+
 use crate::id::TopicId;
 use crate::interest::load::Load;
 use crate::multicast::held::HeldRun;
@@ -16,11 +18,14 @@ use crate::time::Instant;
 
 /// The memory that a run takes beside its buffer, and a topic beside its name and its runs.
 const RUN_BYTES: usize = 384;
-const TOPIC_BYTES: usize = 448;
+const TOPIC_BYTES: usize = 544;
+/// The memory of one packet's count of messages.
+const COUNT_BYTES: usize = 8;
 /// A topic with more than this fraction of the limit gives up its own packets first, so that a bulk
 /// transfer does not erase quiet topics.
 const BUSY_ONE_IN: usize = 16;
-/// The fraction of the limit that topics without packets may take. They are listed as gaps.
+/// The fraction of the limit that topics without packets may take, which are listed as gaps. The
+/// counts of evicted messages may take as much.
 const EVICTED_ONE_IN: usize = 8;
 
 /// The time at which a run was sent, in nanoseconds, made unique. It is also the run's position.
@@ -34,6 +39,27 @@ pub(super) struct Sent {
     pub(super) load: Load,
 }
 
+/// Consecutive packets of one topic in a publisher's history.
+#[derive(Debug)]
+pub struct SentRun<'a> {
+    /// When they were sent. No two runs have the same time.
+    pub at: Instant,
+    /// Their topic.
+    pub topic: TopicId,
+    /// The topic's name, if it is known.
+    pub text: Option<&'a Arc<str>>,
+    /// Their numbers.
+    pub packets: Range<u64>,
+    held: Option<&'a HeldRun>,
+}
+
+impl SentRun<'_> {
+    /// Each packet's content, with the offset of its first message. Nothing if they were evicted.
+    pub fn contents(&self) -> impl Iterator<Item = (u16, Bytes)> {
+        self.held.into_iter().flat_map(HeldRun::iter).map(|(_, it)| (it.first(), it.content()))
+    }
+}
+
 #[derive(Debug, Default)]
 struct Topic {
     text: Option<Arc<str>>,
@@ -41,6 +67,12 @@ struct Topic {
     bytes: usize,
     /// The last run that was evicted.
     evicted: Option<Index>,
+    /// Every run since this time is held.
+    complete_from: Index,
+    /// For each of the last packets, the wrapping total of messages that start up to its end.
+    counts: VecDeque<u32>,
+    /// The number of the first of those packets, and the total before it.
+    counted_from: (u64, u32),
 }
 
 #[derive(Debug, Default)]
@@ -52,6 +84,10 @@ pub(super) struct Log {
     last: Index,
     bytes: usize,
     bytes_max: usize,
+    /// The number of packets with a count of messages.
+    counted: usize,
+    /// The last run of a topic that is no longer listed.
+    forgotten: Index,
 }
 
 fn cost(run: &HeldRun) -> usize {
@@ -60,7 +96,17 @@ fn cost(run: &HeldRun) -> usize {
 
 impl Topic {
     fn overhead(&self) -> usize {
-        TOPIC_BYTES + self.text.as_ref().map_or(0, |text| text.len())
+        TOPIC_BYTES
+            + self.text.as_ref().map_or(0, |text| text.len())
+            + self.counts.len() * COUNT_BYTES
+    }
+
+    fn messages_before(&self, sequence: u64) -> Option<u32> {
+        let (first, total) = self.counted_from;
+        match usize::try_from(sequence.checked_sub(first)?).ok()? {
+            0 => Some(total),
+            index => self.counts.get(index - 1).copied(),
+        }
     }
 }
 
@@ -89,14 +135,16 @@ impl Log {
     pub(super) fn push(
         &mut self,
         (topic, text): (TopicId, Option<&Arc<str>>),
-        run: HeldRun,
+        (run, starts): (HeldRun, impl Iterator<Item = u32>),
         now: Instant,
         pool: &mut Pool,
     ) {
         self.last = now.as_nanos().max(self.last + 1);
         self.held.insert(self.last, Sent { topic, packets: run.range(), load: run.head().load() });
         let kept = self.topics.entry(topic).or_insert_with(|| {
-            let kept = Topic { text: text.cloned(), ..Topic::default() };
+            let (complete_from, counted_from) = (self.forgotten + 1, (run.range().start, 0));
+            let kept =
+                Topic { text: text.cloned(), complete_from, counted_from, ..Topic::default() };
             self.bytes += kept.overhead();
             kept
         });
@@ -104,6 +152,11 @@ impl Log {
         // Many topics are used once.
         kept.runs.reserve_exact(kept.runs.is_empty().into());
         kept.runs.push_back((self.last, run));
+        for started in starts {
+            let before = kept.counts.back().copied().unwrap_or(kept.counted_from.1);
+            kept.counts.push_back(before.wrapping_add(started));
+            (self.counted, self.bytes) = (self.counted + 1, self.bytes + COUNT_BYTES);
+        }
         if kept.bytes > self.bytes_max / BUSY_ONE_IN {
             self.busy.insert(topic);
         }
@@ -135,8 +188,17 @@ impl Log {
         let Some(kept) = self.topics.get_mut(&topic) else { return };
         let Some((index, run)) = kept.runs.pop_front() else { return };
         (kept.bytes, self.bytes) = (kept.bytes - cost(&run), self.bytes - cost(&run));
+        kept.complete_from = index + 1;
+        while self.counted * COUNT_BYTES > self.bytes_max / EVICTED_ONE_IN
+            && kept.counted_from.0 < run.range().end
+            && let Some(total) = kept.counts.pop_front()
+        {
+            kept.counted_from = (kept.counted_from.0 + 1, total);
+            (self.counted, self.bytes) = (self.counted - 1, self.bytes - COUNT_BYTES);
+        }
         run.recycle(pool);
         shrink(&mut kept.runs);
+        shrink(&mut kept.counts);
         if kept.runs.is_empty() {
             kept.runs = VecDeque::new();
         }
@@ -150,11 +212,13 @@ impl Log {
     }
 
     fn forget_oldest(&mut self) {
-        let Some((_, Sent { topic, .. })) = self.evicted.pop_first() else { return };
+        let Some((index, Sent { topic, .. })) = self.evicted.pop_first() else { return };
         let Some(kept) = self.topics.get_mut(&topic) else { return };
         kept.evicted = None;
         if kept.runs.is_empty() {
             self.bytes -= kept.overhead();
+            self.counted -= kept.counts.len();
+            self.forgotten = self.forgotten.max(index);
             self.topics.remove(&topic);
         }
     }
@@ -163,6 +227,39 @@ impl Log {
     pub(super) fn first_from(&self, index: Index) -> Option<(Index, &Sent)> {
         let firsts = [&self.held, &self.evicted].map(|runs| runs.range(index..).next());
         firsts.into_iter().flatten().map(|(index, sent)| (*index, sent)).min_by_key(|it| it.0)
+    }
+
+    pub(super) fn since(&self, time: Instant) -> impl Iterator<Item = SentRun<'_>> {
+        let first = self.first_from(time.as_nanos());
+        core::iter::successors(first, |(index, _)| self.first_from(index + 1)).map(
+            |(index, sent)| {
+                let Sent { topic, packets, .. } = sent.clone();
+                let held = self.run_of(topic, packets.start).filter(|run| run.range() == packets);
+                SentRun {
+                    at: Instant::from_nanos(index),
+                    topic,
+                    text: self.text(topic),
+                    packets,
+                    held,
+                }
+            },
+        )
+    }
+
+    /// The number of a topic's first packet since this time, or else of its next one. `None` if
+    /// packets since then may have been evicted.
+    pub(super) fn first_since(&self, topic: TopicId, time: Instant) -> Option<u64> {
+        let Topic { runs, complete_from, .. } = self.topics.get(&topic)?;
+        let first = runs.get(runs.partition_point(|(index, _)| *index < time.as_nanos()));
+        let next = || runs.back().map(|(_, run)| run.range().end);
+        let first = first.map(|(_, run)| run.range().start).or_else(next);
+        first.filter(|_| *complete_from <= time.as_nanos().max(1))
+    }
+
+    /// The number of messages that start in these packets, if it is remembered.
+    pub(super) fn messages_in(&self, topic: TopicId, packets: &Range<u64>) -> Option<u32> {
+        let kept = self.topics.get(&topic)?;
+        Some(kept.messages_before(packets.end)?.wrapping_sub(kept.messages_before(packets.start)?))
     }
 
     pub(super) fn text(&self, topic: TopicId) -> Option<&Arc<str>> {

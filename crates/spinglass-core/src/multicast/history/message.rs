@@ -13,8 +13,9 @@ use crate::wire::{Malformed, Put as _, Reader, varint_bytes};
 
 /// Maximum number of ranges in a request for packets, so that it fits in a datagram.
 pub(super) const RANGES_MAX: usize = 36;
-/// Maximum number of packets in one range.
+/// Maximum number of packets in one entry of a list.
 pub(super) const RANGE_PACKETS_MAX: u64 = 1024;
+pub(super) const NAME_BYTES_MAX: usize = 64;
 
 /// A message between a publisher and a subscriber, or one to all of either kind.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -34,14 +35,27 @@ pub(super) enum Body {
     Page { call: u32, incarnation: Incarnation, cursor: u64, next: Next, entries: Vec<Listed> },
     /// Asks for packets, which come as repairs.
     Fetch { incarnation: Incarnation, ranges: Vec<(TopicId, Range<u64>)> },
-    /// Answers each `Fetch`: on these topics, the publisher holds no packet below the number.
-    Gone { incarnation: Incarnation, topics: Vec<(TopicId, u64)> },
+    /// Answers each `Fetch` with the packets that the publisher no longer holds, and then also its
+    /// name, which other regions do not know.
+    Gone { incarnation: Incarnation, name: String, ranges: Vec<Evicted> },
+}
+
+/// Packets that were asked for in vain.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Evicted {
+    pub(super) topic: TopicId,
+    pub(super) packets: Range<u64>,
+    /// How many further packets after them are gone too.
+    pub(super) further: u64,
+    /// The number of messages that start in `packets`, if the publisher remembers it.
+    pub(super) messages: Option<u32>,
 }
 
 /// The continuation of a list after a page.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Next {
-    End,
+    /// The list is complete, except for messages up to this age that have not been sent yet.
+    End(Duration),
     /// The page at this cursor, which is on its way.
     Sent(u64),
     /// The page at this cursor, which must be asked for.
@@ -86,7 +100,7 @@ fn zone(reader: &mut Reader<'_>) -> Result<ZonePath, Malformed> {
 
 fn range(reader: &mut Reader<'_>) -> Result<(TopicId, Range<u64>), Malformed> {
     let (topic, from, count) = (TopicId(reader.array()?), reader.varint()?, reader.varint()?);
-    let until = from.checked_add(count).filter(|_| (1..=RANGE_PACKETS_MAX).contains(&count));
+    let until = from.checked_add(count).filter(|_| count > 0);
     Ok((topic, from..until.ok_or(Malformed)?))
 }
 
@@ -98,7 +112,16 @@ fn put_range(topic: TopicId, packets: &Range<u64>, buffer: &mut Vec<u8>) {
 
 fn listed(reader: &mut Reader<'_>) -> Result<Listed, Malformed> {
     let ((topic, packets), age, load) = (range(reader)?, age(reader)?, Load(reader.u8()?));
+    if packets.end - packets.start > RANGE_PACKETS_MAX {
+        return Err(Malformed);
+    }
     Ok(Listed { topic, packets, age, load, text: reader.text(TEXT_BYTES_MAX)?.into() })
+}
+
+fn evicted(reader: &mut Reader<'_>) -> Result<Evicted, Malformed> {
+    let ((topic, packets), further) = (range(reader)?, reader.varint()?);
+    let messages = reader.varint()?.checked_sub(1).map(u32::try_from).transpose();
+    Ok(Evicted { topic, packets, further, messages: messages.map_err(|_| Malformed)? })
 }
 
 /// Reads items up to the end, and at most `most`.
@@ -136,7 +159,7 @@ impl HistoryMessage {
                 incarnation: Incarnation(reader.u64()?),
                 cursor: reader.u64()?,
                 next: match reader.u8()? {
-                    0 => Next::End,
+                    0 => Next::End(age(reader)?),
                     1 => Next::Sent(reader.u64()?),
                     2 => Next::Unsent(reader.u64()?),
                     _ => return Err(Malformed),
@@ -149,7 +172,8 @@ impl HistoryMessage {
             },
             6 => Body::Gone {
                 incarnation: Incarnation(reader.u64()?),
-                topics: items(reader, RANGES_MAX, |it| Ok((TopicId(it.array()?), it.varint()?)))?,
+                name: reader.text(NAME_BYTES_MAX)?.into(),
+                ranges: items(reader, RANGES_MAX, evicted)?,
             },
             _ => return Err(Malformed),
         }))
@@ -181,7 +205,10 @@ impl HistoryMessage {
                 buffer.put_u64(incarnation.0);
                 buffer.put_u64(*cursor);
                 match next {
-                    Next::End => buffer.put_u8(0),
+                    Next::End(unsent) => {
+                        buffer.put_u8(0);
+                        put_age(*unsent, buffer);
+                    }
                     Next::Sent(cursor) | Next::Unsent(cursor) => {
                         buffer.put_u8(if matches!(next, Next::Sent(_)) { 1 } else { 2 });
                         buffer.put_u64(*cursor);
@@ -199,12 +226,14 @@ impl HistoryMessage {
                 buffer.put_u64(incarnation.0);
                 ranges.iter().for_each(|(topic, packets)| put_range(*topic, packets, buffer));
             }
-            Body::Gone { incarnation, topics } => {
+            Body::Gone { incarnation, name, ranges } => {
                 buffer.put_u8(6);
                 buffer.put_u64(incarnation.0);
-                for (topic, below) in topics {
-                    buffer.put(&topic.0);
-                    buffer.put_varint(*below);
+                buffer.put_text(name);
+                for Evicted { topic, packets, further, messages } in ranges {
+                    put_range(*topic, packets, buffer);
+                    buffer.put_varint(*further);
+                    buffer.put_varint(messages.map_or(0, |count| u64::from(count) + 1));
                 }
             }
         }

@@ -21,6 +21,7 @@ mod absence;
 mod fetch;
 mod log;
 mod message;
+mod progress;
 mod serve;
 
 use alloc::boxed::Box;
@@ -34,22 +35,25 @@ use spinglass_summary::Value;
 
 use self::absence::{Absence, Notice, REPEATS, Zones};
 pub(crate) use self::absence::{Contact, Sibling};
-pub(super) use self::fetch::Held;
 use self::fetch::Source;
 use self::log::Log;
+pub use self::log::SentRun;
 use self::message::Body;
 pub use self::message::HistoryMessage;
+pub(super) use self::progress::Progress;
 use self::serve::Budget;
 pub(crate) use self::serve::MayRead;
 use super::delivery::Layer;
 use super::held::HeldRun;
 use super::keep::TAIL_ROUNDS;
+use super::sender::Burst;
 use super::{Cx, Multicast};
 use crate::config::Start;
+use crate::event::Gap;
 use crate::id::{MemberId, StreamId, TopicId};
 use crate::interest::pattern::INNER;
 use crate::node::origin::Peer;
-use crate::table::ZonePath;
+use crate::table::{Table, ZonePath};
 use crate::time::Instant;
 use crate::wire::frame::types::Frame;
 
@@ -58,6 +62,19 @@ const PUBLISHERS: &str = "&history/publishers";
 const SUBSCRIBERS: &str = "&history/subscribers";
 /// The number of the probes by which zones are watched.
 pub(crate) const ZONE_PROBE: u64 = u64::MAX - 1;
+
+/// Information for the application's layer that its events have no field for.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum HistoryEvent {
+    /// The following messages were published at least this long ago. Zero ends that.
+    Delayed(Duration),
+    /// The following gap has this many messages.
+    Counted(Gap, u64),
+    /// A publisher that has reported a loss has this name.
+    Named(MemberId, Box<str>),
+    /// This publisher has messages in its history that the member may want.
+    Offered(MemberId),
+}
 
 /// A member's own history, and its reading of others'.
 #[derive(Debug)]
@@ -73,12 +90,20 @@ pub(super) struct History {
     offer: (Option<Notice>, ZonePath),
     /// The notice that one of this member's zones has missed packets.
     zone_missed: (Option<Notice>, ZonePath),
+    /// The search for publishers on behalf of a subscriber, and how far it reached back at first.
+    search: (Option<Notice>, Duration),
     publishers: TopicId,
     subscribers: TopicId,
 }
 
+impl History {
+    pub(super) fn is_calling(&self, publisher: MemberId) -> bool {
+        self.sources.get(&publisher).is_some_and(Source::is_calling)
+    }
+}
+
 /// The time `age` before `now`, or the start of the clock.
-fn ago(now: Instant, age: Duration) -> Instant {
+pub(crate) fn ago(now: Instant, age: Duration) -> Instant {
     Instant::default() + now.since(Instant::default()).saturating_sub(age)
 }
 
@@ -120,6 +145,7 @@ impl Multicast {
                 zones: Zones::default(),
                 offer: (None, ZonePath::root()),
                 zone_missed: (None, ZonePath::root()),
+                search: (None, Duration::ZERO),
                 publishers,
                 subscribers,
             })
@@ -148,7 +174,7 @@ impl Multicast {
     }
 
     /// Whether a topic has no recovery of its own, as far as its id shows.
-    fn has_history_topic(&self, topic: TopicId) -> bool {
+    pub(super) fn has_history_topic(&self, topic: TopicId) -> bool {
         !self.skips_stale(topic) && !self.layers.contains_key(&topic.plain())
     }
 
@@ -159,14 +185,35 @@ impl Multicast {
     }
 
     /// Adds a burst of this member's own packets to its history.
-    pub(super) fn record(&mut self, topic: TopicId, burst: &[HeldRun], cx: &Cx<'_>) {
+    pub(super) fn record(&mut self, topic: TopicId, burst: &Burst, cx: &Cx<'_>) {
         if self.history.as_ref().is_some_and(|it| it.log.bytes_max() > 0)
             && self.is_historic(topic, cx)
             && let Some(history) = self.history.as_deref_mut()
         {
             let (text, pool) =
                 (cx.members.text(topic), &mut self.runs.get_or_insert_default().pool);
-            burst.iter().for_each(|run| history.log.push((topic, text), run.clone(), cx.now, pool));
+            let mut starts = burst.starts.iter().copied();
+            for run in &burst.runs {
+                let starts = starts.by_ref().take(run.packets());
+                history.log.push((topic, text), (run.clone(), starts), cx.now, pool);
+            }
+        }
+    }
+
+    pub(crate) fn sent_since(&self, from: Instant) -> impl Iterator<Item = SentRun<'_>> {
+        self.history.iter().flat_map(move |history| history.log.since(from))
+    }
+
+    /// The number of this member's first packet on a topic that was sent at this time or later, if
+    /// its history shows that.
+    pub(super) fn first_recorded_since(&self, topic: TopicId, time: Instant) -> Option<u64> {
+        self.history.as_ref()?.log.first_since(topic, time)
+    }
+
+    pub(crate) fn find_publishers(&mut self, age: Duration, now: Instant) {
+        if let Some(History { search: (notice, reach), .. }) = self.history.as_deref_mut() {
+            *reach = if notice.is_some() { age.max(*reach) } else { age };
+            *notice = Some(Notice::begin(*notice, (now, REPEATS), now));
         }
     }
 
@@ -217,7 +264,10 @@ impl Multicast {
         for to in history.zones.probes(self.config.round, now) {
             cx.outbox.ask(to, &[Frame::Probe(ZONE_PROBE)]);
         }
-        let missed = Notice::poll(&mut history.absence.notice, now).filter(|_| has_subscribed);
+        let (search, reach) = &mut history.search;
+        let sought = Notice::poll(search, now).map(|age| age.saturating_add(*reach));
+        let missed = Notice::poll(&mut history.absence.notice, now).max(sought);
+        let missed = missed.filter(|_| has_subscribed);
         let zone_missed = Notice::poll(&mut history.zone_missed.0, now)
             .map(|age| (publishers, Body::ZoneMissed { age, zone: history.zone_missed.1.clone() }));
         let offer = Notice::poll(&mut history.offer.0, now)
@@ -277,17 +327,18 @@ impl Multicast {
         }
     }
 
-    /// Handles a message from a frame or a topic. `region` is this member's. `may_read` answers for
+    /// Handles a message from a frame or a topic. `table` is this member's. `may_read` answers for
     /// the sender and for this member. Returns the topics whose streams have got new holes.
     pub(crate) fn on_history(
         &mut self,
         from: &Peer,
         HistoryMessage(body): HistoryMessage,
-        region: &ZonePath,
+        table: &Table,
         [they_may_read, may_read]: [MayRead<'_>; 2],
         cx: &mut Cx<'_>,
     ) -> Vec<TopicId> {
         let Some(history) = self.history.as_deref_mut() else { return Vec::new() };
+        let region = table.region();
         let is_answer = matches!(body, Body::Offer { .. } | Body::Page { .. } | Body::Gone { .. });
         if !is_answer && !history.budget.admit() {
             return Vec::new();
@@ -305,6 +356,7 @@ impl Multicast {
                 notify(&mut history.offer, zone, (since(age), 1), cx.now);
             }
             Body::Offer { age, zone } if region.is_within(&zone) => {
+                cx.deliveries.emit_history(HistoryEvent::Offered(from.id));
                 self.list_since(from.id, since(age), cx);
             }
             Body::ZoneMissed { .. } | Body::Offer { .. } => (),
@@ -321,9 +373,12 @@ impl Multicast {
                 );
             }
             Body::Fetch { incarnation, ranges } => {
-                self.on_fetch(from, (incarnation, ranges), they_may_read, cx);
+                let name = table.own_row().map_or("", |row| row.name());
+                self.on_fetch(from, (incarnation, ranges), (they_may_read, name), cx);
             }
-            Body::Gone { incarnation, topics } => self.on_gone((from.id, incarnation), topics, cx),
+            Body::Gone { incarnation, name, ranges } => {
+                self.on_gone((from.id, incarnation), name, ranges, cx);
+            }
         }
         Vec::new()
     }

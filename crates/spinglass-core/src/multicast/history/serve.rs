@@ -7,7 +7,7 @@ use core::ops::Range;
 use core::time::Duration;
 
 use super::log::{Index, Log};
-use super::message::{Body, Listed, Next, RANGE_PACKETS_MAX};
+use super::message::{Body, Evicted, Listed, NAME_BYTES_MAX, Next, RANGE_PACKETS_MAX};
 use super::{ago, send};
 use crate::budget::take_one;
 use crate::id::{Incarnation, StreamId, TopicId};
@@ -20,7 +20,7 @@ use crate::time::Instant;
 use crate::wire::outbox::Way;
 
 /// Bytes served per round with spare capacity, and without it.
-const SPARE_BYTES: usize = 4 << 20;
+const SPARE_BYTES: usize = 8 << 20;
 const BUSY_BYTES: usize = 64 << 10;
 /// Messages handled per round.
 const REQUESTS: u32 = 512;
@@ -34,7 +34,7 @@ const LISTED_PACKETS_MAX: u64 = 8192;
 const VISITED_MAX: usize = 8192;
 /// Runs of a topic that were sent within this time make one entry. A new subscriber may get that
 /// much from before its start.
-const ENTRY_SPAN: Duration = Duration::from_millis(250);
+const ENTRY_SPAN: Duration = Duration::from_millis(125);
 
 /// The bytes and requests that are left in this round.
 #[derive(Debug, Default)]
@@ -178,7 +178,7 @@ impl Multicast {
         let (incarnation, count) = (self.incarnation, pages.len());
         for (number, (entries, after)) in (1..).zip(pages) {
             let next = if number < count { Next::Sent } else { Next::Unsent };
-            let next = after.map_or(Next::End, next);
+            let next = after.map_or_else(|| Next::End(self.unsent_age(cx.now)), next);
             send(from.address, Body::Page { call, incarnation, cursor, next, entries }, cx);
             cursor = after.unwrap_or(cursor);
         }
@@ -188,19 +188,20 @@ impl Multicast {
         &mut self,
         from: &Peer,
         (incarnation, ranges): (Incarnation, Vec<(TopicId, Range<u64>)>),
-        may_read: MayRead<'_>,
+        (may_read, name): (MayRead<'_>, &str),
         cx: &mut Cx<'_>,
     ) {
         let Some(history) = self.history.as_deref_mut() else { return };
-        let (mut gone, mut sent) = (BTreeMap::new(), 0);
+        let (mut gone, mut sent) = (Vec::new(), 0);
         for (topic, packets) in ranges {
-            let first = history.log.first_of(topic).filter(|_| {
-                incarnation == self.incarnation
-                    && may_read(history.log.text(topic).map(AsRef::as_ref))
-            });
+            let is_allowed = incarnation == self.incarnation
+                && may_read(history.log.text(topic).map(AsRef::as_ref));
+            let first = history.log.first_of(topic).filter(|_| is_allowed);
             let first = first.unwrap_or(packets.end);
             if packets.start < first {
-                gone.insert(topic, first);
+                let packets = packets.start..packets.end.min(first);
+                let messages = history.log.messages_in(topic, &packets).filter(|_| is_allowed);
+                gone.push(Evicted { topic, further: first - packets.end, packets, messages });
             }
             let (start, mut until) = (first.max(packets.start), first.max(packets.start));
             while until < packets.end
@@ -216,6 +217,7 @@ impl Multicast {
             }
         }
         self.limit_stats_mut().history_packets_sent += sent;
-        send(from.address, Body::Gone { incarnation, topics: gone.into_iter().collect() }, cx);
+        let name = if gone.is_empty() || name.len() > NAME_BYTES_MAX { "" } else { name }.into();
+        send(from.address, Body::Gone { incarnation, name, ranges: gone }, cx);
     }
 }

@@ -1,8 +1,8 @@
-//! Detects messages that a subscriber missed before its first packet of a stream.
+//! Finds the packet at which a subscription begins in a stream.
 //!
-//! Sequence numbers do not show whether earlier packets predate the subscription or were lost in an
-//! outage. So an established subscriber that meets a stream in the middle asks the sender, and
-//! delays delivery for that round trip. Packets are still forwarded at once.
+//! Sequence numbers do not show whether packets predate the subscription or were lost in an outage.
+//! So a subscriber that meets a stream in the middle asks the sender, and delays delivery for that
+//! round trip. Packets are still forwarded at once.
 //!
 //! ```text
 //!  subscriber ── request: "which was your next packet 40 s ago?" ──▶ sender
@@ -10,12 +10,13 @@
 //! ```
 //!
 //! The missed packets are fetched if others may still hold them, and otherwise reported as a gap.
-//! Without a response, as from a released or dead sender, delivery starts without a gap.
+//! Without a response, as from a dead sender, delivery starts without a gap.
 
 mod message;
 mod send_log;
 
 use alloc::collections::{BTreeMap, BTreeSet};
+use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::Range;
 use core::time::Duration;
@@ -24,6 +25,7 @@ pub(crate) use self::message::Position;
 pub(super) use self::send_log::SendLog;
 use super::deliver::emit_gap;
 use super::delivery::Consumer;
+use super::history::ago;
 use super::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, TAIL_ROUNDS};
 use super::patience::round_trip_to;
 use super::positions::Position as IdlePosition;
@@ -39,8 +41,11 @@ use crate::time::Instant;
 use crate::timer::Timer;
 use crate::transport::RTT_INITIAL;
 
-/// Messages published at least this long after a subscription began must be delivered or reported
-/// as lost.
+/// On a topic with a history, a subscription begins this long before it is made, which covers
+/// errors in the time that requests take.
+pub(super) const START_MARGIN: Duration = Duration::from_millis(300);
+/// On other topics, messages published at least this long after a subscription began must be
+/// delivered or reported as lost.
 const OWED_AFTER: Duration = Duration::from_secs(1);
 /// The time for a subscription to become known in its region (`KNOWN_EVERYWHERE`: in all regions).
 /// Until then it is normal to join a stream in the middle.
@@ -69,6 +74,8 @@ type Since = (Instant, u32);
 pub(super) struct Starts {
     topics: BTreeMap<TopicId, Since>,
     patterns: BTreeMap<Pattern, Since>,
+    /// The maximum ages of subscriptions, by their topic or pattern.
+    ages: BTreeMap<String, Duration>,
     /// Topics whose subscribers do not wait for the repair of packets lost in an outage.
     pub(super) skipping: BTreeSet<TopicId>,
     /// The streams whose delivery waits for the sender to report their start position.
@@ -91,6 +98,8 @@ pub(super) struct StartPoint {
 struct Pending {
     point: StartPoint,
     owed_since: Instant,
+    /// Whether packets from before that time may have arrived, which are not delivered.
+    may_be_early: bool,
     /// Attempts so far to get the start position from the sender: at most one per round, and two
     /// per round trip.
     attempts: u32,
@@ -127,15 +136,28 @@ impl Multicast {
         if let Some(position) = stream.resumes.take() {
             return self.finish_start(id, &point, position.next, cx);
         }
-        let owed_since = self.owed_since(id, cx);
+        let (is_fresh, exact) = (stream.is_fresh, self.exact_start(id, cx));
+        let exact = exact.filter(|_| !point.is_buffered);
+        // A stream's last packets are offered for a tail's time, and name those of another.
+        let tails = 2 * TAIL_ROUNDS * self.config.round;
+        let may_be_early = !is_fresh && exact.is_some_and(|start| cx.now.since(start) <= tails);
+        let owed_since = exact.or_else(|| self.owed_since(id, cx));
         if let Some(stream) = self.streams.get_mut(&id).filter(|_| owed_since.is_some()) {
             stream.owed_from = point.live;
         }
-        let Some(owed_since) = owed_since.filter(|_| self.should_ask(id, &point, cx)) else {
+        let Some(owed_since) =
+            owed_since.filter(|_| may_be_early || self.should_ask(id, &point, cx))
+        else {
             return self.finish_start(id, &point, u64::MAX, cx);
         };
-        let pending =
-            Pending { point, owed_since, attempts: 0, next_request: 0, requested: cx.now };
+        let pending = Pending {
+            point,
+            owed_since,
+            may_be_early,
+            attempts: 0,
+            next_request: 0,
+            requested: cx.now,
+        };
         let starts = self.starts.get_or_insert_default();
         starts.pending.entry(id).or_insert(pending).request(id, cx);
     }
@@ -155,8 +177,28 @@ impl Multicast {
         self.start_at(id, StartPoint { skipped, live, is_buffered: false }, cx);
     }
 
-    /// The time from which a stream's packets must be delivered or reported as lost; `None` until
-    /// its sender must know of the subscription.
+    /// The time at which the subscription to a stream begins, if its topic has a history.
+    fn exact_start(&self, id: StreamId, cx: &Cx<'_>) -> Option<Instant> {
+        let has_history = self.history.is_some() && self.is_historic(id.topic, cx);
+        let since = self.subscribed_since(id.topic.plain(), cx).filter(|_| has_history)?;
+        Some(ago(since, START_MARGIN))
+    }
+
+    /// Whether any subscription has a maximum age.
+    pub(super) fn limits_ages(&self) -> bool {
+        self.starts.as_ref().is_some_and(|starts| !starts.ages.is_empty())
+    }
+
+    pub(crate) fn limit_age(&mut self, filter: &str, age: Option<Duration>) {
+        let ages = &mut self.starts.get_or_insert_default().ages;
+        match age {
+            Some(age) => ages.insert(filter.into(), age),
+            None => ages.remove(filter),
+        };
+    }
+
+    /// Without a history, the time from which a stream's packets must be delivered or reported as
+    /// lost; `None` until its sender must know of the subscription.
     fn owed_since(&self, id: StreamId, cx: &Cx<'_>) -> Option<Instant> {
         let (starts, topic) = (self.starts.as_ref()?, id.topic.plain());
         let since = self.subscribed_since(topic, cx)?;
@@ -224,6 +266,11 @@ impl Multicast {
             if !pending.is_due(id.sender, cx) {
                 continue;
             }
+            // A call to the sender's history knows better whether that still runs.
+            if self.history.as_ref().is_some_and(|history| history.is_calling(id.sender)) {
+                pending.attempts = pending.attempts.min(self.give_up_rounds / 2);
+                pending.next_request = pending.next_request.min(pending.attempts + 1);
+            }
             // A response gets as many attempts as a missing packet, so more of them under loss.
             if pending.attempts < self.give_up_rounds {
                 pending.request(*id, cx);
@@ -255,6 +302,13 @@ impl Multicast {
 
     pub(super) fn resolve_start(&mut self, id: StreamId, owed: u64, cx: &mut Cx<'_>) {
         if let Some(pending) = self.starts.as_mut().and_then(|it| it.pending.remove(&id)) {
+            if let Some(stream) = self.streams.get_mut(&id).filter(|_| pending.may_be_early) {
+                let quiet = self.config.round * stream.newest.quiet_rounds(self.round);
+                let is_early = quiet > cx.now.since(pending.owed_since);
+                let estimate = if is_early { stream.high() } else { 0 };
+                let first = if owed == u64::MAX { estimate } else { owed };
+                stream.deliver_from = stream.deliver_from.max(first);
+            }
             self.finish_start(id, &pending.point, owed, cx);
             self.deliver(id, cx);
         }
@@ -294,6 +348,15 @@ impl Multicast {
 }
 
 impl Starts {
+    /// The age at which a stream's missing packets are given up, if all its subscriptions have one.
+    pub(super) fn age_max(&self, id: StreamId, cx: &Cx<'_>) -> Option<Duration> {
+        let text = cx.members.text(id.topic).filter(|_| !self.ages.is_empty())?;
+        let patterns = self.patterns.keys().filter(|it| it.matches(text)).map(Pattern::as_str);
+        let named = self.topics.contains_key(&id.topic.plain()).then_some(&**text);
+        let ages = patterns.chain(named).map(|filter| self.ages.get(filter).copied());
+        ages.reduce(|one, other| one.zip(other).map(|(one, other)| one.max(other)))?
+    }
+
     /// The start of the oldest subscription to a topic.
     fn since(&self, topic: TopicId, matches: impl Fn(&Pattern) -> bool) -> Option<Since> {
         let patterns = self.patterns.iter().filter(|(it, _)| matches(it)).map(|(_, since)| since);
@@ -318,7 +381,8 @@ impl Pending {
             && (self.attempts >= self.next_request || is_local(sender, cx))
         {
             self.next_request = self.attempts + self.attempts / BACKOFF_PART;
-            let age = cx.now.since(self.owed_since);
+            let transit = round_trip_to(stream.sender, cx) / 2 * self.may_be_early.into();
+            let age = cx.now.since(self.owed_since) + transit;
             cx.outbox.later(sender, Position::Request { stream, age }.content());
             if is_repeated {
                 cx.refresh_path(sender);

@@ -85,6 +85,17 @@ impl Argument<'_> for Now {
     }
 }
 
+/// Encoded as nanoseconds.
+impl Argument<'_> for Duration {
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+        reader.u64().map(Self::from_nanos)
+    }
+
+    fn write(&self, buffer: &mut Vec<u8>) {
+        buffer.put_u64(u64::try_from(self.as_nanos()).unwrap_or(u64::MAX));
+    }
+}
+
 /// Encoded as a presence flag, followed by whole milliseconds.
 impl Argument<'_> for Option<Duration> {
     fn write(&self, buffer: &mut Vec<u8>) {
