@@ -6,6 +6,8 @@ use std::sync::atomic::Ordering;
 pub use crate::builder::store_owner::check_store_owner;
 pub use crate::member_names::MemberNames;
 pub use crate::ordered::{Histogram, Measurements};
+pub use crate::pubsub::past::{StreamPosition, stream_key};
+pub use crate::pubsub::topics::id_of as topic_id;
 pub use crate::security::directives::unsaved_directives;
 pub use crate::store::{KeeperState, LockSession, StoreDetails, is_stopping, store_details};
 use crate::{Node, Table};

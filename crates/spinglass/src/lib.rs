@@ -122,6 +122,7 @@ pub use pubsub::causal::{Causal, CausalSender};
 pub use pubsub::event::{Event, Lagged};
 pub use pubsub::group::{Group, TopicHandle};
 pub use pubsub::groups::Groups;
+pub use pubsub::loss::Loss;
 pub use pubsub::options::Wanted;
 pub use pubsub::sightings::{Sighting, Sightings};
 pub use pubsub::subscription::Subscription;

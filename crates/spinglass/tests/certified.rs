@@ -389,6 +389,41 @@ async fn running_members_reload_trusted_roots_and_admit_or_drop_peers_accordingl
 }
 
 #[tokio::test]
+async fn both_ends_apply_the_access_rules_to_a_history() {
+    let papers = Papers::new("history");
+    let policy = papers.folder.join("policy.toml");
+    let rules = r#"
+        [[rule]]
+        who = "spiffe://example.org/usa/a/rogue"
+        deny = ["subscribe news/secret", "publish news/forged"]
+        [[rule]]
+        who = "spiffe://example.org/**"
+        allow = ["join /**", "publish news/**", "subscribe news/**"]"#;
+    fs::write(&policy, rules).unwrap();
+    let honest = papers.member("/usa/a/honest").policy_file(&policy).start().await.unwrap();
+    // It has no rules, so only the other checks it.
+    let rogue = papers.member("/usa/a/rogue").seeds([honest.local_addr()]).start().await.unwrap();
+    patiently(honest.wait_for_members(2)).await.unwrap();
+    for (node, denied) in [(&honest, "news/secret"), (&rogue, "news/forged")] {
+        node.topic(denied).publish("denied").await.unwrap();
+        node.topic(denied).flush().await.unwrap();
+        node.topic("news/open").publish("allowed").await.unwrap();
+    }
+    // Older than that, they come only from the histories.
+    tokio::time::sleep(Duration::from_secs(1)).await;
+    for node in [&honest, &rogue] {
+        let wanted = spinglass::Wanted::live().since(Duration::from_secs(3600));
+        let mut news = node.groups("news/#").unwrap().subscribe_to(wanted);
+        let first = loop {
+            if let Event::Message(message) = patiently(news.next()).await.unwrap() {
+                break message.payload;
+            }
+        };
+        assert_eq!(first, "allowed");
+    }
+}
+
+#[tokio::test]
 async fn items_carry_their_publishers_certified_name_and_obey_the_access_rules() {
     use spinglass::items::ItemError;
 

@@ -39,6 +39,9 @@ const SILENCE_MAX: Duration = Duration::from_secs(10);
 /// A client forgets a connection that has been idle for this long, and a server somewhat later.
 const IDLE_MAX: Duration = Duration::from_secs(300);
 
+/// Stands for the topic of a service that applies the access rules itself.
+pub(crate) const UNRESTRICTED: &str = "";
+
 /// Selects one of a connection's two independent reliable streams (lanes). Packet loss in one does
 /// not block the other.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -14,7 +14,7 @@ use tokio::sync::{mpsc, oneshot};
 use super::client::CallId;
 use super::endpoint::{Cx, Endpoint, Network, Path, Transmit};
 use super::handles::{Incoming, Responder};
-use super::{CallError, Priority};
+use super::{CallError, Priority, UNRESTRICTED};
 use crate::runtime::clock::Clock;
 use crate::runtime::layer::{Layer, Next, Turn};
 
@@ -182,7 +182,7 @@ impl Network for (&CoreNode, Now) {
     }
 
     fn may_publish(&self, member: MemberId, topic: &str) -> bool {
-        self.0.allows(member, &Action::Publish(topic)) == Some(true)
+        topic == UNRESTRICTED || self.0.allows(member, &Action::Publish(topic)) == Some(true)
     }
 }
 

@@ -23,6 +23,7 @@ const NAMESAKES_LISTED_MAX: usize = 3;
 const ID_DIGITS: usize = 8;
 /// The alarm kind raised when this member has lost contact with all others.
 const CUT_OFF: &str = "cut_off";
+const REMOVED: &str = "removed";
 const IDENTITY: &str = "identity";
 const NAME: &str = "name";
 const CLOCKS: &str = "clocks";
@@ -32,6 +33,7 @@ const CLOCKS: &str = "clocks";
 #[derive(Debug)]
 struct PeerStatus {
     is_isolated: bool,
+    is_removed: bool,
     is_clock_disputed: bool,
     has_lossy_link: bool,
     usage: Usage,
@@ -69,6 +71,7 @@ fn observe(node: &CoreNode, known: Option<u64>) -> PeerStatus {
     let revision = node.table().revision();
     PeerStatus {
         is_isolated: node.is_isolated(),
+        is_removed: node.is_removed(),
         is_clock_disputed: node.is_clock_disputed(),
         has_lossy_link: node.has_lossy_link(),
         usage: Usage::of(node),
@@ -118,6 +121,14 @@ impl PeerStatus {
             shared.alarms.raise(Alarm::new(CUT_OFF, says, advice).severe());
         } else {
             shared.alarms.clear(CUT_OFF);
+        }
+        if self.is_removed && !self.is_isolated && self.twin.is_none() {
+            let says = "the other members have removed this agent, which did not answer them";
+            let advice = "it rejoins by itself once it answers steadily; if this recurs, check \
+                          this machine's link and load";
+            shared.alarms.raise(Alarm::new(REMOVED, says, advice));
+        } else {
+            shared.alarms.clear(REMOVED);
         }
         self.update_duplicate_identity_alarm(shared);
         let Some((name, namesakes)) = &self.namesakes else { return };

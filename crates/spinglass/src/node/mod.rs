@@ -37,8 +37,10 @@ use crate::net::traffic::Traffic;
 use crate::node::fleet::Seeds;
 use crate::ordered::{OrderedStatus, Registry};
 use crate::pubsub::causal::Causes;
+use crate::pubsub::event::Event;
 use crate::pubsub::group::{Group, TopicHandle};
 use crate::pubsub::groups::Groups;
+use crate::pubsub::loss::Loss;
 use crate::pubsub::sightings::Sightings;
 use crate::pubsub::subscription::Limits;
 use crate::pubsub::topics::Topic;
@@ -354,6 +356,22 @@ impl Node {
     #[must_use]
     pub fn topic_text(&self, topic: TopicId) -> Option<Arc<str>> {
         self.shared.names.text(topic)
+    }
+
+    /// Describes an [`Event::Gap`] or an [`Event::Lagged`] by its topic, its publisher's name and
+    /// its number of messages; `None` for other events. Call it before you read further events.
+    #[must_use]
+    pub fn loss(&self, event: &Event) -> Option<Loss> {
+        let (stream, messages, packets) = match event {
+            Event::Gap(gap) => (gap.stream, self.shared.gap_counts.get(gap), gap.packets),
+            Event::Lagged(it) => {
+                (it.stream, Some(it.messages).filter(|it| *it > 0), it.gap_packets)
+            }
+            _ => return None,
+        };
+        let (topic, publisher) = (self.topic_text(stream.topic), stream.sender);
+        let publisher_name = self.shared.member_names.get(publisher);
+        Some(Loss { topic, publisher, publisher_name, messages, packets })
     }
 
     /// Returns another member's region that contains or is nested in this node's, such as `/usa`

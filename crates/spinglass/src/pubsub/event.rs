@@ -9,6 +9,7 @@ pub enum Event {
     /// A complete message received on the topic. Each sender's messages arrive in the order sent.
     Message(Message),
     /// Packets that the network permanently lost, at their position in the stream.
+    /// [`Node::loss`](crate::Node::loss) describes them.
     Gap(Gap),
     /// Reports messages dropped because this subscriber read too slowly, at the point in the stream
     /// where they are missing.
@@ -43,7 +44,8 @@ pub enum Event {
     },
 }
 
-/// Events of one stream that were dropped because the subscriber's queue was full.
+/// Events of one stream that were dropped because the subscriber's queue was full, or because they
+/// exceeded its [maximum age](crate::Wanted::max_age).
 ///
 /// The member itself has these messages, and passes them on to others; only this subscriber misses
 /// them.

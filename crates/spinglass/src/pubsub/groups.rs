@@ -48,6 +48,9 @@ impl Groups {
     /// allow. [`Node::topic_text`](crate::Node::topic_text) returns a message's topic. Membership
     /// events start once the first topic matches. The subscription ends immediately if this member
     /// already has 64 patterns.
+    ///
+    /// A subscription to a whole first level, such as `orders/#`, gets each publisher's messages in
+    /// the order of publishing across its topics. Other patterns keep only each topic's order.
     #[must_use]
     pub fn subscribe(&self) -> Subscription {
         self.subscribe_from(Start::Live)
@@ -65,8 +68,9 @@ impl Groups {
     #[must_use]
     pub fn subscribe_to(&self, wanted: Wanted) -> Subscription {
         let start = wanted.start;
-        let queue = Arc::new(Queue::new(self.shared.limits, wanted));
         let (pattern, share) = (self.pattern.clone(), self.share);
+        let queue =
+            Arc::new(Queue::new(self.shared.limits, wanted).on_pattern(pattern.clone(), share));
         let taken = Arc::clone(&queue);
         let command = Command::SubscribePattern { pattern, start, share, queue: taken };
         if self.shared.inbox.command(command).is_err() {

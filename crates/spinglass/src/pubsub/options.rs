@@ -1,12 +1,14 @@
 //! Subscription options: the start position, a filter, and a share.
 
 use std::fmt;
+use std::time::Duration;
 
 use bytes::Bytes;
 use spinglass_core::table::Filter;
 use spinglass_core::{Message, Rating, Share, Sieve, Start, StreamId};
 
 use crate::pubsub::event::Event;
+use crate::pubsub::past::StreamPosition;
 
 /// The longest gap, in packets, that is checked for whether it affects a subscription that samples
 /// only part of a topic. A longer gap is reported to every subscription with a nonzero sampling
@@ -30,6 +32,10 @@ pub struct Wanted {
     /// The fraction of messages that this subscription receives, if it overrides the topic's
     /// setting.
     pub(crate) fraction: Option<Rating>,
+    pub(crate) since: Option<Duration>,
+    pub(crate) age_max: Option<Duration>,
+    /// The positions at which streams resume, by their keys, the most recent last.
+    pub(crate) positions: Vec<(u64, StreamPosition)>,
     filter: Option<Filter>,
     key_of: Option<KeyOf>,
 }
@@ -46,6 +52,29 @@ impl Wanted {
     #[must_use]
     pub fn buffered() -> Self {
         Self::from(Start::Buffered)
+    }
+
+    /// Begins with the messages of the last `age`, as far as the histories of running publishers
+    /// hold them. A publisher whose history cannot be read is reported by a gap. The member's other
+    /// subscriptions do not wait for this one.
+    #[must_use]
+    pub fn since(self, age: Duration) -> Self {
+        Self { since: Some(age), ..self }
+    }
+
+    /// Leaves out what a client has received before, by the keys of streams.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn after(self, positions: Vec<(u64, StreamPosition)>) -> Self {
+        Self { positions, ..self }
+    }
+
+    /// Prefers a gap to messages that an outage has delayed by more than `age`. If all of this
+    /// member's subscriptions to a topic do, such messages are not fetched, and newer ones do not
+    /// wait for them. Otherwise they are reported as [`Event::Lagged`].
+    #[must_use]
+    pub fn max_age(self, age: Duration) -> Self {
+        Self { age_max: Some(age), ..self }
     }
 
     /// Also delivers this member's own messages, with the same ordering and loss reports as any

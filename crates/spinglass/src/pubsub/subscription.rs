@@ -1,24 +1,27 @@
 //! A subscriber's bounded queue, and the stream that reads it.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::fmt;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
+use std::time::Duration;
 
-use bytes::Bytes;
 use futures_core::Stream;
-use spinglass_core::{MemberId, Message, MessageBatch, Rating, StreamId, TopicId};
+use spinglass_core::{MemberId, Message, Pattern, Rating, Start, StreamId};
 
-use crate::pubsub::delivery::Delivery;
-use crate::pubsub::event::{Event, Lagged};
+use crate::env::Instant;
+use crate::pubsub::buffer::Buffer;
+use crate::pubsub::delivery::{Delivery, Named};
+use crate::pubsub::event::Event;
 use crate::pubsub::names::Name;
 use crate::pubsub::options::Wanted;
+use crate::pubsub::order::{Sequencer, Wait, take_number, takes_whole_levels};
+use crate::pubsub::past::{Past, Topics};
 
-/// The maximum number of streams with their own count of dropped events. Further streams share one
-/// count.
-const LAGGED_MAX: usize = 65_536;
+/// A subscription gets no message that is known to be this much older than itself.
+const START_MARGIN: Duration = Duration::from_millis(500);
 
 /// The limits of a subscriber's queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -37,36 +40,27 @@ type MessageFilter = Box<dyn Fn(&Message) -> bool + Send>;
 
 /// One subscriber's queued events.
 ///
-/// When it is full, messages are dropped and counted per stream. A [`Lagged`] reports the count
+/// When it is full, messages are dropped and counted per stream. A `Lagged` reports the count
 /// before the stream's next message that fits, or when the queue has been emptied. Of the events
 /// about a member, the latest is kept. So no loss is silent, and the cost of a slow subscriber is
 /// bounded.
 pub(crate) struct Queue {
     limits: Limits,
     wanted: Wanted,
+    topics: Option<Topics>,
     /// Keeps the topic's name registered while the subscription exists; `None` for a pattern
     /// subscription.
-    _topic: Option<Name>,
+    _name: Option<Name>,
+    began: Instant,
     state: Mutex<State>,
 }
 
+/// The stages that an event passes: the join with histories, the order across topics, the buffer.
 #[derive(Default)]
 struct State {
-    events: VecDeque<Delivery>,
-    /// The number of queued messages that `events.len()` does not count: all but one of each batch.
-    batched: usize,
-    bytes: usize,
-    lagged: BTreeMap<StreamId, Lagged>,
-    members: BTreeMap<MemberId, Event>,
-    /// For each key, the index in `events` of its newest message, which a later one with that key
-    /// replaces.
-    latest: BTreeMap<Bytes, usize>,
-    /// Indices of messages that a newer one has superseded. They are removed in bulk.
-    superseded: Vec<usize>,
-    /// Keeps the topic names of queued events resolvable. `taken_names` does so for the batch that
-    /// the subscriber is reading.
-    names: BTreeMap<TopicId, Name>,
-    taken_names: BTreeMap<TopicId, Name>,
+    past: Option<Box<Past>>,
+    sequencer: Option<Box<Sequencer>>,
+    buffer: Buffer,
     /// Predicates that exclude this member's own messages: one that matches any of them is not
     /// queued.
     hidden: Vec<MessageFilter>,
@@ -74,17 +68,54 @@ struct State {
     closed: bool,
 }
 
+/// The last two stages, and the number of messages that they have dropped.
+struct Stages<'a> {
+    queue: &'a Queue,
+    sequencer: Option<&'a mut Sequencer>,
+    buffer: &'a mut Buffer,
+    dropped: u64,
+}
+
 impl Queue {
     pub(crate) fn new(limits: Limits, wanted: Wanted) -> Self {
-        Self { limits, wanted, _topic: None, state: Mutex::new(State::default()) }
+        let (state, began) = (Mutex::default(), Instant::now());
+        Self { limits, wanted, topics: None, _name: None, began, state }
     }
 
-    pub(crate) fn on_topic(self, topic: Name) -> Self {
-        Self { _topic: Some(topic), ..self }
+    pub(crate) fn on_topic(self, name: Name) -> Self {
+        let topics = Topics::One(name.topic());
+        Self { _name: Some(name), ..self }.on(topics)
+    }
+
+    /// `share` is the fraction of messages that the pattern's subscriptions receive by default.
+    pub(crate) fn on_pattern(self, pattern: Pattern, share: Rating) -> Self {
+        if takes_whole_levels(&pattern) && self.share().unwrap_or(share) == Rating::ALL {
+            self.lock().sequencer = Some(Box::new(Sequencer::new()));
+        }
+        self.on(Topics::Matching(pattern))
+    }
+
+    fn on(self, topics: Topics) -> Self {
+        self.lock().past = self.wanted.since.map(|_| Box::new(Past::new(&self.wanted.positions)));
+        Self { topics: Some(topics), ..self }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Runs `act` on the stages and wakes the subscriber once. Returns the number of messages
+    /// dropped, or `None` if the subscription is closed.
+    fn change(&self, act: impl FnOnce(Option<&mut Past>, &mut Stages<'_>)) -> Option<u64> {
+        let mut state = self.lock();
+        let State { past, sequencer, buffer, closed: false, .. } = &mut *state else { return None };
+        let sequencer = sequencer.as_deref_mut();
+        let mut stages = Stages { queue: self, sequencer, buffer, dropped: 0 };
+        act(past.as_deref_mut(), &mut stages);
+        let (dropped, reader) = (stages.dropped, state.reader.take());
+        drop(state);
+        reader.into_iter().for_each(Waker::wake);
+        Some(dropped)
     }
 
     /// Adds events to a subscriber's queue and wakes the subscriber once. Returns the number of
@@ -100,34 +131,105 @@ impl Queue {
         events: impl Iterator<Item = impl Into<Delivery>>,
         name: Option<&Name>,
     ) -> Option<u64> {
-        let mut state = self.lock();
-        if state.closed {
-            return None;
-        }
-        let (mut count, mut dropped) = (0, 0);
-        for delivery in events.map(Into::into) {
-            if let Delivery::Batch(batch) = &delivery
-                && !self.wanted.is_selective()
-                && state.reserve(batch, self.limits)
-            {
-                count += 1;
-                state.events.push_back(delivery);
-                continue;
+        self.extend_delayed(events, name, Duration::ZERO)
+    }
+
+    /// Queues events like `extend_named`, whose messages were published at least `age` ago.
+    pub(crate) fn extend_delayed(
+        &self,
+        events: impl Iterator<Item = impl Into<Delivery>>,
+        name: Option<&Name>,
+        age: Duration,
+    ) -> Option<u64> {
+        let is_late = !age.is_zero() && self.wanted.start == Start::Live;
+        let is_early =
+            is_late && age > self.began.elapsed().saturating_add(self.since().max(START_MARGIN));
+        let is_stale = is_late && self.wanted.age_max.is_some_and(|most| age > most);
+        self.change(|mut past, stages| {
+            for delivery in events.map(Into::into) {
+                match (delivery.messages() > 0, past.as_deref_mut()) {
+                    (true, _) if is_early => (),
+                    (true, _) if is_stale => stages.skip(delivery, name),
+                    (_, None) => stages.push(delivery, name),
+                    (_, Some(past)) => {
+                        let item = Named { delivery, name: name.cloned() };
+                        let refused = past.push_live(item, self.limits, &mut |it| stages.admit(it));
+                        refused.into_iter().for_each(|it| stages.skip(it.delivery, name));
+                    }
+                }
             }
-            delivery.into_events().filter(|event| self.wanted.has(event)).for_each(|event| {
-                count += 1;
-                dropped += u64::from(!state.push(event, self.limits, &self.wanted));
-            });
-        }
-        // Each waiting event, and each count of dropped ones, may be of another topic.
-        let has_room = state.names.len() < state.events.len() + state.lagged.len();
-        if let Some(name) = name.filter(|_| count > 0 && has_room) {
-            state.names.entry(name.topic()).or_insert_with(|| name.clone());
-        }
-        let reader = state.reader.take();
-        drop(state);
-        reader.into_iter().for_each(Waker::wake);
-        Some(dropped)
+        })
+    }
+
+    /// Queues events from a publisher's history, for which there is [room](Self::room).
+    pub(crate) fn extend_past(&self, items: impl Iterator<Item = Named>) {
+        self.change(|past, stages| {
+            let Some(past) = past else { return };
+            items.for_each(|item| past.push(item, &mut |item| stages.admit(item)));
+        });
+    }
+
+    /// Ends the reading of a publisher's history, whose streams were read up to these packets.
+    pub(crate) fn finish_past(&self, publisher: MemberId, read_until: Vec<(StreamId, u64)>) {
+        self.change(|past, stages| {
+            let Some(past) = past else { return };
+            past.finish(publisher, read_until, &mut |item| stages.admit(item));
+        });
+    }
+
+    /// How many events from a history may be added now; `None` if the subscription is closed.
+    pub(crate) fn room(&self) -> Option<usize> {
+        let state = self.lock();
+        (!state.closed).then(|| state.buffer.room(self.limits))
+    }
+
+    /// Notes that a publisher has a history, if the subscription begins in the past.
+    pub(crate) fn on_offer(&self, publisher: MemberId) {
+        self.lock().past.iter_mut().for_each(|past| past.on_offer(publisher));
+    }
+
+    /// The next publisher whose history is to be read now.
+    pub(crate) fn next_read(&self) -> Option<MemberId> {
+        self.lock().past.as_mut()?.next_read()
+    }
+
+    /// The publishers for whose older live messages the subscription waits.
+    pub(crate) fn waits(&self) -> Vec<Wait> {
+        let State { past, sequencer, .. } = &*self.lock();
+        let mut waits = sequencer.as_ref().map(|it| it.waits()).unwrap_or_default();
+        waits.retain(|wait| past.as_ref().is_none_or(|past| !past.is_reading(wait.publisher)));
+        waits
+    }
+
+    /// Passes on a publisher's messages that have waited for `age` for their predecessors. Returns
+    /// how many messages were dropped.
+    pub(crate) fn release(&self, publisher: MemberId, age: Duration) -> u64 {
+        self.change(|_, stages| stages.release(publisher, age)).unwrap_or(0)
+    }
+
+    /// Whether the subscription needs more of the event loop than its events.
+    pub(crate) fn needs_polling(&self) -> bool {
+        let Wanted { since, age_max, .. } = self.wanted;
+        since.is_some() || age_max.is_some() || self.lock().sequencer.is_some()
+    }
+
+    pub(crate) const fn wanted(&self) -> &Wanted {
+        &self.wanted
+    }
+
+    /// The topics, unless the subscription has several patterns.
+    pub(crate) const fn topics(&self) -> Option<&Topics> {
+        self.topics.as_ref()
+    }
+
+    fn since(&self) -> Duration {
+        self.wanted.since.unwrap_or_default()
+    }
+
+    /// The age of the oldest message that the subscription wants from a history.
+    pub(crate) fn reach(&self) -> Duration {
+        let reach = self.since().saturating_add(self.began.elapsed());
+        reach.min(self.wanted.age_max.unwrap_or(reach))
     }
 
     /// Whether the subscription also wants its own member's messages.
@@ -154,6 +256,9 @@ impl Queue {
 
     /// Closes the queue. Its reader still gets the events that are in it.
     pub(crate) fn close(&self) {
+        for Wait { publisher, .. } in self.waits() {
+            self.release(publisher, Duration::ZERO);
+        }
         let mut state = self.lock();
         state.closed = true;
         let reader = state.reader.take();
@@ -164,161 +269,56 @@ impl Queue {
     /// Polls the subscriber's queue, and moves all its events to the end of `events`.
     fn poll_take(&self, events: &mut VecDeque<Delivery>, cx: &Context<'_>) -> Poll<bool> {
         let mut state = self.lock();
-        state.report_dropped();
-        state.taken_names = std::mem::take(&mut state.names);
-        if state.events.is_empty() {
-            if state.closed {
-                return Poll::Ready(false);
-            }
-            if !state.reader.as_ref().is_some_and(|reader| reader.will_wake(cx.waker())) {
-                state.reader = Some(cx.waker().clone());
-            }
-            return Poll::Pending;
+        if state.buffer.take(events) {
+            return Poll::Ready(true);
         }
-        (state.bytes, state.batched) = (0, 0);
-        state.latest.clear();
-        state.compact();
-        if events.is_empty() {
-            std::mem::swap(&mut state.events, events);
-        } else {
-            events.append(&mut state.events);
+        if state.closed {
+            return Poll::Ready(false);
         }
-        Poll::Ready(true)
+        if !state.reader.as_ref().is_some_and(|reader| reader.will_wake(cx.waker())) {
+            state.reader = Some(cx.waker().clone());
+        }
+        Poll::Pending
     }
 }
 
-impl State {
-    fn closed() -> Self {
-        Self { closed: true, ..Self::default() }
+impl Stages<'_> {
+    /// Events that were held back, or come from a history, may exceed the buffer's limits once.
+    const fn overflow_limits(&self) -> Limits {
+        let Limits { events, bytes } = self.queue.limits;
+        Limits { events: events.saturating_mul(2), bytes: bytes.saturating_mul(2) }
     }
 
-    /// Reserves queue capacity for a whole batch. Returns `false` if it does not fit, or if a
-    /// report of dropped events must come first.
-    fn reserve(&mut self, batch: &MessageBatch, limits: Limits) -> bool {
-        let fits = self.events.len() + self.batched + batch.len() <= limits.events
-            && self.bytes + batch.payload_bytes() <= limits.bytes
-            && self.lagged.is_empty();
-        if fits {
-            self.batched += batch.len() - 1;
-            self.bytes += batch.payload_bytes();
+    fn push(&mut self, mut delivery: Delivery, name: Option<&Name>) {
+        if self.sequencer.is_some() {
+            return self.admit(Named { delivery, name: name.cloned() });
         }
-        fits
+        take_number(&mut delivery);
+        self.dropped += self.buffer.extend(delivery, name, (self.queue.limits, &self.queue.wanted));
     }
 
-    /// Queues an event, or records it as dropped if the queue is full. Returns `false` if a message
-    /// was dropped.
-    fn push(&mut self, mut event: Event, limits: Limits, wanted: &Wanted) -> bool {
-        let key = wanted.key(&event);
-        let (stream, bytes) = match &event {
-            Event::Message(message) => (Some(message.stream), message.payload.len()),
-            Event::Gap(gap) => (Some(gap.stream), 0),
-            Event::Lagged(lagged) => (Some(lagged.stream), 0),
-            Event::MemberUp(_)
-            | Event::MemberDown { .. }
-            | Event::Quarantined { .. }
-            | Event::FalseSummary { .. } => (None, 0),
+    fn admit(&mut self, mut item: Named) {
+        let (number, bounds) =
+            (take_number(&mut item.delivery), (self.overflow_limits(), &self.queue.wanted));
+        let mut out = |it: Named| {
+            self.dropped += self.buffer.extend(it.delivery, it.name.as_ref(), bounds);
         };
-        let waiting = self.events.len() + self.batched - self.superseded.len();
-        let full = waiting >= limits.events || waiting > 0 && self.bytes + bytes > limits.bytes;
-        let supersedes = key.as_ref().is_some_and(|key| self.supersede(key, bytes, limits));
-        if full && !supersedes {
-            return self.drop_event(event);
-        }
-        if !full
-            && !self.lagged.is_empty()
-            && let Some(lagged) = stream.and_then(|stream| self.lagged.remove(&stream))
-        {
-            self.events.push_back(Event::Lagged(lagged).into());
-        }
-        self.bytes += bytes;
-        if let Event::Message(message) = &mut event
-            && wanted.is_selective()
-        {
-            // It must not hold on to the memory of neighbours that the limits do not count.
-            message.payload = Bytes::copy_from_slice(&message.payload);
-        }
-        if let Some(key) = key {
-            // A copy, since the key outlives the message that it is a part of.
-            self.latest.insert(Bytes::copy_from_slice(&key), self.events.len());
-        }
-        self.events.push_back(event.into());
-        true
-    }
-
-    /// Discards the queued message with `key` in favour of a new one of `bytes` bytes, which the
-    /// caller appends to keep sender order. Returns `false` if there is none or the new one does
-    /// not fit.
-    fn supersede(&mut self, key: &Bytes, bytes: usize, limits: Limits) -> bool {
-        let is_alone = self.events.len() - self.superseded.len() == 1;
-        let Some(slot) = self.latest.get(key).copied() else { return false };
-        let Some(Delivery::One(Event::Message(old))) = self.events.get_mut(slot) else {
-            return false;
-        };
-        let others = self.bytes - old.payload.len();
-        if others + bytes > limits.bytes.max(self.bytes) && !is_alone {
-            return false;
-        }
-        (self.bytes, old.payload) = (others, Bytes::new());
-        self.superseded.push(slot);
-        if self.superseded.len() * 2 > self.events.len() {
-            self.compact();
-        }
-        true
-    }
-
-    /// Removes the queued messages that newer ones with the same key have replaced, and adjusts the
-    /// per-key indices.
-    fn compact(&mut self) {
-        if self.superseded.is_empty() {
-            return;
-        }
-        let mut removed = std::mem::take(&mut self.superseded);
-        removed.sort_unstable();
-        let mut slots = 0..;
-        self.events.retain(|_| slots.next().is_some_and(|it| removed.binary_search(&it).is_err()));
-        for slot in self.latest.values_mut() {
-            *slot -= removed.partition_point(|removed| removed < slot);
+        match &mut self.sequencer {
+            Some(sequencer) => sequencer.push((item, number), self.queue.limits, &mut out),
+            None => out(item),
         }
     }
 
-    fn drop_event(&mut self, event: Event) -> bool {
-        let mut note = |stream, messages, bytes, gap_packets| {
-            let has_room = self.lagged.len() < LAGGED_MAX || self.lagged.contains_key(&stream);
-            let stream = if has_room { stream } else { StreamId::default() };
-            let nothing = Lagged { stream, messages: 0, bytes: 0, gap_packets: 0 };
-            let lagged = self.lagged.entry(stream).or_insert(nothing);
-            lagged.messages += messages;
-            lagged.bytes += bytes;
-            lagged.gap_packets += gap_packets;
-        };
-        match event {
-            Event::Message(message) => {
-                note(message.stream, 1, message.payload.len() as u64, 0);
-                return false;
-            }
-            Event::Gap(gap) => note(gap.stream, 0, 0, gap.packets),
-            Event::Lagged(lagged) => {
-                note(lagged.stream, lagged.messages, lagged.bytes, lagged.gap_packets);
-            }
-            Event::MemberUp(ref member) => {
-                self.members.insert(member.id, event);
-            }
-            Event::MemberDown { id, .. }
-            | Event::Quarantined { id, .. }
-            | Event::FalseSummary { issuer: id, .. } => {
-                self.members.insert(id, event);
-            }
-        }
-        true
+    fn release(&mut self, publisher: MemberId, age: Duration) {
+        let bounds = (self.overflow_limits(), &self.queue.wanted);
+        let Some(sequencer) = &mut self.sequencer else { return };
+        sequencer.release_older(publisher, age, &mut |it| {
+            self.dropped += self.buffer.extend(it.delivery, it.name.as_ref(), bounds);
+        });
     }
 
-    /// Queues notices for the subscriber about events that overflowed its queue and have not been
-    /// reported yet.
-    fn report_dropped(&mut self) {
-        let lagged = std::mem::take(&mut self.lagged);
-        self.events.extend(lagged.into_values().map(Event::Lagged).map(Delivery::One));
-        let members = std::mem::take(&mut self.members);
-        self.events.extend(members.into_values().map(Delivery::One));
+    fn skip(&mut self, delivery: Delivery, name: Option<&Name>) {
+        self.dropped += self.buffer.skip(delivery, name, &self.queue.wanted);
     }
 }
 
@@ -415,17 +415,20 @@ impl Stream for Subscription {
 /// subscription within a second.
 impl Drop for Subscription {
     fn drop(&mut self) {
-        let unread = std::mem::replace(&mut *self.queue.lock(), State::closed());
+        let unread =
+            std::mem::replace(&mut *self.queue.lock(), State { closed: true, ..State::default() });
         drop(unread);
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use bytes::Bytes;
     use spinglass_core::table::{Filter, Row};
-    use spinglass_core::{Draft, Gap, Message, Sequence};
+    use spinglass_core::{Draft, Gap, Message, Sequence, TopicId};
 
     use super::*;
+    use crate::pubsub::event::Lagged;
 
     const LIMITS: Limits = Limits { events: 4, bytes: 100 };
 
@@ -467,6 +470,17 @@ mod tests {
             [message(1, 0, 60), message(2, 0, 1), lagged(1, 2, 120, 0), fits, lagged(1, 0, 0, 3)];
         assert_eq!(read(&queue), expected);
         assert_eq!(read(&queue), []);
+    }
+
+    #[test]
+    fn delayed_messages_are_hidden_before_the_start_and_reported_beyond_the_maximum_age() {
+        let second = Duration::from_secs(1);
+        let wanted = Wanted::live().max_age(second * 5);
+        let queue = Queue { began: Instant::now() - second * 10, ..Queue::new(LIMITS, wanted) };
+        for (at, age) in [(0, 60), (1, 7), (2, 3)] {
+            queue.extend_delayed([message(1, at, 1)].into_iter(), None, second * age);
+        }
+        assert_eq!(read(&queue), [lagged(1, 1, 1, 0), message(1, 2, 1)]);
     }
 
     #[test]
@@ -525,7 +539,7 @@ mod tests {
         let subscription = Subscription::new(Arc::clone(&queue));
         queue.extend([message(1, 0, 60), message(1, 1, 60)].into_iter());
         drop(subscription);
-        assert!(queue.is_closed() && queue.lock().events.capacity() == 0);
+        assert!(queue.is_closed() && queue.lock().buffer.capacity() == 0);
     }
 
     #[test]

@@ -18,6 +18,7 @@ pub struct Topic {
 }
 
 /// Hashes a topic name to the id that identifies the topic in packets.
-pub(crate) fn id_of(text: &str) -> TopicId {
+#[must_use]
+pub fn id_of(text: &str) -> TopicId {
     TopicId::from_hash(spinglass_crypto::hash(Domain::Topic, text.as_bytes()))
 }

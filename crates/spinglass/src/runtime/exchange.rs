@@ -8,6 +8,7 @@ use spinglass_core::rules::Action;
 use super::inbox::Inbox;
 use crate::alarms::Alarms;
 use crate::member_names::MemberNames;
+use crate::pubsub::loss::GapCounts;
 use crate::pubsub::names::Names;
 use crate::security::Rulebook;
 use crate::stats::Stats;
@@ -23,6 +24,7 @@ pub(crate) struct Exchange {
     pub(crate) rules: Rulebook,
     /// Maps topic ids to topic names.
     pub(crate) names: Names,
+    pub(crate) gap_counts: GapCounts,
     /// The active alarms.
     pub(crate) alarms: Arc<Alarms>,
     pub(crate) member_names: Arc<MemberNames>,
@@ -37,6 +39,7 @@ impl Exchange {
             last: OnceLock::new(),
             rules,
             names,
+            gap_counts: GapCounts::default(),
             member_names: Arc::clone(&alarms.member_names),
             certificate_expiry: AtomicU64::new(0),
             alarms,

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use spinglass_core::internal::HistoryEvent;
 use spinglass_core::link::JUMBO_DATAGRAM_BYTES;
 use spinglass_core::query::{Answer, QuestionId};
 use spinglass_core::{
@@ -262,6 +263,10 @@ impl Host for RuntimeHost {
 
     fn missed(&mut self, gap: Gap, text: Option<&str>, start: Start) {
         self.hub.on_missed(gap, text, start);
+    }
+
+    fn history(&mut self, event: HistoryEvent) {
+        self.hub.on_history(event);
     }
 
     fn answer(&mut self, question: QuestionId, answer: Answer) {

@@ -27,6 +27,7 @@ use crate::net::relay;
 use crate::net::reply_ports::ReplySockets;
 use crate::net::socket::BatchedSocket;
 use crate::net::traffic::Traffic;
+use crate::pubsub::order::Numbering;
 use crate::runtime::clock::Clock;
 use crate::runtime::directive_file::DirectiveFile;
 use crate::runtime::exchange::Exchange;
@@ -93,6 +94,7 @@ pub(crate) struct Task {
     /// Messages on their way from the inbox to the core.
     messages: VecDeque<(TopicId, Draft)>,
     parked: Parked,
+    numbering: Numbering,
     commands: VecDeque<Command>,
     releases: Releases,
     flushes: Vec<oneshot::Sender<()>>,
@@ -174,6 +176,7 @@ impl Task {
             owes_yield: false,
             messages: VecDeque::new(),
             parked: Parked::default(),
+            numbering: Numbering::default(),
             commands: VecDeque::new(),
             releases: Releases::default(),
             flushes: Vec::new(),
@@ -361,6 +364,7 @@ impl Task {
             self.release_topics(now);
             // No event shows that a pattern without topics has lost its subscribers.
             self.router(now).release_patterns();
+            self.router(now).poll();
             if now.monotonic.since(self.swept) >= SWEEP_EVERY {
                 self.swept = now.monotonic;
                 self.host.hub.sweep();
@@ -500,7 +504,9 @@ impl Task {
     fn publish(&mut self, now: Now, topic: TopicId, draft: Draft) -> bool {
         let allows = |text: &str| self.exchange.may_subscribe(text);
         Router { driver: &mut self.driver, host: &mut self.host, now }.prepare(topic, allows);
+        let draft = self.numbering.stamp(self.driver.node(), topic, draft);
         match self.driver.publish(now, topic, draft) {
+            Ok(()) => self.numbering.count(),
             Err(PublishError::Full { .. }) => return false,
             Err(error) if !std::mem::replace(&mut self.has_refused, true) => {
                 tracing::warn!(%error, "a message is refused after it was queued, and is lost");
@@ -531,13 +537,20 @@ impl Task {
             // This ran before the messages.
             Command::Keep { .. } => (),
             Command::Subscribe { topic, start, queue } => {
-                self.router(now).subscribe(topic, start, queue);
+                self.router(now).subscribe(topic, start, Arc::clone(&queue));
+                self.router(now).on_subscribed(queue);
                 self.has_subscribed = true;
             }
             Command::SubscribePattern { pattern, start, share, queue } => {
                 let exchange = Arc::clone(&self.exchange);
                 let allows = |text: &str| exchange.may_subscribe(text);
-                self.router(now).subscribe_pattern(pattern, (start, share), queue, allows);
+                self.router(now).subscribe_pattern(
+                    pattern,
+                    (start, share),
+                    Arc::clone(&queue),
+                    allows,
+                );
+                self.router(now).on_subscribed(queue);
                 self.has_subscribed = true;
             }
             Command::UnsubscribePattern { pattern, queue } => {

@@ -2,6 +2,7 @@
 //! turn.
 
 mod echo;
+mod polling;
 mod replay;
 mod router;
 #[cfg(test)]
@@ -9,12 +10,14 @@ mod simulation;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use spinglass_core::{
     Event as CoreEvent, Gap, MessageBatch, Pattern, Rating, Sequence, Start, StreamId, TopicId,
 };
 
 use self::echo::Echo;
+use self::polling::Polled;
 use self::replay::Floors;
 pub(crate) use self::router::Router;
 use crate::pubsub::delivery::Delivery;
@@ -54,6 +57,9 @@ pub(crate) struct Hub {
     replaying_for: Option<SharedQueue>,
     /// Subscriptions that also want this member's own messages.
     own: Echo,
+    /// The age of the messages that the core is delivering, if they were delayed.
+    delay: Duration,
+    polled: Polled,
 }
 
 /// All subscriptions that use the same wildcard pattern.
@@ -74,6 +80,8 @@ struct Topic {
     /// older messages replayed for other subscribers.
     readers: Vec<(Reader, Floors)>,
     events: Vec<Delivery>,
+    /// The age of the messages among those events.
+    delay: Duration,
     /// The stream positions at which live delivery starts, for live-only subscribers that join
     /// during a replay.
     live: Floors,
@@ -266,6 +274,10 @@ impl Hub {
     fn gather_on(&mut self, id: TopicId, delivery: Delivery) {
         // The last subscriber may be gone while the core still delivers.
         if let Some(topic) = self.topics.get_mut(&id) {
+            if topic.delay != self.delay {
+                self.dropped += topic.hand_over(id, &mut self.deserted);
+                topic.delay = self.delay;
+            }
             topic.events.push(delivery);
             self.pending.extend((!std::mem::replace(&mut topic.is_pending, true)).then_some(id));
         }
@@ -392,7 +404,7 @@ impl Topic {
             return 0;
         }
         let mut dropped = 0;
-        let Self { name, readers, events, .. } = self;
+        let Self { name, readers, events, delay, .. } = self;
         let before = readers.len();
         let mut left = before;
         readers.retain(|(Reader { queue, wants_member_events, .. }, floors)| {
@@ -401,12 +413,12 @@ impl Topic {
             let name = name.as_ref().filter(|_| !*wants_member_events);
             let lost = if left == 0 && floors.is_empty() {
                 // The last one gets the events themselves.
-                queue.extend_named(events.drain(..), name)
+                queue.extend_delayed(events.drain(..), name, *delay)
             } else if floors.is_empty() {
-                queue.extend_named(events.iter().cloned(), name)
+                queue.extend_delayed(events.iter().cloned(), name, *delay)
             } else {
                 let events = events.iter().cloned().flat_map(Delivery::into_events);
-                queue.extend_named(events.filter_map(|it| floors.clip(&it)), name)
+                queue.extend_delayed(events.filter_map(|it| floors.clip(&it)), name, *delay)
             };
             dropped += lost.unwrap_or(0);
             lost.is_some()

@@ -73,6 +73,20 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         self.flush_replays(queue);
     }
 
+    /// Follows the start of any subscription.
+    pub(crate) fn on_subscribed(&mut self, queue: SharedQueue) {
+        self.host.as_mut().on_subscribed(queue, self.driver, self.now);
+    }
+
+    /// Serves the subscriptions that wait for histories. Call it after the core's timers.
+    pub(crate) fn poll(&mut self) {
+        if self.host.as_mut().is_poll_due(self.now) {
+            // The core's answers hold only once its events have reached the subscriptions.
+            self.flush();
+            self.host.as_mut().poll(self.driver, self.now);
+        }
+    }
+
     /// Sets the default fraction of a topic's messages that its subscriptions receive.
     pub(crate) fn set_share(&mut self, topic: TopicId, share: Rating) {
         let hub = self.host.as_mut();
