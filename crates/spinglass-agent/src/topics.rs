@@ -3,7 +3,7 @@
 use std::sync::{Arc, Weak};
 
 use spinglass::{
-    Draft, Event, Group, Keep, Node, Pattern, PublishError, StreamId, Subscription, Wanted,
+    Draft, Event, Group, Keep, Loss, Node, Pattern, PublishError, StreamId, Subscription, Wanted,
 };
 
 use crate::echoes::Echoes;
@@ -161,5 +161,12 @@ impl Subscriber {
     #[must_use]
     pub fn topic_of(&self, stream: &StreamId) -> Option<String> {
         Some(self.node.upgrade()?.topic_text(stream.topic)?.to_string())
+    }
+
+    /// Describes a gap or a lag that was just read. `None` for other events, and at shutdown.
+    #[must_use]
+    pub fn loss(&self, event: &Event) -> Option<Loss> {
+        let is_loss = matches!(event, Event::Gap(_) | Event::Lagged(_));
+        is_loss.then(|| self.node.upgrade()?.loss(event))?
     }
 }

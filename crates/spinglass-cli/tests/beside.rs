@@ -206,6 +206,67 @@ fn the_send_commands_keep_flag_retains_messages_or_warns_if_no_agent_runs() {
     assert!(said.contains("nobody keeps"), "{said}");
 }
 
+/// Starts a publisher's agent, and returns it with the options by which another joins it.
+fn publishing_agent(socket: &Path) -> (Agent, [String; 4]) {
+    let agent = agent(socket, &["--region", "/dc"]);
+    let joins = ["--region", "/dc", "--seeds", agent.at("address")].map(str::to_owned);
+    (agent, joins)
+}
+
+#[test]
+fn recv_and_event_streams_resume_without_loss_or_repeats_after_their_agent_is_killed() {
+    let (there, here) = (file("resume-there.sock"), file("resume-here.sock"));
+    let (_publisher, joins) = publishing_agent(&there);
+    let start = || agent(&here, &joins.each_ref().map(String::as_str));
+    let stream = |agent: &Agent, id: &str| {
+        let lines =
+            Lines::of(request(agent.at("http"), &format!("GET /v1/topics/news HTTP/1.1{id}"), ""));
+        lines.next_of(&["200 OK"]);
+        lines
+    };
+    let first = start();
+    let (events, (_recv, printed, said)) =
+        (stream(&first, ""), recv(&here, &["--since", "1h", "news"]));
+    send(&there, 2, &["news"], b"m1\nm2\nm3\n");
+    // The client's last event is in the middle of a packet.
+    events.next_of(&["data: m2"]);
+    let id = events.next_of(&["id: "]).replace("id:", "\r\nLast-Event-ID:");
+    assert_eq!([(); 3].map(|()| printed.next_of(&["m"])), ["m1", "m2", "m3"]);
+    drop(first);
+    said.next_of(&["the agent is gone"]);
+    send(&there, 1, &["news"], b"m4\n");
+    // Older than that, a new subscription does not get it.
+    std::thread::sleep(Duration::from_secs(1));
+    let second = start();
+    let events = stream(&second, &id);
+    assert_eq!(printed.next_of(&["m"]), "m4");
+    send(&there, 1, &["news"], b"m5\n");
+    assert_eq!(printed.next_of(&["m"]), "m5");
+    assert_eq!([(); 3].map(|()| events.next_of(&["data: "])), ["data: m3", "data: m4", "data: m5"]);
+    let unknown = stream(&second, "\r\nLast-Event-ID: news");
+    assert_eq!(unknown.next_of(&["event: ", "data: "]), "event: missed");
+}
+
+#[test]
+fn every_client_can_ask_for_older_messages() {
+    let (there, here) = (file("since-there.sock"), file("since-here.sock"));
+    let (_publisher, joins) = publishing_agent(&there);
+    send(&there, 1, &["orders/1"], b"old\n");
+    std::thread::sleep(Duration::from_secs(1));
+    let agent = agent(&here, &joins.each_ref().map(String::as_str));
+    let (_recv, printed, _) = recv(&here, &["--since", "1h", "orders/#"]);
+    assert_eq!(printed.next_of(&[""]), "old");
+    let path = "GET /v1/topics/orders%2F1?since=1h HTTP/1.1";
+    assert_eq!(Lines::of(request(agent.at("http"), path, "")).next_of(&["data: "]), "data: old");
+    let (_psql, mut statements, notices) = psql(agent.port("sql"));
+    writeln!(statements, "SET spinglass.since = '1h';\nLISTEN \"orders/1\";").expect("psql reads");
+    // psql shows notifications only after a statement.
+    spinglass_testbed::wait_for("the notification", || {
+        writeln!(statements, "SELECT 'asked';").expect("psql reads its input");
+        notices.next_of(&["asked", "old"]).contains("old")
+    });
+}
+
 /// Checks that `spinglass recv` switches to an agent that starts later, waits while the agent is
 /// down, and resumes when it restarts.
 #[test]

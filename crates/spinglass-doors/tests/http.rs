@@ -105,7 +105,7 @@ async fn sse_delivers_empty_multiline_and_binary_messages() {
     let mut received = Vec::new();
     while received.last().is_none_or(|line| line != "data: end") {
         let line = events.next_line().await.unwrap().unwrap();
-        if line.contains(": ") {
+        if line.contains(": ") && !line.starts_with("id: ") {
             received.push(line);
         }
     }

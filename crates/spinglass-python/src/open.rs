@@ -40,6 +40,8 @@ pub(crate) fn open(
     timeout: Seconds,
     store_role: &str,
     machine: Option<&str>,
+    history_max: Option<usize>,
+    history_age: Option<Seconds>,
 ) -> Result<Call> {
     let role: VotingRole = store_role.parse().map_err(Failure::invalid)?;
     let store = match machine {
@@ -57,7 +59,7 @@ pub(crate) fn open(
             parsed.collect::<Result<_>>()?
         }
     };
-    let all_seeds = seeds.clone();
+    let (all_seeds, history_age) = (seeds.clone(), history_age.map(|age| age.0));
     let builder = move || {
         let mut builder = spinglass::Node::builder().seeds(all_seeds.clone());
         builder = set(builder, &bind, Builder::bind);
@@ -70,6 +72,8 @@ pub(crate) fn open(
         builder = set(builder, &trust, Builder::trust_file);
         builder = set(builder, &revocations, Builder::revocations_file);
         builder = set(builder, &policy, Builder::policy_file);
+        builder = set(builder, &history_max, Builder::history_bytes_max);
+        builder = set(builder, &history_age, Builder::history_age_max);
         set(builder, &state, Builder::state_file)
     };
     let runtime = Runtime::start().map_err(Failure::new::<Error>)?;

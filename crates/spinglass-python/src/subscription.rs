@@ -14,15 +14,15 @@ use crate::runtime::Runtime;
 use crate::stream::SharedSource;
 use crate::value::{Fields, Payload};
 
-/// A message as passed to Python: payload, headers, topic, sender, and the number of messages and
-/// packets lost since the previous message.
+/// A message as passed to Python: payload, headers, topic, sender, and the number of messages lost
+/// since the previous one.
 type MessageFields = (Payload, Fields, String, String, u64);
 
 /// The name of an event's class in `_records.py`, and its fields.
 #[derive(IntoPyObject)]
 enum EventFields {
     Message(&'static str, MessageFields),
-    Gap(&'static str, (String, String, u64)),
+    Loss(&'static str, (String, String, u64, Option<u64>, Option<String>)),
     Lagged(&'static str, (String, String, u64, u64)),
     Member(&'static str, MemberFields),
     Notice(&'static str, (String, String)),
@@ -33,7 +33,7 @@ struct Reader {
     node: Weak<Node>,
     /// The topic, unless the subscription is for a pattern.
     topic: Option<String>,
-    /// The number of messages and packets lost since the last delivered message.
+    /// The number of messages lost since the last one. A gap of unknown size counts its packets.
     missed: u64,
     /// The cached topic and sender names of the last stream read, which the next message is likely
     /// to share.
@@ -77,9 +77,12 @@ impl Reader {
                 EventFields::Message("Message", (payload, headers, topic, sender, missed))
             }
             Event::Gap(gap) => {
-                self.missed = self.missed.saturating_add(gap.packets);
+                let loss = self.node.upgrade().and_then(|node| node.loss(&event));
+                let (messages, name) =
+                    loss.map(|it| (it.messages, it.publisher_name)).unwrap_or_default();
+                self.missed = self.missed.saturating_add(messages.unwrap_or(gap.packets));
                 let (topic, sender) = self.names(gap.stream);
-                EventFields::Gap("Gap", (topic, sender, gap.packets))
+                EventFields::Loss("Loss", (topic, sender, gap.packets, messages, name))
             }
             Event::Lagged(lagged) => {
                 let (messages, packets) = (lagged.messages, lagged.gap_packets);

@@ -110,9 +110,13 @@ impl Topic {
         share: f64,
         replay: bool,
         own: bool,
+        since: Option<Seconds>,
+        max_age: Option<Seconds>,
     ) -> Result<Subscription> {
         let mut wanted = if replay { Wanted::buffered() } else { Wanted::live() };
         wanted = wanted.share(Rating::new(share).map_err(Failure::invalid)?);
+        wanted = since.into_iter().fold(wanted, |wanted, it| wanted.since(it.0));
+        wanted = max_age.into_iter().fold(wanted, |wanted, it| wanted.max_age(it.0));
         if own {
             wanted = wanted.with_own();
         }

@@ -1,5 +1,6 @@
 """Publish/subscribe between two nodes."""
 
+import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
 
@@ -54,6 +55,15 @@ def test_a_retained_message_is_replayed(node: Node, peer: Node) -> None:
     topic.flush()
     with peer.topic("state").subscribe(replay=True) as messages:
         assert messages.next(timeout=HANG_LIMIT).text() == "on"
+
+
+def test_a_subscription_can_begin_in_the_past(node: Node, peer: Node) -> None:
+    steps = ["created", "paid", "shipped"]
+    for step in steps:
+        node.topic(f"past/{step}").publish(step)
+    time.sleep(1)  # A plain subscription gets nothing that old.
+    with peer.topic("past/#").subscribe(since=3600) as messages:
+        assert [messages.next(timeout=HANG_LIMIT).text() for _ in steps] == steps
 
 
 def test_own_messages_can_be_left_out(node: Node, peer: Node) -> None:

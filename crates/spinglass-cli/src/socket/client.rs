@@ -138,7 +138,9 @@ impl Client {
         &self,
         choice: &SubscribeOptions,
     ) -> Result<Connected<Subscription>> {
-        Ok(match self.begin(&Request::Subscribe(choice.clone())).await? {
+        let is_plain = choice.since.is_none() && choice.max_age.is_none();
+        let request = if is_plain { Request::Subscribe } else { Request::SubscribeFrom };
+        Ok(match self.begin(&request(choice.clone())).await? {
             Connected::Agent((stream, socket)) => {
                 let (input, decoder) = (BytesMut::new(), Some(Decoder::default()));
                 Connected::Agent(Subscription {

@@ -134,6 +134,9 @@ pub(crate) enum DeliveryKind {
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         for_all: bool,
         packets: u64,
+        /// The number of messages, if it is known.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        messages: Option<u64>,
         /// The member's name, if it is known.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         name: Option<String>,
@@ -197,6 +200,7 @@ impl Delivery {
                     first: gap.from.0,
                     for_all: gap.stream.topic.is_for_all(),
                     packets: gap.packets,
+                    messages: names.node.loss(event).and_then(|loss| loss.messages),
                     name: member_names(names.node).get(gap.stream.sender),
                 }
             }
@@ -270,14 +274,14 @@ impl Delivery {
     pub(crate) fn as_text(&self, form: Form, out: &mut impl Write) -> io::Result<()> {
         let notice = match &self.what {
             DeliveryKind::Message { .. } => return form.write(&self.payload, out),
-            DeliveryKind::Gap { from, packets, name, .. } => {
-                format!("gap: {packets} packets of {} are lost", name_or_id(name.as_deref(), from))
+            DeliveryKind::Gap { topic, from, packets, messages, name, .. } => {
+                let (count, unit) = messages.map_or((*packets, "packets"), |it| (it, "messages"));
+                let (name, topic) = (name_or_id(name.as_deref(), from), plain(topic));
+                format!("gap: {count} {unit} of {name} are lost on {topic}")
             }
-            DeliveryKind::Lagged { from, messages, name, .. } => {
-                format!(
-                    "gap: {messages} messages of {} were not read in time",
-                    name_or_id(name.as_deref(), from)
-                )
+            DeliveryKind::Lagged { topic, from, messages, name } => {
+                let (name, topic) = (name_or_id(name.as_deref(), from), plain(topic));
+                format!("gap: {messages} messages of {name} were not read in time on {topic}")
             }
             DeliveryKind::Quarantined { id, offence, name } => {
                 format!("quarantined: {} signed {offence}", name_or_id(name.as_deref(), id))

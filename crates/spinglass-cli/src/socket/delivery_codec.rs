@@ -105,7 +105,15 @@ mod tests {
         let headers = Map::from_iter((odd == 2).then(|| ("name".into(), 1.into())));
         let (for_all, incarnation) = (odd == 3, (odd == 4).into());
         if odd == 5 {
-            let what = DeliveryKind::Gap { topic, from, first, for_all, packets: 1, name: None };
+            let what = DeliveryKind::Gap {
+                topic,
+                from,
+                first,
+                for_all,
+                packets: 1,
+                messages: None,
+                name: None,
+            };
             return Delivery { what, incarnation, payload: Bytes::new() };
         }
         let what = DeliveryKind::Message { topic, from, first, for_all, bytes, headers };

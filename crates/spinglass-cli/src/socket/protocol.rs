@@ -86,6 +86,8 @@ pub(crate) enum Request {
     Place,
     /// Subscribe to topics, and stream their events on this connection.
     Subscribe(SubscribeOptions),
+    /// Subscribe with options that older agents would ignore.
+    SubscribeFrom(SubscribeOptions),
     /// Publish the messages that the client goes on to send on this connection.
     Publish(Publication),
     /// Send a request to one or all workers of a topic, and wait for the replies.

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use serde::{Deserialize, Serialize};
+use spinglass::internal::StreamPosition;
 use spinglass::{Event, Filter, PATTERNS_MAX, Pattern, PatternError, Rating, Wanted};
 use spinglass_agent::Agent;
 use tokio::sync::mpsc;
@@ -18,7 +20,7 @@ const BATCHES_MAX: usize = 4;
 const TOPICS_MAX: usize = 1024;
 
 /// The parameters of a subscription: its topics, and filters on their messages.
-#[derive(Debug, Clone, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub(crate) struct SubscribeOptions {
     /// The topics, or patterns of topics.
     pub(crate) topics: Vec<String>,
@@ -38,6 +40,14 @@ pub(crate) struct SubscribeOptions {
     /// of consecutive messages of one stream.
     #[serde(default)]
     pub(crate) continuations: bool,
+    /// The age of the oldest message wanted from the publishers' histories.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) since: Option<Duration>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) max_age: Option<Duration>,
+    /// The first packet wanted of each stream that the client has read, by the stream's key.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) resume: Vec<(u64, u64)>,
 }
 
 impl SubscribeOptions {
@@ -55,6 +65,10 @@ impl SubscribeOptions {
     fn wanted(&self) -> Result<Wanted> {
         let wanted = if self.buffered { Wanted::buffered() } else { Wanted::live() };
         let mut wanted = wanted.share(self.rating.parse::<Rating>()?);
+        wanted = self.since.into_iter().fold(wanted, Wanted::since);
+        wanted = self.max_age.into_iter().fold(wanted, Wanted::max_age);
+        let position = |&(key, first): &(u64, u64)| (key, StreamPosition { first, last: first });
+        wanted = wanted.after(self.resume.iter().map(position).collect());
         if let Some(condition) = &self.only {
             wanted = wanted.only(Filter::parse(condition)?);
         }

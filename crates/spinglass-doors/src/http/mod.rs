@@ -14,6 +14,7 @@
 mod adhoc;
 mod auth;
 mod bans;
+mod bookmark;
 mod csv;
 mod discovery;
 pub mod experiment;

@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
-use axum::http::StatusCode;
+use axum::http::{HeaderMap, StatusCode};
 use axum::response::Response;
-use futures_util::stream;
+use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 use spinglass::{Event, Filter, Pattern, Subscription, Table, Wanted};
@@ -19,8 +19,11 @@ use spinglass_agent::events::{self, MemberEvent};
 use spinglass_agent::hex;
 use spinglass_agent::history::EventStream;
 use spinglass_agent::json::{MessageJson, row_to_json};
+use spinglass_agent::topics::Subscriber;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use super::bookmark::{Bookmark, now_ms};
+use super::items::parse_duration;
 use super::sse::{self, SseEvent};
 use super::{Api, Problem};
 
@@ -85,6 +88,11 @@ pub(super) async fn changes(State(api): State<Api>) -> Result<Response, Problem>
 pub(super) struct SubscribeOptions {
     #[serde(default)]
     buffered: bool,
+    since: Option<String>,
+    max_age: Option<String>,
+    /// Give the events of a pattern ids to resume from, in place of their topics.
+    #[serde(default)]
+    resume: bool,
     /// A filter expression on message headers. Only matching messages are sent.
     #[serde(rename = "where")]
     only: Option<String>,
@@ -94,43 +102,90 @@ pub(super) struct SubscribeOptions {
 }
 
 impl SubscribeOptions {
+    fn since(&self) -> Result<Option<Duration>, Problem> {
+        self.since.as_deref().map(parse_duration).transpose()
+    }
+
     pub(super) fn wanted(&self) -> Result<Wanted, Problem> {
-        let wanted = if self.buffered { Wanted::buffered() } else { Wanted::live() };
+        let mut wanted = if self.buffered { Wanted::buffered() } else { Wanted::live() };
+        wanted = self.since()?.into_iter().fold(wanted, Wanted::since);
+        let age_max = self.max_age.as_deref().map(parse_duration).transpose()?;
+        wanted = age_max.into_iter().fold(wanted, Wanted::max_age);
         let Some(only) = &self.only else { return Ok(wanted) };
         let bad = |error| Problem::new(StatusCode::BAD_REQUEST, format!("where: {error}"));
         Ok(wanted.only(Filter::parse(only).map_err(bad)?))
     }
 }
 
-/// Streams a topic's messages, or those of all topics that a pattern matches. Each event's id is
-/// the topic.
+/// A client's stream of a topic or a pattern.
+struct TopicStream {
+    subscription: Subscriber,
+    /// `None` if each event's id is its topic, as released clients of a pattern expect.
+    bookmark: Option<Bookmark>,
+    is_json: bool,
+    _permit: OwnedSemaphorePermit,
+}
+
+/// Streams a topic's messages, or those of all topics that a pattern matches, from the client's
+/// last event on.
 pub(super) async fn topic(
     State(api): State<Api>,
+    headers: HeaderMap,
     topic: Result<Path<String>, PathRejection>,
     options: Result<Query<SubscribeOptions>, QueryRejection>,
 ) -> Result<Response, Problem> {
-    let (Path(topic), Query(options)) = (topic?, options?);
-    let is_pattern = Pattern::has_wildcards(&topic);
-    let state = (api.agent.subscribe(&topic, options.wanted()?)?, stream_permit(&api.streams)?);
-    let frames = stream::unfold(state, move |(mut subscription, permit)| async move {
-        loop {
-            let event = subscription.next().await?;
-            let Some(mut frame) = of_event(&event) else { continue };
-            if let Event::Message(message) = &event
-                && (options.json || is_pattern)
-            {
-                let topic = subscription.topic_of(&message.stream);
-                if options.json {
-                    frame = SseEvent::message(&as_json(message, topic.as_deref()).to_string());
-                }
-                if is_pattern {
-                    frame = frame.with_id(topic.as_deref().unwrap_or_default());
-                }
-            }
-            return Some((frame, (subscription, permit)));
-        }
+    let (Path(topic), Query(options), now) = (topic?, options?, now_ms());
+    let has_ids = options.resume || !Pattern::has_wildcards(&topic);
+    let last_id = headers.get("last-event-id").filter(|id| !id.is_empty());
+    let resumed = last_id.and_then(|id| Bookmark::parse(id.to_str().ok()?)).filter(|_| has_ids);
+    let is_inexact = last_id.is_some() && !resumed.as_ref().is_some_and(Bookmark::is_exact);
+    let wanted = resumed.iter().fold(options.wanted()?, |wanted, it| it.resume(wanted, now));
+    let reach = u64::try_from(options.since()?.unwrap_or_default().as_millis()).unwrap_or(now);
+    let bookmark = resumed.unwrap_or_else(|| Bookmark::new(now.saturating_sub(reach)));
+    let first = [
+        is_inexact.then(|| SseEvent::of_kind("missed", "some messages")),
+        options.resume.then(|| SseEvent::empty().with_id(&bookmark.to_string())),
+    ];
+    let state = TopicStream {
+        subscription: api.agent.subscribe(&topic, wanted)?,
+        bookmark: has_ids.then_some(bookmark),
+        is_json: options.json,
+        _permit: stream_permit(&api.streams)?,
+    };
+    let frames = stream::unfold(state, async |mut state| {
+        let event = state.subscription.next().await?;
+        Some((stream::iter(state.frames(&event).into_iter().flatten()), state))
     });
-    Ok(sse::answer(frames))
+    Ok(sse::answer(stream::iter(first.into_iter().flatten()).chain(frames.flatten())))
+}
+
+impl TopicStream {
+    fn frames(&mut self, event: &Event) -> [Option<SseEvent>; 2] {
+        if self.bookmark.as_mut().is_some_and(|it| !it.advance(event, now_ms())) {
+            return [None, None];
+        }
+        let with_id = |frame: SseEvent, topic: Option<&str>| match (&self.bookmark, topic) {
+            (Some(bookmark), _) => frame.with_id(&bookmark.to_string()),
+            (None, Some(topic)) => frame.with_id(topic),
+            (None, None) => frame,
+        };
+        let Event::Message(message) = event else {
+            let Some(Missed { amount, details }) = Missed::of(event, &self.subscription) else {
+                return [None, None];
+            };
+            let loss = self.is_json.then(|| SseEvent::of_kind("loss", &details.to_string()));
+            return [Some(with_id(SseEvent::of_kind("missed", &amount), None)), loss];
+        };
+        let is_named = self.is_json || self.bookmark.is_none();
+        let topic = is_named.then(|| self.subscription.topic_of(&message.stream)).flatten();
+        let frame = match std::str::from_utf8(&message.payload) {
+            _ if self.is_json => SseEvent::message(&as_json(message, topic.as_deref()).to_string()),
+            // A carriage return would end the line in a stream of events.
+            Ok(text) if !text.contains('\r') => SseEvent::message(text),
+            _ => SseEvent::of_kind("bytes", &hex::encode(&message.payload)),
+        };
+        [Some(with_id(frame, Some(topic.as_deref().unwrap_or_default()))), None]
+    }
 }
 
 /// Converts a message to a JSON object with its topic, sender, headers and payload. A payload that
@@ -145,23 +200,26 @@ pub(super) fn as_json(message: &spinglass::Message, topic: Option<&str>) -> Json
     json!(MessageJson::for_http(metadata, &message.payload))
 }
 
-fn of_event(event: &Event) -> Option<SseEvent> {
-    Some(match event {
-        Event::Message(message) => match std::str::from_utf8(&message.payload) {
-            // A carriage return would end the line in a stream of events.
-            Ok(text) if !text.contains('\r') => SseEvent::message(text),
-            _ => SseEvent::of_kind("bytes", &hex::encode(&message.payload)),
-        },
-        _ => SseEvent::of_kind("missed", &missed(event)?),
-    })
+/// Messages that a client does not get.
+#[derive(Debug)]
+pub(super) struct Missed {
+    /// Their amount, such as `3 messages`.
+    pub(super) amount: String,
+    /// Their topic, their publisher and their number, each as far as it is known.
+    pub(super) details: Json,
 }
 
-/// Formats the amount lost in a subscription's lag or gap event, such as `3 messages`. Returns
-/// `None` for other events.
-pub(super) fn missed(event: &Event) -> Option<String> {
-    match event {
-        Event::Lagged(lagged) => Some(format!("{} messages", lagged.messages)),
-        Event::Gap(gap) => Some(format!("{} packets", gap.packets)),
-        _ => None,
+impl Missed {
+    /// Describes a gap or a lag that was just read. `None` for other events.
+    pub(super) fn of(event: &Event, subscription: &Subscriber) -> Option<Self> {
+        let loss = subscription.loss(event)?;
+        let details = json!({
+            "topic": loss.topic.as_deref(),
+            "from": loss.publisher.to_string(),
+            "name": loss.publisher_name,
+            "messages": loss.messages,
+            "packets": loss.packets,
+        });
+        Some(Self { amount: loss.to_string(), details })
     }
 }

@@ -36,7 +36,7 @@ use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, WebSocketConfig
 use tokio_tungstenite::tungstenite::{Bytes, Message, Utf8Bytes};
 
 use super::auth::Authenticated;
-use super::streams::{SubscribeOptions, as_json, missed, stream_permit};
+use super::streams::{Missed, SubscribeOptions, as_json, stream_permit};
 use super::{Api, Problem};
 
 /// The most bytes in a message that a client publishes.
@@ -92,7 +92,8 @@ pub(super) async fn web_socket(
         let io = TokioIo::new(upgraded);
         let socket = WebSocketStream::from_raw_socket(io, Role::Server, Some(config)).await;
         let events = stream::unfold(subscription, async |mut subscription| {
-            Some((subscription.next().await?, subscription))
+            let event = subscription.next().await?;
+            Some(((Missed::of(&event, &subscription), event), subscription))
         });
         let shared = Shared::new(TIMEOUTS);
         serve_connection(socket, (events.boxed(), form), publisher, &shared).await;
@@ -107,6 +108,9 @@ pub(super) async fn web_socket(
     Ok((StatusCode::SWITCHING_PROTOCOLS, headers).into_response())
 }
 
+/// An event, with the loss that it reports.
+type Update = (Option<Missed>, Event);
+
 /// The format in which a topic's messages are sent to a WebSocket client.
 #[derive(Debug)]
 enum Form {
@@ -118,16 +122,16 @@ enum Form {
 }
 
 impl Form {
-    fn encode(&self, event: &Event) -> Option<Message> {
+    fn encode(&self, (missed, event): &Update) -> Option<Message> {
         let Event::Message(message) = event else {
-            let missed = missed(event)?;
+            let Missed { amount: missed, details } = missed.as_ref()?;
             return Some(match self {
                 Self::Plain => Message::Ping(Bytes::from(format!("missed {missed}"))),
                 // The object has the fields that all messages have, for programs that rely on them.
                 Self::Json(topic) => Message::text(
                     json!({
                         "topic": topic, "from": "", "for_all": false, "headers": {},
-                        "missed": missed,
+                        "missed": missed, "loss": details,
                     })
                     .to_string(),
                 ),
@@ -163,7 +167,7 @@ struct Closing(CloseCode, String);
 /// either side closes the connection.
 async fn serve_connection<S>(
     socket: WebSocketStream<S>,
-    (events, form): (BoxStream<'_, Event>, Form),
+    (events, form): (BoxStream<'_, Update>, Form),
     publisher: Result<Publisher, Problem>,
     shared: &Shared,
 ) where
@@ -191,7 +195,7 @@ async fn serve_connection<S>(
 /// written.
 async fn write_frames<S>(
     sink: &mut SplitSink<WebSocketStream<S>, Message>,
-    (events, form): (BoxStream<'_, Event>, Form),
+    (events, form): (BoxStream<'_, Update>, Form),
     shared: &Shared,
 ) -> Option<Closing>
 where

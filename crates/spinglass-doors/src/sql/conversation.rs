@@ -218,8 +218,9 @@ impl Conversation {
                 let notification = NotificationResponse::new(self.session.pid(), topic, payload);
                 Reply::NotificationResponse(notification)
             }
-            Notice::Missed { topic, what } => {
-                Remark::Warning(format!("{what} of {topic} did not get here")).into()
+            Notice::Missed { topic, what, publisher } => {
+                Remark::Warning(format!("{what} of {topic} did not get here from {publisher}"))
+                    .into()
             }
         };
         self.socket.send(message).await

@@ -21,7 +21,7 @@ pub(super) enum Notice {
     /// A message published on a topic that the client listens to.
     Message { topic: String, payload: String },
     /// Messages of a topic that were lost, or that the client was too slow to read.
-    Missed { topic: String, what: String },
+    Missed { topic: String, what: String, publisher: String },
 }
 
 /// The sending end of a session's queue of `LISTEN` notifications.
@@ -35,8 +35,8 @@ pub(super) struct Listener {
 }
 
 impl Listener {
-    pub(super) fn new(agent: &Agent, filter: &str) -> Result<Self, PgError> {
-        Ok(Self { subscription: agent.subscribe(filter, Wanted::live())?, filter: filter.into() })
+    pub(super) fn new(agent: &Agent, filter: &str, wanted: Wanted) -> Result<Self, PgError> {
+        Ok(Self { subscription: agent.subscribe(filter, wanted)?, filter: filter.into() })
     }
 
     /// Spawns a task that forwards the subscription's messages to the SQL session's notification
@@ -62,24 +62,17 @@ impl Listener {
     }
 
     fn of_event(&self, event: &Event) -> Option<Notice> {
-        Some(match event {
-            Event::Message(message) => {
-                let topic = self.topic_of(&message.stream);
-                Notice::Message { topic, payload: text(&message.payload) }
-            }
-            Event::Lagged(lagged) => {
-                missed(self.topic_of(&lagged.stream), &format!("{} messages", lagged.messages))
-            }
-            Event::Gap(gap) => {
-                missed(self.topic_of(&gap.stream), &format!("{} packets", gap.packets))
-            }
-            _ => return None,
+        if let Event::Message(message) = event {
+            let topic = self.topic_of(&message.stream);
+            return Some(Notice::Message { topic, payload: text(&message.payload) });
+        }
+        let loss = self.subscription.loss(event)?;
+        Some(Notice::Missed {
+            topic: loss.topic.as_deref().unwrap_or(&self.filter).into(),
+            what: loss.to_string(),
+            publisher: loss.publisher_name.unwrap_or_else(|| loss.publisher.to_string()),
         })
     }
-}
-
-fn missed(topic: String, what: &str) -> Notice {
-    Notice::Missed { topic, what: what.into() }
 }
 
 /// A payload as text. Bytes that are not UTF-8 are written in PostgreSQL's format for bytes.

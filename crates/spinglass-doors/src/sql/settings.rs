@@ -7,6 +7,9 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::time::Duration;
 
+use spinglass::Wanted;
+use spinglass_agent::duration::parse as parse_duration;
+
 use super::catalogue;
 use super::error::PgError;
 use super::types::Zone;
@@ -49,6 +52,9 @@ const FORMS: [(&str, &str); 3] =
 const LEVELS: [&str; 4] = ["serializable", "repeatable read", "read committed", "read uncommitted"];
 /// Parameters of the startup message that are not session settings.
 const NO_SETTINGS: [&str; 4] = ["database", "options", "replication", "user"];
+/// The settings for later `LISTEN` statements.
+const SINCE: &str = "spinglass.since";
+const MAX_AGE: &str = "spinglass.max_age";
 /// Units of time, the largest first, in milliseconds.
 const UNITS: [(&str, u64); 5] =
     [("d", 86_400_000), ("h", 3_600_000), ("min", 60_000), ("s", 1000), ("ms", 1)];
@@ -147,6 +153,13 @@ impl Settings {
                 None => catalogue::setting(&name)?.to_owned(),
             },
         })
+    }
+
+    /// The options of a subscription that `LISTEN` makes now.
+    pub(super) fn wanted(&self) -> Wanted {
+        let time = |name| self.kept.get(name).and_then(|text| parse_duration(text));
+        let wanted = time(SINCE).into_iter().fold(Wanted::live(), Wanted::since);
+        time(MAX_AGE).into_iter().fold(wanted, Wanted::max_age)
     }
 
     fn set(&mut self, name: &str, value: &str, first: &Self) -> Result<(), PgError> {
@@ -306,6 +319,9 @@ fn accepted(name: &str, value: &str) -> Result<String, PgError> {
             // PostgreSQL cuts it, too.
             let end = (0..=NAME_BYTES_MAX).rev().find(|at| value.is_char_boundary(*at));
             return Ok(value.get(..end.unwrap_or(0)).unwrap_or_default().to_owned());
+        }
+        SINCE | MAX_AGE if parse_duration(value).is_none() => {
+            return Err(invalid(name, value).with_hint("give a time, such as '5min' or '2s'"));
         }
         "client_encoding" => return encoding(value),
         "datestyle" => return date_style(value),

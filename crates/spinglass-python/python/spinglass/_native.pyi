@@ -59,6 +59,8 @@ def open(
     timeout: float,
     store_role: str,
     machine: str | None,
+    history_max: int | None,
+    history_age: float | None,
 ) -> Call[Node]: ...
 
 @final
@@ -112,7 +114,13 @@ class Topic:
     def has_subscribers(self) -> Call[bool]: ...
     def keep(self, last: int) -> None: ...
     def subscribe(
-        self, condition: str | None, share: float, replay: bool, own: bool
+        self,
+        condition: str | None,
+        share: float,
+        replay: bool,
+        own: bool,
+        since: float | None,
+        max_age: float | None,
     ) -> Subscription: ...
 
 @final

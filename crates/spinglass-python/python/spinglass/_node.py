@@ -11,7 +11,7 @@ from functools import cache, cached_property
 from typing import Any, Literal, TypeAlias
 
 from . import _fork, _native
-from ._errors import Closed, Error
+from ._errors import Closed, Error, InvalidArgument
 from ._handle import Context, Handle, M, Resource, opener, operation
 from ._items import Items
 from ._modes import Blocking, Mode
@@ -150,6 +150,8 @@ class NodeFactory(Handle[M]):
         timeout: float = 3.0,
         store_role: Literal["auto", "server", "client"] = "auto",
         machine: str | None = None,
+        history_max: int | None = None,
+        history_age: float | None = None,
     ) -> Node[M]:
         """Start a node. Without arguments, it joins this machine's other programs and agent.
 
@@ -173,6 +175,9 @@ class NodeFactory(Handle[M]):
                 and a client never does. Without `state`, it votes only while no agent can.
             machine: The name of the node's machine, for containers. By default,
                 `$SPINGLASS_MACHINE`, or else one machine per boot and network namespace.
+            history_max: The bytes of published messages kept for subscribers that miss them. By
+                default, 32 MiB.
+            history_age: The seconds for which a message is kept at most. By default, 900.
 
         Raises:
             IdentityInUse: Another running process has the same `signing_key`.
@@ -181,9 +186,10 @@ class NodeFactory(Handle[M]):
         if isinstance(seeds, str):
             raise TypeError(f"seeds must be a list, such as [{seeds!r}]")
         files = (group_key, signing_key, certificate, trust, revocations, policy, state)
-        call = _native.open(
-            seeds, bind, advertise, name, region, *files, timeout, store_role, machine
-        )
+        if history_max is not None and history_max < 0:
+            raise InvalidArgument(f"invalid history_max {history_max}: use 0 or more bytes")
+        others = (timeout, store_role, machine, history_max, history_age)
+        call = _native.open(seeds, bind, advertise, name, region, *files, *others)
         return Node(Context(self._context.mode), await self._wait(call))
 
 

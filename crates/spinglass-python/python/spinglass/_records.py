@@ -24,8 +24,8 @@ class Results(list[T]):
 class Message(Decodable):
     """A published message. `sender` is a node's id.
 
-    `missed` counts the packets lost and the messages dropped, from any sender, since the
-    subscription's previous message.
+    `missed` counts the messages lost, from any sender, since the subscription's previous message.
+    A `Loss` of unknown size counts as its packets.
     """
 
     payload: bytes
@@ -45,8 +45,16 @@ class Gap:
 
 
 @dataclass
+class Loss(Gap):
+    """A gap, with its number of messages and its sender's name where those are known."""
+
+    messages: int | None
+    sender_name: str | None
+
+
+@dataclass
 class Lagged:
-    """Messages, and gaps' packets, that were dropped because the subscriber was too slow."""
+    """Messages, and gaps' packets, that were dropped as unread or older than `max_age`."""
 
     topic: str
     sender: str

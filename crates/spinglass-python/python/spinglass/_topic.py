@@ -72,6 +72,8 @@ class Topic(Handle[M]):
         share: float = 1.0,
         replay: bool = False,
         own: bool = True,
+        since: float | None = None,
+        max_age: float | None = None,
     ) -> Subscription[M]:
         """Subscribe to the messages published from now on.
 
@@ -80,8 +82,12 @@ class Topic(Handle[M]):
             share: The fraction of each sender's packets to receive, from 0 to 1.
             replay: Begin with the messages that are retained, or still held for repair.
             own: Include this node's own messages.
+            since: Begin with the messages of this many last seconds, as far as the histories of
+                running senders hold them.
+            max_age: Report a loss in place of messages that an outage has delayed by more seconds.
         """
-        return Subscription(self._context, self._native.subscribe(where, share, replay, own))
+        native = self._native.subscribe(where, share, replay, own, since, max_age)
+        return Subscription(self._context, native)
 
     @operation
     async def request(

@@ -74,10 +74,9 @@ pub(super) fn all_of(topics: Vec<String>, buffered: bool) -> SubscribeOptions {
     SubscribeOptions {
         topics,
         buffered,
-        only: None,
-        latest: None,
         rating: "1".into(),
         continuations: true,
+        ..SubscribeOptions::default()
     }
 }
 

@@ -5,11 +5,16 @@
 //! start there. It is the same at every member that takes the same share.
 
 use std::collections::BTreeMap;
+use std::time::Instant;
+
+use spinglass::internal::{stream_key, topic_id};
+use spinglass::{Incarnation, MemberId, StreamId};
+use spinglass_agent::hex;
 
 use crate::socket::delivery::{Delivery, DeliveryKind, SharedText};
 
-/// The maximum number of sender streams tracked for deduplication. At the limit, the stream whose
-/// name sorts first is evicted.
+/// The maximum number of sender streams tracked for deduplication. At the limit, the eighth that
+/// was read longest ago is evicted.
 const STREAMS_MAX: usize = 1 << 16;
 
 /// Identifies a sender's message stream: the topic, whether it was sent with `--for-all`, the
@@ -22,7 +27,12 @@ type Position = (u64, u64);
 /// How far one event source (the agent or the command's embedded node) has read each sender's
 /// stream.
 #[derive(Debug, Default)]
-pub(super) struct Positions(BTreeMap<Stream, Position>);
+pub(super) struct Positions {
+    /// Each stream's position, and when that last changed.
+    streams: BTreeMap<Stream, (Position, Instant)>,
+    /// The last change of an evicted stream.
+    forgotten: Option<Instant>,
+}
 
 impl Positions {
     /// Advances the position in the stream that `delivery` belongs to. Returns that stream and the
@@ -45,8 +55,9 @@ impl Positions {
             _ => return None,
         };
         let mut position = (first, u64::from(is_message));
-        match self.0.get_mut(&stream) {
-            Some(known) => {
+        match self.streams.get_mut(&stream) {
+            Some((known, changed)) => {
+                *changed = Instant::now();
                 position.1 += if known.0 == first && is_message { known.1 } else { 0 };
                 *known = position;
             }
@@ -58,14 +69,17 @@ impl Positions {
     /// Whether this source has already delivered any event of the stream that `delivery` belongs
     /// to.
     pub(super) fn has_stream_of(&self, delivery: &Delivery) -> bool {
-        Self::default().next(delivery).is_some_and(|(stream, _)| self.0.contains_key(&stream))
+        Self::default().next(delivery).is_some_and(|(stream, _)| self.streams.contains_key(&stream))
     }
 
     fn note(&mut self, stream: Stream, position: Position) {
-        if self.0.len() >= STREAMS_MAX && !self.0.contains_key(&stream) {
-            self.0.pop_first();
+        if self.streams.len() >= STREAMS_MAX {
+            let mut changes: Vec<_> = self.streams.values().map(|(_, changed)| *changed).collect();
+            let last = *changes.select_nth_unstable(STREAMS_MAX / 8).1;
+            self.streams.retain(|_, (_, changed)| *changed > last);
+            self.forgotten = Some(last);
         }
-        self.0.insert(stream, position);
+        self.streams.insert(stream, (position, Instant::now()));
     }
 }
 
@@ -81,12 +95,33 @@ impl Dedup {
     /// the stream positions of the source that it came from.
     pub(super) fn is_new(&mut self, delivery: &Delivery, source: &mut Positions) -> bool {
         let Some((stream, position)) = source.next(delivery) else { return true };
-        match self.passed.0.get_mut(&stream) {
-            Some(known) if position <= *known => return false,
-            Some(known) => *known = position,
+        match self.passed.streams.get_mut(&stream) {
+            Some((known, _)) if position <= *known => return false,
+            Some(known) => *known = (position, Instant::now()),
             None => self.passed.note(stream, position),
         }
         true
+    }
+
+    /// The time before which published messages may have been delivered and forgotten.
+    pub(super) const fn forgotten(&self) -> Option<Instant> {
+        self.passed.forgotten
+    }
+
+    /// Each stream's key and the packet at which it resumes, the most recent stream last.
+    pub(super) fn resume_points(&self) -> Vec<(u64, u64)> {
+        let point = |((topic, for_all, from, incarnation), ((packet, _), changed)): (
+            &Stream,
+            &(Position, Instant),
+        )| {
+            let topic = if *for_all { topic_id(topic).for_all() } else { topic_id(topic) };
+            let sender = MemberId(hex::decode(from)?.try_into().ok()?);
+            let stream = StreamId { topic, sender, incarnation: Incarnation(*incarnation) };
+            Some((*changed, stream_key(&stream), *packet))
+        };
+        let mut points: Vec<_> = self.passed.streams.iter().filter_map(point).collect();
+        points.sort_unstable();
+        points.into_iter().map(|(_, key, packet)| (key, packet)).collect()
     }
 }
 
@@ -126,7 +161,15 @@ mod tests {
         let mut agent = Positions::default();
         let gap = |for_all| {
             let (topic, from) = ("news".into(), "a".into());
-            let what = DeliveryKind::Gap { topic, from, first: 5, for_all, packets: 4, name: None };
+            let what = DeliveryKind::Gap {
+                topic,
+                from,
+                first: 5,
+                for_all,
+                packets: 4,
+                messages: None,
+                name: None,
+            };
             Delivery { what, incarnation: 1, payload: Bytes::new() }
         };
         assert!(dedup.is_new(&gap(true), &mut agent));
@@ -139,8 +182,15 @@ mod tests {
     fn gap_notices_that_name_only_a_wildcard_pattern_are_not_deduplicated() {
         let (mut dedup, mut agent) = (Dedup::default(), Positions::default());
         let (topic, from) = ("t/#".into(), "a".into());
-        let what =
-            DeliveryKind::Gap { topic, from, first: 0, for_all: false, packets: 1, name: None };
+        let what = DeliveryKind::Gap {
+            topic,
+            from,
+            first: 0,
+            for_all: false,
+            packets: 1,
+            messages: None,
+            name: None,
+        };
         let gap = Delivery { what, incarnation: 1, payload: Bytes::new() };
         assert!(dedup.is_new(&gap, &mut agent) && dedup.is_new(&gap, &mut agent));
     }
@@ -151,6 +201,8 @@ mod tests {
         for sender in 0..=STREAMS_MAX {
             positions.next(&message(&sender.to_string(), 0));
         }
-        assert_eq!(positions.0.len(), STREAMS_MAX);
+        assert!((STREAMS_MAX / 2..=STREAMS_MAX).contains(&positions.streams.len()));
+        assert!(!positions.has_stream_of(&message("0", 0)) && positions.forgotten.is_some());
+        assert!(positions.has_stream_of(&message("10000", 0)), "the oldest go first");
     }
 }

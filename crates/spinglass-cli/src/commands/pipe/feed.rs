@@ -3,18 +3,20 @@
 //!
 //! When an agent starts, the command switches to it. For some seconds it listens to both, since
 //! senders need as long to switch. Until then, its member stays the source for each sender that it
-//! has already received from.
+//! has already received from. After the loss of its agent, it reads from the senders' histories
+//! what it has missed.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, bail};
 use spinglass::Node;
 use spinglass_agent::Agent;
 use tokio::sync::mpsc::{self, Receiver};
 use tokio::time::{Instant, sleep_until};
 
 use super::dedup::{Dedup, Positions};
+use crate::error::Code;
 use crate::join::{Join, check_region_conflict};
 use crate::socket::client::{Client, Connected, Subscription};
 use crate::socket::delivery::Delivery;
@@ -51,6 +53,9 @@ pub(super) struct Feed<'a> {
     agent: Option<Source>,
     held: Vec<Delivery>,
     dedup: Dedup,
+    began: Instant,
+    /// Whether the command has lost an agent, and so may have missed messages.
+    resumes: bool,
     poll_at: Instant,
     outage: Outage,
     /// Whether `recv` may start its own node if the local agent disappears. False if the agent used
@@ -124,6 +129,8 @@ impl<'a> Feed<'a> {
             agent: None,
             held: Vec::new(),
             dedup: Dedup::default(),
+            began: Instant::now(),
+            resumes: false,
             poll_at: Instant::now(),
             outage: Outage::default(),
             may_fall_back: true,
@@ -186,19 +193,37 @@ impl<'a> Feed<'a> {
         self.end_own().await;
     }
 
+    /// The options for a new source.
+    fn options(&self) -> SubscribeOptions {
+        let mut options = self.options.clone();
+        if self.resumes || options.since.is_some() {
+            let since = self.began.elapsed().saturating_add(options.since.unwrap_or_default());
+            options.since = Some(self.dedup.forgotten().map_or(since, |at| at.elapsed()));
+            options.resume = self.dedup.resume_points();
+        }
+        options
+    }
+
     /// Looks for an agent, and subscribes through it.
     async fn find_agent(&mut self) -> Result<()> {
         self.poll_at = Instant::now() + RECONNECT_INTERVAL;
-        let Connected::Agent(subscription) = self.client.subscribe(&self.options).await? else {
-            return Ok(());
-        };
+        let (mut connected, mut missing) = (self.client.subscribe(&self.options()).await?, "");
+        if matches!(connected, Connected::Older) {
+            if self.options.since.is_some() || self.options.max_age.is_some() {
+                bail!(
+                    Code::Invalid
+                        .with("this agent is too old for --since and --max-age: upgrade it")
+                );
+            }
+            connected = self.client.subscribe(&self.options).await?;
+            missing = "; what came in between may be missing";
+        }
+        let Connected::Agent(subscription) = connected else { return Ok(()) };
         let info = self.client.agent_info().await?;
         self.may_fall_back = info.is_some_and(|agent| agent.development);
         let path = subscription.path().display();
         if self.outage.end() {
-            eprintln!(
-                "spinglass: the agent at {path} is back; what came in between may be missing"
-            );
+            eprintln!("spinglass: the agent at {path} is back{missing}");
         } else if self.own.is_some() {
             eprintln!("spinglass: an agent listens at {path}: going on through it");
         }
@@ -217,7 +242,7 @@ impl<'a> Feed<'a> {
             eprintln!("spinglass: the agent at {socket} is gone: its fleet's messages are missed");
         }
         let node = Arc::new(self.join.start().await?);
-        let source = Source::new(self.options.subscribe(&Agent::new(Arc::downgrade(&node)))?);
+        let source = Source::new(self.options().subscribe(&Agent::new(Arc::downgrade(&node)))?);
         let checks_at = Some(Instant::now() + ALONE);
         self.own = Some(Own { node, source, until: None, checks_at });
         Ok(())
@@ -246,6 +271,7 @@ impl<'a> Feed<'a> {
         self.agent = None;
         self.poll_at = Instant::now() + RECONNECT_INTERVAL;
         self.outage.begin();
+        self.resumes = true;
         eprintln!("spinglass: the agent is gone: waiting for it to come back");
         // If the command's member still runs, it goes on, and brings the events that were held
         // back.

@@ -2,8 +2,9 @@
 
 use std::future::ready;
 use std::io::{self, IsTerminal as _, Write as _};
+use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use spinglass::rpc::CAPACITY_DEFAULT;
 use spinglass::{Filter, Rating};
@@ -32,16 +33,18 @@ Examples:
   spinglass recv readings alarms            both, as they come
   spinglass recv 'grid/+/hz' 'alarms/#'     what matches: + is any one level, # all the rest
   spinglass recv --buffered prices          first the last messages, if they are kept
+  spinglass recv --since 5m logs            first those of the last five minutes
   spinglass recv --where 'price > 10' trades       by headers (`send --header price=12.5`)
   spinglass recv --ordered trades           the same lines in the same order on every machine
   spinglass recv --latest = settings | slow        of lines `name=value` the newest of each
 
 Messages go to standard output, in each sender's order. Losses are reported on standard error, where
-they occur: `gap: 3 packets of ...`. With --json every event is an object on a line of its own, and
+they occur: `gap: 3 messages of ...`. With --json every event is an object on a line of its own, and
 bytes that are not UTF-8 are also in `hex`.
 
-It receives through this machine's agent, also one that starts later. If no agent runs, or an
-option from Membership onwards is given, the command joins as a member itself.")]
+It receives through this machine's agent, also one that starts later, and resumes when that
+restarts. If no agent runs, or an option from Membership onwards is given, the command joins as a
+member itself.")]
 pub(crate) struct Recv {
     /// Topics or patterns; in a pattern, + matches one level and # all remaining levels
     #[arg(required = true, value_name = "TOPIC")]
@@ -55,6 +58,14 @@ pub(crate) struct Recv {
     /// Start with the messages that are retained (`send --keep`) or still buffered for repair
     #[arg(long, help_heading = heading::SELECTION)]
     buffered: bool,
+    /// Start with the messages of this last period, as far as running senders' histories hold them
+    #[arg(long, value_name = "TIME", value_parser = time, help_heading = heading::SELECTION)]
+    #[arg(conflicts_with_all = ["ordered", "queue"])]
+    since: Option<Duration>,
+    /// Report a gap in place of messages that an outage has delayed by more than this
+    #[arg(long, value_name = "TIME", value_parser = time, help_heading = heading::SELECTION)]
+    #[arg(conflicts_with_all = ["ordered", "queue"])]
+    max_age: Option<Duration>,
     /// Print only messages whose headers match this SQL condition, such as 'price > 10'
     #[arg(long = "where", value_name = "CONDITION", value_parser = condition)]
     #[arg(help_heading = heading::SELECTION)]
@@ -113,6 +124,10 @@ impl Recv {
 /// The size of the buffer for standard output, equal to a pipe's capacity.
 const WRITE_BYTES: usize = 64 << 10;
 
+fn time(text: &str) -> Result<Duration> {
+    spinglass_agent::duration::parse(text).context("give a time, such as 500ms, 2s or 5m")
+}
+
 /// Validates the SQL header filter given to `--where`, and returns it unchanged.
 fn condition(text: &str) -> Result<String> {
     Filter::parse(text)?;
@@ -141,6 +156,9 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
         latest: options.latest,
         rating: options.rating.to_string(),
         continuations: true,
+        since: options.since,
+        max_age: options.max_age,
+        resume: Vec::new(),
     };
     let mut feed = Feed::begin(choice, &options.join, &options.client).await?;
     let mut left = options.count.unwrap_or(u64::MAX);

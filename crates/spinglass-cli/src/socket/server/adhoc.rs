@@ -125,7 +125,15 @@ fn delivery(event: Event) -> Delivery {
         Event::Gap(Gap { packets, .. }) => {
             let (first, packets) = (packets.start.into(), packets.len() as u64);
             Delivery {
-                what: DeliveryKind::Gap { topic, from, first, for_all, packets, name: None },
+                what: DeliveryKind::Gap {
+                    topic,
+                    from,
+                    first,
+                    for_all,
+                    packets,
+                    messages: None,
+                    name: None,
+                },
                 incarnation,
                 payload: Bytes::new(),
             }

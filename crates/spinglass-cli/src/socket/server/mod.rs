@@ -207,7 +207,10 @@ async fn serve(
         if let Ok(Request::Publish(_)) = request {
             synchronize(node).await;
         }
-        if let Ok(request @ (Request::Subscribe(_) | Request::Publish(_))) = &request {
+        if let Ok(
+            request @ (Request::Subscribe(_) | Request::SubscribeFrom(_) | Request::Publish(_)),
+        ) = &request
+        {
             return match streams.begin(request, agent) {
                 Ok(begun) => After::Stream(begun, Box::new(stream)),
                 Err(error) => {
@@ -355,6 +358,7 @@ async fn answer(
         Request::Services(request) => service::answer(agent, request).await?,
         // `serve` has begun the streams already.
         Request::Subscribe(_)
+        | Request::SubscribeFrom(_)
         | Request::Publish(_)
         | Request::Lock(_)
         | Request::Call(_)

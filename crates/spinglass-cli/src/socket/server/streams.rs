@@ -150,7 +150,7 @@ impl Streams {
             Code::Exhausted.with(format!("{STREAMS_MAX} commands go through this agent: end some"))
         })?;
         let kind = match request {
-            Request::Subscribe(options) => Kind::Subscribed {
+            Request::Subscribe(options) | Request::SubscribeFrom(options) => Kind::Subscribed {
                 batches: options.subscribe(agent)?,
                 continuations: options.continuations,
             },

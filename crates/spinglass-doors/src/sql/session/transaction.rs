@@ -185,7 +185,7 @@ impl Session {
                     agent.remove_summary(&self.caller, zone.as_str(), &name).await?;
                 }
                 Change::Listen(topic) if !self.listens.contains_key(&topic) => {
-                    let listener = Listener::new(&agent, &topic)?;
+                    let listener = Listener::new(&agent, &topic, self.settings().wanted())?;
                     let task = listener.forward(self.mailbox.clone());
                     self.listens.insert(topic, task);
                 }

@@ -1,0 +1,163 @@
+//! The id of a topic's server-sent event, from which a stream resumes at any agent.
+//!
+//! It names a time, and the last message of each stream since then. If those are too many, the time
+//! advances past the oldest, whose older siblings may still be missing: the id is then inexact.
+
+use std::fmt;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
+
+use spinglass::internal::{StreamPosition, stream_key};
+use spinglass::{Event, Wanted};
+
+/// Maximum number of streams in an id, which then has about 800 characters.
+const STREAMS_MAX: usize = 24;
+/// The default age of a history, in milliseconds. Nothing older is missed by forgetting it.
+const HISTORY_MS: u64 = 15 * 60 * 1000;
+const EXACT: &str = "t";
+const INEXACT: &str = "u";
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Bookmark {
+    /// Messages published before this time are not wanted. Times are Unix milliseconds.
+    since: u64,
+    is_exact: bool,
+    /// The most recent stream is last.
+    marks: Vec<Mark>,
+}
+
+/// The last message that a client has of a stream.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Mark {
+    key: u64,
+    position: StreamPosition,
+    /// How many of the messages that start in its packet the client has, and how many of those will
+    /// come again.
+    count: u64,
+    repeats: u64,
+    at: u64,
+}
+
+pub(super) fn now_ms() -> u64 {
+    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |it| it.as_millis() as u64)
+}
+
+impl Bookmark {
+    pub(super) const fn new(since: u64) -> Self {
+        Self { since, is_exact: true, marks: Vec::new() }
+    }
+
+    pub(super) fn parse(id: &str) -> Option<Self> {
+        let number = |text: &str| u64::from_str_radix(text, 16).ok();
+        let mut parts = id.split('.');
+        let (kind, since) = (parts.next()?, number(parts.next()?)?);
+        let mark = |part: &str| {
+            let numbers: Vec<u64> = part.split('-').take(6).map(number).collect::<Option<_>>()?;
+            let [key, first, span, count, after] = numbers[..] else { return None };
+            let position = StreamPosition { first, last: first.checked_add(span)? };
+            Some(Mark { key, position, count, repeats: count, at: since.checked_add(after)? })
+        };
+        let marks: Vec<Mark> = parts.take(STREAMS_MAX + 1).map(mark).collect::<Option<_>>()?;
+        let is_valid = [EXACT, INEXACT].contains(&kind) && marks.len() <= STREAMS_MAX;
+        is_valid.then_some(Self { since, is_exact: kind == EXACT, marks })
+    }
+
+    pub(super) const fn is_exact(&self) -> bool {
+        self.is_exact
+    }
+
+    /// Makes a subscription begin here.
+    pub(super) fn resume(&self, wanted: Wanted, now: u64) -> Wanted {
+        let positions = self.marks.iter().map(|mark| (mark.key, mark.position)).collect();
+        wanted.since(Duration::from_millis(now.saturating_sub(self.since))).after(positions)
+    }
+
+    /// Moves past an event. Returns whether the client lacks it.
+    pub(super) fn advance(&mut self, event: &Event, now: u64) -> bool {
+        let (stream, first, last, count) = match event {
+            Event::Message(message) => (&message.stream, message.first.0, message.last.0, 1_u64),
+            Event::Gap(gap) => {
+                let last = gap.from.0.saturating_add(gap.packets.saturating_sub(1));
+                (&gap.stream, last, last, 0)
+            }
+            _ => return true,
+        };
+        let (key, position) = (stream_key(stream), StreamPosition { first, last });
+        let mut mark = Mark { key, position, count, repeats: 0, at: now.max(self.since) };
+        if let Some((index, known)) =
+            self.marks.iter_mut().enumerate().find(|(_, it)| it.key == key)
+        {
+            if known.position.first == first && known.repeats > 0 {
+                known.repeats -= 1;
+                return false;
+            }
+            let before = if known.position.first == first { known.count } else { 0 };
+            mark.count = count.saturating_add(before);
+            self.marks.remove(index);
+        }
+        self.marks.push(mark);
+        if self.marks.len() > STREAMS_MAX {
+            (self.since, self.is_exact) = (self.marks.remove(0).at, false);
+        }
+        self.is_exact |= now.saturating_sub(self.since) > HISTORY_MS;
+        true
+    }
+}
+
+impl fmt::Display for Bookmark {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}.{:x}", if self.is_exact { EXACT } else { INEXACT }, self.since)?;
+        self.marks.iter().try_for_each(|Mark { key, position, count, at, .. }| {
+            let (first, span) = (position.first, position.last - position.first);
+            let after = at.saturating_sub(self.since);
+            write!(formatter, ".{key:x}-{first:x}-{span:x}-{count:x}-{after:x}")
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+    use spinglass::{Message, Sequence, StreamId, TopicId};
+
+    use super::*;
+
+    fn message(topic: u8, packet: u64) -> Event {
+        let stream = StreamId { topic: TopicId([topic; 8]), ..StreamId::default() };
+        let (first, (headers, payload)) = (Sequence(packet), Default::default());
+        Event::Message(Message { stream, first, last: first, headers, payload })
+    }
+
+    #[test]
+    fn a_stream_resumes_in_the_middle_of_a_packet() {
+        let mut bookmark = Bookmark::new(1000);
+        assert!([6, 7, 7].iter().all(|packet| bookmark.advance(&message(1, *packet), 2000)));
+        let mut resumed = Bookmark::parse(&bookmark.to_string()).unwrap();
+        let is_new = [7, 7, 7, 8].map(|packet| resumed.advance(&message(1, packet), 3000));
+        assert_eq!(is_new, [false, false, true, true]);
+    }
+
+    #[test]
+    fn an_id_is_bounded_and_is_inexact_while_a_history_may_hold_what_it_forgot() {
+        let mut bookmark = Bookmark::new(1000);
+        for topic in 0..200 {
+            bookmark.advance(&message(topic, 0), 1000 + u64::from(topic));
+            let id = bookmark.to_string();
+            assert!(id.len() < 800, "{id}");
+            assert_eq!(Bookmark::parse(&id).unwrap().is_exact(), usize::from(topic) < STREAMS_MAX);
+        }
+        bookmark.advance(&message(199, 1), 2 * HISTORY_MS);
+        assert!(bookmark.is_exact());
+    }
+
+    proptest! {
+        #[test]
+        fn any_id_is_refused_or_stays_usable(
+            id in "[tux]\\.f{1,17}(\\.([0f]{1,16}-){3,5}[0f]{1,16}){0,3}"
+        ) {
+            if let Some(mut bookmark) = Bookmark::parse(&id) {
+                bookmark.advance(&message(1, u64::MAX), u64::MAX);
+                prop_assert!(Bookmark::parse(&bookmark.to_string()).is_some());
+            }
+        }
+    }
+}
