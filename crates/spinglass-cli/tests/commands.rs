@@ -68,6 +68,8 @@ fn the_demo_picks_its_member_count_and_delivers_a_two_megabyte_file_intact() {
     assert_eq!(output.status.code(), Some(0), "{report}");
     assert_eq!(report["verified"], report["healthy"]);
     assert!(report["members"].as_u64().unwrap() >= 8, "{report}");
+    let cut_off = report["outcomes"].as_array().unwrap().last().unwrap();
+    assert_eq!((&cut_off["sleeps"], &cut_off["whole"]), (&true.into(), &true.into()), "{cut_off}");
     assert_eq!(report["file_bytes"], 2 << 20);
     let file = report["file"].as_str().unwrap();
     assert!(!Path::new(file).exists(), "{file} is removed afterwards");

@@ -2,7 +2,9 @@
 //! lost. Meanwhile a table of three regions follows changes in one of them.
 
 use std::io::{self, BufRead as _, IsTerminal as _};
+use std::mem::replace;
 use std::net::SocketAddr;
+use std::ops::Range;
 use std::path::PathBuf;
 use std::thread;
 use std::time::Duration;
@@ -41,8 +43,8 @@ Examples:
 The machine is measured for a second; it gets 32 members if it is idle and has two processors or
 more, and 8 at least. One member sends; the others receive. A quarter of them are stopped and
 continued (SIGSTOP, SIGCONT) in random slots of 100 ms; every member drops 5 % of the packets that
-reach it. Healthy members must end with the whole file, by its BLAKE3 hash; sleepers with the whole
-file, or a notice of every gap.
+reach it. One sleeper also receives nothing at all for a third of the time. Healthy members must end
+with the whole file, by its BLAKE3 hash; sleepers with the whole file, or a notice of every gap.
 
 Meanwhile the members are agents of three regions. A summary is installed, one machine's load
 changes, and the table's root must follow, as another region's member sees it.")]
@@ -55,7 +57,7 @@ pub struct Demo {
     file: Option<PathBuf>,
     /// How long the file takes, in seconds: it is paced accordingly
     #[arg(long, default_value_t = 12.0, value_parser = seconds)]
-    seconds: f64,
+    pub(crate) seconds: f64,
     /// The share of packets that each member drops
     #[arg(long, default_value_t = 0.05, value_parser = share)]
     pub loss: f64,
@@ -110,6 +112,8 @@ const SETTLE_TIME: Duration = Duration::from_secs(10);
 /// The demo's multicast gossip interval, in milliseconds. Packets are retained for a number of
 /// rounds, which must outlast scheduling delays on a busy machine.
 const ROUND_MS: u64 = 250;
+/// The part of the stream's time in which the last sleeper receives nothing.
+pub(crate) const CUT: Range<f64> = 1.0 / 3.0..2.0 / 3.0;
 /// How long the demo waits for the first line of piped standard input before treating it as empty.
 const SILENT_INPUT: Duration = Duration::from_secs(1);
 
@@ -235,9 +239,15 @@ async fn stream_file(
     // The links hold the sender back if the file needs more than they carry.
     let on_links = u64::from(options.wan) * 4 * stream.file_bytes / continents::BYTES_PER_SECOND;
     let end = begun + Duration::from_secs_f64(options.seconds.max(on_links as f64)) + SENDER_GRACE;
+    let mut loss = options.loss;
     loop {
         let tick = Instant::now() + Duration::from_millis(PROGRESS_MS);
         let published = processes.watch_until(tick).await?;
+        let is_cut = !published && CUT.contains(&(begun.elapsed().as_secs_f64() / options.seconds));
+        let share = if is_cut { 1.0 } else { options.loss };
+        if let Some(member) = sleeping.last().filter(|_| replace(&mut loss, share) != share) {
+            processes.order(*member, &Order::Drop { share }).await?;
+        }
         table.advance(processes, begun.elapsed()).await?;
         display.show(processes.progress(), &TablePart::line(processes));
         if published {
@@ -290,7 +300,7 @@ async fn settle(processes: &mut Processes, stream: &Stream, lines: u64) -> Resul
     loop {
         let tallies = processes.tallies().await?;
         let now = tallies.iter().map(|tally| tally.next + tally.lines).sum();
-        if std::mem::replace(&mut delivered, now) != now {
+        if replace(&mut delivered, now) != now {
             end = Instant::now() + SETTLE_TIME;
         }
         let settled = tallies.iter().skip(1).all(|tally| {

@@ -11,7 +11,7 @@ use spinglass_cli_common::output::{Format, table};
 use spinglass_cli_common::statistics::{Histogram, coefficient_of_variation, mean};
 
 use crate::continents::LinkReport;
-use crate::demo::{Demo, Stream};
+use crate::demo::{CUT, Demo, Stream};
 use crate::plot::{Throughput, for_terminal};
 use crate::table::TableReport;
 
@@ -95,6 +95,8 @@ pub(crate) struct Report {
     sleepers_whole: usize,
     #[serde(rename = "sleepers_told")]
     sleepers_reported: usize,
+    /// How long the last sleeper was cut off, in seconds.
+    cut_off_seconds: f64,
     /// The healthy members' mean delivery rate over 500 ms bins, as a fraction of the offered rate.
     /// The next field is its coefficient of variation over time.
     healthy_rate_share: f64,
@@ -146,6 +148,7 @@ impl Report {
             sleepers: count(&|o| o.sleeps),
             sleepers_whole: count(&|o| o.sleeps && o.whole),
             sleepers_reported: count(&|o| o.sleeps && !o.whole && o.kept()),
+            cut_off_seconds: (CUT.end - CUT.start) * options.seconds,
             healthy_rate_share: 0.0,
             healthy_rate_variation: 0.0,
             bin_ms: bin_ns / 1_000_000,
@@ -228,6 +231,12 @@ impl Report {
                 report.sleepers_reported,
                 report.sleepers - report.sleepers_whole - report.sleepers_reported
             );
+            if let Some(last) = report.outcomes.last().filter(|last| last.sleeps) {
+                text += &format!(
+                    "  member {} was cut off for {:.1} s, and has {} of {} messages\n",
+                    last.member, report.cut_off_seconds, last.messages, report.pieces
+                );
+            }
             text += &report.table.text();
             text.extend(report.links.iter().map(LinkReport::text));
             text += &format!(
