@@ -58,11 +58,15 @@ pub(crate) async fn apply(fleet: Rc<Fleet>) {
     all_ended.recv().await;
 }
 
-/// Sleeps for a random fault duration of up to 60 s, or until the simulation's load phase ends. A
-/// target is mostly out for long enough that its duty must pass on.
+/// Sleeps for a random fault duration of up to 60 s, or 5 minutes in a long run, or until the load
+/// phase ends. A target is mostly out for long enough that its duty must pass on.
 async fn outage(fleet: &Fleet) {
     let is_long = fleet.world.plan.faults.target.is_some() && chance(0.7);
-    fleet.world.pause_in_load(seconds(if is_long { 15.0 } else { 0.1 }, 60.0)).await;
+    let (least, most) = match fleet.world.plan.duration > Duration::from_secs(100) {
+        true => (30.0, 300.0),
+        false => (if is_long { 15.0 } else { 0.1 }, 60.0),
+    };
+    fleet.world.pause_in_load(seconds(least, most)).await;
 }
 
 fn any_machine(fleet: &Fleet) -> usize {

@@ -196,6 +196,9 @@ impl Member {
             .group_key(spinglass::GroupKeys::from_key([7; 32]))
             .seeds(seeds.map(|machine| std::net::SocketAddr::from(address_of(machine))))
             .bind((ip_of(self.machine), 0).into());
+        if plan.tiny.history {
+            builder = builder.history_bytes_max(TINY_LIMIT << 10);
+        }
         if plan.tiny.names {
             builder = builder.topic_names_max(TINY_LIMIT);
         }

@@ -62,7 +62,8 @@ impl Plan {
         // A duty needs time to pass on, and an alarm to be raised.
         let shortest = if faults.target.is_some() || !is_inside { 35.0 } else { 3.0 };
         let duration = seconds(shortest, 60.0);
-        let tiny = || Tiny { streams: chance(0.5), names: chance(0.5), rows: chance(0.5) };
+        let tiny =
+            || Tiny { streams: chance(0.5), names: chance(0.5), rows: chance(0.5), history: false };
         let mut plan = Self {
             sites,
             machines,
@@ -100,6 +101,12 @@ impl Plan {
         };
         plan.links = (0..sites).map(link).collect();
         plan.features.topics = sometimes(0.65, || Some(TopicLoad::draw(&plan, narrowest)));
+        if plan.features.topics.is_some() {
+            plan.tiny.history = chance(0.1);
+            if (faults.pauses || faults.partitions) && chance(0.15) {
+                plan.duration = seconds(120.0, 400.0);
+            }
+        }
         plan
     }
 }

@@ -93,6 +93,7 @@ pub(crate) struct Tiny {
     pub(crate) streams: bool,
     pub(crate) names: bool,
     pub(crate) rows: bool,
+    pub(crate) history: bool,
 }
 
 #[derive(Debug, Clone, Copy, Default)]
@@ -283,7 +284,8 @@ impl Plan {
 
     /// Whether subscribers can keep up, so that they must get all that histories hold.
     pub(crate) fn keeps_up(&self) -> bool {
-        self.is_in_range() && self.utilization() <= 0.5 && !self.overflows() && !self.tiny.streams
+        let is_limited = self.overflows() || self.tiny.streams || self.tiny.history;
+        self.is_in_range() && self.utilization() <= 0.5 && !is_limited
     }
 
     /// The time in which each operation must succeed once faults and load have ended. A member that

@@ -2,6 +2,7 @@
 
 mod connections;
 mod handover;
+mod history;
 mod idle_traffic;
 mod items;
 mod jobs;
