@@ -177,11 +177,15 @@ impl Multicast {
         self.start_at(id, StartPoint { skipped, live, is_buffered: false }, cx);
     }
 
-    /// The time at which the subscription to a stream begins, if its topic has a history.
+    /// The time at which the subscription to a stream begins, if its topic has a history. A
+    /// gateway's passive patterns replace each other, so their starts are not its clients'.
     fn exact_start(&self, id: StreamId, cx: &Cx<'_>) -> Option<Instant> {
-        let has_history = self.history.is_some() && self.is_historic(id.topic, cx);
-        let since = self.subscribed_since(id.topic.plain(), cx).filter(|_| has_history)?;
-        Some(ago(since, START_MARGIN))
+        self.history.as_ref().filter(|_| self.is_historic(id.topic, cx))?;
+        let (since, text) =
+            (self.subscribed_since(id.topic.plain(), cx)?, cx.members.text(id.topic));
+        let mut passive = self.patterns().filter(|(_, fraction)| *fraction == Rating::PASSIVE);
+        let has_gateway = passive.any(|(pattern, _)| text.is_some_and(|it| pattern.matches(it)));
+        (!has_gateway).then(|| ago(since, START_MARGIN))
     }
 
     /// Whether any subscription has a maximum age.
