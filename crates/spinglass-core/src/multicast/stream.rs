@@ -840,6 +840,10 @@ impl Stream {
     /// do retained ones that a smaller sampling fraction skipped.
     pub(super) fn rewind(&mut self, from: u64, now: Instant, round: u32) {
         let from = from.min(self.next);
+        if let Some(assembler) = self.assembler.as_mut().filter(|_| from < self.next) {
+            // The packets that come again would otherwise continue a partly read message.
+            assembler.cut();
+        }
         let hole = Hole { is_kept: true, ..Hole::new(now, round, self.load) };
         (from..self.base).for_each(|_| self.slots.push_front(Slot::Released));
         self.base = self.base.min(from);
