@@ -92,7 +92,7 @@ impl Hub {
         }
     }
 
-    /// Tells the core the highest maximum age of each topic or pattern on which any is set.
+    /// Passes the core the highest maximum age of each topic or pattern on which any is set.
     fn limit_ages(&mut self, driver: &mut Driver, now: Now) {
         let impatient = self.polled.queues.iter().filter(|it| it.wanted().age_max.is_some());
         let limit = |queue: &SharedQueue| {
