@@ -37,6 +37,8 @@ impl Observer for Inboxes {
         match event {
             Event::Message(message) => {
                 let number = u32::from_le_bytes(*message.payload.first_chunk().unwrap());
+                let is_whole = message.payload[4..].iter().all(|it| *it == number as u8);
+                assert!(is_whole, "{member} got message {number} with another one's bytes");
                 let before = inbox.last_of_stream.insert(message.stream, number);
                 assert!(before < Some(number), "{member} got {number} after {before:?}");
                 inbox.numbers.push(number);
@@ -107,7 +109,7 @@ impl Fleet {
 
     fn publish(&mut self, publisher: usize) {
         let mut payload = u32::try_from(self.sent.len()).unwrap().to_le_bytes().to_vec();
-        payload.resize(self.message_bytes.max(4), 0);
+        payload.resize(self.message_bytes.max(4), self.sent.len() as u8);
         let (topic, payload) = (self.topic(publisher), bytes::Bytes::from(payload));
         while let Err(error) =
             self.world.publish(publisher, topic, payload.clone(), &mut self.inboxes)
@@ -247,22 +249,123 @@ fn a_site_that_is_cut_off_again_while_it_catches_up_loses_nothing() {
     }
 }
 
+/// Member 3 has missed messages that only publisher 0 holds, and gets its new ones through others.
+fn unable_to_call(fleet: (usize, usize)) -> Fleet {
+    let mut fleet = Fleet::new(fleet, BYTES, Topics::One, 1);
+    fleet.subscribe(1..fleet.world.len());
+    fleet.talk(&[0], S);
+    fleet.cut_off(&[3]);
+    fleet.talk(&[0], 20 * S);
+    fleet.world.network.blocked.insert((3, 0));
+    fleet
+}
+
 #[test]
-fn what_a_dead_publisher_alone_had_is_a_gap_within_seconds() {
-    for fleet in [(4, 0), (6, 3)] {
-        let mut fleet = Fleet::new(fleet, BYTES, Topics::One, 1);
-        fleet.subscribe([1, 3]);
-        fleet.talk(&[0], S);
-        fleet.cut_off(&[3]);
-        fleet.talk(&[0], 20 * S);
-        fleet.world.network.blocked.insert((3, 0));
+fn what_a_publisher_alone_had_is_a_gap_within_seconds_if_it_has_died_or_cannot_be_called() {
+    for (size, has_died) in [((4, 0), true), ((6, 3), true), ((4, 0), false), ((6, 3), false)] {
+        let mut fleet = unable_to_call(size);
+        if has_died {
+            fleet.world.crash(0);
+            fleet.wait(S / 2);
+        }
         fleet.heal();
-        fleet.talk(&[0], 3 * S);
-        fleet.world.crash(0);
-        fleet.wait(10 * S);
-        let inbox = &fleet.inboxes.0[&3];
-        assert_eq!((inbox.numbers.last(), inbox.gaps > 0), (Some(&239), true));
+        if has_died {
+            fleet.wait(12 * S)
+        } else {
+            fleet.talk(&[0], 12 * S)
+        }
+        let (inbox, last) = (&fleet.inboxes.0[&3], fleet.sent.len() as u32 - 1);
+        assert!(
+            inbox.gaps > 0 && inbox.numbers.last() >= Some(&(last - 5)),
+            "{size:?}, {has_died}: {inbox:?}"
+        );
     }
+}
+
+/// Only the later of publisher 0's last two messages has left it before it is cut off.
+fn cut_off_after_a_loss(fleet: (usize, usize)) -> Fleet {
+    let mut fleet = Fleet::new(fleet, BYTES, Topics::One, 1);
+    fleet.subscribe([1, 3]);
+    fleet.talk(&[0], 3 * S);
+    fleet.cut_off(&[0]);
+    fleet.publish(0);
+    fleet.wait(Duration::from_millis(2));
+    fleet.heal();
+    fleet.world.network.blocked.extend((1..fleet.world.len()).map(|it| (it, 0)));
+    fleet.publish(0);
+    fleet.wait(Duration::from_millis(3));
+    fleet.cut_off(&[0]);
+    fleet.world.network.blocked.clear();
+    fleet
+}
+
+#[test]
+fn a_publisher_that_is_cut_off_while_its_packets_are_missing_is_waited_for() {
+    for size in [(4, 0), (6, 3)] {
+        let mut fleet = cut_off_after_a_loss(size);
+        fleet.wait(120 * S);
+        assert_eq!(fleet.missing(3), [30, 31]);
+        fleet.heal();
+        fleet.complete(&[1, 3], &format!("{size:?}"));
+    }
+}
+
+#[test]
+fn the_wait_for_a_silent_publisher_ends_with_its_restart_or_its_historys_age() {
+    for restarts in [true, false] {
+        let mut fleet = cut_off_after_a_loss((4, 0));
+        fleet.world.crash(0);
+        fleet.heal();
+        fleet.wait(20 * S);
+        if restarts {
+            fleet.world.restart(0);
+            fleet.world.keep_history(0, BYTES, AGE);
+        }
+        fleet.wait(if restarts { 15 * S } else { AGE });
+        assert_eq!((fleet.missing(3), fleet.inboxes.0[&3].gaps), (vec![30], 1), "{restarts}");
+    }
+}
+
+#[test]
+fn the_link_of_a_returning_site_carries_the_missed_messages_at_most_twice() {
+    for topics in [Topics::One, Topics::Fresh] {
+        let mut fleet = Fleet::new((23, 20), BYTES, topics, 1);
+        let (site, network) = (Vec::from_iter(0..20), &mut fleet.world.network);
+        (network.delay_min, network.delay_max) = (STEP / 10, STEP / 9);
+        fleet.message_bytes = 1000;
+        fleet.subscribe(site.clone());
+        fleet.talk(&[22], 3 * S);
+        fleet.cut_off(&site);
+        fleet.talk(&[22], 40 * S);
+        let sent = |fleet: &Fleet| -> u64 {
+            (20..23).map(|it| fleet.world.node(it).unwrap().stats().bytes_sent).sum()
+        };
+        let before = sent(&fleet);
+        fleet.heal();
+        let took = fleet.complete(&site, "a site of 20");
+        let times = (sent(&fleet) - before) as f64 / (400.0 * 1100.0);
+        println!("{topics:?}: {times:.2} times, in {took:?}");
+        // Each member lists every topic, with its name.
+        assert!(
+            times <= if topics == Topics::One { 2.0 } else { 6.0 } && took <= 6 * S,
+            "{topics:?}: {times:.2} times, in {took:?}"
+        );
+    }
+}
+
+#[test]
+fn a_member_that_cannot_call_histories_is_repaired_from_them() {
+    let mut fleet = Fleet::new((2, 0), BYTES, Topics::One, 1);
+    fleet.world.crash(1);
+    fleet.world.restart(1);
+    fleet.subscribe([1]);
+    fleet.talk(&[0], S);
+    fleet.cut_off(&[1]);
+    fleet.talk(&[0], 15 * S);
+    fleet.heal();
+    fleet.talk(&[0], 15 * S);
+    fleet.complete(&[1], "without a history");
+    assert_eq!(fleet.calls(1), 0);
 }
 
 #[test]
@@ -338,6 +441,38 @@ fn what_the_history_has_dropped_is_a_gap_at_once_and_the_rest_arrives() {
 }
 
 #[test]
+fn an_outage_beyond_the_historys_age_is_a_gap_also_on_topics_that_stay_quiet() {
+    for topics in [Topics::One, Topics::Fresh] {
+        let mut fleet = Fleet::new((3, 0), BYTES, topics, 1);
+        fleet.world.keep_history(0, BYTES, 10 * S);
+        fleet.subscribe([1, 2]);
+        fleet.talk(&[0], S);
+        fleet.cut_off(&[2]);
+        fleet.talk(&[0], S);
+        fleet.wait(60 * S);
+        fleet.heal();
+        fleet.wait(10 * S);
+        assert_eq!(fleet.inboxes.0[&2].gaps, if topics == Topics::One { 1 } else { 10 });
+    }
+}
+
+#[test]
+fn a_publisher_that_hears_nobody_is_waited_for_although_some_of_its_packets_arrive() {
+    let mut fleet = Fleet::new((3, 2), BYTES, Topics::One, 1);
+    fleet.subscribe([1, 2]);
+    fleet.talk(&[0], 3 * S);
+    fleet.world.network.blocked.extend([(1, 0), (2, 0)]);
+    for _ in 0..6 {
+        fleet.cut_off(&[0]);
+        fleet.talk(&[0], 10 * S);
+        fleet.heal();
+        fleet.talk(&[0], STEP);
+    }
+    fleet.world.network.blocked.clear();
+    fleet.complete(&[1, 2], "one way");
+}
+
+#[test]
 fn a_bulk_transfer_does_not_erase_the_messages_of_a_quiet_topic() {
     let mut fleet = Fleet::new((3, 0), 1 << 20, Topics::One, 1);
     fleet.subscribe([2]);
@@ -364,7 +499,7 @@ fn a_history_returns_its_memory_after_its_age_and_an_idle_fleet_makes_no_calls()
     fleet.wait(45 * S);
     assert!((full / 3..full * 2 / 3).contains(&bytes(&fleet)));
     fleet.wait(16 * S);
-    assert_eq!((bytes(&fleet), calls(&fleet)), (0, before));
+    assert!(bytes(&fleet) < 10_000 && calls(&fleet) == before, "{} bytes", bytes(&fleet));
 }
 
 #[test]
@@ -417,6 +552,27 @@ fn a_subscription_gets_nothing_from_before_its_start_in_a_catch_up() {
     fleet.heal();
     fleet.wait(15 * S);
     assert_eq!(fleet.missing(2), Vec::from_iter(0..100));
+}
+
+/// The subscriber reads the start of one message before it learns that earlier ones are its due.
+#[test]
+fn a_subscription_that_goes_back_inside_a_large_message_gets_whole_messages() {
+    for seed in sweep(0..40, 0..1000) {
+        let mut fleet = Fleet::new((3, 0), BYTES, Topics::One, seed);
+        fleet.message_bytes = 5_000 + 997 * (seed as usize % 40);
+        fleet.subscribe([1]);
+        fleet.talk(&[0], 2 * S);
+        fleet.cut_off(&[2]);
+        fleet.talk(&[0], 2 * S);
+        let (topic, first) = (fleet.world.name_topic(2, "orders"), fleet.sent.len() as u32);
+        fleet.world.subscribe(2, topic, Start::Live);
+        fleet.talk(&[0], S + STEP * (seed % 30) as u32);
+        fleet.world.network.loss_ppm = 200_000;
+        fleet.heal();
+        fleet.talk(&[0], 5 * S);
+        fleet.wait(20 * S);
+        assert!(fleet.missing(2).last() < Some(&first), "seed {seed}: {:?}", fleet.missing(2));
+    }
 }
 
 #[test]

@@ -57,9 +57,8 @@ pub(super) struct Upstream {
     forwarded: u64,
     /// The last round in which missing packets were probably still on their way.
     pub(super) awaited_round: u32,
-    /// The round until which long-missing packets are still expected to arrive: here, or at the
-    /// subscribers if this member is the stream's sender.
-    pub(super) late_until: u32,
+    /// The round until which long-missing packets are still expected to arrive.
+    late_until: u32,
 }
 
 const fn fingerprint(MemberId([a, b, c, d, ..]): MemberId) -> u32 {

@@ -126,9 +126,6 @@ impl Multicast {
         if is_bulk || may_back_off && packets > 0 {
             stream.awaited_until = self.round.saturating_add(self.config.give_up_rounds_max.into());
         }
-        if may_back_off && packets > 0 && stream.id.sender == self.own {
-            stream.upstream.late_until = stream.awaited_until;
-        }
         if is_bulk {
             self.catch_up.served_until = stream.awaited_until;
         }

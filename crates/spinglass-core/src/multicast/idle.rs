@@ -143,6 +143,7 @@ impl Multicast {
         };
         stream.discover_until_round.is_some()
             || self.is_starting(id)
+            || self.is_unresolved(id.topic) && self.is_calling(id.sender)
             || id.sender != self.own && stream.newest.is_young(self.round) && needs_text()
     }
 

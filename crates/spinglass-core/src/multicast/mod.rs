@@ -128,6 +128,7 @@ use self::streams::Streams;
 use self::tails::Tails;
 use self::tally::Past;
 use crate::config::{Config, Dissemination, MulticastConfig, Start};
+use crate::event::DownReason;
 use crate::id::{Incarnation, MemberId, StreamId, TopicId};
 use crate::interest::load::Load;
 use crate::interest::share::{PacketKey, Rating};
@@ -468,7 +469,6 @@ impl Multicast {
         let usual = self.catch_up.buffer_bytes(&self.config);
         let spare_bytes = (self.config.catch_up_bytes_max() / SPARE_ONE_IN).min(usual / 8 * 7);
         let mut changed = Vec::new();
-        let is_link_lossy = cx.paths.windows().is_some_and(|it| it.lose_much());
         let is_link_congested = self.may_wait_for_queues()
             && (self.is_link_full
                 || cx.paths.windows().is_some_and(|it| it.has_congested_link(cx.now)));
@@ -504,13 +504,8 @@ impl Multicast {
             let id = stream.id;
             // Packets that a pattern may still match are held for longer.
             let idle = if is_open(id.topic) { TAIL_ROUNDS } else { idle.into() };
-            let is_awaited = is_link_lossy && id.sender == own;
-            if is_awaited {
-                // Its receivers may need seconds to learn what they lack.
-                stream.awaited_until = round.saturating_add(longest);
-            }
             // The sender holds its packets that are to be kept, and all for other regions.
-            let own_from = if holds_own || is_awaited { 0 } else { stream.kept_from(round) };
+            let own_from = if holds_own { 0 } else { stream.kept_from(round) };
             let own_from = match id.sender == own {
                 true => own_from,
                 // Another replay then needs no other member.
@@ -518,10 +513,6 @@ impl Multicast {
                 false => u64::MAX,
             };
             let excess_bytes = self.buffered.bytes.saturating_sub(spare_bytes);
-            let mut longest = longest;
-            if is_link_congested && id.sender == own && round < stream.upstream.late_until {
-                (longest, stream.upstream.awaited_round) = (longest.max(QUEUED_ROUNDS_MAX), round);
-            }
             let holding = Holding { idle, long, longest, excess_bytes };
             let mut duty = BufferingDuty::new(count);
             let pool = &mut self.runs.get_or_insert_default().pool;
@@ -554,8 +545,11 @@ impl Multicast {
     }
 
     /// Removes a member that is down from the recently seen gossip partners.
-    pub(crate) fn on_member_down(&mut self, id: MemberId) {
+    pub(crate) fn on_member_down(&mut self, id: MemberId, reason: DownReason, now: Instant) {
         self.peers.forget(id);
+        if reason == DownReason::Left {
+            self.on_member_left(id, now);
+        }
     }
 
     /// Looks up the held packets of a stream by number.

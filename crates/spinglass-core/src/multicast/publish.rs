@@ -19,6 +19,7 @@ use crate::id::{Incarnation, Sequence, StreamId, TopicId};
 use crate::multicast::draft::Draft;
 use crate::time::Instant;
 use crate::timer::Timer;
+use crate::transport::SILENCE;
 use crate::wire::outbox::Way;
 
 /// How many of a stream's first packets leave space in their datagram for the sender's member
@@ -195,11 +196,15 @@ impl Multicast {
         self.queue.shared_bytes(true) + self.queue.shared_bytes(false)
     }
 
-    /// The age of the oldest message that waits to be sent, except on stalled topics.
-    pub(super) fn unsent_age(&self, now: Instant) -> Duration {
-        let topics = self.queue.topics().filter(|topic| !self.is_stalled(*topic));
-        let oldest = topics.filter_map(|topic| self.senders.get(&topic)?.waiting_since()).min();
-        oldest.map_or(Duration::ZERO, |oldest| now.since(oldest))
+    /// The age of the oldest message that waits to be sent. A stalled topic counts only for as long
+    /// as a path that has failed can look full, since others may overtake it.
+    pub(super) fn unsent_age(&self, cx: &Cx<'_>) -> Duration {
+        let stall_max = 2 * SILENCE + 4 * cx.paths.longest();
+        let age = |topic| {
+            let age = cx.now.since(self.senders.get(&topic)?.waiting_since()?);
+            (age < stall_max || !self.is_stalled(topic)).then_some(age)
+        };
+        self.queue.topics().filter_map(age).max().unwrap_or_default()
     }
 
     pub(crate) fn is_stalled(&self, topic: TopicId) -> bool {

@@ -57,8 +57,15 @@ impl Multicast {
     // --- answering
 
     /// Answers a repair request with the wanted packets, newest first, within the round's repair
-    /// budget.
-    pub(crate) fn on_solicit(&mut self, from: &Peer, solicit: &Solicit, cx: &mut Cx<'_>) {
+    /// budget. If the asker may read this member's history, that serves too, since members of 0.1.3
+    /// cannot call it.
+    pub(crate) fn on_solicit(
+        &mut self,
+        from: &Peer,
+        solicit: &Solicit,
+        may_read: bool,
+        cx: &mut Cx<'_>,
+    ) {
         cx.stats.solicits_received += 1;
         if !cx.members.is_near(from.id) {
             // Its round trip decides for how long packets are held.
@@ -77,18 +84,22 @@ impl Multicast {
         let reserve = if solicit.round == 0 { self.config.repair_bytes_per_round / 2 } else { 0 };
         let wanted = solicit.wanted.iter().cloned().flat_map(Range::rev);
         for sequence in wanted.take(RANGES_MAX * SOLICIT_PACKETS_MAX) {
-            self.repair(from, solicit.stream, sequence, reserve, cx);
+            let is_buffered = |it: &Stream| it.held(sequence).is_some();
+            if may_read || self.streams.get(&solicit.stream).is_some_and(is_buffered) {
+                self.repair(from, solicit.stream, sequence, reserve, cx);
+            }
         }
     }
 
     /// Sends one packet to a member that lacks it, if it is held and the budget allows.
     fn repair(&mut self, to: &Peer, id: StreamId, sequence: u64, reserve: usize, cx: &mut Cx<'_>) {
         let round = self.round;
+        let Some(held) = self.packets(&id)(sequence) else { return };
+        let (bytes, load) = (held.len(), held.load());
         let Some(stream) = self.streams.peek_mut(&id) else { return };
         // Old packets are not multicast: other receivers would take them for news.
-        let is_old = stream.newest.quiet_rounds(round) > TAIL_ROUNDS;
-        let Some(held) = stream.held(sequence) else { return };
-        let (bytes, load) = (held.len(), held.load());
+        let is_old =
+            stream.newest.quiet_rounds(round) > TAIL_ROUNDS || stream.held(sequence).is_none();
         let has_multicast =
             matches!(self.config.dissemination, Dissemination::Multicast | Dissemination::Both);
         let key = PacketKey { stream: id, sequence, load };

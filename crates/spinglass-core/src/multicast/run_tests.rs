@@ -9,11 +9,12 @@ use super::held_runs::HeldRuns;
 use super::pool::Pool;
 use super::proof::RunProof;
 use super::reassembly::{Reassembled, Reassembly};
-use super::{Hop, NO_FIRST, PacketHeader, PacketRef, Via, sign_burst};
+use super::stream::Stream;
+use super::{Assembler, Framer, Hop, NO_FIRST, PacketHeader, PacketRef, Via, sign_burst};
 use crate::table::object::tests::Checksum;
 use crate::wire::Malformed;
 use crate::wire::frame::Role;
-use crate::{Load, MemberId, Prng, Sequence, StreamId};
+use crate::{Instant, Load, MemberId, Prng, Sequence, StreamId};
 
 /// Generates a random signed burst, both as standalone packets and as compact batches.
 fn burst(first: u64, packets: usize, rng: &mut Prng) -> (Vec<Vec<u8>>, Vec<HeldRun>) {
@@ -175,4 +176,19 @@ fn buffered_packet_batches_behave_like_a_map_from_sequence_number_to_packet() {
             );
         }
     }
+}
+
+#[test]
+fn a_stream_that_goes_back_forgets_its_partly_read_message() {
+    let (id, now) = (StreamId::default(), Instant::default());
+    let (mut framer, mut content) = (Framer::default(), Vec::new());
+    framer.push(bytes::Bytes::from(alloc::vec![7; 3000]).into(), now);
+    let (first, _) = framer.fill(1000, &mut content);
+    let mut assembler = Assembler::default();
+    assembler.push(Sequence(9), first, &content.into(), |_| panic!("it is not whole")).unwrap();
+    let mut stream = Stream::new(id, 10, now, 0);
+    stream.assembler = Some(assembler);
+    assert_eq!(stream.open_since(), Some(9));
+    stream.rewind(4, now, 0);
+    assert_eq!(stream.open_since(), None);
 }

@@ -279,9 +279,11 @@ impl Stream {
         self.holes.get_mut(&sequence)
     }
 
-    /// Notes a request for a held packet, which is then held for longer.
+    /// Notes a request for a packet. If it is held, it is held for longer.
     pub(super) fn on_request(&mut self, sequence: u64, round: u32) {
-        self.runs.on_request(sequence, round);
+        if self.slot(sequence) == Some(&Slot::Held) {
+            self.runs.on_request(sequence, round);
+        }
     }
 
     /// Returns the packet with this sequence number, if it is buffered.
@@ -462,6 +464,19 @@ impl Stream {
     /// Applies the raised sampling fraction to all packets from the sequence number `first` on.
     pub(super) fn take_from(&mut self, first: u64) {
         self.share_change.iter_mut().for_each(|share_change| share_change.end_at(first));
+    }
+
+    /// Makes a subscription that replaced none take all packets from `first` on.
+    pub(super) fn take_owed(&mut self, first: u64, now: Instant, round: u32) {
+        if self.share_change.is_some_and(|it| it.fraction() == Rating::NONE) {
+            self.take_from(first);
+            for sequence in first.max(self.next)..self.high() {
+                let is_taken = self.unseen(sequence, self.load) == Slot::Missing;
+                if is_taken && self.slot(sequence) == Some(&Slot::PassedOver) {
+                    self.want_unseen(sequence, now, round);
+                }
+            }
+        }
     }
 
     /// Skips the packets below the sequence number `first`, so that they are neither delivered nor
@@ -724,7 +739,7 @@ impl Stream {
     }
 
     /// Whether the sender still retains a packet for later subscribers.
-    fn is_retained(&self, sequence: u64) -> bool {
+    pub(super) fn is_retained(&self, sequence: u64) -> bool {
         sequence >= self.newest.end.saturating_sub(self.newest.retained().into())
     }
 
@@ -847,7 +862,7 @@ impl Stream {
         let hole = Hole { is_kept: true, ..Hole::new(now, round, self.load) };
         (from..self.base).for_each(|_| self.slots.push_front(Slot::Released));
         self.base = self.base.min(from);
-        let kept = self.kept_from(round);
+        let kept = self.kept_from(round).min(self.owed_from);
         for sequence in from..self.next {
             let is_taken = self.sieve.takes(sequence);
             match self.slot_mut(sequence) {

@@ -7,7 +7,7 @@ use core::time::Duration;
 use super::Node;
 use super::origin::Peer;
 use crate::event::{Event, Reject};
-use crate::id::MemberId;
+use crate::id::{MemberId, StreamId};
 use crate::interest;
 use crate::multicast::Cx;
 use crate::multicast::history::{Contact, HistoryMessage, SentRun, Sibling, ago};
@@ -49,6 +49,19 @@ impl Node {
         let region = self.table.region();
         let levels = (0..=region.depth()).filter_map(|it| self.table.rows(&region.ancestor(it)));
         levels.flatten().all(|row| !interest::lacks_history(row.attributes()))
+    }
+
+    /// Whether a member of this region has just left, and taken its history with it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_just_left(&self, member: MemberId) -> bool {
+        self.multicast.has_just_left(member)
+    }
+
+    /// Whether a stream is this node's, and the rules let a member read it.
+    pub(super) fn may_read_own_history(&self, member: MemberId, stream: StreamId) -> bool {
+        let text = || self.members.text(stream.topic).map(AsRef::as_ref);
+        stream.sender == self.own.id() && may_read(self.trust.as_deref(), member, text())
     }
 
     pub(super) fn find_publishers(&mut self, now: Now, age: Duration) {
@@ -102,7 +115,8 @@ impl Node {
                 }));
             }
         }
-        self.multicast.watch_zones(siblings, now..now + 2 * self.config.get().table.round);
+        let period = now..now + 2 * self.config.get().table.round;
+        self.multicast.watch_zones(siblings, self.all_read_histories(), period);
     }
 
     pub(super) fn on_zone_answer(&mut self, from: MemberId, now: Instant) {

@@ -643,7 +643,8 @@ impl Node {
                 self.multicast.on_tail(from, &digest, &mut cx!(self, at, Some(from)));
             }
             Frame::Solicit(solicit) => {
-                self.multicast.on_solicit(from, &solicit, &mut cx!(self, at, Some(from)));
+                let may_read = self.may_read_own_history(from.id, solicit.stream);
+                self.multicast.on_solicit(from, &solicit, may_read, &mut cx!(self, at, Some(from)));
             }
             Frame::PaceAsk(ask) => {
                 self.multicast.on_pace_ask(from, &ask, &mut cx!(self, at, Some(from)));

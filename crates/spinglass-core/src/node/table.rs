@@ -189,7 +189,9 @@ impl Node {
         }
         for event in self.table.take_events() {
             match &event {
-                Event::MemberDown { id, .. } => self.multicast.on_member_down(*id),
+                Event::MemberDown { id, reason, .. } => {
+                    self.multicast.on_member_down(*id, *reason, now);
+                }
                 Event::MemberUp(member) => self.members.forget_introductions(member.address),
                 Event::Message(_)
                 | Event::Gap(_)

@@ -29,5 +29,5 @@ pub(crate) use path_table::PathTable;
 pub(crate) use queue::{FlowId, Queued, cost};
 pub(crate) use rtt::RTT_INITIAL;
 pub use rtt::{RTT_MAX, Rtt};
-pub(crate) use window::{Publisher, Sent};
+pub(crate) use window::{Publisher, SILENCE, Sent};
 pub(crate) use windows::Due;

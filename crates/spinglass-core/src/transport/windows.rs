@@ -579,12 +579,6 @@ impl Windows {
         self.busy.is_empty()
     }
 
-    /// Whether the loss on non-local paths is high enough that congestion control may be
-    /// withholding packet announcements.
-    pub(crate) fn lose_much(&self) -> bool {
-        self.common.is_notable()
-    }
-
     /// Whether any path that leaves the local network is congested while its receiver is still
     /// responsive.
     pub(crate) fn has_congested_link(&self, now: Instant) -> bool {

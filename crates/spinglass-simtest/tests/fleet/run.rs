@@ -146,8 +146,11 @@ async fn start(fleet: Rc<Fleet>) {
 /// Logs each running member's counters, so that rerunning the seed can explain an excessive idle
 /// cost.
 async fn log_counters(fleet: Rc<Fleet>) {
+    let history_bytes = &fleet.world.history_bytes;
+    history_bytes.set(0);
     for member in fleet.world.running() {
         let (limits, stats) = (member.node().limit_stats().await, member.node().stats().await);
+        history_bytes.set(history_bytes.get() + limits.history_bytes);
         tracing::info!("{member} has {limits:?} {stats:?}");
         for topic in
             member.node().topics().await.iter().filter(|it| it.tally.messages_published > 0)
@@ -236,8 +239,9 @@ impl Stages {
         self.run(|_| env::sleep(SAMPLE_TIME));
         self.run(log_counters);
         let (count, seconds) = (members.len().max(1) as f64, SAMPLE_TIME.as_secs_f64());
+        let kept_bytes = self.simulation.disk_bytes() as f64 + world.history_bytes.get() as f64;
         Cost {
-            memory_bytes: (self.allocated as f64 - self.simulation.disk_bytes() as f64) / count,
+            memory_bytes: (self.allocated as f64 - kept_bytes) / count,
             polls_per_second: (polls() - polls_before) as f64 / count / seconds,
             sent_bytes_per_second: (world.network.sent_bytes() - sent_before) as f64
                 / count

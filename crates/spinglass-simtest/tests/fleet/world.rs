@@ -39,6 +39,8 @@ pub(crate) struct World {
     /// The total bytes of retained messages, which members are expected to keep in memory even when
     /// idle.
     pub(crate) retained_bytes: Cell<usize>,
+    /// The total size of the members' histories at the last sample. They outlast a run.
+    pub(crate) history_bytes: Cell<u64>,
     /// The first call that failed under load, and when.
     pub(crate) failed_call: RefCell<Option<(Duration, String)>>,
     /// The members that have each duty at present.
@@ -55,6 +57,7 @@ impl World {
             members: RefCell::default(),
             backlog_bytes: Cell::new(0),
             retained_bytes: Cell::new(0),
+            history_bytes: Cell::new(0),
             failed_call: RefCell::default(),
             holders: RefCell::default(),
             phase: watch::Sender::new(Phase::Start),

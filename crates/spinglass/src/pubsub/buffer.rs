@@ -37,16 +37,20 @@ pub(super) struct Buffer {
 
 impl Buffer {
     /// Queues the wanted events of a delivery. Returns how many messages did not fit.
+    ///
+    /// A catch-up comes faster than any reader reads, so a batch that `is_delayed` counts as one
+    /// event. Its bytes bound its memory.
     pub(super) fn extend(
         &mut self,
         delivery: Delivery,
         name: Option<&Name>,
         (limits, wanted): (Limits, &Wanted),
+        is_delayed: bool,
     ) -> u64 {
         let mut dropped = 0;
         if let Delivery::Batch(batch) = &delivery
             && !wanted.is_selective()
-            && self.reserve(batch, limits)
+            && self.reserve(batch, limits, is_delayed)
         {
             self.events.push_back(delivery);
         } else {
@@ -105,13 +109,18 @@ impl Buffer {
 
     /// Reserves queue capacity for a whole batch. Returns `false` if it does not fit, or if a
     /// report of dropped events must come first.
-    fn reserve(&mut self, batch: &MessageBatch, limits: Limits) -> bool {
-        let fits = self.events.len() + self.batched + batch.len() <= limits.events
-            && self.bytes + batch.payload_bytes() <= limits.bytes
+    fn reserve(&mut self, batch: &MessageBatch, limits: Limits, is_delayed: bool) -> bool {
+        // A message without a payload takes a byte.
+        let (events, bytes) = match is_delayed {
+            true => (1, batch.payload_bytes() + batch.len()),
+            false => (batch.len(), batch.payload_bytes()),
+        };
+        let fits = self.events.len() + self.batched + events <= limits.events
+            && self.bytes + bytes <= limits.bytes
             && self.lagged.is_empty();
         if fits {
-            self.batched += batch.len() - 1;
-            self.bytes += batch.payload_bytes();
+            self.batched += events - 1;
+            self.bytes += bytes;
         }
         fits
     }

@@ -18,7 +18,7 @@ use crate::pubsub::event::Event;
 use crate::pubsub::names::Name;
 use crate::pubsub::options::Wanted;
 use crate::pubsub::order::{Sequencer, Wait, take_number, takes_whole_levels};
-use crate::pubsub::past::{Past, Topics};
+use crate::pubsub::past::{Past, Read, Topics};
 
 /// A subscription gets no message that is known to be this much older than itself.
 const START_MARGIN: Duration = Duration::from_millis(500);
@@ -73,6 +73,8 @@ struct Stages<'a> {
     queue: &'a Queue,
     sequencer: Option<&'a mut Sequencer>,
     buffer: &'a mut Buffer,
+    /// Whether the events come from a catch-up.
+    is_delayed: bool,
     dropped: u64,
 }
 
@@ -110,7 +112,7 @@ impl Queue {
         let mut state = self.lock();
         let State { past, sequencer, buffer, closed: false, .. } = &mut *state else { return None };
         let sequencer = sequencer.as_deref_mut();
-        let mut stages = Stages { queue: self, sequencer, buffer, dropped: 0 };
+        let mut stages = Stages { queue: self, sequencer, buffer, is_delayed: false, dropped: 0 };
         act(past.as_deref_mut(), &mut stages);
         let (dropped, reader) = (stages.dropped, state.reader.take());
         drop(state);
@@ -146,6 +148,7 @@ impl Queue {
             is_late && age > self.began.elapsed().saturating_add(self.since().max(START_MARGIN));
         let is_stale = is_late && self.wanted.age_max.is_some_and(|most| age > most);
         self.change(|mut past, stages| {
+            stages.is_delayed = !age.is_zero();
             for delivery in events.map(Into::into) {
                 match (delivery.messages() > 0, past.as_deref_mut()) {
                     (true, _) if is_early => (),
@@ -188,8 +191,13 @@ impl Queue {
         self.lock().past.iter_mut().for_each(|past| past.on_offer(publisher));
     }
 
+    /// Whether a publisher that is being read has said that it has older messages.
+    pub(crate) fn has_offered(&self, publisher: MemberId) -> bool {
+        self.lock().past.as_ref().is_some_and(|past| past.has_offered(publisher))
+    }
+
     /// The next publisher whose history is to be read now.
-    pub(crate) fn next_read(&self) -> Option<MemberId> {
+    pub(crate) fn next_read(&self) -> Option<Read> {
         self.lock().past.as_mut()?.next_read()
     }
 
@@ -254,11 +262,9 @@ impl Queue {
         self.lock().closed
     }
 
-    /// Closes the queue. Its reader still gets the events that are in it.
+    /// Closes the queue. Its reader still gets the events in it, but not those that wait for
+    /// a predecessor: a client that resumes elsewhere would get that one after them.
     pub(crate) fn close(&self) {
-        for Wait { publisher, .. } in self.waits() {
-            self.release(publisher, Duration::ZERO);
-        }
         let mut state = self.lock();
         state.closed = true;
         let reader = state.reader.take();
@@ -294,14 +300,20 @@ impl Stages<'_> {
             return self.admit(Named { delivery, name: name.cloned() });
         }
         take_number(&mut delivery);
-        self.dropped += self.buffer.extend(delivery, name, (self.queue.limits, &self.queue.wanted));
+        self.dropped += self.buffer.extend(
+            delivery,
+            name,
+            (self.queue.limits, &self.queue.wanted),
+            self.is_delayed,
+        );
     }
 
     fn admit(&mut self, mut item: Named) {
         let (number, bounds) =
             (take_number(&mut item.delivery), (self.overflow_limits(), &self.queue.wanted));
         let mut out = |it: Named| {
-            self.dropped += self.buffer.extend(it.delivery, it.name.as_ref(), bounds);
+            self.dropped +=
+                self.buffer.extend(it.delivery, it.name.as_ref(), bounds, self.is_delayed);
         };
         match &mut self.sequencer {
             Some(sequencer) => sequencer.push((item, number), self.queue.limits, &mut out),
@@ -313,7 +325,7 @@ impl Stages<'_> {
         let bounds = (self.overflow_limits(), &self.queue.wanted);
         let Some(sequencer) = &mut self.sequencer else { return };
         sequencer.release_older(publisher, age, &mut |it| {
-            self.dropped += self.buffer.extend(it.delivery, it.name.as_ref(), bounds);
+            self.dropped += self.buffer.extend(it.delivery, it.name.as_ref(), bounds, true);
         });
     }
 
@@ -357,7 +369,7 @@ impl Subscription {
         poll_fn(|cx| self.poll_event(cx)).await
     }
 
-    /// Waits for events, appends all available ones to `events`, and returns their count, or 0 once
+    /// Waits for events, appends the available ones to `events`, and returns their count, or 0 once
     /// the node has stopped and all were read. For many small messages this is much cheaper than
     /// [`next`](Self::next).
     pub async fn next_batch(&mut self, events: &mut Vec<Event>) -> usize {
@@ -365,8 +377,19 @@ impl Subscription {
         if self.taken.is_empty() {
             poll_fn(|cx| self.queue.poll_take(&mut self.taken, cx)).await;
         }
-        self.taken.drain(..).for_each(|delivery| delivery.append_to(events));
+        self.unpack(events);
         events.len() - before
+    }
+
+    /// Moves taken events to `events`, up to about the queue's limit, which a catch-up may exceed.
+    fn unpack(&mut self, events: &mut impl Extend<Event>) {
+        let mut count = 0;
+        while count < self.queue.limits.events.saturating_mul(2).max(1)
+            && let Some(delivery) = self.taken.pop_front()
+        {
+            count += delivery.messages();
+            delivery.append_to(events);
+        }
     }
 
     /// Polls the subscription, and appends all its queued events to `events`. Yields `false` once

@@ -11,7 +11,7 @@ use crate::table::ZonePath;
 use crate::time::Instant;
 
 /// Gossip repairs a shorter absence by itself.
-const ABSENCE_MIN: Duration = Duration::from_millis(1200);
+pub(super) const ABSENCE_MIN: Duration = Duration::from_millis(1200);
 /// An absence is noticed up to this long after its start. Packets sent just before it may not have
 /// been repaired either.
 const NOTICED_WITHIN: Duration = Duration::from_secs(4);
@@ -82,6 +82,8 @@ pub(super) struct Absence {
     /// Counts the absences that have ended.
     ended: u32,
     was_removed: bool,
+    /// The size of the fleet in the last round.
+    members: usize,
     pub(super) notice: Option<Notice>,
 }
 
@@ -95,16 +97,24 @@ impl Absence {
         }
     }
 
-    /// Returns the start of an absence that has just ended.
-    pub(super) fn on_round(&mut self, contact: Contact, now: Instant) -> Option<Instant> {
+    /// Returns the start of an absence that has just ended. `is_new` says that this member has just
+    /// started.
+    pub(super) fn on_round(
+        &mut self,
+        contact: Contact,
+        (members, is_new): (usize, bool),
+        now: Instant,
+    ) -> Option<Instant> {
+        let has_found_fleet =
+            members >= 2 * core::mem::replace(&mut self.members, members) && !is_new;
         let present = *self.present.get_or_insert(now);
         let is_absent = now.since(present) >= ABSENCE_MIN;
         let is_removed = contact == Contact::Removed;
         let mut since = None;
         if is_absent && (contact == Contact::Good || is_removed && !self.was_removed) {
             since = Some(ago(present, NOTICED_WITHIN));
-        } else if is_removed && !self.was_removed && self.notice.is_none() {
-            // It was in a part of its region that worked by itself, for an unknown time.
+        } else if (is_removed && !self.was_removed || has_found_fleet) && self.notice.is_none() {
+            // It was in a part of the fleet that worked by itself, for an unknown time.
             since = Some(Instant::default());
         }
         self.was_removed = is_removed;

@@ -27,6 +27,11 @@ const BUSY_ONE_IN: usize = 16;
 /// The fraction of the limit that topics without packets may take, which are listed as gaps. The
 /// counts of evicted messages may take as much.
 const EVICTED_ONE_IN: usize = 8;
+/// Past the history's age, this many topics are still listed as gaps for a day, each with at most
+/// this many counts. Otherwise a longer outage would lose a quiet topic's messages in silence.
+const EXPIRED_MAX: usize = 16;
+const EXPIRED_COUNTS_MAX: usize = 512;
+const EXPIRED_TIME: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// The time at which a run was sent, in nanoseconds, made unique. It is also the run's position.
 pub(super) type Index = u64;
@@ -172,14 +177,28 @@ impl Log {
         }
     }
 
-    /// Drops all that is older than `age`.
+    /// Drops the packets that are older than `age`, and all but the last topics of those.
     pub(super) fn expire(&mut self, age: Duration, now: Instant, pool: &mut Pool) {
         let is_old = |index: &Index| now.since(Instant::from_nanos(*index)) > age;
         while let Some((_, sent)) = self.held.first_key_value().filter(|(index, _)| is_old(index)) {
             self.evict(sent.topic, pool);
         }
-        while self.evicted.first_key_value().is_some_and(|(index, _)| is_old(index)) {
+        let expired = |log: &Self, nth| log.evicted.keys().nth(nth).is_some_and(is_old);
+        let is_over = |index: &Index| {
+            now.since(Instant::from_nanos(*index)) > age.saturating_add(EXPIRED_TIME)
+        };
+        while expired(self, EXPIRED_MAX) || self.evicted.keys().next().is_some_and(is_over) {
             self.forget_oldest();
+        }
+        for (_, sent) in self.evicted.iter().take_while(|(index, _)| is_old(index)) {
+            let kept = self.topics.get_mut(&sent.topic).filter(|it| it.runs.is_empty());
+            let Some(kept) = kept.filter(|it| it.counts.len() > EXPIRED_COUNTS_MAX) else {
+                continue;
+            };
+            let counts = core::mem::take(&mut kept.counts);
+            kept.counted_from = (sent.packets.end, 0);
+            (self.counted, self.bytes) =
+                (self.counted - counts.len(), self.bytes - counts.len() * COUNT_BYTES);
         }
     }
 

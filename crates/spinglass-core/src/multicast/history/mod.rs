@@ -18,7 +18,9 @@
 //! of bytes per round, and waits for nobody; a subscriber has one call per publisher at a time.
 
 mod absence;
+mod call;
 mod fetch;
+mod list;
 mod log;
 mod message;
 mod progress;
@@ -33,14 +35,14 @@ use core::time::Duration;
 
 use spinglass_summary::Value;
 
-use self::absence::{Absence, Notice, REPEATS, Zones};
+use self::absence::{ABSENCE_MIN, Absence, Notice, REPEATS, Zones};
 pub(crate) use self::absence::{Contact, Sibling};
-use self::fetch::Source;
+use self::call::Source;
 use self::log::Log;
 pub use self::log::SentRun;
 use self::message::Body;
 pub use self::message::HistoryMessage;
-pub(super) use self::progress::Progress;
+pub(super) use self::progress::{Fetching, Progress};
 use self::serve::Budget;
 pub(crate) use self::serve::MayRead;
 use super::delivery::Layer;
@@ -84,14 +86,21 @@ pub(super) struct History {
     budget: Budget,
     sources: BTreeMap<MemberId, Source>,
     contact: Contact,
+    /// The last time at which this member was paused, or out of touch with its whole region.
+    isolated: Instant,
+    /// Whether all members of the fleet answer calls.
+    is_universal: bool,
     absence: Absence,
     zones: Zones,
     /// This publisher's offer to all subscribers of a zone.
     offer: (Option<Notice>, ZonePath),
     /// The notice that one of this member's zones has missed packets.
     zone_missed: (Option<Notice>, ZonePath),
-    /// The search for publishers on behalf of a subscriber, and how far it reached back at first.
-    search: (Option<Notice>, Duration),
+    /// The search for publishers on behalf of subscribers that begin in the past.
+    search: Option<Notice>,
+    /// When the last search began, and how far it reached back. Those that were out of reach then
+    /// must still be found, so later notices reach as far.
+    sought: Option<(Instant, Duration)>,
     publishers: TopicId,
     subscribers: TopicId,
 }
@@ -141,11 +150,14 @@ impl Multicast {
                 budget: Budget::default(),
                 sources: BTreeMap::new(),
                 contact: Contact::Good,
+                isolated: Instant::default(),
+                is_universal: false,
                 absence: Absence::default(),
                 zones: Zones::default(),
                 offer: (None, ZonePath::root()),
                 zone_missed: (None, ZonePath::root()),
-                search: (None, Duration::ZERO),
+                search: None,
+                sought: None,
                 publishers,
                 subscribers,
             })
@@ -211,9 +223,11 @@ impl Multicast {
     }
 
     pub(crate) fn find_publishers(&mut self, age: Duration, now: Instant) {
-        if let Some(History { search: (notice, reach), .. }) = self.history.as_deref_mut() {
-            *reach = if notice.is_some() { age.max(*reach) } else { age };
-            *notice = Some(Notice::begin(*notice, (now, REPEATS), now));
+        if let Some(History { search, sought, .. }) = self.history.as_deref_mut() {
+            let earlier = sought.map(|(began, reach)| now.since(began).saturating_add(reach));
+            *sought =
+                Some((now, age.max(earlier.filter(|_| search.is_some()).unwrap_or_default())));
+            *search = Some(Notice::begin(*search, (now, REPEATS), now));
         }
     }
 
@@ -253,21 +267,30 @@ impl Multicast {
         if has_log {
             history.log.expire(history.age_max, now, &mut self.runs.get_or_insert_default().pool);
         }
-        if let Some(since) = history.absence.on_round(contact, now) {
+        if let Some(since) =
+            history.absence.on_round(contact, (cx.members.count(), round < TAIL_ROUNDS), now)
+        {
             notify(&mut history.offer, ZonePath::root(), (since, REPEATS), now);
         }
         // In a pair, the other member's death looks the same.
         history.contact = if cx.members.count() > 2 { contact } else { Contact::Good };
+        let was_paused = self.config.round * round.saturating_sub(self.round) >= ABSENCE_MIN;
+        if was_paused || matches!(history.contact, Contact::Lost | Contact::Removed) {
+            history.isolated = now;
+        }
         if history.contact == Contact::Lost {
             history.zones.reset(now);
         }
         for to in history.zones.probes(self.config.round, now) {
             cx.outbox.ask(to, &[Frame::Probe(ZONE_PROBE)]);
         }
-        let (search, reach) = &mut history.search;
-        let sought = Notice::poll(search, now).map(|age| age.saturating_add(*reach));
-        let missed = Notice::poll(&mut history.absence.notice, now).max(sought);
-        let missed = missed.filter(|_| has_subscribed);
+        history
+            .sought
+            .take_if(|(began, _)| now.since(*began) > history.age_max && history.search.is_none());
+        let sought = history.sought.map(|(began, reach)| now.since(began).saturating_add(reach));
+        let missed = Notice::poll(&mut history.absence.notice, now);
+        let missed = missed.max(Notice::poll(&mut history.search, now)).filter(|_| has_subscribed);
+        let missed = missed.map(|age| age.max(sought.unwrap_or_default()));
         let zone_missed = Notice::poll(&mut history.zone_missed.0, now)
             .map(|age| (publishers, Body::ZoneMissed { age, zone: history.zone_missed.1.clone() }));
         let offer = Notice::poll(&mut history.offer.0, now)
@@ -280,24 +303,9 @@ impl Multicast {
             HistoryMessage(body).encode(&mut bytes);
             self.publish(topic, bytes.into(), now);
         }
-        self.fetch_on_round(round, cx);
+        self.list_unnamed(cx);
+        self.call_on_round(round, cx);
         has_changed
-    }
-
-    /// Whether a partition explains a publisher's silence, so that it may well be running.
-    fn is_beyond_partition(&mut self, publisher: MemberId, cx: &Cx<'_>) -> bool {
-        let (Some(history), Some(record)) =
-            (self.history.as_deref_mut(), cx.members.find(publisher))
-        else {
-            return false;
-        };
-        match history.contact {
-            Contact::Lost => true,
-            contact if cx.members.is_near(publisher) => {
-                contact != Contact::Good && !cx.members.has_left(publisher)
-            }
-            _ => history.zones.is_silent(&record.region, cx.now),
-        }
     }
 
     /// Subscribes to one of the topics of notices, or ends that. Returns whether this is a change.
@@ -311,9 +319,15 @@ impl Multicast {
         has_changed
     }
 
-    /// Sets the zones beside this member's path, for a period.
-    pub(crate) fn watch_zones(&mut self, siblings: Vec<Sibling<'_>>, period: Range<Instant>) {
+    /// Sets the zones beside this member's path for a period, and whether all have histories.
+    pub(crate) fn watch_zones(
+        &mut self,
+        siblings: Vec<Sibling<'_>>,
+        is_universal: bool,
+        period: Range<Instant>,
+    ) {
         if let Some(history) = self.history.as_deref_mut() {
+            history.is_universal = is_universal;
             history.zones.update(siblings, self.round < TAIL_ROUNDS, period);
         }
     }

@@ -7,10 +7,19 @@ use core::ops::Range;
 use super::message::{Evicted, RANGES_MAX};
 use crate::time::Instant;
 
+/// Whether a stream's holes are being fetched.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(in crate::multicast) enum Fetching {
+    #[default]
+    No,
+    Alone,
+    /// Each member of the region fetches some of them.
+    Shared,
+}
+
 #[derive(Debug, Default)]
 pub(in crate::multicast) struct Progress {
-    /// Whether the stream's holes are being fetched.
-    pub(super) is_asked: bool,
+    pub(in crate::multicast) fetching: Fetching,
     /// The publisher holds no packet below this number.
     pub(super) gone_below: u64,
     /// The last round in which that number rose, or a packet below it was repaired.
@@ -31,7 +40,7 @@ struct Details {
 impl Progress {
     /// The packets from this number on are not given up.
     pub(in crate::multicast) const fn awaited_from(&self) -> u64 {
-        if self.is_asked { self.gone_below } else { u64::MAX }
+        if matches!(self.fetching, Fetching::No) { u64::MAX } else { self.gone_below }
     }
 
     pub(in crate::multicast) const fn on_repair(&mut self, sequence: u64, round: u32) {

@@ -178,7 +178,7 @@ impl Multicast {
         let (incarnation, count) = (self.incarnation, pages.len());
         for (number, (entries, after)) in (1..).zip(pages) {
             let next = if number < count { Next::Sent } else { Next::Unsent };
-            let next = after.map_or_else(|| Next::End(self.unsent_age(cx.now)), next);
+            let next = after.map_or_else(|| Next::End(self.unsent_age(cx)), next);
             send(from.address, Body::Page { call, incarnation, cursor, next, entries }, cx);
             cursor = after.unwrap_or(cursor);
         }

@@ -324,7 +324,7 @@ impl Multicast {
         let consumer = self.consumer(id.topic);
         // If positions were evicted, owed packets may have been delivered already.
         let has_forgotten = self.idle.as_ref().is_some_and(|idle| idle.has_forgotten);
-        let reads_histories = self.reads_histories();
+        let reads_histories = self.history.is_some() && self.is_historic(id.topic, cx);
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let may_fetch = !has_forgotten || stream.floor > 0;
         let owed = owed.max(point.skipped.start);
@@ -333,6 +333,9 @@ impl Multicast {
             cx.deliveries.push(consumer, Event::Kept { stream: id, until });
         }
         stream.owed_from = stream.owed_from.min(owed);
+        if reads_histories && owed < point.skipped.end {
+            stream.take_owed(owed, cx.now, self.round);
+        }
         if may_fetch && can_fetch(stream, owed..point.skipped.end, reads_histories) {
             // The packets are about to be released. Backdating makes them overdue, so that a far
             // sender is asked at once, and shortens the wait if they are gone.

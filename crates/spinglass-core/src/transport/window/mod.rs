@@ -55,7 +55,7 @@ const LOSSY_PPM: u64 = 260_000;
 const OVERDUE_SLOWDOWN: u32 = 8;
 /// The time without an acknowledgment, on top of four round trips, after which a path counts as
 /// unresponsive.
-const SILENCE: Duration = Duration::from_secs(1);
+pub(crate) const SILENCE: Duration = Duration::from_secs(1);
 /// A path counts as unresponsive only if the probability that ordinary loss explains its missing
 /// acknowledgments is below this, in parts per million, or after `RETRIES_CERTAIN` failed requests.
 const SILENCE_CHANCE_PPM: u64 = 100;

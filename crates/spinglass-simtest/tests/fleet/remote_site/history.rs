@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use spinglass::env::simulated::time;
 use spinglass::env::{sleep, timeout};
-use spinglass::{Event, Loss, Node, Pattern, Wanted};
+use spinglass::{Event, Loss, Node, Pattern, Subscription, Wanted};
 use spinglass_testbed::seeds;
 
 use super::{Link, REMOTE, SEED, builder, simulation_with, spawn};
@@ -49,13 +49,21 @@ async fn until(at: Duration) {
     sleep(at.saturating_sub(time())).await;
 }
 
-/// Subscribes at a second of the run, and reads until nothing more comes.
-async fn receive(node: &Node, at: u32, filter: &str, wanted: Wanted) -> Received {
+/// Subscribes at a second of the run.
+async fn subscribe(node: &Node, at: u32, filter: &str, wanted: Wanted) -> Subscription {
     until(at * S).await;
-    let mut events = match Pattern::has_wildcards(filter) {
+    match Pattern::has_wildcards(filter) {
         true => node.groups(filter).unwrap().subscribe_to(wanted),
         false => node.topic(filter).subscribe_to(wanted),
-    };
+    }
+}
+
+async fn receive(node: &Node, at: u32, filter: &str, wanted: Wanted) -> Received {
+    read(node, &mut subscribe(node, at, filter, wanted).await).await
+}
+
+/// Reads until nothing more comes.
+async fn read(node: &Node, events: &mut Subscription) -> Received {
     let mut received = Received::default();
     while let Some(Some(event)) = timeout(45 * S, events.next()).await {
         received.losses.extend(node.loss(&event));
@@ -133,8 +141,7 @@ fn shortly_before(second: u32) -> Range<Duration> {
 #[test]
 fn a_whole_level_keeps_its_publishers_order_under_loss_and_across_an_outage() {
     for (topics, burst) in [(TWO, 1), (EACH, 1), (TWO, 20)] {
-        // A publisher that is cut off while its packets are missing looks dead, which is a gap.
-        for (cut, loss) in [(None, 0.05), (Some(REMOTE), 0.05), (Some(SEED), 0.0)] {
+        for (cut, loss) in [(None, 0.05), (Some(REMOTE), 0.05), (Some(SEED), 0.05)] {
             let cut = cut.map(|machine| (machine, 30..50));
             for seed in seeds(0..1) {
                 let scenario = Scenario { topics, burst, loss, cut: cut.clone(), ..CALM };
@@ -183,6 +190,69 @@ fn a_subscription_reads_the_past_once_and_in_order_without_disturbing_another() 
             }
         }
     }
+}
+
+/// The subscriber's agent starts in an outage, and searches for publishers in vain.
+#[test]
+fn a_subscription_reads_the_past_of_a_publisher_that_is_out_of_reach_at_first() {
+    for (topics, filter) in [(ONE, "orders/all"), (EACH, "orders/#")] {
+        for end in [65, 100] {
+            let scenario = Scenario { topics, cut: Some((REMOTE, 0..end)), ..CALM };
+            let late = async move |node: &Node| {
+                let mut events = subscribe(node, 30, filter, Wanted::live().since(60 * S)).await;
+                until(end * S).await;
+                read(node, &mut events).await
+            };
+            scenario.run((1, REMOTE), late).assert_complete(shortly_before(20), MESSAGES, &end);
+        }
+    }
+}
+
+#[test]
+fn an_outage_interrupts_the_reading_of_the_past_without_a_loss() {
+    let scenario = Scenario { burst: 200, cut: Some((REMOTE, 73..170)), ..CALM };
+    let slow = async |node: &Node| {
+        let mut events = subscribe(node, 71, "orders/all", Wanted::live().since(60 * S)).await;
+        let (mut count, mut losses) = (0, 0);
+        until(75 * S).await;
+        while let Some(Some(event)) = timeout(120 * S, events.next()).await {
+            count += u32::from(matches!(event, Event::Message(_)));
+            losses += u32::from(node.loss(&event).is_some());
+        }
+        (count, losses)
+    };
+    assert_eq!(scenario.run((1, REMOTE), slow), (200 * MESSAGES, 0));
+}
+
+#[test]
+fn a_subscription_made_in_an_outage_is_complete_and_skips_most_of_anothers_catch_up() {
+    let topics: Topics = |number| format!("orders/{}", number % 40);
+    let scenario = Scenario { topics, cut: Some((REMOTE, 30..55)), ..CALM };
+    let both = async |node: &Node| {
+        let from = |second| receive(node, second, "orders/#", Wanted::live());
+        tokio::join!(from(10), from(50))
+    };
+    let (old, mut new) = scenario.run((1, REMOTE), both);
+    // The age of a packet is unknown if it comes before its publisher's list, as some do.
+    let older = new.numbers.extract_if(.., |it| START + STEP * *it < 50 * S - S / 2).count();
+    assert!(older < 200, "{older} of the 400 older messages");
+    old.assert_complete(shortly_before(20), MESSAGES, &"the old one");
+    new.assert_complete(shortly_before(50), MESSAGES, &"the new one");
+}
+
+#[test]
+fn a_catch_up_of_more_messages_than_a_queue_holds_loses_none() {
+    let scenario = Scenario { burst: 400, cut: Some((2, 25..55)), ..CALM };
+    let read = async |node: &Node| {
+        let mut events = subscribe(node, 10, "orders/all", Wanted::live()).await;
+        let (mut batch, mut count) = (Vec::new(), 0);
+        while timeout(45 * S, events.next_batch(&mut batch)).await.is_some() {
+            count += batch.drain(..).filter(|it| matches!(it, Event::Message(_))).count();
+            sleep(S / 2).await;
+        }
+        count
+    };
+    assert_eq!(scenario.run((1, 2), read), 400 * MESSAGES as usize);
 }
 
 #[test]

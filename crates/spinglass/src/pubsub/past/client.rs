@@ -10,7 +10,7 @@ use spinglass_core::{Draft, Gap, Incarnation, MemberId, Message, Sequence, Strea
 
 use super::server::{self, PAGE_BYTES};
 use super::wire::{POSITIONS_MAX, Page, Query, Run};
-use super::{SERVICE, Topics};
+use super::{OUTAGE_MAX, Read, SERVICE, Topics};
 use crate::connection::{CallError, Priority, Request, UNRESTRICTED};
 use crate::env::{self, Instant};
 use crate::node::Shared;
@@ -21,10 +21,11 @@ use crate::pubsub::topics::id_of;
 
 /// The time without progress that a call may take, beside its path's timeouts.
 const CALL_PATIENCE: Duration = Duration::from_secs(1);
-/// Failed calls in a row after which a publisher is given up, before and after its first page. The
-/// pause between them doubles.
+/// Failed calls after which a publisher is given up, unless it was known to run. The pause between
+/// calls doubles as often.
 const ATTEMPTS_UNANSWERED: u32 = 3;
-const ATTEMPTS_ANSWERED: u32 = 8;
+/// Reads without a new packet after which a partly sent message is given up.
+const ATTEMPTS_UNFINISHED: u32 = 8;
 const PAUSE: Duration = Duration::from_millis(250);
 /// How often a full queue is looked at.
 const ROOM_CHECK: Duration = Duration::from_millis(5);
@@ -42,10 +43,14 @@ struct Reader {
 }
 
 /// Reads a history to its present end. If that fails, the subscription gets a gap.
-pub(super) async fn read(shared: Arc<Shared>, queue: SharedQueue, publisher: MemberId) {
+pub(super) async fn read(
+    shared: Arc<Shared>,
+    queue: SharedQueue,
+    Read { publisher, is_owed }: Read,
+) {
     let Some(topics) = queue.topics().cloned() else { return };
     let mut reader = Reader { shared, queue, publisher, incarnation: None, topics: [].into() };
-    if reader.read(&topics).await.is_none() {
+    if reader.read(&topics).await.is_none() && (is_owed || reader.incarnation.is_some()) {
         let topic = match topics {
             Topics::One(topic) => topic,
             Topics::Matching(pattern) => id_of(pattern.as_str()),
@@ -92,7 +97,7 @@ impl Reader {
             let now = open(self);
             unfinished.retain(|message| now.binary_search(message).is_ok());
             attempt = if query.cursor.start > before { 0 } else { attempt + 1 };
-            (attempt < ATTEMPTS_ANSWERED).then_some(())?;
+            (attempt < ATTEMPTS_UNFINISHED).then_some(())?;
             env::sleep(PAUSE * (1 << attempt) * u32::from(!unfinished.is_empty())).await;
         }
         Some(())
@@ -125,8 +130,16 @@ impl Reader {
 
     async fn fetch(&self, query: &Query) -> Option<Page> {
         let (shared, to) = (&self.shared, self.publisher);
-        let attempts = self.incarnation.map_or(ATTEMPTS_UNANSWERED, |_| ATTEMPTS_ANSWERED);
-        for attempt in (0..attempts).take_while(|_| !self.queue.is_closed()) {
+        let began = Instant::now();
+        // An outage looks like a crash, but a gap is final.
+        let is_awaited = || {
+            (self.incarnation.is_some() || self.queue.has_offered(to))
+                && began.elapsed() < OUTAGE_MAX
+        };
+        for attempt in (0..).take_while(|it| *it < ATTEMPTS_UNANSWERED || is_awaited()) {
+            if self.queue.is_closed() || shared.inspect(move |node| node.has_just_left(to)).await? {
+                break;
+            }
             if to == shared.id() {
                 let query = query.clone();
                 return shared
@@ -146,7 +159,7 @@ impl Reader {
                 Ok(answer) => return Page::parse(&answer).ok(),
                 // The publisher runs 0.1.3.
                 Err(CallError::Refused) if self.incarnation.is_none() => return None,
-                Err(_) => env::sleep(PAUSE * (1 << attempt)).await,
+                Err(_) => env::sleep(PAUSE * (1 << attempt.min(ATTEMPTS_UNANSWERED))).await,
             }
         }
         None

@@ -10,7 +10,7 @@ mod client;
 mod server;
 mod wire;
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use spinglass_core::{Gap, MemberId, Pattern, Sequence, StreamId, TopicId};
@@ -27,14 +27,25 @@ use crate::env::Instant;
 /// The service at which members read a history.
 const SERVICE: &str = "&history";
 /// Maximum number of histories that one subscription reads at once, and in all.
-const READS_MAX: usize = 8;
+const READS_MAX: usize = 64;
 const PUBLISHERS_MAX: usize = 65_536;
-/// After this time, a new publisher's messages come without a call: the search for publishers has
-/// found all that have older ones.
+/// By this time, the search has found all publishers with older messages that were within reach.
+/// Another one is read too, but is probably new, so its silence is no gap.
 const SEARCH_TIME: Duration = Duration::from_secs(30);
+/// The default age of a history. A silent publisher is waited for so long, and after that a new
+/// one's messages come without a call.
+const OUTAGE_MAX: Duration = Duration::from_secs(15 * 60);
 
 /// Asks the node's reader of histories to read a publisher's for a subscription.
-pub(crate) type Reads = mpsc::UnboundedSender<(SharedQueue, MemberId)>;
+pub(crate) type Reads = mpsc::UnboundedSender<(SharedQueue, Read)>;
+
+/// A publisher whose history a subscription reads.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Read {
+    publisher: MemberId,
+    /// Whether it is a gap if the publisher never answers.
+    is_owed: bool,
+}
 
 /// The packets of the last message that a client has of a stream.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -72,8 +83,10 @@ enum Publisher {
 pub(crate) struct Past {
     publishers: BTreeMap<MemberId, Publisher>,
     /// The publishers whose reading has not begun, and how many are being read.
-    unread: VecDeque<MemberId>,
+    unread: VecDeque<Read>,
     reading: usize,
+    /// Those that are yet to be read to the end, and have said that they have older messages.
+    offered: BTreeSet<MemberId>,
     held: Usage,
     /// For each stream that was read, the packet after the last one.
     read_until: BTreeMap<StreamId, u64>,
@@ -84,16 +97,27 @@ pub(crate) struct Past {
 
 impl Past {
     pub(crate) fn new(positions: &[(u64, StreamPosition)]) -> Self {
-        let (publishers, unread, reading, held, read_until) = Default::default();
+        let (publishers, unread, reading, offered, held, read_until) = Default::default();
         let (positions, began) = (positions.iter().copied().collect(), Instant::now());
-        Self { publishers, unread, reading, held, read_until, positions, began }
+        Self { publishers, unread, reading, offered, held, read_until, positions, began }
     }
 
     /// Plans to read a publisher's history, unless its events have been passed on already.
     pub(crate) fn on_offer(&mut self, publisher: MemberId) {
+        self.plan_read(publisher, true);
+        if self.is_reading(publisher) {
+            self.offered.insert(publisher);
+        }
+    }
+
+    pub(crate) fn has_offered(&self, publisher: MemberId) -> bool {
+        self.offered.contains(&publisher)
+    }
+
+    fn plan_read(&mut self, publisher: MemberId, is_owed: bool) {
         if self.publishers.len() < PUBLISHERS_MAX && !self.publishers.contains_key(&publisher) {
             self.publishers.insert(publisher, Publisher::Reading(Vec::new()));
-            self.unread.push_back(publisher);
+            self.unread.push_back(Read { publisher, is_owed });
         }
     }
 
@@ -102,10 +126,10 @@ impl Past {
     }
 
     /// The next publisher to read now. [`finish`](Self::finish) must follow.
-    pub(crate) fn next_read(&mut self) -> Option<MemberId> {
-        let publisher = (self.reading < READS_MAX).then(|| self.unread.pop_front())??;
+    pub(crate) fn next_read(&mut self) -> Option<Read> {
+        let read = (self.reading < READS_MAX).then(|| self.unread.pop_front())??;
         self.reading += 1;
-        Some(publisher)
+        Some(read)
     }
 
     /// Passes a live event on, holds it back, or returns it if too many wait.
@@ -119,12 +143,11 @@ impl Past {
             out(item);
             return None;
         };
-        if !self.publishers.contains_key(&sender) && self.publishers.len() < PUBLISHERS_MAX {
-            if self.began.elapsed() < SEARCH_TIME {
-                self.on_offer(sender);
-            } else {
-                self.publishers.insert(sender, Publisher::Live);
-            }
+        let age = self.began.elapsed();
+        if age < OUTAGE_MAX {
+            self.plan_read(sender, age < SEARCH_TIME);
+        } else if self.publishers.len() < PUBLISHERS_MAX {
+            self.publishers.entry(sender).or_insert(Publisher::Live);
         }
         match self.publishers.get_mut(&sender) {
             Some(Publisher::Reading(_)) if self.held.exceeds(limits) => return Some(item),
@@ -189,6 +212,7 @@ impl Past {
         out: &mut impl FnMut(Named),
     ) {
         self.reading -= 1;
+        self.offered.remove(&publisher);
         self.read_until.extend(read_until);
         if let Some(Publisher::Reading(held)) = self.publishers.insert(publisher, Publisher::Live) {
             for item in held {
@@ -228,7 +252,7 @@ mod tests {
         let refused =
             (2..8).filter_map(|it| past.push_live(message(it), LIMITS, &mut record(&mut got)));
         assert_eq!(refused.count(), 2);
-        let publisher = past.next_read().unwrap();
+        let publisher = past.next_read().unwrap().publisher;
         assert_eq!(past.next_read(), None);
         (0..4).for_each(|packet| past.push(message(packet), &mut record(&mut got)));
         past.finish(publisher, vec![(StreamId::default(), 4)], &mut record(&mut got));

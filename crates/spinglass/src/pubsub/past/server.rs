@@ -9,7 +9,7 @@ use spinglass_core::{Instant, MemberId, Node as CoreNode, StreamId};
 use tokio::sync::mpsc;
 
 use super::wire::{Page, Query, Run};
-use super::{SERVICE, Topics, client, stream_key};
+use super::{Read, SERVICE, Topics, client, stream_key};
 use crate::connection::{Incoming, Priority, UNRESTRICTED};
 use crate::env;
 use crate::node::Shared;
@@ -26,7 +26,7 @@ const BUSY_RATE: u32 = 640 << 10;
 /// Runs until the node stops.
 pub(crate) async fn run(
     shared: Arc<Shared>,
-    mut reads: mpsc::UnboundedReceiver<(SharedQueue, MemberId)>,
+    mut reads: mpsc::UnboundedReceiver<(SharedQueue, Read)>,
 ) {
     let mut calls = shared.connections.listen(id_of(SERVICE), UNRESTRICTED);
     let serve = async {
@@ -43,8 +43,8 @@ pub(crate) async fn run(
         }
     };
     let read = async {
-        while let Some((queue, publisher)) = reads.recv().await {
-            env::spawn(client::read(Arc::clone(&shared), queue, publisher));
+        while let Some((queue, read)) = reads.recv().await {
+            env::spawn(client::read(Arc::clone(&shared), queue, read));
         }
     };
     tokio::join!(serve, read);

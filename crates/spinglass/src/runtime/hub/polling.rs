@@ -72,9 +72,9 @@ impl Hub {
         self.polled.queues.retain(|queue| !queue.is_closed());
         self.limit_ages(driver, now);
         for queue in &self.polled.queues {
-            while let Some((reads, publisher)) = self.polled.reads.as_ref().zip(queue.next_read()) {
+            while let Some((reads, read)) = self.polled.reads.as_ref().zip(queue.next_read()) {
                 // Only a node that stops has no reader.
-                let _ = reads.send((Arc::clone(queue), publisher));
+                let _ = reads.send((Arc::clone(queue), read));
             }
             let mut released = 0;
             for Wait { publisher, held_for, stalled_for } in queue.waits() {
