@@ -13,6 +13,11 @@ use spinglass::{Event, Wanted};
 const STREAMS_MAX: usize = 24;
 /// The default age of a history, in milliseconds. Nothing older is missed by forgetting it.
 const HISTORY_MS: u64 = 15 * 60 * 1000;
+/// The difference between two agents' clocks up to which an id is accepted.
+const CLOCK_ERROR_MS: u64 = 10_000;
+/// A history is read from a little earlier than asked, so the time passes a forgotten stream's last
+/// message by up to this much. That message would otherwise come again.
+const MARGIN_MS: u64 = 250;
 const EXACT: &str = "t";
 const INEXACT: &str = "u";
 
@@ -23,6 +28,8 @@ pub(super) struct Bookmark {
     is_exact: bool,
     /// The most recent stream is last.
     marks: Vec<Mark>,
+    /// The messages that come again after a resumption: stream, packet and number.
+    repeats: Vec<(u64, u64, u64)>,
 }
 
 /// The last message that a client has of a stream.
@@ -30,10 +37,8 @@ pub(super) struct Bookmark {
 struct Mark {
     key: u64,
     position: StreamPosition,
-    /// How many of the messages that start in its packet the client has, and how many of those will
-    /// come again.
+    /// How many of the messages that start in its packet the client has.
     count: u64,
-    repeats: u64,
     at: u64,
 }
 
@@ -43,7 +48,7 @@ pub(super) fn now_ms() -> u64 {
 
 impl Bookmark {
     pub(super) const fn new(since: u64) -> Self {
-        Self { since, is_exact: true, marks: Vec::new() }
+        Self { since, is_exact: true, marks: Vec::new(), repeats: Vec::new() }
     }
 
     pub(super) fn parse(id: &str) -> Option<Self> {
@@ -54,15 +59,17 @@ impl Bookmark {
             let numbers: Vec<u64> = part.split('-').take(6).map(number).collect::<Option<_>>()?;
             let [key, first, span, count, after] = numbers[..] else { return None };
             let position = StreamPosition { first, last: first.checked_add(span)? };
-            Some(Mark { key, position, count, repeats: count, at: since.checked_add(after)? })
+            Some(Mark { key, position, count, at: since.checked_add(after)? })
         };
         let marks: Vec<Mark> = parts.take(STREAMS_MAX + 1).map(mark).collect::<Option<_>>()?;
         let is_valid = [EXACT, INEXACT].contains(&kind) && marks.len() <= STREAMS_MAX;
-        is_valid.then_some(Self { since, is_exact: kind == EXACT, marks })
+        let repeats = marks.iter().map(|it| (it.key, it.position.first, it.count)).collect();
+        is_valid.then_some(Self { since, is_exact: kind == EXACT, marks, repeats })
     }
 
-    pub(super) const fn is_exact(&self) -> bool {
-        self.is_exact
+    /// Whether nothing is missed by resuming here. An id from the future is no agent's.
+    pub(super) const fn is_exact(&self, now: u64) -> bool {
+        self.is_exact && self.since <= now.saturating_add(CLOCK_ERROR_MS)
     }
 
     /// Makes a subscription begin here.
@@ -82,21 +89,21 @@ impl Bookmark {
             _ => return true,
         };
         let (key, position) = (stream_key(stream), StreamPosition { first, last });
-        let mut mark = Mark { key, position, count, repeats: 0, at: now.max(self.since) };
-        if let Some((index, known)) =
-            self.marks.iter_mut().enumerate().find(|(_, it)| it.key == key)
-        {
-            if known.position.first == first && known.repeats > 0 {
-                known.repeats -= 1;
-                return false;
-            }
+        let is_repeat = |it: &&mut (u64, u64, u64)| (it.0, it.1) == (key, first) && it.2 > 0;
+        if let Some((.., left)) = self.repeats.iter_mut().find(is_repeat) {
+            *left -= 1;
+            return false;
+        }
+        let mut mark = Mark { key, position, count, at: now };
+        if let Some((index, known)) = self.marks.iter().enumerate().find(|(_, it)| it.key == key) {
             let before = if known.position.first == first { known.count } else { 0 };
             mark.count = count.saturating_add(before);
             self.marks.remove(index);
         }
         self.marks.push(mark);
         if self.marks.len() > STREAMS_MAX {
-            (self.since, self.is_exact) = (self.marks.remove(0).at, false);
+            let after = self.marks.remove(0).at.saturating_add(MARGIN_MS).min(now);
+            (self.since, self.is_exact) = (self.since.max(after), false);
         }
         self.is_exact |= now.saturating_sub(self.since) > HISTORY_MS;
         true
@@ -143,10 +150,22 @@ mod tests {
             bookmark.advance(&message(topic, 0), 1000 + u64::from(topic));
             let id = bookmark.to_string();
             assert!(id.len() < 800, "{id}");
-            assert_eq!(Bookmark::parse(&id).unwrap().is_exact(), usize::from(topic) < STREAMS_MAX);
+            assert_eq!(
+                Bookmark::parse(&id).unwrap().is_exact(2000),
+                usize::from(topic) < STREAMS_MAX
+            );
         }
         bookmark.advance(&message(199, 1), 2 * HISTORY_MS);
-        assert!(bookmark.is_exact());
+        assert!(bookmark.is_exact(2 * HISTORY_MS) && !Bookmark::new(HISTORY_MS).is_exact(0));
+    }
+
+    #[test]
+    fn a_resumed_stream_skips_its_last_message_also_after_others_have_displaced_it() {
+        let mut bookmark = Bookmark::new(1000);
+        (0..30).for_each(|topic| assert!(bookmark.advance(&message(topic, 0), 1000)));
+        let mut resumed = Bookmark::parse(&bookmark.to_string()).unwrap();
+        assert!(resumed.advance(&message(99, 0), 2000));
+        assert!((6..30).all(|topic| !resumed.advance(&message(topic, 0), 2000)));
     }
 
     proptest! {

@@ -138,7 +138,7 @@ pub(super) async fn topic(
     let has_ids = options.resume || !Pattern::has_wildcards(&topic);
     let last_id = headers.get("last-event-id").filter(|id| !id.is_empty());
     let resumed = last_id.and_then(|id| Bookmark::parse(id.to_str().ok()?)).filter(|_| has_ids);
-    let is_inexact = last_id.is_some() && !resumed.as_ref().is_some_and(Bookmark::is_exact);
+    let is_inexact = last_id.is_some() && !resumed.as_ref().is_some_and(|it| it.is_exact(now));
     let wanted = resumed.iter().fold(options.wanted()?, |wanted, it| it.resume(wanted, now));
     let reach = u64::try_from(options.since()?.unwrap_or_default().as_millis()).unwrap_or(now);
     let bookmark = resumed.unwrap_or_else(|| Bookmark::new(now.saturating_sub(reach)));
