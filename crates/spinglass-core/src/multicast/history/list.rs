@@ -190,6 +190,9 @@ impl Multicast {
                     stream.history.on_sent(entry.packets.end, ago(cx.now, entry.age));
                     call.fetch.add(stream);
                     topics.push(id.topic);
+                } else if multicast.streams.contains(&id) && multicast.is_unresolved(id.topic) {
+                    // Its packets have come, and wait for the name.
+                    topics.push(id.topic);
                 }
             }
             // An empty answer from a publisher without budget is asked again in the next round.
