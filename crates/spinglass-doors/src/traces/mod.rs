@@ -112,6 +112,8 @@ async fn gather(mut sightings: Sightings, mut paths: Paths, batches: mpsc::Sende
     loop {
         tokio::select! {
             sighting = sightings.next() => match sighting {
+                // A member's notices after a pause are no application's messages.
+                Some(it) if it.topic.as_ref().is_some_and(|it| it.starts_with("&history/")) => (),
                 Some(sighting) => paths.note(sighting),
                 None => return,
             },
