@@ -270,9 +270,9 @@ fn what_a_publisher_alone_had_is_a_gap_within_seconds_if_it_has_died_or_cannot_b
         }
         fleet.heal();
         if has_died {
-            fleet.wait(12 * S)
+            fleet.wait(12 * S);
         } else {
-            fleet.talk(&[0], 12 * S)
+            fleet.talk(&[0], 12 * S);
         }
         let (inbox, last) = (&fleet.inboxes.0[&3], fleet.sent.len() as u32 - 1);
         assert!(
