@@ -98,9 +98,33 @@ pub use wire::{frame, link};
 /// Items for the project's own crates, which may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    use alloc::collections::BTreeMap;
+    use alloc::vec::Vec;
+    use core::net::SocketAddr;
+
     pub use crate::multicast::history::{HistoryEvent, HistoryMessage, SentRun};
+    pub use crate::node::Source;
     pub use crate::node::saved::{directives_revision, restore_directives, save_directives};
     pub use crate::security::key_proof::KeyProof;
+    pub use crate::wire::envelope::Envelope;
+
+    /// The forwarders of the edge members that a node knows, by those members' addresses.
+    #[must_use]
+    pub fn edges(node: &crate::Node) -> BTreeMap<SocketAddr, Vec<SocketAddr>> {
+        node.edges()
+    }
+
+    /// The members that could forward for a node, each with whether it lies in another zone.
+    #[must_use]
+    pub fn hubs(node: &crate::Node) -> Vec<(SocketAddr, bool)> {
+        node.table().hubs()
+    }
+
+    /// Whether all agents accept a row of this node that names forwarders.
+    #[must_use]
+    pub fn may_name_forwarders(node: &crate::Node) -> bool {
+        node.may_name_forwarders()
+    }
 
     /// Whether the node still fetches the list or the rules of a directive.
     #[must_use]
@@ -111,10 +135,7 @@ pub mod internal {
     /// Returns the other members of the region that subscribe to an internal topic, and the number
     /// of members in the other zones in which any does. Rows may state too much interest.
     #[must_use]
-    pub fn subscribers(
-        node: &crate::Node,
-        topic: crate::TopicId,
-    ) -> (alloc::vec::Vec<crate::MemberId>, usize) {
+    pub fn subscribers(node: &crate::Node, topic: crate::TopicId) -> (Vec<crate::MemberId>, usize) {
         node.table().subscribers(topic)
     }
 }

@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 use futures_util::stream::{SplitSink, SplitStream};
 use futures_util::{SinkExt as _, StreamExt as _};
 use spinglass_core::handshake::Strange;
+use spinglass_core::internal::Envelope;
 use spinglass_core::link::{Header, OVERHEAD_BYTES};
 use tokio::net::UdpSocket;
 use tokio::time::{sleep, timeout};
@@ -201,7 +202,7 @@ fn gather(socket: &UdpSocket, buffer: &mut [u8], shared: &Shared) -> (Vec<Vec<u8
 /// before they have a key. Relays carry nothing else.
 fn is_sealed(datagram: &[u8]) -> bool {
     let has_header = datagram.len() >= OVERHEAD_BYTES && Header::parse(datagram).is_ok();
-    has_header || Strange::parse(datagram).is_ok()
+    has_header || Strange::parse(datagram).is_ok() || Envelope::parse(datagram).is_some()
 }
 
 /// Whether a relay sends to this address. It must be that of a single host. Loopback and link-local

@@ -404,6 +404,11 @@ impl Members {
         self.texts.get_or_insert_default().limit = Some(limit);
     }
 
+    /// The records of all known members, in no order.
+    pub(crate) fn records(&self) -> impl Iterator<Item = &Arc<MemberRecord>> {
+        self.directory.records()
+    }
+
     /// The regions of all known members, in no order.
     pub(crate) fn regions_met(&self) -> impl Iterator<Item = &ZonePath> {
         self.directory.records().map(|record| &record.region)

@@ -9,16 +9,15 @@
 //! One representative of each zone is the zone's *head*, another one for each sender. It hands
 //! packets to other zones' heads, and begins the tree inside its own zone. A second one, the *spare
 //! head*, may do the same by a tree of its own ([`TreeShape::has_spares`]). Zones and agents that
-//! do not subscribe to a packet's class are not in its tree.
+//! do not subscribe to a packet's class are not in its tree. Edge zones are leaves.
 
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use super::subscribers::{Cut, Subscribers};
-use super::view::View;
+use super::view::{View, ZoneTable};
 use super::{MemberRecord, Members};
 use crate::config::TreeShape;
-use crate::event::DESTINATIONS_MAX;
 use crate::interest::share::PacketKey;
 use crate::table::TableRow;
 
@@ -58,7 +57,7 @@ impl Tree {
     pub(crate) fn children(&self, zones_only: bool) -> Vec<SocketAddr> {
         let (agents, spares) =
             if zones_only { (&[][..], &[][..]) } else { (&self.agents[..], &self.spares[..]) };
-        self.heads.iter().chain(agents).chain(spares).take(DESTINATIONS_MAX).copied().collect()
+        self.heads.iter().chain(agents).chain(spares).copied().collect()
     }
 
     /// This member's children in the tree, each with its subtree size in members. Redundant (spare)
@@ -190,6 +189,51 @@ impl Heap {
     }
 }
 
+/// The tree over a zone's children: a heap of those that all reach, with the edge zones as leaves.
+struct ZoneTree {
+    heap: Heap,
+    /// Each edge zone with its parent.
+    edges: Vec<(usize, usize)>,
+}
+
+impl ZoneTree {
+    fn new(
+        table: &ZoneTable,
+        root: usize,
+        zones: impl Iterator<Item = usize>,
+        arity: usize,
+    ) -> Self {
+        let (edges, inner): (Vec<_>, Vec<_>) = zones.partition(|zone| table.is_edge(*zone));
+        let heap = Heap::new(root, inner.into_iter(), arity, None);
+        let hubs: Vec<_> = heap.nodes.iter().copied().filter(|it| !table.is_edge(*it)).collect();
+        let parent = |edge: usize| {
+            // Its forwarders' zone is the one that it is known to reach.
+            let forwarders = table.child(edge).into_iter().flat_map(TableRow::forwarders);
+            let near = forwarders.filter_map(|it| table.child_of(it)).find(|it| hubs.contains(it));
+            near.or_else(|| hubs.get(edge.checked_rem(hubs.len())?).copied()).unwrap_or(root)
+        };
+        let edges = edges.into_iter().filter(|edge| *edge != root);
+        Self { edges: edges.map(|edge| (edge, parent(edge))).collect(), heap }
+    }
+
+    fn edges_below(&self, zone: usize) -> impl Iterator<Item = usize> {
+        self.edges.iter().filter(move |(_, parent)| *parent == zone).map(|(edge, _)| *edge)
+    }
+
+    fn subtrees(&self, zone: usize, weight: impl Fn(usize) -> usize) -> Vec<(usize, u32)> {
+        let with_edges =
+            |zone| self.edges_below(zone).map(&weight).fold(weight(zone), usize::saturating_add);
+        let leaf = |edge| (edge, u32::try_from(weight(edge)).unwrap_or(u32::MAX));
+        let inner = self.heap.subtrees(zone, with_edges).into_iter();
+        inner.chain(self.edges_below(zone).map(leaf)).collect()
+    }
+
+    fn above(&self, zone: usize) -> Option<usize> {
+        let as_edge = self.edges.iter().find(|(edge, _)| *edge == zone);
+        as_edge.map(|(_, parent)| *parent).or_else(|| self.heap.above(zone))
+    }
+}
+
 /// The minimum fan-out of a multicast tree's root. With fewer children, all copies of a packet
 /// would too often be lost, so that no member gets it.
 const FIRST_MIN: usize = 3;
@@ -315,16 +359,17 @@ impl View {
             }
             if chain.head == self.address() || (chain.head.is_none() && is_sender) {
                 chain.headed.push(depth);
-                let heap = Heap::new(root, self.far_subscribers(cut.as_ref(), depth), arity, None);
+                let tree =
+                    ZoneTree::new(table, root, self.far_subscribers(cut.as_ref(), depth), arity);
                 let members = |child| table.child(child).map_or(0, TableRow::members);
-                for (child, size) in heap.subtrees(own, members) {
+                for (child, size) in tree.subtrees(own, members) {
                     let head = table.deputy(child, sender.id(), turn);
                     if let Some(head) = head.filter(|head| Some(*head) != self.address()) {
                         chain.heads.push(head);
                         chain.sizes.push(size);
                     }
                 }
-                chain.parents.extend(heap.above(own).and_then(|above| match above == root {
+                chain.parents.extend(tree.above(own).and_then(|above| match above == root {
                     true => handed.or_else(|| table.deputy(root, sender.id(), turn)),
                     false => table.deputy(above, sender.id(), turn),
                 }));

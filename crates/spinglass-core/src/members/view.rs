@@ -77,6 +77,8 @@ pub(super) struct Agent {
 pub(super) struct ZoneTable {
     children: Vec<Arc<TableRow>>,
     pub(super) own: Option<usize>,
+    /// Whether all agents of these zones put edge zones at the leaves. Released ones do not.
+    knows_edges: bool,
 }
 
 impl View {
@@ -100,7 +102,8 @@ impl View {
         let zones = table.zones_above().map(|(children, own_key)| {
             let children: Vec<_> = children.collect();
             let own = children.binary_search_by_key(&own_key, |row| row.key()).ok();
-            ZoneTable { children, own }
+            let knows_edges = !children.iter().any(|row| interest::lacks_history(row.attributes()));
+            ZoneTable { children, own, knows_edges }
         });
         let zones: Vec<ZoneTable> = zones.collect();
         let of_agents = agents.iter().map(|agent| agent.interest.as_deref());
@@ -297,6 +300,10 @@ impl ZoneTable {
     /// The row of a child zone.
     pub(super) fn child(&self, at: usize) -> Option<&TableRow> {
         self.children.get(at).map(AsRef::as_ref)
+    }
+
+    pub(super) fn is_edge(&self, child: usize) -> bool {
+        self.knows_edges && self.child(child).is_some_and(TableRow::is_edge)
     }
 
     /// The child zone that the agent at this address represents.

@@ -149,6 +149,9 @@ calls! {
             => |node, now| node.confirm_delivery(now, publisher, least..most),
         17 LimitAge { age: Option<Duration>, filter: Cow<'a, str> }
             => |node, _| node.multicast.limit_age(&filter, age),
+        18 RemoveLostZone { zone: Cow<'a, str> } => |node, now| {
+            ZonePath::parse(&zone).map(|zone| node.remove_lost_zone(now, &zone))
+        },
         60 SealSignal { bytes: usize, payload: Cow<'a, [u8]> }
             => |node, now| node.seal_signal(now, &payload, bytes),
         61 SealCertificate => |node, now| node.seal_certificate(now),

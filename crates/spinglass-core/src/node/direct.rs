@@ -43,6 +43,7 @@ pub(super) struct Received {
     directs: VecDeque<Direct>,
     unsigned: VecDeque<(MemberId, Vec<u8>)>,
     pub(super) signals: VecDeque<Signal>,
+    pub(super) sources: VecDeque<super::Source>,
 }
 
 impl Node {

@@ -402,6 +402,15 @@ impl Driver {
         self.make(now, Call::LimitAge { age, filter: filter.into() });
     }
 
+    /// Removes a lost zone: see [`Node::remove_lost_zone`].
+    ///
+    /// # Errors
+    /// As there.
+    pub fn remove_lost_zone(&mut self, now: Now, zone: &ZonePath) -> Result<(), SetError> {
+        let now = self.note(now, || Call::RemoveLostZone { zone: zone.as_str().into() });
+        self.node.remove_lost_zone(now, zone)
+    }
+
     /// Turns fast rejoin on or off: see [`Node::set_fast_rejoin`].
     pub fn set_fast_rejoin(&mut self, now: Now, is_on: bool) {
         self.make(now, Call::SetFastRejoin { is_on });

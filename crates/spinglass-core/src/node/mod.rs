@@ -30,7 +30,7 @@ use crate::multicast::{Candidate, Cx, Digest, MessageBatch, Multicast};
 use crate::node::origin::{Origin, Peer};
 use crate::node::record::{Beginnings, Entry};
 use crate::rng::Prng;
-use crate::security::crypto::{Crypto, Epoch, Hash, Salt};
+use crate::security::crypto::{Crypto, Epoch, Hash, Salt, TAG_BYTES};
 use crate::security::equivocation::Equivocators;
 use crate::security::handshake::Handshake;
 use crate::security::trust::Trust;
@@ -133,8 +133,8 @@ pub use direct::Direct;
 pub(crate) use direct::SignedDirect;
 pub use directives::{DIRECTIVES_TOPIC, ORDERS_TOPIC};
 pub use reply::REPLY_PORT_TTL;
-pub use signal::Signal;
 pub(crate) use signal::SignedSignal;
+pub use signal::{Signal, Source};
 
 /// Inline capacity of the per-batch lists of datagrams and packets; most batches fit without an
 /// allocation.
@@ -377,6 +377,7 @@ impl Node {
                 self.check_sealer(member, now).map(|()| {
                     self.on_data(data, (member, *from), &mut candidates, now);
                     self.note_received(member);
+                    self.note_source(member, *from, open.frames.end + TAG_BYTES);
                     Some(member)
                 })
             } else {
@@ -537,7 +538,8 @@ impl Node {
             Sealer::Known(member) => (member, None),
             Sealer::Claimed(boot) => (boot.sender, Some(boot)),
         };
-        let mut origin = Origin { member, address: None, source, epoch: opened.mark.0, port: None };
+        let (bytes, epoch) = (opened.frames.end + TAG_BYTES, opened.mark.0);
+        let mut origin = Origin { member, address: None, source, bytes, epoch, port: None };
         match boot {
             None => self.check_sealer(member, now)?,
             Some(boot) => {
@@ -547,7 +549,7 @@ impl Node {
             }
         }
         origin.address = self.members.address_of(member);
-        let (mut is_gossip, mut acknowledged) = (false, None);
+        let (mut is_gossip, mut tests_path, mut acknowledged) = (false, false, None);
         loop {
             let read = frames.len() - reader.rest().len();
             let frame = Frame::next(&mut reader).transpose()?;
@@ -563,6 +565,10 @@ impl Node {
                 Frame::AckRequest(request) => acknowledged = Some(request.number),
                 // It is for released agents. An answer could make this member look like one.
                 Frame::Probe(number) if acknowledged == Some(*number) => continue,
+                // These come from any port.
+                Frame::Signal(_) | Frame::PathQuestion(_) | Frame::PathAnswer(_) => {
+                    tests_path = true;
+                }
                 _ => (),
             }
             is_gossip |= frame.is_gossip();
@@ -572,6 +578,9 @@ impl Node {
             windows.on_activity(address, now.monotonic);
         }
         self.note_received(member);
+        if !tests_path {
+            self.note_source(member, source, bytes);
+        }
         Ok(())
     }
 
@@ -610,7 +619,7 @@ impl Node {
             Frame::Row(row) => self.on_table_row(row, from, now)?,
             Frame::Direct(direct) => self.on_direct(from, &direct)?,
             Frame::Unsigned(payload) => self.on_unsigned(from, payload),
-            Frame::Signal(signal) => self.on_signal(from, source, &signal)?,
+            Frame::Signal(signal) => self.on_signal(*origin, &signal)?,
             Frame::Unknown => self.stats.frames_skipped += 1,
             Frame::AckRequest(request) => {
                 let peer = origin.peer().ok_or(Reject::UnknownSender)?;

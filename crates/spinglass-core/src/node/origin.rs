@@ -15,6 +15,8 @@ pub(crate) struct Origin {
     pub(crate) address: Option<SocketAddr>,
     /// The address that the datagram came from. It is not signed, so answers do not go there.
     pub(crate) source: SocketAddr,
+    /// The size of the datagram.
+    pub(crate) bytes: usize,
     /// The generation (epoch) of the group key with which the datagram is encrypted.
     pub(crate) epoch: Epoch,
     /// The port for answers to the frames that follow, once a frame has named it.

@@ -1,5 +1,6 @@
 //! A node's part in reachability: its address, its questions about that, and answers to others'.
 
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
@@ -54,6 +55,11 @@ impl Node {
     #[must_use]
     pub fn path_asker(&self) -> Option<SocketAddr> {
         self.paths.asker.as_deref().copied()
+    }
+
+    /// The forwarders of the edge members that this one knows, by those members' addresses.
+    pub(crate) fn edges(&self) -> BTreeMap<SocketAddr, Vec<SocketAddr>> {
+        self.table.edges(self.members.records())
     }
 
     pub(super) fn on_path_question(

@@ -12,6 +12,7 @@ use super::Node;
 use crate::Reject;
 use crate::id::MemberId;
 use crate::members::MemberRecord;
+use crate::node::origin::Origin;
 use crate::security::crypto::{Signature, TAG_BYTES};
 use crate::time::Now;
 use crate::wire::frame::types::Frame;
@@ -20,7 +21,7 @@ use crate::wire::outbox::Route;
 use crate::wire::{Malformed, Put as _, Reader};
 
 const SIGNING_DOMAIN: &[u8] = b"spinglass signal v1";
-/// Maximum number of received path test datagrams (signals) queued for the host. Further ones are
+/// Maximum number of signals, and of sources, that are queued for the host. Further ones are
 /// dropped.
 const RECEIVED_MAX: usize = 256;
 
@@ -35,6 +36,20 @@ pub struct Signal {
     pub source: SocketAddr,
     /// The signal's content, followed by the padding.
     pub payload: Vec<u8>,
+    /// The size of the datagram, which bounds that of an answer.
+    pub bytes: usize,
+}
+
+/// Fresh, authenticated datagrams that came from another address than their sender advertises.
+#[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Source {
+    /// The record of the member that sealed them.
+    pub sender: Arc<MemberRecord>,
+    /// The address that they came from.
+    pub address: SocketAddr,
+    /// Their total size.
+    pub bytes: usize,
 }
 
 impl Node {
@@ -71,10 +86,29 @@ impl Node {
         self.direct.as_mut()?.signals.pop_front()
     }
 
+    /// Returns the next unexpected source of datagrams. Recordings omit this call.
+    #[doc(hidden)]
+    pub fn poll_source(&mut self) -> Option<Source> {
+        self.direct.as_mut()?.sources.pop_front()
+    }
+
+    /// Notes where a member's datagram came from, if that is not its advertised address.
+    pub(super) fn note_source(&mut self, member: MemberId, source: SocketAddr, bytes: usize) {
+        let plain = |address: SocketAddr| (address.ip().to_canonical(), address.port());
+        let record = self.members.find(member).filter(|it| plain(it.address) != plain(source));
+        let Some(record) = record else { return };
+        let sources = &mut self.direct.get_or_insert_default().sources;
+        let is_same = |it: &&mut Source| (it.sender.id(), it.address) == (member, source);
+        if let Some(last) = sources.back_mut().filter(is_same) {
+            last.bytes = last.bytes.saturating_add(bytes);
+        } else if sources.len() < RECEIVED_MAX {
+            sources.push_back(Source { sender: Arc::clone(record), address: source, bytes });
+        }
+    }
+
     pub(super) fn on_signal(
         &mut self,
-        sender: MemberId,
-        source: SocketAddr,
+        Origin { member: sender, source, bytes, .. }: Origin,
         signal: &SignedSignal<'_>,
     ) -> Result<(), Reject> {
         let SignedSignal { signature, payload } = *signal;
@@ -86,7 +120,7 @@ impl Node {
         }
         let signals = &mut self.direct.get_or_insert_default().signals;
         if signals.len() < RECEIVED_MAX {
-            signals.push_back(Signal { sender, source, payload: payload.into() });
+            signals.push_back(Signal { sender, source, payload: payload.into(), bytes });
         }
         Ok(())
     }

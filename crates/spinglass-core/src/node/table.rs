@@ -21,7 +21,7 @@ use crate::security::crypto::{Crypto, Hash};
 use crate::security::rules::Action;
 use crate::table::{
     NEWS_WAIT_PARTS, NewFunction, Own, RowKey, RowPool, SetError, Table, TableCx, TableRow,
-    UnverifiedRow, ZonePath,
+    UnverifiedRow, VIA, ZonePath,
 };
 use crate::time::{Instant, Now};
 use crate::timer::Timer;
@@ -52,7 +52,7 @@ impl Node {
                 return Err(SetError::Closed);
             }
             if let Some(trust) = &node.trust {
-                for (name, _) in attributes {
+                for (name, _) in attributes.iter().filter(|(name, _)| name.as_str() != VIA) {
                     let zone = node.table.region().clone();
                     let write = Action::Write { attribute: name.as_str(), zone };
                     trust.decide_own(&write).map_err(SetError::Denied)?;
@@ -111,6 +111,26 @@ impl Node {
             node.may_install(zone, name)?;
             node.table.offer(zone, name, sql, &mut table_cx!(node, now.wall_ms))
         })
+    }
+
+    /// Removes a [lost zone](Table::lost_zones) at all agents that know it.
+    ///
+    /// # Errors
+    /// The zone is not lost, or the rules do not let this member install functions above it.
+    pub fn remove_lost_zone(&mut self, now: Now, zone: &ZonePath) -> Result<(), SetError> {
+        self.input(now, |node| {
+            let removal = node.table.removal_of(zone);
+            let removal = removal.ok_or_else(|| SetError::NotOnPath(zone.clone()))?;
+            node.may_install(&removal.0, &removal.1)?;
+            node.table.remove_lost(&removal, &mut table_cx!(node, now.wall_ms))
+        })
+    }
+
+    /// Whether all agents accept a row that names forwarders. Released ones apply the rules to it.
+    pub(crate) fn may_name_forwarders(&self) -> bool {
+        let write = Action::Write { attribute: VIA, zone: self.table.region().clone() };
+        self.trust.as_ref().is_none_or(|trust| trust.decide_own(&write).is_ok())
+            || !self.table.has_agents_without_forwarding()
     }
 
     /// Checks that this agent may install or remove the summary function `name` in `zone`.

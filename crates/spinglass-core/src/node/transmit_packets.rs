@@ -125,6 +125,9 @@ impl Node {
                         && windows.needs_substitute(*to, now)
             });
             full.extend(closed.map(|to| (to, Role::Forwarder)));
+            // A centre may have more edge zones than one send has destinations.
+            let further = members.drain(members.len().min(DESTINATIONS_MAX)..);
+            full.extend(further.map(|to| (to, Role::Forwarder)));
             open.clone_from(members);
         }
         let (flow, port) = (FlowId::new(run.stream, kind), run.port);
@@ -455,8 +458,7 @@ impl Node {
         let (shape, has_trees) =
             (multicast.tree_shape(), multicast.dissemination != Dissemination::Multicast);
         let members = &mut self.members;
-        let spread = |mut to: Vec<SocketAddr>| {
-            to.truncate(DESTINATIONS_MAX);
+        let spread = |to: Vec<SocketAddr>| {
             (!to.is_empty()).then_some((Destinations::Members(to), PacketKind::Spread))
         };
         match run.way {

@@ -51,8 +51,11 @@ impl Node {
     /// limit of 20 probes a second allows. Those that were measured longest ago come first.
     pub fn measure_zones(&mut self, now: Now) {
         self.input(now, |node| {
-            let contacts = node.other_zones().filter_map(|row| row.contacts().first().copied());
-            let mut contacts: Vec<_> = contacts.collect();
+            let silent = node.path_table.unresponsive(now.monotonic);
+            let contact = |row: Arc<TableRow>| {
+                row.contacts().iter().copied().min_by_key(|contact| silent.contains(contact))
+            };
+            let mut contacts: Vec<_> = node.other_zones().filter_map(contact).collect();
             contacts.sort_by_key(|to| node.path_table.last_used(*to));
             for to in contacts {
                 node.path_table.measure(to, now.monotonic, &mut node.outbox.post(None));

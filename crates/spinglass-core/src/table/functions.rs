@@ -16,6 +16,7 @@ use super::level::{Level, Line};
 use super::path::ZonePath;
 use super::row::{ATTRIBUTE_BYTES_MAX, Kind, TableRow};
 use super::text::Texts;
+use super::{CAPPED, VIA, edges};
 use crate::interest::{self, Interest, TOPICS};
 
 /// Name of the built-in function that counts a zone's agents and elects its representatives. An
@@ -209,14 +210,25 @@ impl Summaries {
         });
         let tags = proved.into_iter().filter_map(|index| functions.get(index)?.tag);
         let tags: Vec<u8> = tags.take(PROVED_MAX).flatten().collect();
+        // A released agent would compute the row without what it does not know, and report it as
+        // false.
+        let has_history = !rows.iter().any(|(_, row)| interest::lacks_history(row));
+        if has_history && lines.iter().any(|line| line.row.is_edge()) {
+            let summary = builder.build();
+            builder = RowBuilder::from(&summary);
+            let forwarders = edges::of_zone(&summary, &lines).into_iter();
+            for (name, value) in forwarders.flat_map(|it| [(VIA, it), (CAPPED, Value::Int(1))]) {
+                if let Some(name) = Name::new(name).filter(|name| !makers.contains_key(name)) {
+                    let _ = put(&mut builder, &mut left, &name, &value);
+                }
+            }
+        }
         // Without this attribute, others assume that the zone takes every topic.
         let topics = Name::new(TOPICS).expect("the name is valid");
         let capacity = left.saturating_sub(attribute_bytes(&topics, 0));
         let encoded = Interest::of_rows(rows.iter().map(|(_, row)| *row)).encode(capacity);
-        // A released agent would compute the row without the features, and report it as false.
         let scales = rows.iter().any(|(_, row)| interest::scales(row))
             && !rows.iter().any(|(_, row)| interest::is_released(row));
-        let has_history = !rows.iter().any(|(_, row)| interest::lacks_history(row));
         let with_features = |it| interest::with_features(it, has_history, capacity);
         let encoded = encoded.map(|it| if scales { with_features(it) } else { it });
         for value in encoded.iter().filter(|_| !rows.is_empty()) {

@@ -184,6 +184,7 @@ impl Table {
             }
         }
         self.note_gone(&dropped);
+        self.update_lost(&dropped);
         for Line { row, .. } in dropped {
             self.remember(&row);
         }

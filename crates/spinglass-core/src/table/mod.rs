@@ -27,6 +27,7 @@ mod audit;
 mod capacity;
 mod directives;
 mod discovery;
+mod edges;
 mod effort;
 mod equivocation;
 mod functions;
@@ -34,6 +35,7 @@ mod gossip;
 mod joining;
 mod level;
 mod listing;
+mod lost;
 mod messages;
 mod news;
 pub mod object;
@@ -65,9 +67,11 @@ pub use spinglass_summary::{
 };
 
 pub use discovery::ACQUAINTANCES_MAX;
+pub use edges::{FORWARDERS, VIA};
 pub use functions::{CORE, CORE_SQL, InForce, Summary, SummaryError};
 pub(crate) use gossip::SKEW_MAX_MS;
 pub(crate) use listing::{Cursor, Page};
+pub use lost::LostZone;
 pub use messages::{Inventory, InventoryLine, LINES_MAX, TableDigest, Want};
 pub(crate) use news::NEWS_WAIT_PARTS;
 pub use path::{DEPTH_MAX, PathError, ZonePath};
@@ -96,12 +100,13 @@ use effort::Effort;
 use functions::{Summaries, attribute_bytes, name_id};
 use gossip::BytesLeft;
 use joining::Join;
-use level::Level;
+use level::{Level, Line};
 
 /// The names of the reserved row attributes, which the agent maintains and users cannot set.
 pub(crate) const RESERVED: [&str; 6] = ["id", "contacts", "nmembers", "depth", CAPPED, TOPICS];
 /// Name of the attribute that ranks candidates for zone representative, lowest first: 1 for an
-/// agent that caps its receive rate, -1 for one that should precede agents of an older release.
+/// agent that caps its receive rate and for an edge zone, -1 for an agent that should precede those
+/// of an older release.
 const CAPPED: &str = "capped";
 
 /// Whether the agent itself sets the attribute of this name.
@@ -270,6 +275,8 @@ pub struct Table {
     /// Addresses of agents that the region lost, with the round of the loss, oldest first. Each
     /// remaining agent tries one of them now and then.
     absent: Vec<(SocketAddr, u32)>,
+    /// The last rows of the zones that fell silent, oldest first.
+    lost: Vec<Line>,
     /// Counts changes of the rows held.
     revision: u64,
     /// A counter that rises whenever the known agents, their addresses or their subscriptions
@@ -366,6 +373,7 @@ impl Table {
             strangers: VecDeque::new(),
             remembered: Vec::new(),
             absent: Vec::new(),
+            lost: Vec::new(),
             revision: 0,
             peers_revision: 1,
             events: Vec::new(),

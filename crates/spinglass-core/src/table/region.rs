@@ -107,7 +107,8 @@ impl Table {
         }
         let incarnation = |row: &TableRow| (row.version().incarnation, row.issuer().0);
         let is_same_incarnation = before.map(incarnation) == after.map(incarnation);
-        let where_ = |row: &TableRow| Vec::from(row.contacts());
+        let where_ =
+            |row: &TableRow| (Vec::from(row.contacts()), row.attributes().get(super::VIA).cloned());
         if takes_other || before.map(where_) != after.map(where_) {
             self.peers_revision += 1;
         }

@@ -459,7 +459,15 @@ impl RowKey {
 
 /// The addresses in a zone's or an agent's row.
 pub(super) fn contacts(attributes: &Row) -> impl Iterator<Item = SocketAddr> {
-    let list = attributes.get("contacts").and_then(Value::as_list).unwrap_or(&[]);
+    addresses(attributes, "contacts")
+}
+
+/// The valid addresses in an attribute that is a list of them.
+pub(super) fn addresses<'a>(
+    attributes: &'a Row,
+    name: &str,
+) -> impl Iterator<Item = SocketAddr> + use<'a> {
+    let list = attributes.get(name).and_then(Value::as_list).unwrap_or(&[]);
     list.iter().filter_map(Value::as_text).filter_map(|text| text.parse().ok())
 }
 

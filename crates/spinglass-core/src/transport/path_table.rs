@@ -113,6 +113,11 @@ pub struct PathStats {
     pub is_limiting: bool,
     /// The bytes queued until congestion control lets them be sent to the zone.
     pub queued_bytes: u64,
+    /// The share of data from the zone that was lost lately, in parts per million: what probes lose
+    /// beyond `loss_ppm`. `None` if that was measured on probes too, which count both directions.
+    pub inbound_loss_ppm: Option<u32>,
+    /// The time since the latest answered probe or request was sent to the zone.
+    pub answered: Option<Duration>,
 }
 
 #[derive(Debug)]
@@ -197,9 +202,16 @@ impl PathTable {
         let busiest =
             busiest.filter(|(_, it)| it.bandwidth() > 0).max_by_key(|(_, it)| it.bandwidth());
         let latest = || addresses.iter().filter_map(record).max_by_key(|record| record.used);
+        let answered = addresses.iter().filter_map(record).map(|it| now.since(it.answered)).min();
         let record = busiest.and_then(|(to, _)| record(to)).or_else(latest);
         let loss = busiest.and_then(|(_, controller)| controller.loss_ppm());
+        let inbound = |(outbound, record): (u32, &Record)| {
+            let beyond = u64::from(record.probe_loss_ppm.saturating_sub(outbound));
+            (beyond * 1_000_000 / u64::from(1_000_000_u32.saturating_sub(outbound).max(1))) as u32
+        };
         PathStats {
+            answered,
+            inbound_loss_ppm: loss.zip(record).map(inbound),
             rtt: record.and_then(|record| record.rtt),
             loss_ppm: loss.or_else(|| Some(record?.probe_loss_ppm)).unwrap_or(0),
             delivery_rate: busiest.map(|(_, controller)| controller.bandwidth()),

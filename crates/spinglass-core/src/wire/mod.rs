@@ -3,6 +3,7 @@
 //! Nothing here panics or allocates by a length it has not checked. Every value has one encoding:
 //! bytes that parse encode back to the same bytes, which the fuzz targets assert.
 
+pub(crate) mod envelope;
 pub mod frame;
 pub(crate) mod jumbo;
 pub mod link;

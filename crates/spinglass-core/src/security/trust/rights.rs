@@ -11,7 +11,7 @@ use crate::security::crypto::Crypto;
 use crate::security::directives;
 use crate::security::identity::SpiffeId;
 use crate::security::rules::{Action, Decision, Policy};
-use crate::table::{Kind, RESERVED, UnverifiedRow};
+use crate::table::{Kind, RESERVED, UnverifiedRow, VIA};
 
 impl Trust {
     /// Sets the access rules imposed by a fleet-wide directive. With `None`, the locally configured
@@ -226,7 +226,7 @@ impl Trust {
             }
             Kind::Agent => {
                 let set = row.attributes().iter().map(|(name, _)| name.as_str());
-                set.filter(|name| !RESERVED.contains(name)).all(|attribute| {
+                set.filter(|name| !RESERVED.contains(name) && *name != VIA).all(|attribute| {
                     let zone = row.zone().clone();
                     self.decide(holder, &Action::Write { attribute, zone }).allowed
                 })
