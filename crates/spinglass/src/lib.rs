@@ -140,8 +140,9 @@ pub use spinglass_core::object::{Failure, OBJECT_BYTES_MAX, ObjectError, ObjectN
 pub use spinglass_core::query::{AskError, Reach};
 pub use spinglass_core::rules::NamePattern;
 pub use spinglass_core::table::{
-    ATTRIBUTE_BYTES_MAX, Budget, Filter, Function, Kind as RowKind, Name, NewFunction, PathError,
-    Query, Row, SetError, SqlError, Summary, SummaryError, TableRow, Time, Value, ZonePath,
+    ATTRIBUTE_BYTES_MAX, Budget, Filter, Function, Kind as RowKind, LostZone, Name, NewFunction,
+    PathError, Query, Row, SetError, SqlError, Summary, SummaryError, TableRow, Time, Value,
+    ZonePath,
 };
 pub use spinglass_core::transport::{PathStats, Rtt};
 pub use spinglass_core::{

@@ -7,8 +7,8 @@ use bytes::Bytes;
 use spinglass_core::object::{Failure, ObjectName, ObjectState};
 use spinglass_core::query::{Answer, AskError, Outcome, Question, Reach, SQL_BYTES_MAX};
 use spinglass_core::table::{
-    AgedRow, Excerpt, InForce, Name, NewFunction, Query, Row, SetError, Summary, TableRow, Value,
-    ZonePath, is_reserved,
+    AgedRow, Excerpt, InForce, LostZone, Name, NewFunction, Query, Row, SetError, Summary,
+    TableRow, Value, ZonePath, is_reserved,
 };
 use spinglass_core::{Driver, Node as CoreNode, Now};
 use tokio::sync::{oneshot, watch};
@@ -259,6 +259,25 @@ impl Table {
     pub async fn remove(&self, zone: &ZonePath, name: &str) -> Result<(), TableError> {
         let (zone, name) = (zone.clone(), String::from(name));
         self.act(move |driver, now| driver.set_summary(now, &zone, &name, None)).await
+    }
+
+    /// The zones beside this member's path that fell silent in the last day without leaving, and
+    /// have neither returned nor been removed. Queries lack their hosts.
+    ///
+    /// # Errors
+    /// The node is gone.
+    pub async fn lost_zones(&self) -> Result<Vec<LostZone>, TableError> {
+        self.inspect(|node| node.table().lost_zones()).await
+    }
+
+    /// Removes one of the [lost zones](Self::lost_zones), at all members.
+    ///
+    /// # Errors
+    /// The zone is not lost, the rules do not let this member install functions in the zone above
+    /// it, or the node is gone.
+    pub async fn remove_lost_zone(&self, zone: &ZonePath) -> Result<(), TableError> {
+        let zone = zone.clone();
+        self.act(move |driver, now| driver.remove_lost_zone(now, &zone)).await
     }
 
     /// Reads a zone's verified rows and summary: from memory if the zone contains this agent, as

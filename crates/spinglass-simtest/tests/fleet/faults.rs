@@ -21,13 +21,14 @@ type Fault = fn(Rc<Fleet>) -> Pin<Box<dyn Future<Output = ()>>>;
 pub(crate) async fn apply(fleet: Rc<Fleet>) {
     let plan = &fleet.world.plan;
     let Faults { crashes, restarts, pauses, partitions, hung_disks, full_disks, .. } = plan.faults;
-    let kinds: [(bool, Fault); 6] = [
+    let kinds: [(bool, Fault); 7] = [
         (crashes, |fleet| Box::pin(crash(fleet))),
         (restarts, |fleet| Box::pin(restart(fleet))),
         (pauses, |fleet| Box::pin(pause(fleet))),
         (partitions, |fleet| Box::pin(partition(fleet))),
         (hung_disks, |fleet| Box::pin(break_disk(fleet, "hung", |disk| &mut disk.is_hung))),
         (full_disks, |fleet| Box::pin(break_disk(fleet, "full", |disk| &mut disk.is_full))),
+        (plan.faults.new_ports, |fleet| Box::pin(restart_gateways(fleet))),
     ];
     // The channel closes when all tasks have ended.
     let (running, mut all_ended) = mpsc::channel::<()>(1);
@@ -133,6 +134,12 @@ async fn partition(fleet: Rc<Fleet>) {
     outage(&fleet).await;
     tracing::info!("the partition heals");
     fleet.world.network.partition(|_| false);
+}
+
+async fn restart_gateways(fleet: Rc<Fleet>) {
+    tracing::info!("the gateways restart");
+    fleet.world.network.restart_gateways();
+    fleet.world.pause_in_load(seconds(5.0, 30.0)).await;
 }
 
 async fn break_disk(fleet: Rc<Fleet>, name: &str, condition: fn(&mut Disk) -> &mut bool) {

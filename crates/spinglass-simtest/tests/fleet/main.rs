@@ -10,9 +10,11 @@
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
 
 mod dice;
+mod edge_sites;
 mod faults;
 mod findings;
 mod fleet;
+mod gateway;
 mod lock_out;
 mod log;
 mod member;

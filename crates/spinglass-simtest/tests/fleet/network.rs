@@ -8,6 +8,7 @@ use std::time::Duration;
 use spinglass::env::simulated::net;
 
 use crate::dice::{self, Dice, chance};
+use crate::gateway::Gateways;
 use crate::plan::Plan;
 
 pub(crate) const LOCAL_DELAY: Duration = Duration::from_micros(50);
@@ -24,7 +25,7 @@ pub(crate) fn ip_of(machine: usize) -> IpAddr {
     [10, 0, 0, machine as u8 + 1].into()
 }
 
-fn machine_of(address: SocketAddr) -> usize {
+pub(crate) fn machine_of(address: SocketAddr) -> usize {
     match address.ip() {
         IpAddr::V4(ip) => usize::from(ip.octets()[3]) - 1,
         IpAddr::V6(_) => panic!("{address} is no machine's address"),
@@ -77,6 +78,9 @@ struct State {
     last_arrival: [[Duration; 3]; 3],
     /// The side of a partition that each machine is on.
     sides: Vec<bool>,
+    gateways: Gateways,
+    /// The time of the last datagram that was carried.
+    now: Duration,
     sent_bytes: u64,
 }
 
@@ -95,6 +99,8 @@ impl Network {
             links: plan.links.iter().map(|_| Default::default()).collect(),
             last_arrival: Default::default(),
             sides: vec![false; plan.machines],
+            gateways: Gateways::new(plan.gateway),
+            now: Duration::ZERO,
             sent_bytes: 0,
         };
         let network =
@@ -119,6 +125,10 @@ impl Network {
     pub(crate) fn partition(&self, is_chosen: impl FnMut(usize) -> bool) {
         let sides = &mut self.state.borrow_mut().sides;
         *sides = (0..sides.len()).map(is_chosen).collect();
+    }
+
+    pub(crate) fn restart_gateways(&self) {
+        self.state.borrow_mut().gateways.restart();
     }
 
     pub(crate) fn sent_bytes(&self) -> u64 {
@@ -154,6 +164,11 @@ impl State {
 }
 
 impl net::Network for Network {
+    fn translate(&mut self, path: (SocketAddr, SocketAddr)) -> Option<(SocketAddr, SocketAddr)> {
+        let State { plan, gateways, now, .. } = &mut *self.state.borrow_mut();
+        gateways.pass(*now, path, |address| plan.site_of(machine_of(address)))
+    }
+
     fn carry(
         &mut self,
         now: Duration,
@@ -161,7 +176,9 @@ impl net::Network for Network {
         bytes: usize,
         arrivals: &mut Vec<Duration>,
     ) {
-        let (state, from, to) = (&mut *self.state.borrow_mut(), machine_of(from), machine_of(to));
+        let state = &mut *self.state.borrow_mut();
+        let (from, to) = (machine_of(state.gateways.inner(from)), machine_of(to));
+        state.now = now;
         let coalesced = |at: Duration| {
             Duration::from_nanos((at.as_nanos() as u64).next_multiple_of(ARRIVAL_NANOS))
         };

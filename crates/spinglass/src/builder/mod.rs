@@ -27,7 +27,7 @@ use crate::net::address_monitor::{self, AddressMonitor};
 use crate::net::borrowed_port::Bound;
 use crate::net::interfaces::loopback_mtu;
 use crate::net::monitors::{self, Reachability};
-use crate::net::probing::Prober;
+use crate::net::probing::{Addressing, Prober};
 use crate::net::relay::{RelayPlan, RelayStart};
 use crate::net::reply_ports::{ReplyPorts, ReplySockets};
 use crate::net::seed::{HostPort, Seed};
@@ -595,7 +595,7 @@ impl Builder {
         host.by_relay = relays.is_some();
         host.tunnel = relay.map(|relay| relay.keep(&mut background));
         host.wants_relay = host.tunnel.is_some();
-        let prober = Prober::new(driver.node(), !self.relay.is_forced(), seed);
+        let prober = Prober::new(driver.node(), self.addressing(), seed);
         let (task, node_status) = Task::new(driver, host, clock, exchange, dropper, prober);
         let task = task.with_directive_file(directive_file);
         let task = task.with_layer(ConnectionLayer::new(&shared.connections, &shared.signer));
@@ -632,6 +632,15 @@ impl Builder {
             _ => None,
         };
         identity_lock::acquire(key, self.credentials.certificate.as_deref().or(group_key)).await
+    }
+
+    fn addressing(&self) -> Addressing {
+        match self.advertise {
+            _ if self.relay.is_forced() => Addressing::Relay,
+            _ if self.relay.is_some() => Addressing::RelayOrDirect,
+            Some(_) => Addressing::Given,
+            None => Addressing::Automatic,
+        }
     }
 
     fn reached(&self, bound: SocketAddr) -> Reachability {

@@ -28,7 +28,7 @@ use crate::net::resolver;
 use crate::net::seed::HostPort;
 use crate::net::socket::{BatchedSocket, MulticastPath, route_to};
 use crate::node::Shared;
-use crate::runtime::inbox::Command;
+use crate::runtime::{self, inbox::Command};
 
 /// The interval between two checks of the machine's addresses: each takes a few calls to the
 /// system.
@@ -256,8 +256,7 @@ impl AddressMonitor {
     }
 
     /// After a period without incoming datagrams, asks peers which source address they see, and
-    /// advertises it. Peers reply to a probe's source, but send all other traffic to the advertised
-    /// address.
+    /// advertises it. Released agents send all other traffic to the advertised address only.
     async fn ask_others(&self, seen: &mut Observed, shared: &Shared, rng: &mut Prng) -> Option<()> {
         let datagrams = paths::received(shared).await?;
         seen.quiet = if datagrams == seen.datagrams { seen.quiet + 1 } else { 0 };
@@ -271,8 +270,11 @@ impl AddressMonitor {
         let (advertised, members, seeds) = shared.inspect(known).await?;
         let mut others = [&*members, &*seeds].concat();
         others.retain(|other| other.is_ipv4() == self.bound.is_ipv4() && *other != advertised);
-        let neighbours = shared.inspect_task(|task| task.host().routes.addresses()).await?;
-        others.retain(|other| !neighbours.contains(other));
+        let far = move |task: &runtime::task::Task| {
+            others.retain(|other| !task.host().routes.is_neighbour(*other));
+            others
+        };
+        let mut others = shared.inspect_task(far).await?;
         // Members behind one NAT first ask the same seed: towards one host their ports differ.
         let first_seed = seeds.iter().find_map(|seed| others.iter().position(|it| it == seed));
         let mut first = first_seed.filter(|_| seen.quiet == QUIET_CHECKS);

@@ -1,11 +1,12 @@
 //! Checks the other members once a second, and raises an alarm if none is reachable, if another
-//! host has this member's identity, if another agent has the same name, or if a limit is reached.
+//! host has this member's identity, if another agent has the same name, if a zone is lost, or if a
+//! limit is reached.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass_core::table::Kind;
+use spinglass_core::table::{Kind, LostZone};
 use spinglass_core::{MemberId, Node as CoreNode};
 
 use crate::alarms::Alarm;
@@ -27,6 +28,9 @@ const REMOVED: &str = "removed";
 const IDENTITY: &str = "identity";
 const NAME: &str = "name";
 const CLOCKS: &str = "clocks";
+const ZONE_LOST: &str = "zone_lost";
+/// Maximum number of lost zones that the alarm lists.
+const ZONES_LISTED_MAX: usize = 8;
 
 /// A snapshot of the node's view of its peers, from which connectivity, identity, clock and limit
 /// alarms are derived.
@@ -37,6 +41,7 @@ struct PeerStatus {
     is_clock_disputed: bool,
     has_lossy_link: bool,
     usage: Usage,
+    lost_zones: Vec<LostZone>,
     address: SocketAddr,
     /// The address of another host with this member's identity, and whether others accept that host
     /// instead.
@@ -75,6 +80,7 @@ fn observe(node: &CoreNode, known: Option<u64>) -> PeerStatus {
         is_clock_disputed: node.is_clock_disputed(),
         has_lossy_link: node.has_lossy_link(),
         usage: Usage::of(node),
+        lost_zones: node.table().lost_zones(),
         address: node.address(),
         twin: node.twin().map(|address| (address, node.duplicate_incarnation().is_some())),
         others: node.member_count().saturating_sub(1),
@@ -131,6 +137,7 @@ impl PeerStatus {
             shared.alarms.clear(REMOVED);
         }
         self.update_duplicate_identity_alarm(shared);
+        self.update_lost_zone_alarm(shared);
         let Some((name, namesakes)) = &self.namesakes else { return };
         if namesakes.is_empty() {
             return shared.alarms.clear(NAME);
@@ -147,6 +154,23 @@ impl PeerStatus {
         let advice = "give each a --name of its own; until then commands take the beginning of an \
                       agent's id instead, as `--of` does";
         shared.alarms.raise(Alarm::new(NAME, says, advice));
+    }
+
+    fn update_lost_zone_alarm(&self, shared: &Shared) {
+        let Some(first) = self.lost_zones.first() else { return shared.alarms.clear(ZONE_LOST) };
+        let listed = self.lost_zones.iter().take(ZONES_LISTED_MAX).map(|it| it.path.as_str());
+        let mut names = listed.collect::<Vec<_>>().join(", ");
+        if self.lost_zones.len() > ZONES_LISTED_MAX {
+            names += &format!(" and {} more", self.lost_zones.len() - ZONES_LISTED_MAX);
+        }
+        let says =
+            format!("contact with {names} is lost: no agent there answers, and none has left");
+        let advice = format!(
+            "check the site's link and power. If it is gone for good, run `spinglass members \
+             --forget {}`; else this alarm ends after 24 hours",
+            first.path
+        );
+        shared.alarms.raise(Alarm::new(ZONE_LOST, says, advice));
     }
 
     fn update_duplicate_identity_alarm(&self, shared: &Shared) {

@@ -9,11 +9,13 @@ use std::time::Duration;
 
 use spinglass_core::{DATAGRAM_BYTES_MIN, Datagram, Instant};
 
-use crate::net::probing::routes::{LocalRoutes, canonical};
+use crate::net::probing::routes::{Path, Routes, canonical};
 
 /// The maximum number of peer addresses whose traffic is tracked: far more than a member gossips
 /// with.
 const ADDRESSES_MAX: usize = 4096;
+/// A pause between two sends that ends a series of unanswered ones. Retries come sooner.
+const SERIES_GAP: Duration = Duration::from_secs(5);
 
 /// Traffic counters for one peer address, since the first datagram sent to it. They include
 /// datagrams that failed authentication.
@@ -42,27 +44,41 @@ pub(crate) struct Ledger {
 /// The byte counts and the last send and receive times for one peer's advertised address.
 #[derive(Debug, Default)]
 pub(crate) struct Entry {
-    sent_bytes: u64,
+    pub(crate) sent_bytes: u64,
     received_bytes: u64,
     /// When the first datagram was sent to this peer. `sent` is the time of the latest one.
     pub(crate) since: Instant,
     pub(crate) sent: Instant,
     /// When this peer was last sent a datagram large enough for a small MTU to drop it.
     pub(crate) large_sent: Option<Instant>,
-    /// When a datagram last arrived from this peer, from either its advertised or its LAN address.
+    /// When a datagram last arrived from this peer, by any path.
     pub(crate) last_seen: Option<Instant>,
-    /// The time of the last datagram from the advertised address itself, not from the local one.
+    /// The time of the last datagram by the path that this member sends on.
+    pub(crate) last_seen_on_route: Option<Instant>,
+    /// The time of the last datagram from the advertised address, while that is not validated.
     pub(crate) last_seen_at_address: Option<Instant>,
-    /// The number of sends since the last datagram from this peer.
+    /// The number of sends in a series since the last datagram on the route, and when that began.
     pub(crate) unanswered: u32,
+    pub(crate) unanswered_since: Instant,
 }
 
 impl Entry {
     fn note_sent(&mut self, bytes: usize, segment_bytes: usize, now: Instant) {
         self.sent_bytes += bytes as u64;
+        if self.unanswered == 0 || now.since(self.sent) > SERIES_GAP {
+            (self.unanswered, self.unanswered_since) = (0, now);
+        }
         (self.sent, self.unanswered) = (now, self.unanswered.saturating_add(1));
         if segment_bytes > DATAGRAM_BYTES_MIN {
             self.large_sent = Some(now);
+        }
+    }
+
+    fn note_received(&mut self, datagrams: &[Datagram<'_>], is_on_route: bool, now: Instant) {
+        self.received_bytes += datagrams.iter().map(|it| it.bytes.len() as u64).sum::<u64>();
+        self.last_seen = Some(now);
+        if is_on_route {
+            (self.last_seen_on_route, self.unanswered) = (Some(now), 0);
         }
     }
 }
@@ -100,19 +116,30 @@ impl Ledger {
         self.entries.insert(to, entry);
     }
 
-    /// Adds received datagrams to their senders' counters, mapping LAN addresses to advertised
-    /// ones. Untracked senders are ignored.
-    pub(crate) fn received(&mut self, datagrams: &[Datagram<'_>], routes: &LocalRoutes) {
+    /// Adds received datagrams to their senders' counters, mapping validated addresses to
+    /// advertised ones. Untracked senders are ignored.
+    pub(crate) fn received(&mut self, datagrams: &[Datagram<'_>], routes: &Routes) {
         for run in datagrams.chunk_by(|a, b| a.from == b.from) {
             let Some(source) = run.first().map(|first| canonical(first.from)) else { continue };
             let advertised = routes.advertised(source);
-            if let Some(entry) = self.entries.get_mut(&advertised.map_or(source, canonical)) {
-                entry.received_bytes += run.iter().map(|it| it.bytes.len() as u64).sum::<u64>();
-                (entry.last_seen, entry.unanswered) = (Some(self.now), 0);
+            if let Some(entry) = self.entries.get_mut(&advertised.unwrap_or(source)) {
+                entry.note_received(
+                    run,
+                    advertised.is_some() || routes.path(source).is_none(),
+                    self.now,
+                );
                 if advertised.is_none() {
                     entry.last_seen_at_address = entry.last_seen;
                 }
             }
+        }
+    }
+
+    /// Adds a forwarded datagram to the counters of the member that it is from.
+    pub(crate) fn received_forwarded(&mut self, datagram: &Datagram<'_>, routes: &Routes) {
+        if let Some(entry) = self.entries.get_mut(&datagram.from) {
+            let is_on_route = matches!(routes.path(datagram.from), None | Some(Path::Via(_)));
+            entry.note_received(std::slice::from_ref(datagram), is_on_route, self.now);
         }
     }
 
@@ -147,7 +174,7 @@ mod tests {
         let (mut a, mut b, mut c) = ([0; 7], [0; 5], [0; 9]);
         let datagram = |port, bytes| Datagram { from: at(port), bytes };
         let datagrams = [datagram(1, &mut a), datagram(1, &mut b), datagram(3, &mut c)];
-        ledger.received(&datagrams, &LocalRoutes::default());
+        ledger.received(&datagrams, &Routes::default());
         ledger.sent(at(1), 1, 1);
         ledger.turn(Instant::from_nanos(4_000));
         let mut report = ledger.report();

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use spinglass_core::internal::HistoryEvent;
+use spinglass_core::internal::{Envelope, HistoryEvent};
 use spinglass_core::link::JUMBO_DATAGRAM_BYTES;
 use spinglass_core::query::{Answer, QuestionId};
 use spinglass_core::{
@@ -19,13 +19,16 @@ use spinglass_relay::Tunnel;
 use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TrySendError;
 
-use crate::net::probing::routes::LocalRoutes;
+use crate::net::probing::routes::{Hop, Routes};
 use crate::net::reply_ports::ReplySockets;
 use crate::net::socket::BatchedSocket;
 use crate::net::traffic::Ledger;
 use crate::runtime::hub::Hub;
 use crate::runtime::task::Ready;
 use crate::stats::{RuntimeStats, SocketError};
+
+/// The maximum size of one offloaded send: what UDP's length field allows, headers aside.
+const RUN_BYTES_MAX: usize = 65_000;
 
 /// The I/O side of a member: the sockets, relay tunnel and subscriber queues that receive the
 /// protocol core's outputs.
@@ -46,7 +49,7 @@ pub(crate) struct RuntimeHost {
     pub(crate) answers: Vec<(QuestionId, Answer)>,
     pub(crate) stats: RuntimeStats,
     pub(crate) traffic: Ledger,
-    pub(crate) routes: LocalRoutes,
+    pub(crate) routes: Routes,
     /// The number of datagrams received directly from the local network addresses of nearby
     /// members.
     pub(crate) local_datagrams: u64,
@@ -76,7 +79,7 @@ impl RuntimeHost {
             answers: Vec::new(),
             stats: RuntimeStats::default(),
             traffic: Ledger::default(),
-            routes: LocalRoutes::default(),
+            routes: Routes::default(),
             local_datagrams: 0,
             tracer: None,
             reached: 0,
@@ -142,14 +145,27 @@ impl RuntimeHost {
         self.reached = reached;
     }
 
-    /// Sends a datagram that does not come from the protocol core directly to a local address, from
-    /// this member's unicast socket.
-    pub(crate) fn send_local(&mut self, to: SocketAddr, datagram: &[u8]) {
-        let _ = self.send(to, datagram.len(), datagram);
+    /// Sends datagrams that do not come from the protocol core by one hop. Drops them likewise.
+    pub(crate) fn send_over(
+        &mut self,
+        hop: Hop,
+        target: SocketAddr,
+        segment_bytes: usize,
+        segments: &[u8],
+    ) {
+        let _ = self.send_hop(hop, target, segment_bytes, segments);
     }
 
-    /// Sends a batch of datagrams to `members`: to neighbours at their local addresses, to the rest
-    /// directly or through the relay. After `Break`, the next call resumes where this one stopped.
+    /// Sends a datagram from a new port.
+    pub(crate) fn send_fresh(&mut self, to: SocketAddr, datagram: &[u8]) {
+        self.stats.sends += 1;
+        if let Err(error) = self.own.send_from_fresh(to, datagram) {
+            self.stats.count(SocketError::classify(&error), &error);
+        }
+    }
+
+    /// Sends a batch of datagrams to `members`: by their routes, or else to their addresses. After
+    /// `Break`, the next call resumes where this one stopped.
     fn send_to_members(
         &mut self,
         members: &[SocketAddr],
@@ -157,32 +173,64 @@ impl RuntimeHost {
         segments: &[u8],
     ) -> ControlFlow<()> {
         let is_relayed = self.by_relay && self.tunnel.is_some();
-        for to in members.iter().skip(self.reached) {
-            let mut index = 0;
-            while let Some(local) = self.routes.locals(*to).get(index).copied() {
-                self.send(local, segment_bytes, segments)?;
-                index += 1;
-            }
-            let is_sent = self.routes.locals(*to).contains(to);
-            if !is_relayed && !is_sent && self.routes.uses_advertised(*to) {
-                self.send(*to, segment_bytes, segments)?;
+        // The relay makes the copies for these.
+        let is_plain = |routes: &Routes, to: SocketAddr| {
+            routes.hops(to).is_none_or(|hops| hops == [Hop { to, is_local: false, token: None }])
+        };
+        for to in members.iter().copied().skip(self.reached) {
+            if !is_plain(&self.routes, to) {
+                for hop in self.routes.hops(to).unwrap_or_default().to_vec() {
+                    self.send_hop(hop, to, segment_bytes, segments)?;
+                }
+            } else if !is_relayed {
+                self.send(to, segment_bytes, segments)?;
             }
             self.reached += 1;
         }
-        if let Some(tunnel) = self.tunnel.as_ref().filter(|_| is_relayed) {
-            let mut far = Cow::Borrowed(members);
-            if !self.routes.is_empty() {
-                far.to_mut().retain(|to| self.routes.uses_advertised(*to));
-            }
-            if !far.is_empty() {
-                self.stats.sends += 1;
-                let sent = tunnel.send(&far, segment_bytes, segments);
-                self.stats.sends_blocked += u64::from(sent.is_break());
-                sent?;
-            }
+        if is_relayed {
+            let plain = members.iter().copied().filter(|to| is_plain(&self.routes, *to));
+            self.send_relayed(&plain.collect::<Vec<_>>(), segment_bytes, segments)?;
         }
         self.reached = 0;
         ControlFlow::Continue(())
+    }
+
+    /// Sends a batch of datagrams for the member at `target`, in envelopes if `hop` forwards them.
+    fn send_hop(
+        &mut self,
+        hop: Hop,
+        target: SocketAddr,
+        mut segment_bytes: usize,
+        segments: &[u8],
+    ) -> ControlFlow<()> {
+        let mut segments = Cow::Borrowed(segments);
+        if let Some(token) = hop.token {
+            let mut envelope = Vec::new();
+            Envelope::Request { token, target }.encode(&mut envelope);
+            let parts = segments.chunks(segment_bytes.max(1)).flat_map(|it| [&envelope[..], it]);
+            segments = parts.collect::<Vec<_>>().concat().into();
+            segment_bytes += envelope.len();
+        }
+        let most = (RUN_BYTES_MAX / segment_bytes.max(1) * segment_bytes).max(segment_bytes).max(1);
+        segments.chunks(most).try_for_each(|run| match self.by_relay && !hop.is_local {
+            true => self.send_relayed(&[hop.to], segment_bytes, run),
+            false => self.send(hop.to, segment_bytes, run),
+        })
+    }
+
+    fn send_relayed(
+        &mut self,
+        to: &[SocketAddr],
+        segment_bytes: usize,
+        segments: &[u8],
+    ) -> ControlFlow<()> {
+        let Some(tunnel) = self.tunnel.as_ref().filter(|_| !to.is_empty()) else {
+            return ControlFlow::Continue(());
+        };
+        let sent = tunnel.send(to, segment_bytes, segments);
+        self.stats.sends += 1;
+        self.stats.sends_blocked += u64::from(sent.is_break());
+        sent
     }
 
     /// Sends a batch of datagrams to one address; returns `Break` if the socket is full. Other
@@ -231,10 +279,7 @@ impl Host for RuntimeHost {
             }
             Destinations::Own(to) => self.send(*to, bytes, segments),
             Destinations::Fresh(to) => {
-                self.stats.sends += 1;
-                if let Err(error) = self.own.send_from_fresh(*to, segments) {
-                    self.stats.count(SocketError::classify(&error), &error);
-                }
+                self.send_fresh(*to, segments);
                 ControlFlow::Continue(())
             }
             // Even with a relay: members behind the same firewall may receive it.

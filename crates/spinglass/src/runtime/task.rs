@@ -393,7 +393,7 @@ impl Task {
     }
 
     fn receive(&mut self, ready: Ready, now: Now) {
-        let Self { driver, host, dropper, emptied, .. } = self;
+        let Self { driver, host, dropper, emptied, prober, .. } = self;
         if !ready.replies && !ready.own && !ready.multicast && !ready.relay {
             return;
         }
@@ -434,10 +434,9 @@ impl Task {
         for socket in own.into_iter().chain(multicast) {
             take(socket, dropper.as_mut(), stats, &mut datagrams);
         }
-        if !routes.is_empty() {
-            let local = datagrams.iter().filter(|it| routes.advertised(it.from).is_some());
-            *local_datagrams += local.count() as u64;
-        }
+        let runs = datagrams.chunk_by(|a, b| a.from == b.from);
+        let local = runs.filter(|run| run.first().is_some_and(|it| routes.is_neighbour(it.from)));
+        *local_datagrams += local.map(<[_]>::len).sum::<usize>() as u64;
         for Incoming { from, segment_bytes, bytes } in &mut relayed {
             for bytes in bytes.chunks_mut(*segment_bytes) {
                 if dropper.as_mut().is_some_and(Dropper::drops) {
@@ -447,8 +446,8 @@ impl Task {
                 }
             }
         }
+        prober.receive(&mut datagrams, (routes, traffic), now.monotonic);
         if !datagrams.is_empty() {
-            traffic.received(&datagrams, routes);
             driver.handle_datagrams(now, &mut datagrams);
         }
     }

@@ -8,6 +8,7 @@ use super::range::{
 };
 use super::{Duty, Faults, Features, Layout, Link, PROGRAMS_MAX, Plan, Tiny, TopicLoad};
 use crate::dice::{self, chance, count, scaled, seconds, sometimes};
+use crate::gateway::Gateway;
 
 const CAPACITY_MAX: f64 = 100_000.0 * KBIT;
 const MESSAGE_BYTES_MAX: usize = 1 << 20;
@@ -69,6 +70,7 @@ impl Plan {
             machines,
             programs: (0..machines).map(programs).collect(),
             layout,
+            gateway: Gateway::Routed,
             round_trip: mean_round_trip - jitter,
             jitter,
             links: Vec::new(),
@@ -107,7 +109,21 @@ impl Plan {
                 plan.duration = seconds(120.0, 400.0);
             }
         }
+        plan.draw_gateway();
         plan
+    }
+
+    /// Puts the sites but the first behind routers, if that one has a machine to spare.
+    fn draw_gateway(&mut self) {
+        let centre = (0..self.machines).filter(|machine| self.site_of(*machine) == 0).count();
+        if self.sites > 1 && self.layout != Layout::OneRegion && centre >= 2 && chance(0.4) {
+            let star = if self.sites > 2 { Gateway::Star } else { Gateway::Nat };
+            let kinds = [star, Gateway::Firewall, Gateway::Nat, Gateway::SymmetricNat];
+            self.gateway = kinds[dice::index(kinds.len())];
+            self.faults.new_ports = self.gateway != Gateway::Star && chance(0.4);
+            (self.round_trip, self.jitter) =
+                (self.round_trip / self.legs(), self.jitter / self.legs());
+        }
     }
 }
 
@@ -137,6 +153,7 @@ impl Faults {
             restarts: chance(0.3),
             pauses: chance(0.25),
             partitions: chance(0.35),
+            new_ports: false,
             hung_disks: chance(0.15),
             full_disks: chance(0.15),
             wrong_clocks: chance(0.2),

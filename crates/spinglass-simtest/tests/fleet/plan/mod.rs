@@ -8,6 +8,7 @@ use std::fmt;
 use std::time::Duration;
 
 pub(crate) use self::range::KBIT;
+use crate::gateway::Gateway;
 
 /// The limit on streams, topic names or table rows in runs that lower these limits to test reaching
 /// them.
@@ -32,6 +33,8 @@ pub(crate) struct Plan {
     /// The number of programs that run on each machine from its start.
     pub(crate) programs: Vec<usize>,
     pub(crate) layout: Layout,
+    /// The routers of all sites but the first.
+    pub(crate) gateway: Gateway,
     pub(crate) round_trip: Duration,
     /// The largest random delay that is added to a packet between sites.
     pub(crate) jitter: Duration,
@@ -106,6 +109,8 @@ pub(crate) struct Faults {
     pub(crate) restarts: bool,
     pub(crate) pauses: bool,
     pub(crate) partitions: bool,
+    /// The gateways restart, which changes the ports of NATs.
+    pub(crate) new_ports: bool,
     pub(crate) hung_disks: bool,
     pub(crate) full_disks: bool,
     pub(crate) wrong_clocks: bool,
@@ -195,7 +200,12 @@ impl Plan {
     pub(crate) fn longest_round_trip(&self) -> Duration {
         let links = self.links.iter().filter(|_| self.sites > 1);
         let queues = links.map(|link| link.queue.mul_f64(link.competition) * 2);
-        self.round_trip + self.jitter * 2 + queues.sum::<Duration>()
+        (self.round_trip + self.jitter * 2 + queues.sum::<Duration>()) * self.legs()
+    }
+
+    /// The number of paths between sites that a datagram may have to take: two through a forwarder.
+    pub(super) fn legs(&self) -> u32 {
+        if self.gateway != Gateway::Routed && self.sites > 2 { 2 } else { 1 }
     }
 
     /// Returns how many copies of a message may cross one link: one per region, or one per member
@@ -266,9 +276,9 @@ impl Plan {
     /// wrong clocks may not.
     pub(crate) fn has_outages(&self) -> bool {
         let Faults { cold_start, crashes, restarts, pauses, partitions, .. } = self.faults;
-        let Faults { hung_disks, full_disks, churn, .. } = self.faults;
+        let Faults { hung_disks, full_disks, churn, new_ports, .. } = self.faults;
         let faults = [cold_start, crashes, restarts, pauses, partitions, hung_disks, full_disks];
-        faults.contains(&true) || self.overflows() || self.tiny.rows && churn
+        faults.contains(&true) || new_ports || self.overflows() || self.tiny.rows && churn
     }
 
     /// Whether the run is inside the promised range, without outages and with at most 2 % loss.
@@ -331,6 +341,7 @@ impl fmt::Display for Plan {
         if *sites > 1 {
             let (rtt, kbit) = (self.longest_round_trip().as_millis(), self.capacity() / KBIT);
             write!(formatter, " {:?} rtt={rtt}ms kbit={kbit:.0} loss={loss:.3}", self.layout)?;
+            write!(formatter, " gateway={:?}", self.gateway)?;
             write!(formatter, " utilization={:.2}", self.utilization())?;
             write!(formatter, " burst={}ms", self.longest_burst().as_millis())?;
         }

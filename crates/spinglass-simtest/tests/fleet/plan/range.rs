@@ -32,7 +32,7 @@ impl Plan {
         let are_links_in_range = self.layout != Layout::OneRegion
             && (capacity >= self.capacity_min() || suits_lone_client)
             && self.loss <= LOSS_MAX
-            && self.round_trip + self.jitter <= ROUND_TRIP_MAX;
+            && (self.round_trip + self.jitter) * self.legs() <= ROUND_TRIP_MAX;
         self.local_loss <= LOCAL_LOSS_MAX && (self.sites == 1 || are_links_in_range)
     }
 
@@ -50,7 +50,9 @@ impl Plan {
         }
         let (capacity, round_trip) = match self.layout {
             Layout::OneRegion => (LOCAL_CAPACITY, Duration::ZERO),
-            Layout::Regions | Layout::LoneClient => (self.capacity_min(), ROUND_TRIP_MAX),
+            Layout::Regions | Layout::LoneClient => {
+                (self.capacity_min(), ROUND_TRIP_MAX / self.legs())
+            }
         };
         for Link { up, down, competition, .. } in &mut plan.links {
             *competition *= f64::from(self.layout != Layout::OneRegion);

@@ -9,6 +9,7 @@ mod transport;
 
 use std::time::Duration;
 
+use crate::gateway::Gateway;
 use crate::plan::{Faults, Features, KBIT, Layout, Link, Plan, Tiny, TopicLoad};
 use crate::run;
 
@@ -27,6 +28,7 @@ fn fleet(sites: usize, machines: usize, kbit: f64, queue: Duration) -> Plan {
         machines,
         programs: vec![0; machines],
         layout: Layout::Regions,
+        gateway: Gateway::Routed,
         round_trip: 20 * MS,
         jitter: Duration::ZERO,
         links: (0..sites).map(link).collect(),

@@ -4,78 +4,203 @@ use std::net::SocketAddr;
 
 use spinglass_core::wire::{Malformed, Put as _, Reader};
 
-/// A path-probing message, used to find peers' local addresses or to test a path's MTU.
+use super::routes::{Hop, Path};
+
+/// A message that tests a path. In each, `local` is its sender's address on its own network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Message {
-    /// A hint that a member may be reachable at this local address.
+    /// A hint that a member may be reachable at this local address. Only 0.1.3 needs it.
     Offer { local: SocketAddr },
-    /// Asks the receiver to send an `Offer` of the address `local` to the member that advertises
-    /// `target`.
-    Forward { local: SocketAddr, target: SocketAddr },
-    /// A connectivity check that asks the member at a candidate local address to identify itself.
-    /// `local` is the sender's local address.
-    Check { nonce: u64, local: SocketAddr },
-    /// The reply to a connectivity `Check`, echoing its nonce. `local` is the responder's local
-    /// address.
-    Confirm { nonce: u64, local: SocketAddr },
+    /// A request of 0.1.3 to send an `Offer` to the member that advertises `target`.
+    PassOffer { local: SocketAddr, target: SocketAddr },
+    /// Asks the member at the end of a path to identify itself. 0.1.3 sends no `terms`.
+    Challenge { nonce: u64, local: SocketAddr, terms: Option<Terms> },
+    /// The answer to a `Challenge`. 0.1.3 sends no `report`.
+    Response { nonce: u64, local: SocketAddr, report: Option<Report> },
     /// An MTU probe: a datagram padded to `bytes`, to test whether the path carries that size.
     SizeProbe { nonce: u64, bytes: u32 },
     /// Acknowledges an MTU probe. Unlike the probe, it is not padded.
     SizeAck { nonce: u64, bytes: u32 },
+    /// Asks for a `Knock`.
+    DialBack { nonce: u64 },
+    /// Sent to a member's advertised address from a port that it has never sent to.
+    Knock { nonce: u64 },
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Terms {
+    /// The path that the challenge takes.
+    pub(super) path: Path,
+    /// Whether envelopes will follow, so that the receiver must validate the path back.
+    pub(super) is_mutual: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Report {
+    /// The path that the challenge named, which the signature thus covers.
+    pub(super) path: Path,
+    /// The address that the challenge came from.
+    pub(super) observed: SocketAddr,
+    /// Lets that address send envelopes.
+    pub(super) token: u64,
+    /// A challenge of the path back.
+    pub(super) counter: Option<(u64, Path)>,
 }
 
 impl Message {
     pub(super) fn encode(self) -> Vec<u8> {
-        let mut out = Vec::new();
-        out.put_u8(match self {
+        let mut out = vec![match self {
             Self::Offer { .. } => 0,
-            Self::Forward { .. } => 1,
-            Self::Check { .. } => 2,
-            Self::Confirm { .. } => 3,
+            Self::PassOffer { .. } => 1,
+            Self::Challenge { .. } => 2,
+            Self::Response { .. } => 3,
             Self::SizeProbe { .. } => 4,
             Self::SizeAck { .. } => 5,
-        });
+            Self::DialBack { .. } => 6,
+            Self::Knock { .. } => 7,
+        }];
         match self {
             Self::Offer { local } => out.put_address(local),
-            Self::Forward { local, target } => {
+            Self::PassOffer { local, target } => {
                 out.put_address(local);
                 out.put_address(target);
             }
-            Self::Check { nonce, local } | Self::Confirm { nonce, local } => {
+            Self::Challenge { nonce, local, terms } => {
                 out.put_u64(nonce);
                 out.put_address(local);
+                if let Some(Terms { path, is_mutual }) = terms {
+                    put_path(path, &mut out);
+                    out.put_u8(is_mutual.into());
+                }
+            }
+            Self::Response { nonce, local, report } => {
+                out.put_u64(nonce);
+                out.put_address(local);
+                if let Some(Report { path, observed, token, counter }) = report {
+                    put_path(path, &mut out);
+                    out.put_address(observed);
+                    out.put_u64(token);
+                    if let Some((nonce, path)) = counter {
+                        put_path(path, &mut out);
+                        out.put_u64(nonce);
+                    }
+                }
             }
             Self::SizeProbe { nonce, bytes } | Self::SizeAck { nonce, bytes } => {
                 out.put_u64(nonce);
                 out.put_u32(bytes);
             }
+            Self::DialBack { nonce } | Self::Knock { nonce } => out.put_u64(nonce),
         }
         out
     }
 
-    /// Parses a path-probing message, ignoring any trailing padding.
+    /// Parses a message, ignoring any trailing padding.
     pub(super) fn parse(payload: &[u8]) -> Result<Self, Malformed> {
         let reader = &mut Reader::new(payload);
         Ok(match reader.u8()? {
             0 => Self::Offer { local: reader.address()? },
-            1 => Self::Forward { local: reader.address()?, target: reader.address()? },
-            2 => Self::Check { nonce: reader.u64()?, local: reader.address()? },
-            3 => Self::Confirm { nonce: reader.u64()?, local: reader.address()? },
+            1 => Self::PassOffer { local: reader.address()?, target: reader.address()? },
+            2 => Self::Challenge {
+                nonce: reader.u64()?,
+                local: reader.address()?,
+                terms: after_path(reader, |path, it| Ok(Terms { path, is_mutual: it.u8()? > 0 }))?,
+            },
+            3 => Self::Response {
+                nonce: reader.u64()?,
+                local: reader.address()?,
+                report: after_path(reader, |path, reader| {
+                    let (observed, token) = (reader.address()?, reader.u64()?);
+                    let counter = after_path(reader, |path, reader| Ok((reader.u64()?, path)))?;
+                    Ok(Report { path, observed, token, counter })
+                })?,
+            },
             4 => Self::SizeProbe { nonce: reader.u64()?, bytes: reader.u32()? },
             5 => Self::SizeAck { nonce: reader.u64()?, bytes: reader.u32()? },
+            6 => Self::DialBack { nonce: reader.u64()? },
+            7 => Self::Knock { nonce: reader.u64()? },
             _ => return Err(Malformed),
         })
     }
 }
 
-/// An outgoing path-probing message, with its destination and the route to send it by.
+fn put_path(path: Path, out: &mut Vec<u8>) {
+    let (kind, address) = match path {
+        Path::Local(address) => (1, address),
+        Path::At(address) => (2, address),
+        Path::Via(address) => (3, address),
+    };
+    out.put_u8(kind);
+    out.put_address(address);
+}
+
+/// Reads an optional part, which begins with a path. Padding or the payload's end means none.
+fn after_path<T>(
+    reader: &mut Reader<'_>,
+    rest: impl FnOnce(Path, &mut Reader<'_>) -> Result<T, Malformed>,
+) -> Result<Option<T>, Malformed> {
+    let path = match reader.u8().unwrap_or(0) {
+        0 => return Ok(None),
+        1 => Path::Local(reader.address()?),
+        2 => Path::At(reader.address()?),
+        3 => Path::Via(reader.address()?),
+        _ => return Err(Malformed),
+    };
+    rest(path, reader).map(Some)
+}
+
+/// A message to send.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Outgoing {
     /// Sent to an advertised address, by the same route as all other traffic.
     Routed(SocketAddr, Message),
-    /// Sent to a local address, from this member's own socket.
-    Local(SocketAddr, Message),
-    /// Sent directly to a local address, preceded by this member's certificate, which the receiver
-    /// may lack.
-    Introduced(SocketAddr, Message),
+    /// Sent to an advertised address from a new port.
+    Fresh(SocketAddr, Message),
+    /// Sent by one hop to the member that advertises an address.
+    Over(Hop, SocketAddr, Message, Size),
+}
+
+/// The bytes that a message may take, with or without this member's certificate before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Size {
+    /// Padded to cover any answer.
+    Padded,
+    /// Likewise, after the certificate.
+    Introduced,
+    /// After the certificate, and padded to cover the receiver's too.
+    Full,
+    /// An answer. The certificate precedes it if both fit.
+    AtMost(usize),
+}
+
+#[cfg(test)]
+mod tests {
+    use spinglass_core::Prng;
+
+    use super::*;
+
+    #[test]
+    fn mutated_messages_parse_only_to_what_encodes_back() {
+        let (local, mut rng) = ("[fd00::1]:7710".parse().unwrap(), Prng::new(1));
+        let (path, counter) = (Path::Via(local), Some((9, Path::Local(local))));
+        let terms = Some(Terms { path, is_mutual: true });
+        let report = Some(Report { path, observed: local, token: 8, counter });
+        for message in [
+            Message::Challenge { nonce: 7, local, terms },
+            Message::Challenge { nonce: 7, local, terms: None },
+            Message::Response { nonce: 7, local, report },
+            Message::Response { nonce: 7, local, report: None },
+        ] {
+            let padded = [message.encode(), vec![0; 30]].concat();
+            assert_eq!([&message.encode(), &padded].map(|it| Message::parse(it)), [Ok(message); 2]);
+            for _ in 0..5_000 {
+                let mut bytes = padded[..=rng.index(padded.len())].to_vec();
+                let at = rng.index(bytes.len());
+                bytes[at] = rng.index(8) as u8;
+                if let Ok(parsed) = Message::parse(&bytes) {
+                    assert_eq!(Message::parse(&parsed.encode()), Ok(parsed));
+                }
+            }
+        }
+    }
 }

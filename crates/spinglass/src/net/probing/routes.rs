@@ -1,56 +1,93 @@
-//! The local addresses that replace advertised ones when this member sends.
+//! The routes that replace advertised addresses when this member sends.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
-/// The LAN addresses to send to in place of one advertised address.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-struct Route {
-    /// The confirmed LAN addresses behind the advertised one. Usually one, but a NAT may map two
-    /// members to the same port for different destinations.
-    locals: Vec<SocketAddr>,
-    /// Whether datagrams are also sent to the advertised address, because the LAN route is in
-    /// doubt.
-    keeps_advertised: bool,
+use crate::net::interfaces::is_routable;
+
+/// A way to a member.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Path {
+    /// To its address on this member's network, past any NAT or relay.
+    Local(SocketAddr),
+    /// To its advertised address, or to one that its datagrams came from.
+    At(SocketAddr),
+    /// Through the member that advertises this address.
+    Via(SocketAddr),
 }
 
-/// The verified local addresses of neighbours. Most members have none.
+impl Path {
+    /// The preference of a path to the member that advertises `name`, best first.
+    pub(super) fn rank(self, name: SocketAddr) -> u8 {
+        match self {
+            Self::Local(_) => 0,
+            Self::At(address) if address == name => 1,
+            Self::At(_) => 2,
+            Self::Via(_) => 3,
+        }
+    }
+
+    /// The destination of a direct path.
+    pub(super) const fn hop(self) -> Option<Hop> {
+        match self {
+            Self::Local(to) => Some(Hop { to, is_local: true, token: None }),
+            Self::At(to) => Some(Hop { to, is_local: false, token: None }),
+            Self::Via(_) => None,
+        }
+    }
+}
+
+/// The address to which a datagram is sent first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Hop {
+    pub(crate) to: SocketAddr,
+    /// Whether the datagram bypasses this member's relay.
+    pub(crate) is_local: bool,
+    /// The token with which the member there forwards it; `None` if it is the destination.
+    pub(crate) token: Option<u64>,
+}
+
 #[derive(Debug, Default)]
-pub(crate) struct LocalRoutes {
-    by_advertised: BTreeMap<SocketAddr, Route>,
-    by_local: BTreeMap<SocketAddr, SocketAddr>,
+pub(super) struct Route {
+    /// Each gets a copy. There are several while no path is certain, or if several members
+    /// advertise one address.
+    pub(super) hops: Vec<Hop>,
+    /// The best validated path.
+    pub(super) path: Option<Path>,
+    /// That path, if it is direct and the member there takes part in forwarding.
+    pub(super) link: Option<Hop>,
 }
 
-impl LocalRoutes {
-    pub(super) fn insert(&mut self, advertised: SocketAddr, local: SocketAddr, is_sure: bool) {
-        let route = self.by_advertised.entry(advertised).or_default();
-        route.locals.push(local);
-        route.keeps_advertised |= !is_sure;
-        self.by_local.insert(local, advertised);
+/// The routes by advertised address. Most members of a routed network have none.
+#[derive(Debug, Default)]
+pub(crate) struct Routes {
+    pub(super) by_name: BTreeMap<SocketAddr, Route>,
+    /// The advertised address of the member at each validated address.
+    pub(super) by_source: BTreeMap<SocketAddr, SocketAddr>,
+}
+
+impl Routes {
+    /// Where datagrams for an advertised address go; `None`: to that address.
+    pub(crate) fn hops(&self, name: SocketAddr) -> Option<&[Hop]> {
+        self.by_name.get(&name).map(|route| &route.hops[..])
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
-        self.by_local.is_empty()
+    pub(crate) fn path(&self, name: SocketAddr) -> Option<Path> {
+        self.by_name.get(&name)?.path
     }
 
-    /// The local addresses that get the datagrams for an advertised one.
-    pub(crate) fn locals(&self, advertised: SocketAddr) -> &[SocketAddr] {
-        self.by_advertised.get(&advertised).map_or(&[], |route| &route.locals)
+    pub(super) fn link(&self, name: SocketAddr) -> Option<Hop> {
+        self.by_name.get(&name)?.link
     }
 
-    /// Whether datagrams go to the advertised address itself.
-    pub(crate) fn uses_advertised(&self, advertised: SocketAddr) -> bool {
-        self.by_advertised.get(&advertised).is_none_or(|route| route.keeps_advertised)
-    }
-
-    /// The advertised address of the neighbour that sends from `source`.
+    /// The advertised address of the member that was validated at `source`.
     pub(crate) fn advertised(&self, source: SocketAddr) -> Option<SocketAddr> {
-        self.by_local.get(&canonical(source)).copied()
+        self.by_source.get(&canonical(source)).copied()
     }
 
-    /// Returns the local and the advertised address of every peer that has a LAN route.
-    pub(crate) fn addresses(&self) -> Vec<SocketAddr> {
-        self.by_local.iter().flat_map(|(local, advertised)| [*local, *advertised]).collect()
+    /// Whether `address` is the local or the advertised address of a neighbour.
+    pub(crate) fn is_neighbour(&self, address: SocketAddr) -> bool {
+        matches!(self.path(self.advertised(address).unwrap_or(address)), Some(Path::Local(_)))
     }
 }
 
@@ -58,4 +95,24 @@ impl LocalRoutes {
 pub(crate) fn canonical(address: SocketAddr) -> SocketAddr {
     let ip = address.ip().to_canonical();
     if ip.is_ipv4() { SocketAddr::new(ip, address.port()) } else { address }
+}
+
+/// Whether two addresses may belong to one site: both are private, or they share a /24 or /64. This
+/// check keeps a peer from directing this member's challenges at arbitrary Internet hosts.
+pub(super) fn is_nearby(own: IpAddr, other: IpAddr) -> bool {
+    is_routable(other)
+        && match (own, other) {
+            (IpAddr::V4(own), IpAddr::V4(other)) => {
+                // Carriers' NATs and overlay networks use 100.64.0.0/10 (RFC 6598).
+                let is_private = |ip: std::net::Ipv4Addr| {
+                    ip.is_private() || ip.to_bits() >> 22 == 0x6440_0000 >> 22
+                };
+                is_private(own) && is_private(other) || (own.to_bits() ^ other.to_bits()) >> 8 == 0
+            }
+            (IpAddr::V6(own), IpAddr::V6(other)) => {
+                own.is_unique_local() && other.is_unique_local()
+                    || (own.to_bits() ^ other.to_bits()) >> 64 == 0
+            }
+            _ => false,
+        }
 }
