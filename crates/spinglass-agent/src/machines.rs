@@ -7,7 +7,7 @@ use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use serde::{Deserialize, Serialize};
 use spinglass::env::{Instant, timeout_at};
 use spinglass::internal::current_member_names;
-use spinglass::{Node, RowKind, Table, TableRow, Value, ZonePath};
+use spinglass::{LostZone, Node, RowKind, Table, TableRow, Value, ZonePath};
 
 use crate::history::FailedMachineInfo;
 use crate::{Agent, Result};
@@ -32,7 +32,7 @@ pub struct Machine {
     pub region: String,
     /// The machine's `--name`, or else its host name.
     pub name: String,
-    /// The machine's state: `alive` or `failed`.
+    /// The machine's state: `alive` or `failed`. An entry that is `lost` stands for a whole zone.
     pub state: String,
     /// The Spinglass version of the machine's agent, if that is alive and publishes the `agent`
     /// attribute.
@@ -67,6 +67,13 @@ impl From<FailedMachineInfo> for Machine {
             state: "failed".into(),
             version: None,
         }
+    }
+}
+
+impl From<LostZone> for Machine {
+    fn from(zone: LostZone) -> Self {
+        let [id, address, name, state] = ["-", "-", "-", "lost"].map(String::from);
+        Self { id, address, region: zone.path.to_string(), name, state, version: None }
     }
 }
 
@@ -122,7 +129,7 @@ pub async fn names(node: &Node) -> BTreeMap<String, String> {
 
 impl Agent {
     /// Lists the live machines of the agent's region. If `timeout` is given, adds failed machines
-    /// and queries the other regions. Also returns whether all queried regions responded.
+    /// and lost zones, and queries the other regions. Also returns whether all of those responded.
     ///
     /// # Errors
     /// The agent is shutting down.
@@ -131,6 +138,7 @@ impl Agent {
         let Some(timeout) = timeout else { return Ok((near(&table).await, true)) };
         let (alive, is_complete) = everywhere(&table, timeout).await;
         let failed = self.history().lost().into_iter().map(Machine::from);
-        Ok((failed.chain(alive).collect(), is_complete))
+        let lost = table.lost_zones().await?.into_iter().map(Machine::from);
+        Ok((failed.chain(lost).chain(alive).collect(), is_complete))
     }
 }

@@ -5,13 +5,15 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use spinglass::env::{Instant, sleep};
-use spinglass::{Member, Node, Topic, Traffic};
+use spinglass::{Member, Node, PathStats, Topic, Traffic};
 
 use crate::types::{AlarmInfo, MemberInfo, PathInfo, TopicInfo};
 use crate::{Agent, Result};
 
 /// The polling interval while waiting for the first round-trip measurements to other regions.
 const PATHS_INTERVAL: Duration = Duration::from_millis(50);
+/// A path that answered this recently counts as live: it is not probed again sooner.
+const FRESH: Duration = Duration::from_secs(1);
 
 impl Agent {
     /// Returns the faults that this agent currently reports as alarms.
@@ -30,16 +32,25 @@ impl Agent {
         Ok(members(&*self.node()?).await)
     }
 
-    /// Returns statistics of the network paths to other regions, sorted by zone name. Waits up to
-    /// `timeout` for paths not yet measured.
+    /// Returns statistics of the network paths to other regions, sorted by zone name. With a
+    /// `timeout`, each must answer anew, or is returned without a round-trip time.
     ///
     /// # Errors
     /// The agent is shutting down.
     pub async fn paths(&self, timeout: Duration) -> Result<Vec<PathInfo>> {
-        let deadline = Instant::now() + timeout;
+        let started = Instant::now();
         loop {
             let mut paths = self.node()?.zone_paths().await;
-            if paths.iter().all(|(_, path)| path.rtt.is_some()) || Instant::now() >= deadline {
+            let is_live = |path: &PathStats| {
+                timeout.is_zero()
+                    || path.answered.is_some_and(|age| age <= started.elapsed() + FRESH)
+            };
+            // Zones are probed at this interval.
+            let is_late = started.elapsed() >= timeout + PATHS_INTERVAL * paths.len() as u32;
+            if is_late || paths.iter().all(|(_, path)| is_live(path)) {
+                for (_, path) in paths.iter_mut().filter(|(_, path)| !is_live(path)) {
+                    path.rtt = None;
+                }
                 paths.sort_by(|(a, _), (b, _)| a.as_str().cmp(b.as_str()));
                 return Ok(paths.into_iter().map(PathInfo::from).collect());
             }

@@ -11,7 +11,7 @@ use spinglass::{
 
 use crate::json::{row_to_json, to_json};
 use crate::types::{Explained, HostsInfo, RowInfo, SummaryInfo, ZoneInfo};
-use crate::{Agent, Caller, Permission, Result};
+use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 
 impl Agent {
     /// Returns the table rows of `zone` or, if it is `None`, of each zone from the root down to the
@@ -29,6 +29,31 @@ impl Agent {
     /// As [`hosts`].
     pub async fn query_hosts(&self, zone: &str, sql: &str, timeout: Duration) -> Result<HostsInfo> {
         Ok(hosts(&*self.node()?, zone, sql, timeout).await?)
+    }
+
+    /// Returns a warning if a query over `zone` lacks the hosts of lost zones.
+    ///
+    /// # Errors
+    /// The path is malformed, or the agent is shutting down.
+    pub async fn lost_warning(&self, zone: &str) -> Result<Option<String>> {
+        let zone = ZonePath::parse(zone).map_err(RequestError::from)?;
+        Ok(lost_warning(&self.node()?.table(), &zone).await)
+    }
+
+    /// Removes a lost zone, at all agents.
+    ///
+    /// # Errors
+    /// The write is denied, or the zone is not lost.
+    pub async fn forget_zone(&self, caller: &Caller, zone: &str) -> Result<()> {
+        caller.authorize(Permission::Write)?;
+        let (table, path) =
+            (self.node()?.table(), ZonePath::parse(zone).map_err(RequestError::from)?);
+        if table.lost_zones().await?.iter().all(|lost| lost.path != path) {
+            let text =
+                format!("{path} is not lost: `spinglass members --all` lists those that are");
+            return Err(Error::new(ErrorKind::NotFound, text));
+        }
+        Ok(table.remove_lost_zone(&path).await?)
     }
 
     /// Lists the summary functions (SQL aggregations of table rows) active in `zone`, by default
@@ -73,6 +98,19 @@ impl Agent {
         caller.authorize(Permission::Write)?;
         Ok(remove(&*self.node()?, zone, name).await?)
     }
+}
+
+/// Returns a warning if `zone` contains lost zones, whose hosts no query finds.
+pub async fn lost_warning(table: &spinglass::Table, zone: &ZonePath) -> Option<String> {
+    let lost = table.lost_zones().await.ok()?;
+    let lost: Vec<_> = lost
+        .iter()
+        .map(|it| &it.path)
+        .filter(|it| it.is_within(zone))
+        .map(ZonePath::as_str)
+        .collect();
+    (!lost.is_empty())
+        .then(|| format!("hosts are missing: contact with {} is lost", lost.join(", ")))
 }
 
 /// The reason why a request about the table failed.

@@ -24,6 +24,10 @@ pub struct PathInfo {
     pub full: bool,
     /// The bytes queued at this agent for sending over this path.
     pub queued_bytes: u64,
+    /// The fraction of data from the zone that was recently lost. `None` if `loss` was measured on
+    /// probes, and so covers both directions.
+    #[serde(default)]
+    pub inbound_loss: Option<f64>,
 }
 
 impl From<(ZonePath, PathStats)> for PathInfo {
@@ -36,6 +40,7 @@ impl From<(ZonePath, PathStats)> for PathInfo {
             rate: stats.delivery_rate,
             full: stats.is_limiting,
             queued_bytes: stats.queued_bytes,
+            inbound_loss: stats.inbound_loss_ppm.map(|ppm| f64::from(ppm) / 1e6),
         }
     }
 }

@@ -17,6 +17,7 @@ use spinglass::{DATAGRAM_BYTES_PATH, PORT};
 use spinglass_agent::broker::BrokerStats;
 use spinglass_agent::escape::plain;
 use spinglass_agent::types::{AlarmInfo, PathInfo, ZoneInfo};
+use spinglass_core::table::VIA;
 use spinglass_crypto::certificates::load_chain;
 use spinglass_crypto::{GroupKeys, SigningKey};
 
@@ -232,7 +233,7 @@ async fn paths(client: &Client) -> Vec<Finding> {
 
 fn path(path: &PathInfo) -> Finding {
     const WHAT: &str = "path";
-    let PathInfo { zone, loss, full, .. } = path;
+    let PathInfo { zone, loss, inbound_loss, full, .. } = path;
     let Some(rtt) = path.rtt else {
         let advice = "check the link, and the firewalls between the regions";
         return Finding::weak(WHAT, format!("{zone}: no answer within 2 s"), advice);
@@ -242,8 +243,11 @@ fn path(path: &PathInfo) -> Finding {
         Some(mbits) if *full => format!("full at {mbits:.2} Mbit/s"),
         Some(mbits) => format!("at least {mbits:.2} Mbit/s"),
     };
-    let says = format!("{zone}: round trip {:.1} ms, loss {:.1} %, {rate}", rtt * 1e3, loss * 1e2);
-    if *loss >= MUCH_LOSS {
+    let ways = inbound_loss
+        .map_or_else(|| "both ways".into(), |it| format!("out and {:.1} % in", it * 1e2));
+    let says =
+        format!("{zone}: round trip {:.1} ms, loss {:.1} % {ways}, {rate}", rtt * 1e3, loss * 1e2);
+    if loss.max(inbound_loss.unwrap_or(0.0)) >= MUCH_LOSS {
         Finding::weak(WHAT, says, "repairs cost time and bandwidth: check the link and its load")
     } else {
         Finding::good(WHAT, says)
@@ -520,8 +524,25 @@ async fn peers(client: &Client) -> Vec<Finding> {
             Finding::weak("summaries", says, "`spinglass summary explain` says what it costs")
         }));
         findings.extend(zone.region.then(|| reachability(zone)));
+        findings.extend(zone.region.then(|| forwarders(zone)).flatten());
     }
     findings
+}
+
+/// Names the members through which others reach this agent, if not all of them do so directly.
+fn forwarders(region: &ZoneInfo) -> Option<Finding> {
+    const WHAT: &str = "edge";
+    let named = region.rows.iter().find(|row| row.own)?.attributes.get(VIA)?.as_array()?;
+    let named: Vec<_> = named.iter().filter_map(Json::as_str).collect();
+    let cause = "a NAT or firewall keeps some members from reaching this agent";
+    Some(match named.is_empty() {
+        true => Finding::weak(
+            WHAT,
+            format!("{cause}, and no member forwards to it"),
+            "let it send UDP to two members that all can reach, and give them as --seeds",
+        ),
+        false => Finding::good(WHAT, format!("{cause}; they send through {}", named.join(" or "))),
+    })
 }
 
 /// Reports the pairs of agents in a region where one receives nothing from the other, according to

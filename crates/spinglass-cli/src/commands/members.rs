@@ -23,9 +23,13 @@ const NAMES_MAX: usize = 5;
 /// Command-line options of `spinglass members`, which lists the fleet's members.
 #[derive(Debug, Args)]
 pub(crate) struct Members {
-    /// Also list other regions, and this region's machines that have failed in the last 24 hours
+    /// Also list other regions, and what was lost in the last 24 hours: whole zones, and this
+    /// region's machines
     #[arg(long)]
     all: bool,
+    /// Remove a lost zone that will not return. Its alarm ends at all agents
+    #[arg(long, value_name = "ZONE", conflicts_with = "all")]
+    forget: Option<String>,
     #[command(flatten)]
     client: Client,
 }
@@ -43,7 +47,15 @@ struct Row {
 ///
 /// # Errors
 /// No agent runs, or it does not answer.
-pub(crate) async fn members(Members { all, client }: &Members, format: Format) -> Result<Verdict> {
+pub(crate) async fn members(options: &Members, format: Format) -> Result<Verdict> {
+    let Members { all, forget, client } = options;
+    if let Some(zone) = forget {
+        client.call(&Request::ForgetZone { zone: zone.clone() }).await?;
+        format.print(&serde_json::json!({ "forgotten": zone }), |_| {
+            format!("{zone} is forgotten\n")
+        })?;
+        return Ok(Verdict::from(true));
+    }
     let Answer::Members(members) = client.call(&Request::Members).await? else {
         return Err(unexpected());
     };

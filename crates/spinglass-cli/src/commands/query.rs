@@ -8,6 +8,7 @@ use spinglass_agent::types::HostsInfo;
 
 use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
+use crate::socket::protocol::{Answer, Request};
 use crate::values::shown;
 
 /// The largest allowed value of `query --within`, the time to wait for zones to answer.
@@ -31,7 +32,8 @@ there are functions such as
 
 after which `load < 0.1` and `licence = 'x'` go only where they may be true. Without them all zones
 are asked. If something is missing, because a zone does not answer or an answer does not fit, the
-rows that came are printed, a warning goes to standard error, and the exit code is 1.")]
+rows that came are printed, a warning goes to standard error, and the exit code is 1. A site that
+was lost before the query began causes only the warning.")]
 pub(crate) struct QueryCommand {
     /// SELECT * | expression AS name, ..  FROM hosts [WHERE ..] [ORDER BY ..] [LIMIT ..]
     sql: String,
@@ -58,6 +60,12 @@ pub(crate) async fn query(command: &QueryCommand, format: Format) -> Result<Verd
     let hosts = client.hosts(zone, sql, within).await?;
     format.print(&hosts, listed)?;
     warnings(&hosts).into_iter().for_each(|warning| eprintln!("spinglass: {warning}"));
+    // An older agent knows no lost zones.
+    if let Ok(Answer::Warning(Some(lost))) =
+        client.call(&Request::LostWarning { zone: zone.clone() }).await
+    {
+        eprintln!("spinglass: {lost}");
+    }
     Ok(Verdict::from(hosts.whole))
 }
 

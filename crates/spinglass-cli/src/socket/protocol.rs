@@ -145,6 +145,10 @@ pub(crate) enum Request {
     Paths,
     /// List the machines in the agent's region that have failed and not recovered.
     Lost,
+    /// Get the warning that queries over a zone lack lost zones, if they do.
+    LostWarning { zone: String },
+    /// Remove a lost zone at all agents.
+    ForgetZone { zone: String },
     /// Leave the group gracefully and stop.
     Leave,
 }
@@ -402,6 +406,7 @@ pub(crate) enum Answer {
     Counters(BTreeMap<String, u64>),
     Alarms(Vec<AlarmInfo>),
     Lost(Vec<FailedMachineInfo>),
+    Warning(Option<String>),
     Place(AgentInfo),
     Entries(Vec<EntryInfo>),
     /// The revision of a key after a change.

@@ -1,6 +1,7 @@
 //! Members behind real firewalls and NATs, in network namespaces. Needs root, `ip`, and for NAT
 //! `nft`.
 
+mod branch;
 mod network;
 mod paths;
 

@@ -3,8 +3,8 @@
 //!
 //! A block that can't run here has a comment above it, which readers of the page do not see:
 //! `<!-- not run by the tests: REASON -->`. The tutorial also prints the output of its commands, so
-//! a test among the clients runs it. The guide to identities needs several machines, so a test
-//! among those runs it.
+//! a test among the clients runs it. The guides to identities and to branches need several
+//! machines, so tests among those run them.
 
 use std::collections::BTreeMap;
 use std::fs;

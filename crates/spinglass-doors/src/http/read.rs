@@ -233,7 +233,8 @@ pub(super) async fn query(
     let zone = zone.as_deref().unwrap_or("/");
     let hosts = api.agent.query_hosts(zone, &sql, Duration::from_millis(within)).await?;
     if format == Format::Json {
-        return Ok(Json(hosts).into_response());
+        let warning = api.agent.lost_warning(zone).await?;
+        return Ok(Json(QueryAnswer { hosts, warning }).into_response());
     }
     if !partial {
         csv::require_complete(hosts.cut, (!hosts.whole).then_some("some zones did not answer"))?;
@@ -241,6 +242,15 @@ pub(super) async fn query(
     let (columns, rows) = (&hosts.columns, hosts.rows.iter());
     let rows = rows.map(|row| columns.iter().map(|name| row.get(name).unwrap_or(&Value::Null)));
     Ok(csv::response(columns, rows))
+}
+
+/// The result of a query, with a warning if it lacks lost zones.
+#[derive(Debug, serde::Serialize)]
+struct QueryAnswer {
+    #[serde(flatten)]
+    hosts: spinglass_agent::types::HostsInfo,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    warning: Option<String>,
 }
 
 /// Query parameters that select the zone whose summary functions are listed.

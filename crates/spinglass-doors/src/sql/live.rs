@@ -90,6 +90,8 @@ pub(super) struct Condition {
 pub(super) struct Found {
     pub(super) rows: Vec<Vec<Cell>>,
     pub(super) warning: Option<String>,
+    /// Names lost zones. It is no warning, since that makes a request for CSV fail.
+    pub(super) notice: Option<String>,
 }
 
 /// The column type of each attribute seen so far, by attribute name.
@@ -285,20 +287,22 @@ impl Live {
                 self.learn(&hosts);
                 let warning = missing(&hosts.reach);
                 let rows = hosts.rows.iter().map(|row| by_columns(shape, row, &[])).collect();
-                Ok(Found { rows, warning })
+                let notice =
+                    self.wait(spinglass_agent::table::lost_warning(&table, &ZonePath::root()));
+                Ok(Found { rows, warning, notice })
             }
             Source::Zones => {
                 let path = self.wait(path(&table))?;
                 let region = self.wait(table.region()).map_err(|error| error.to_string())?;
                 let rows =
                     path.iter().flat_map(|zone| zone_rows(shape, zone, &region, own_address));
-                Ok(Found { rows: rows.collect(), warning: None })
+                Ok(Found { rows: rows.collect(), ..Found::default() })
             }
             Source::Zone(zone) => {
                 let zone = self.wait(table.zone(zone)).map_err(|error| error.to_string())?;
                 let region = self.wait(table.region()).map_err(|error| error.to_string())?;
                 let rows = zone_rows(shape, &zone, &region, own_address).collect();
-                Ok(Found { rows, warning: missing(&zone.reach) })
+                Ok(Found { rows, warning: missing(&zone.reach), notice: None })
             }
             Source::Own => {
                 // The row shows new values at once, even if the agent has not issued it yet.
@@ -314,33 +318,33 @@ impl Live {
                         *cell_at = cell(value);
                     }
                 }
-                Ok(Found { rows: vec![row], warning: None })
+                Ok(Found { rows: vec![row], ..Found::default() })
             }
             Source::Members => {
                 let members = self.wait(self.agent.members()).map_err(|error| error.to_string())?;
                 let rows = members.into_iter().map(member_row).collect();
-                Ok(Found { rows, warning: None })
+                Ok(Found { rows, ..Found::default() })
             }
             Source::Topics => {
                 let topics =
                     self.wait(self.agent.topics(false)).map_err(|error| error.to_string())?;
                 let rows = topics.into_iter().map(topic_row).collect();
-                Ok(Found { rows, warning: None })
+                Ok(Found { rows, ..Found::default() })
             }
             Source::Summaries => {
                 let rows = self.wait(summaries(&self.agent)).map_err(|error| error.to_string())?;
-                Ok(Found { rows, warning: None })
+                Ok(Found { rows, ..Found::default() })
             }
             Source::Events => {
                 let events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
-                Ok(Found { rows: events.iter().cloned().collect(), warning: None })
+                Ok(Found { rows: events.iter().cloned().collect(), ..Found::default() })
             }
             Source::FleetTable(table) => {
                 let rows =
                     fleet_tables::rows(*table, conditions, used, &self.agent, self.is_passive);
                 Ok(Found {
                     rows: self.wait(rows).map_err(super::error::table_error)?,
-                    warning: None,
+                    ..Found::default()
                 })
             }
         }

@@ -95,10 +95,9 @@ pub(super) struct Run {
 }
 
 impl Run {
-    fn warn(&mut self, text: String) {
-        let warning = Remark::Warning(text);
-        if !self.remarks.contains(&warning) {
-            self.remarks.push(warning);
+    fn remark(&mut self, remark: Remark) {
+        if !self.remarks.contains(&remark) {
+            self.remarks.push(remark);
         }
     }
 }
@@ -343,7 +342,10 @@ impl LiveCursor<'_> {
             run.reads.note(fleet_tables::only_key(&conditions), &found.rows);
         }
         if let Some(missing) = found.warning {
-            run.warn(missing);
+            run.remark(Remark::Warning(missing));
+        }
+        if let Some(lost) = found.notice {
+            run.remark(Remark::Notice(lost));
         }
         let rows = Arc::new(Rows::Cells(found.rows));
         let (table, kept) = (self.shape.name.clone(), Arc::clone(&rows));

@@ -351,6 +351,10 @@ async fn answer(
         Request::Mqtt => Answer::Mqtt(agent.broker().map(Broker::stats)),
         Request::Bans => Answer::Bans(agent.guard_counters().map(|_| agent.bans()).transpose()?),
         Request::Lost => Answer::Lost(agent.history().lost()),
+        Request::LostWarning { zone } => Answer::Warning(agent.lost_warning(&zone).await?),
+        Request::ForgetZone { zone } => {
+            agent.forget_zone(owner, &zone).await.map(|()| Answer::Done)?
+        }
         Request::Place => Answer::Place(streams.agent_info(node, datagram).await?),
         Request::Store(request) => store::answer(agent, request).await?,
         Request::WriteItems { writes } => items::write(agent, writes).await?,

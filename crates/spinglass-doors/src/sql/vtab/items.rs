@@ -27,7 +27,7 @@ impl LiveCursor<'_> {
             _ => Some(ALL.into()),
         };
         let Some(mut topics) = topics else {
-            run.warn(NOT_A_TOPIC.into());
+            run.remark(super::Remark::Warning(NOT_A_TOPIC.into()));
             return Ok(Arc::default());
         };
         let mut fetched = run.fetched.iter().filter(|it| it.table == self.shape.name);
@@ -47,7 +47,7 @@ impl LiveCursor<'_> {
         };
         run = self.desk.run();
         if !listing.complete {
-            run.warn(INCOMPLETE.into());
+            run.remark(super::Remark::Warning(INCOMPLETE.into()));
         }
         let (table, rows) = (self.shape.name.clone(), Arc::new(Rows::Items(listing)));
         run.fetched.push(Fetched { table, plan: 0, conditions, rows: Arc::clone(&rows) });
