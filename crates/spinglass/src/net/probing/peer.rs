@@ -268,7 +268,8 @@ impl Peer {
         }
         match new.path {
             Path::Local(local) => {
-                tracing::info!(advertised = %name, %local, "reaching a member by its local address");
+                let advertised = name;
+                tracing::info!(%advertised, %local, "reaching a member by its local address");
             }
             path => tracing::debug!(advertised = %name, ?path, "a path is validated"),
         }
