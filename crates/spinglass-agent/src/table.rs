@@ -100,6 +100,26 @@ impl Agent {
     }
 }
 
+/// The result of a query, as front ends show it.
+#[derive(Debug, serde::Serialize)]
+#[non_exhaustive]
+pub struct QueryInfo {
+    /// The matching hosts.
+    #[serde(flatten)]
+    pub hosts: HostsInfo,
+    /// Names the lost zones, whose hosts are missing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub warning: Option<String>,
+}
+
+impl QueryInfo {
+    /// Joins a query's result and its [warning](Agent::lost_warning).
+    #[must_use]
+    pub const fn new(hosts: HostsInfo, warning: Option<String>) -> Self {
+        Self { hosts, warning }
+    }
+}
+
 /// Returns a warning if `zone` contains lost zones, whose hosts no query finds.
 pub async fn lost_warning(table: &spinglass::Table, zone: &ZonePath) -> Option<String> {
     let lost = table.lost_zones().await.ok()?;

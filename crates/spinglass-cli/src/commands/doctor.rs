@@ -244,7 +244,7 @@ fn path(path: &PathInfo) -> Finding {
         Some(mbits) => format!("at least {mbits:.2} Mbit/s"),
     };
     let ways = inbound_loss
-        .map_or_else(|| "both ways".into(), |it| format!("out and {:.1} % in", it * 1e2));
+        .map_or_else(|| "of round trips".into(), |it| format!("out and {:.1} % in", it * 1e2));
     let says =
         format!("{zone}: round trip {:.1} ms, loss {:.1} % {ways}, {rate}", rtt * 1e3, loss * 1e2);
     if loss.max(inbound_loss.unwrap_or(0.0)) >= MUCH_LOSS {

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use clap::Args;
+use spinglass_agent::table::QueryInfo;
 use spinglass_agent::types::HostsInfo;
 
 use crate::output::{Format, Verdict};
@@ -58,15 +59,17 @@ pub(crate) async fn query(command: &QueryCommand, format: Format) -> Result<Verd
     ensure!(is_wait, "--within takes 0 to {WITHIN_SECONDS_MAX} seconds");
     let within = Duration::from_secs_f64(*within);
     let hosts = client.hosts(zone, sql, within).await?;
-    format.print(&hosts, listed)?;
-    warnings(&hosts).into_iter().for_each(|warning| eprintln!("spinglass: {warning}"));
-    // An older agent knows no lost zones.
-    if let Ok(Answer::Warning(Some(lost))) =
-        client.call(&Request::LostWarning { zone: zone.clone() }).await
-    {
-        eprintln!("spinglass: {lost}");
+    let warning = match client.call(&Request::LostWarning { zone: zone.clone() }).await {
+        Ok(Answer::Warning(warning)) => warning,
+        // An older agent knows no lost zones.
+        _ => None,
+    };
+    let answer = QueryInfo::new(hosts, warning);
+    format.print(&answer, |answer| listed(&answer.hosts))?;
+    for warning in warnings(&answer.hosts).iter().chain(&answer.warning) {
+        eprintln!("spinglass: {warning}");
     }
-    Ok(Verdict::from(hosts.whole))
+    Ok(Verdict::from(answer.hosts.whole))
 }
 
 /// Returns a warning for each reason why the query result is incomplete: unresponsive zones, or a

@@ -174,6 +174,7 @@ impl Node {
         self.path_table.windows_mut().into_iter().for_each(|it| it.drop_table_gossip());
         let lost = self.detector.lost(self.config.get().table.silent_rounds, &self.table);
         self.table.on_round(&lost, &mut table_cx!(self, wall_ms));
+        self.table.update_lost(&self.detector.unresponsive_zones());
         let soon = now + interval / JOIN_HASTE;
         self.timers.set(Timer::Table, if self.table.is_joining() { soon } else { next });
         self.forget_departed();

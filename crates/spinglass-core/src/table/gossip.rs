@@ -184,7 +184,7 @@ impl Table {
             }
         }
         self.note_gone(&dropped);
-        self.update_lost(&dropped);
+        self.note_lost(&dropped);
         for Line { row, .. } in dropped {
             self.remember(&row);
         }
@@ -353,6 +353,7 @@ impl Table {
             return;
         }
         self.reissue_if_missing(theirs, cx);
+        self.report_lost(to, theirs, cx);
         let Some(level) = self.levels.get(depth) else { return };
         let keys: Vec<RowKey> =
             theirs.lines.iter().filter(|line| is_newer(level, line)).map(|line| line.key).collect();

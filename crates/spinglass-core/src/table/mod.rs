@@ -100,7 +100,7 @@ use effort::Effort;
 use functions::{Summaries, attribute_bytes, name_id};
 use gossip::BytesLeft;
 use joining::Join;
-use level::{Level, Line};
+use level::Level;
 
 /// The names of the reserved row attributes, which the agent maintains and users cannot set.
 pub(crate) const RESERVED: [&str; 6] = ["id", "contacts", "nmembers", "depth", CAPPED, TOPICS];
@@ -210,6 +210,8 @@ pub struct Table {
     config: TableConfig,
     region: ZonePath,
     address: SocketAddr,
+    /// The address before the last change, by which zones' rows may still name this agent.
+    former_address: Option<Box<SocketAddr>>,
     name: String,
     /// Key of this agent's row.
     own: RowKey,
@@ -276,7 +278,7 @@ pub struct Table {
     /// remaining agent tries one of them now and then.
     absent: Vec<(SocketAddr, u32)>,
     /// The last rows of the zones that fell silent, oldest first.
-    lost: Vec<Line>,
+    lost: Vec<lost::Lost>,
     /// Counts changes of the rows held.
     revision: u64,
     /// A counter that rises whenever the known agents, their addresses or their subscriptions
@@ -344,6 +346,7 @@ impl Table {
             config,
             region,
             address,
+            former_address: None,
             name,
             own: key,
             version: Version { incarnation, counter: 0 },

@@ -72,8 +72,10 @@ impl Table {
         self.own_changed = true;
     }
 
-    /// Changes this agent's address. Its row says so as soon as it is issued.
-    pub(crate) const fn set_address(&mut self, address: SocketAddr) {
+    /// Changes this agent's address. Its row says so as soon as it is issued, and so do those of
+    /// the zones that it represents.
+    pub(crate) fn set_address(&mut self, address: SocketAddr) {
+        self.former_address = Some(self.address.into());
         (self.address, self.own_changed) = (address, true);
     }
 
@@ -251,7 +253,8 @@ impl Table {
 
     /// Returns this agent's index in a zone's list of representatives, if it is one of them.
     pub(super) fn rank(&self, contacts: &[SocketAddr]) -> Option<usize> {
-        contacts.iter().position(|contact| *contact == self.address)
+        let position = |address| contacts.iter().position(|contact| *contact == address);
+        position(self.address).or_else(|| position(**self.former_address.as_ref()?))
     }
 
     /// Publishes a summary function's table row, or a tombstone for it if `function` is `None`.

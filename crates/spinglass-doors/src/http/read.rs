@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use spinglass::Time;
 use spinglass_agent::history::{ChartsInfo, FailedMachineInfo, HistoryInfo};
+use spinglass_agent::table::QueryInfo;
 use spinglass_agent::types::{
     AlarmInfo, Explained, MemberInfo, PathInfo, SummaryInfo, TopicInfo, ZoneInfo,
 };
@@ -234,7 +235,7 @@ pub(super) async fn query(
     let hosts = api.agent.query_hosts(zone, &sql, Duration::from_millis(within)).await?;
     if format == Format::Json {
         let warning = api.agent.lost_warning(zone).await?;
-        return Ok(Json(QueryAnswer { hosts, warning }).into_response());
+        return Ok(Json(QueryInfo::new(hosts, warning)).into_response());
     }
     if !partial {
         csv::require_complete(hosts.cut, (!hosts.whole).then_some("some zones did not answer"))?;
@@ -242,15 +243,6 @@ pub(super) async fn query(
     let (columns, rows) = (&hosts.columns, hosts.rows.iter());
     let rows = rows.map(|row| columns.iter().map(|name| row.get(name).unwrap_or(&Value::Null)));
     Ok(csv::response(columns, rows))
-}
-
-/// The result of a query, with a warning if it lacks lost zones.
-#[derive(Debug, serde::Serialize)]
-struct QueryAnswer {
-    #[serde(flatten)]
-    hosts: spinglass_agent::types::HostsInfo,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    warning: Option<String>,
 }
 
 /// Query parameters that select the zone whose summary functions are listed.

@@ -166,8 +166,8 @@ impl PeerStatus {
         let says =
             format!("contact with {names} is lost: no agent there answers, and none has left");
         let advice = format!(
-            "check the site's link and power. If it is gone for good, run `spinglass members \
-             --forget {}`; else this alarm ends after 24 hours",
+            "check the links at both ends, and the site's power. Only if it is gone for good, run \
+             `spinglass members --forget {}`; this alarm also ends after 24 hours",
             first.path
         );
         shared.alarms.raise(Alarm::new(ZONE_LOST, says, advice));

@@ -395,6 +395,11 @@ impl Detector {
         lost
     }
 
+    /// The zones that answer no probe, but are not dropped again since their rows keep returning.
+    pub(crate) fn unresponsive_zones(&self) -> Vec<RowKey> {
+        self.outlook.unresponsive().collect()
+    }
+
     /// Whether every other agent that monitors `subject` has already reported it as failed or is
     /// unresponsive itself, so that a quorum may never form.
     fn nobody_else_could_accuse(&self, subject: RowKey, table: &Table) -> bool {

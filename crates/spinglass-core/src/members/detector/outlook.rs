@@ -329,6 +329,13 @@ impl Outlook {
         lost
     }
 
+    /// The suspected zones that are proven silent, and were dropped too often to be dropped again.
+    pub(super) fn unresponsive(&self) -> impl Iterator<Item = RowKey> {
+        let is_spent = |zone| self.drops.get(zone).is_some_and(|(_, drops)| *drops >= DROPS_MAX);
+        let proven = self.watched.iter().filter(|(_, it)| it.silence.proves(DROP_SILENCES));
+        proven.map(|(zone, _)| zone).filter(move |zone| is_spent(*zone)).copied()
+    }
+
     /// Starts probing the addresses of removed agents, until they answer.
     pub(super) fn miss(&mut self, contacts: &[SocketAddr]) {
         self.missed.retain(|(missed, _)| !contacts.contains(missed));

@@ -30,8 +30,36 @@ fn a_lost_site_raises_an_alarm_until_it_returns_or_is_removed() {
         assert!(centre[4].run(remove).await.unwrap().is_err(), "it is not lost");
         for (is_cut_off, expected) in [(false, 0), (true, CENTRE)] {
             state.borrow_mut().cut_off = (CENTRE..CENTRE + 2).filter(|_| is_cut_off).collect();
-            sleep(90 * S).await;
+            sleep(if is_cut_off { 30 * S } else { 60 * S }).await;
             assert_eq!(alarmed(centre), expected, "a removal holds for one loss");
+        }
+    });
+}
+
+#[test]
+fn a_site_that_sends_but_receives_nothing_is_lost() {
+    simulate(Gateway::Routed, (1, 1), async |machines, state| {
+        state.borrow_mut().deaf = Some(CENTRE);
+        sleep(50 * S).await;
+        for _ in 0..6 {
+            sleep(10 * S).await;
+            assert!(alarmed(&machines[..CENTRE]) >= 3, "at least at the representatives");
+        }
+        state.borrow_mut().deaf = None;
+        sleep(20 * S).await;
+        assert_eq!(alarmed(&machines[..CENTRE]), 0);
+    });
+}
+
+#[test]
+fn every_agent_learns_of_each_of_many_sites_that_are_lost_at_once() {
+    simulate(Gateway::Nat, (20, 1), async |machines, state| {
+        let (alive, lost) = machines.split_at(CENTRE + 8);
+        state.borrow_mut().cut_off = (alive.len()..machines.len()).collect();
+        sleep(30 * S).await;
+        for machine in alive {
+            let zones = machine.run(async |node| node.table().lost_zones().await).await;
+            assert_eq!(zones.unwrap().unwrap().len(), lost.len());
         }
     });
 }

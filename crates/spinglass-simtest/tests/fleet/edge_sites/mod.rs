@@ -31,6 +31,8 @@ struct State {
     /// The number of machines at each site but the centre.
     site_size: usize,
     cut_off: BTreeSet<usize>,
+    /// A machine that can send, but receives nothing.
+    deaf: Option<usize>,
     now: Duration,
 }
 
@@ -58,7 +60,7 @@ impl net::Network for Sites {
         let ends = [from, to].map(|address| machine_of(state.gateways.inner(address)));
         let [from, to] = ends.map(|machine| site_of(machine, state.site_size));
         state.now = now;
-        if ends.iter().all(|machine| !state.cut_off.contains(machine)) {
+        if ends.iter().all(|it| !state.cut_off.contains(it)) && state.deaf != Some(ends[1]) {
             arrivals.push(now + if from == to { LOCAL_DELAY } else { ROUND_TRIP / 2 });
         }
     }
@@ -141,7 +143,7 @@ fn simulate(
     for seed in spinglass_testbed::seeds(0..1) {
         println!("seed {seed}: {gateway:?}");
         let (gateways, cut_off) = (Gateways::new(gateway), BTreeSet::new());
-        let state = State { gateways, site_size, cut_off, now: Duration::ZERO };
+        let state = State { gateways, site_size, cut_off, deaf: None, now: Duration::ZERO };
         let (simulation, network) = (Simulation::new(seed), Sites(Rc::new(state.into())));
         let (count, test) = (CENTRE + sites * site_size, test.clone());
         simulation.set_network(network.clone());

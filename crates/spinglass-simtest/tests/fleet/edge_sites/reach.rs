@@ -4,13 +4,23 @@ use std::time::Duration;
 
 use spinglass::env::simulated::time;
 use spinglass::env::{sleep, timeout};
-use spinglass::{Locked, Store, StoreOptions, VotingRole};
+use spinglass::{Locked, Node, Store, StoreOptions, VotingRole};
 
 use super::{CENTRE, Machine, ROUND_TRIP, S, simulate};
 use crate::gateway::Gateway;
 
 const NATS: [Gateway; 2] = [Gateway::Nat, Gateway::SymmetricNat];
 const ALL: [Gateway; 4] = [Gateway::Star, Gateway::Firewall, Gateway::Nat, Gateway::SymmetricNat];
+
+fn serve_echo(machine: &Machine) {
+    drop(machine.run(async |node| {
+        let mut worker = node.topic("echo").serve().await.unwrap();
+        while let Some(job) = worker.next().await {
+            let payload = job.payload.clone();
+            job.reply(payload).unwrap();
+        }
+    }));
+}
 
 /// Has each of `publishers` send `count` messages while `meanwhile` runs. Asserts that all arrive,
 /// and returns their delays in ascending order.
@@ -56,13 +66,7 @@ fn two_branches_exchange_messages_requests_and_query_results() {
         // The last machine of a site of four does not represent it.
         simulate(gateway, (2, 4), async |machines, _| {
             let (asker, worker) = (CENTRE + 3, CENTRE + 7);
-            drop(machines[worker].run(async |node| {
-                let mut worker = node.topic("echo").serve().await.unwrap();
-                while let Some(job) = worker.next().await {
-                    let payload = job.payload.clone();
-                    job.reply(payload).unwrap();
-                }
-            }));
+            serve_echo(&machines[worker]);
             let pair = (&machines[asker..=asker], &machines[worker..=worker]);
             assert!(delays(pair, 20, async {}).await.last() < Some(&S));
             let answers = machines[asker].run(async |node| {
@@ -127,7 +131,7 @@ fn a_hundred_edge_sites_get_a_light_topic_within_two_round_trips() {
     simulate(Gateway::SymmetricNat, (100, 1), async |machines, _| {
         let delays = delays((&machines[5..CENTRE], &machines[CENTRE..]), 50, async {}).await;
         assert!(delays[delays.len() * 99 / 100] <= 2 * ROUND_TRIP);
-        let signed = async |node: &spinglass::Node| {
+        let signed = async |node: &Node| {
             let before = node.stats().await.protocol.signatures_made;
             sleep(5 * S).await;
             node.stats().await.protocol.signatures_made - before
@@ -150,6 +154,40 @@ fn no_site_of_a_star_forwards_for_another() {
             assert_eq!(stats.protocol.packets_forwarded, 0);
         }
     });
+}
+
+#[test]
+fn a_sites_row_follows_its_new_port_within_seconds() {
+    simulate(Gateway::Nat, (1, 1), async |machines, state| {
+        let before = machines[CENTRE].node.local_addr();
+        state.borrow_mut().gateways.restart();
+        sleep(14 * S).await;
+        let path = machines[5].run(async |node| node.table().rows().await).await.unwrap().unwrap();
+        let row = path[0].1.iter().find(|row| row.name() == "site1").unwrap();
+        assert_eq!(row.contacts(), [machines[CENTRE].node.local_addr()]);
+        assert_ne!(row.contacts(), [before]);
+    });
+}
+
+#[test]
+fn requests_keep_succeeding_after_a_new_port_and_no_site_counts_as_lost() {
+    for gateway in NATS {
+        simulate(gateway, (2, 1), async |machines, state| {
+            serve_echo(&machines[CENTRE]);
+            sleep(10 * S).await;
+            state.borrow_mut().gateways.restart();
+            sleep(5 * S).await;
+            for second in 5..30 {
+                for asker in [4, CENTRE + 1] {
+                    let ask = async |node: &Node| node.topic("echo").request("x").await.map(drop);
+                    let answer = machines[asker].run(ask).await.unwrap();
+                    assert_eq!(answer, Ok(()), "from {asker}, after {second} s");
+                }
+                assert!(machines.iter().all(|it| it.node.alarms().is_empty()), "after {second} s");
+                sleep(S).await;
+            }
+        });
+    }
 }
 
 #[test]

@@ -349,7 +349,7 @@ impl Prober {
         let mut finding = None;
         if is_step {
             self.next_step = now + STEP;
-            peers.watch(cx);
+            peers.watch(|it| node.table().held().any(|row| row.contacts().contains(&it)), cx);
             for address in std::mem::take(&mut forwarding.wanted) {
                 // Only addresses that this member could send to anyway.
                 if cx.traffic.get(address).is_some() || node.acquaintances().contains(&address) {

@@ -38,10 +38,13 @@ const PEERS_MAX: usize = 4096;
 const PEER_TTL: Duration = Duration::from_secs(600);
 /// How long a former advertised address still leads to its member: rows take a while to follow.
 const FORMER_TTL: Duration = Duration::from_secs(60);
-/// A peer is silent after this many sends without a datagram from it, and the search rests for this
-/// long. One that works at its advertised address needs more, since gossip is seldom answered.
-const SILENCE: (u32, Duration) = (3, Duration::from_secs(2));
-const ORDINARY_SILENCE: (u32, Duration) = (8, Duration::from_secs(30));
+/// A peer is silent after this many sends without a datagram from it. It takes more if its
+/// advertised address or its forwarders are expected to work, since gossip is seldom answered.
+const SILENT_SENDS: u32 = 3;
+const SILENT_SENDS_EXPECTED: u32 = 8;
+/// The least time between two searches for a silent peer, and for one in a routed network.
+const REST: Duration = Duration::from_secs(2);
+const REST_ROUTED: Duration = Duration::from_secs(30);
 /// The first intervals of a search that those sends must span.
 const SILENT_INTERVALS: u32 = 4;
 /// The round from which a silent peer is challenged through forwarders, and how many per round.
@@ -53,7 +56,7 @@ pub(super) const KEEPALIVE: Duration = Duration::from_secs(10);
 const SETTLING_TIME: Duration = Duration::from_secs(5);
 /// The burst size of the limit on rounds of all searches, and their spacing beyond it.
 const ROUND_BURST: u32 = 64;
-const ROUND_SPACING: Duration = Duration::from_millis(200);
+const ROUND_SPACING: Duration = Duration::from_millis(100);
 /// A remote path is improved on only after it has carried this much: twice what a search costs.
 const WORTHWHILE_BYTES: u64 = 16 << 10;
 
@@ -149,8 +152,8 @@ impl Peers {
     }
 
     /// Starts searches for the peers that were sent to since the last call, and are silent or may
-    /// have a better path.
-    pub(super) fn watch(&mut self, cx: &Cx<'_>) {
+    /// have a better path. Those for addresses that the table does not list back off.
+    pub(super) fn watch(&mut self, is_listed: impl Fn(SocketAddr) -> bool, cx: &Cx<'_>) {
         let since = std::mem::replace(&mut self.watched, cx.now);
         let searching = self.peers.iter().filter(|(_, peer)| peer.search.is_some());
         self.touched.extend(searching.map(|(name, _)| *name));
@@ -161,12 +164,15 @@ impl Peers {
             let unknown = Peer::default();
             let peer = self.peers.get(&name).unwrap_or(&unknown);
             let (path, named) = (peer.best(name).map(|it| it.path), cx.edges.get(&name));
-            let is_ordinary = named.is_none()
-                && path.map_or_else(
-                    || entry.last_seen_at_address.is_some(),
-                    |it| it == Path::At(name),
-                );
-            let (sends, rest) = if is_ordinary { ORDINARY_SILENCE } else { SILENCE };
+            let was_seen = entry.last_seen_at_address.is_some();
+            let (sends, rest) = match (path, named) {
+                (None, Some(_)) => (SILENT_SENDS_EXPECTED, REST),
+                (None, None) if was_seen => (SILENT_SENDS_EXPECTED, REST_ROUTED),
+                (Some(path), None) if path == Path::At(name) => {
+                    (SILENT_SENDS_EXPECTED, REST_ROUTED)
+                }
+                _ => (SILENT_SENDS, REST),
+            };
             let is_silent = entry.unanswered >= sends
                 && entry.sent.since(entry.unanswered_since) >= cx.interval * SILENT_INTERVALS;
             // Behind a NAT or a relay, any peer but an edge member of another site may be near.
@@ -179,7 +185,10 @@ impl Peers {
                     && (peer.may_be_local()
                         || entry.sent_bytes.abs_diff(peer.sent_bytes) >= WORTHWHILE_BYTES)
                     && peer.is_retry_due(cx.now);
-            let is_due = improves || is_silent && peer.has_rested(rest, cx.now);
+            let is_due = improves
+                || is_silent
+                    && peer.has_rested(rest, cx.now)
+                    && (path.is_some() || peer.is_retry_due(cx.now) || is_listed(name));
             let forwarders = match path {
                 Some(Path::Via(forwarder)) => vec![forwarder],
                 None if !is_live(Some(entry), cx) => named.cloned().unwrap_or_default(),
@@ -277,15 +286,18 @@ impl Peers {
         Some(nonce)
     }
 
-    /// Runs the rounds that are due: those for forwarding first, then the most overdue.
+    /// Runs the rounds that are due. Forwarders go first, and last go the edge members, whom those
+    /// reach meanwhile. Searches that have begun precede others.
     pub(super) fn run_rounds(&mut self, cx: &Cx<'_>, out: &mut Vec<Outgoing>) {
         let due = |name: &SocketAddr| {
             let peer = self.peers.get(name)?;
-            Some((!peer.is_mutual, peer.search.filter(|it| it.due <= cx.now)?.due, *name))
+            let search = peer.search.filter(|it| it.due <= cx.now)?;
+            let rank = (!peer.is_mutual, cx.edges.contains_key(name), search.round == 0);
+            Some((rank, search.due, *name))
         };
         let mut due: Vec<_> = self.touched.iter().filter_map(due).collect();
         due.sort_unstable();
-        for (_, _, name) in due {
+        for (.., name) in due {
             let entry = cx.traffic.get(name);
             let Some(peer) = self.peers.get_mut(&name) else { continue };
             let round = peer.search.map_or(0, |search| search.round);
@@ -303,7 +315,7 @@ impl Peers {
     fn run_round(&mut self, name: SocketAddr, round: u32, cx: &Cx<'_>, out: &mut Vec<Outgoing>) {
         let mut forwarders = Vec::new();
         for forwarder in self.forwarders_to_try(name, round, cx) {
-            self.refresh(forwarder, SILENCE.1, true, cx);
+            self.refresh(forwarder, REST, true, cx);
             forwarders.extend(self.link(forwarder, cx).map(|(_, name)| name));
         }
         let Some(peer) = self.peers.get_mut(&name) else { return };
@@ -343,7 +355,11 @@ impl Peers {
             let room = FORWARDERS_PER_ROUND.saturating_sub(named.clone().count());
             let others =
                 others.cycle().skip((round - first) as usize * room % cx.forwarders.len().max(1));
-            chosen.extend(named.chain(others.take(if round > 0 { room } else { 0 })));
+            chosen.extend(named.chain(others.take(if round >= FORWARDED_FROM_ROUND {
+                room
+            } else {
+                0
+            })));
         }
         chosen.sort_unstable();
         chosen.dedup();
@@ -531,9 +547,10 @@ impl Peers {
         if (!is_sure || is_contested) && !hops.iter().any(is_there) {
             hops.extend(Path::At(name).hop());
         }
-        if !is_sure && at_address.is_none() && hops.iter().all(|hop| hop.token.is_none()) {
+        if !is_sure && at_address.is_none() {
             let mut forwarders = cx.edges.get(&name).into_iter().flatten();
-            hops.extend(forwarders.find_map(|it| self.link(*it, cx)).map(|(hop, _)| hop));
+            let named = forwarders.find_map(|it| self.link(*it, cx)).map(|(hop, _)| hop);
+            hops.extend(named.filter(|hop| !hops.contains(hop)));
         }
         let link = best.filter(|it| it.observed.is_some()).and_then(|it| it.path.hop());
         Route { hops, path: best.map(|it| it.path), link }

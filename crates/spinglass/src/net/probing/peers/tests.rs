@@ -48,7 +48,7 @@ impl Fixture {
     fn run(&mut self, steps: u32) {
         for _ in 0..steps {
             self.with(|peers, cx, out| {
-                peers.watch(cx);
+                peers.watch(|_| true, cx);
                 peers.tidy(|_| None, cx);
                 peers.run_rounds(cx, out);
             });
