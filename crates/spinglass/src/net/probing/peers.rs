@@ -166,7 +166,7 @@ impl Peers {
             let (path, named) = (peer.best(name).map(|it| it.path), cx.edges.get(&name));
             let was_seen = entry.last_seen_at_address.is_some();
             let (sends, rest) = match (path, named) {
-                (None, Some(_)) => (SILENT_SENDS_EXPECTED, REST),
+                (None | Some(Path::Via(_)), Some(_)) => (SILENT_SENDS_EXPECTED, REST),
                 (None, None) if was_seen => (SILENT_SENDS_EXPECTED, REST_ROUTED),
                 (Some(path), None) if path == Path::At(name) => {
                     (SILENT_SENDS_EXPECTED, REST_ROUTED)
@@ -175,10 +175,11 @@ impl Peers {
             };
             let is_silent = entry.unanswered >= sends
                 && entry.sent.since(entry.unanswered_since) >= cx.interval * SILENT_INTERVALS;
-            // Behind a NAT or a relay, any peer but an edge member of another site may be near.
+            // Neighbours share a NAT's address. With a relay or a given address, any may be near.
             let may_be_near = cx.is_translated()
                 && peer.challenged.is_none()
-                && (named.is_none() || name.ip() == cx.own.advertised.ip());
+                && (name.ip() == cx.own.advertised.ip()
+                    || cx.own.addressing != Addressing::Automatic);
             let is_forwarded = path.is_none() && entry.last_seen > entry.last_seen_at_address;
             let improves = may_be_near
                 || (is_forwarded || peer.has_better_candidate(name))
@@ -281,7 +282,7 @@ impl Peers {
         let peer = self.peer(name, cx.now)?;
         let (nonce, is_new) = peer.add(path, credit, cx);
         if is_new {
-            peer.start(true, cx);
+            peer.start(path.hop().is_some() || peer.paths.is_empty(), cx);
         }
         Some(nonce)
     }
