@@ -1,5 +1,7 @@
 //! The guide to branches, run as printed: a centre, and two sites behind Linux's NAT.
 
+#![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
+
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::process::{Command, Stdio};

@@ -178,7 +178,7 @@ fn a_challenge_from_a_forged_source_draws_one_response_of_at_most_its_size() {
     let (mut it, name, third) = (Fixture::new(), at("192.0.2.2"), at("203.0.113.9"));
     let terms = Some(Terms { path: Path::At(at("192.0.2.1")), is_mutual: true });
     it.with(|peers, cx, out| {
-        peers.on_challenge(&from(name, third, 300), (7, third, terms), cx, out)
+        peers.on_challenge(&from(name, third, 300), (7, third, terms), cx, out);
     });
     it.run(400);
     it.out.retain(|it| matches!(it, Outgoing::Over(hop, ..) if hop.to == third));
