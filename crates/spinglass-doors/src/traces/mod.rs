@@ -109,11 +109,13 @@ async fn begin(node: &Weak<Node>, one_in: NonZeroU32) -> Option<(Sightings, Path
 async fn gather(mut sightings: Sightings, mut paths: Paths, batches: mpsc::Sender<Vec<SpanData>>) {
     let mut tick = tokio::time::interval(SEND_EVERY);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    // A member's notices after a pause are no application's messages. Their sightings have no name.
+    let notices =
+        ["&history/publishers", "&history/subscribers"].map(spinglass::internal::topic_id);
     loop {
         tokio::select! {
             sighting = sightings.next() => match sighting {
-                // A member's notices after a pause are no application's messages.
-                Some(it) if it.topic.as_ref().is_some_and(|it| it.starts_with("&history/")) => (),
+                Some(it) if notices.contains(&it.stream.topic) => (),
                 Some(sighting) => paths.note(sighting),
                 None => return,
             },
