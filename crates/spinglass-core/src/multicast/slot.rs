@@ -33,6 +33,8 @@ pub(super) struct Hole {
     /// When the loss was noticed.
     pub(super) since: Instant,
     /// The round in which the loss was noticed.
+    pub(super) noticed_round: u32,
+    /// The round from which the wait for the packet counts. A parent's report restarts it.
     pub(super) since_round: u32,
     /// When the packet was last requested.
     pub(super) asked: Option<Instant>,
@@ -58,6 +60,7 @@ impl Hole {
     pub(super) const fn new(since: Instant, since_round: u32, load: Load) -> Self {
         Self {
             since,
+            noticed_round: since_round,
             since_round,
             asked: None,
             first: None,

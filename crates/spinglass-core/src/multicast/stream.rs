@@ -655,7 +655,8 @@ impl Stream {
     /// not to be requested before `due`.
     pub(super) fn expect_from(&mut self, from: u64, due: Instant, round: u32) {
         for (_, hole) in self.holes.range_mut(from..) {
-            (*hole, self.upstream.awaited_round) = (Hole::new(due, round, hole.load), round);
+            *hole = Hole { noticed_round: hole.noticed_round, ..Hole::new(due, round, hole.load) };
+            self.upstream.awaited_round = round;
         }
     }
 

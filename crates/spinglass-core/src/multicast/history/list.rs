@@ -81,7 +81,7 @@ impl Multicast {
             return (!self.is_calling(sender)).then_some(cx.now);
         };
         let is_awaited = |it: &Stream| {
-            it.holes().values().next().is_some_and(|hole| hole.since_round <= round)
+            it.holes().values().next().is_some_and(|hole| hole.noticed_round <= round)
                 || it.held(it.next()).is_some_and(|held| held.round <= round || it.credit == 0)
                 || it.first_round <= round && self.is_unresolved(it.id.topic)
         };
