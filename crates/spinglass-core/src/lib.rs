@@ -49,6 +49,7 @@ mod time;
 mod timer;
 mod trace;
 pub mod transport;
+mod trickle;
 pub mod wire;
 
 pub use compat::Call;
@@ -102,6 +103,7 @@ pub mod internal {
     use alloc::vec::Vec;
     use core::net::SocketAddr;
 
+    pub use crate::multicast::gossip::as_heartbeat;
     pub use crate::multicast::history::{HistoryEvent, HistoryMessage, SentRun};
     pub use crate::node::Source;
     pub use crate::node::saved::{directives_revision, restore_directives, save_directives};

@@ -27,6 +27,10 @@ const TIMES_MAX: u64 = (1 << TIMES_BITS) - 1;
 pub(super) struct Backoff(u64);
 
 impl Backoff {
+    fn of(at: Instant, times: u64) -> Self {
+        Self(at.as_nanos().min(u64::MAX >> TIMES_BITS) << TIMES_BITS | times)
+    }
+
     const fn at(self) -> Instant {
         Instant::from_nanos(self.0 >> TIMES_BITS)
     }
@@ -41,17 +45,16 @@ impl Backoff {
         if self.times() > 0 && now < self.at() + RESEND_INTERVAL * (1 << doublings) {
             return false;
         }
-        let times = TIMES_MAX.min(u64::from(self.times()) + 1);
-        self.0 = now.as_nanos().min(u64::MAX >> TIMES_BITS) << TIMES_BITS | times;
+        *self = Self::of(now, TIMES_MAX.min(u64::from(self.times()) + 1));
         true
     }
 
-    /// Records that the destination has the member record, so that it is resent at the longest
+    /// Records that the destination has the member record, so that it is resent after the longest
     /// interval. Ignored directly after [`forget`](Self::forget), since the reply may concern an
     /// older record.
-    pub(super) const fn confirm(&mut self) {
+    pub(super) fn confirm(&mut self, now: Instant) {
         if self.times() > 0 {
-            self.0 |= TIMES_MAX;
+            *self = Self::of(now, TIMES_MAX);
         }
     }
 
@@ -96,12 +99,12 @@ mod tests {
         assert_eq!(waits[19], 12_800);
         assert!(!backoff.is_fresh(now));
         backoff.forget();
-        backoff.confirm();
+        backoff.confirm(now);
         assert!(
             backoff.note_send(now, BACKOFF_DOUBLINGS) && backoff.is_fresh(now),
             "an answer was under way"
         );
-        backoff.confirm();
+        backoff.confirm(now);
         let long = RESEND_INTERVAL * (1 << BACKOFF_DOUBLINGS);
         assert!(
             !backoff.note_send(now + long - RESEND_INTERVAL, BACKOFF_DOUBLINGS),

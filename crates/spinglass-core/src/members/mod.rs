@@ -273,18 +273,18 @@ impl Members {
 
     /// Records that the member at `from` has replied. It could decrypt this member's datagram, so
     /// it already has this member's record.
-    pub(crate) fn note_answer(&mut self, from: SocketAddr) {
+    pub(crate) fn note_answer(&mut self, from: SocketAddr, now: Instant) {
         self.was_answered = true;
         if let Some(backoff) = self.directory.backoff_mut(from) {
-            backoff.confirm();
+            backoff.confirm(now);
         }
     }
 
     /// Notes that the member at an address has verified packets of a sender, and so has its record.
-    pub(crate) fn confirm_introduction(&mut self, to: SocketAddr, sender: MemberId) {
+    pub(crate) fn confirm_introduction(&mut self, to: SocketAddr, sender: MemberId, now: Instant) {
         let position = self.introduction_position(Some(to), sender).ok();
         if let Some((_, backoff)) = position.and_then(|it| self.introductions.get_mut(it)) {
-            backoff.confirm();
+            backoff.confirm(now);
         }
     }
 

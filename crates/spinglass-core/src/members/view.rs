@@ -393,12 +393,13 @@ impl Members {
     /// Returns the members of other zones to notify that `packet` exists, one per zone level at
     /// which this agent forwards it. Attempt 0 picks the other zone's forwarder, on which that
     /// whole zone depends. Later attempts pick other representatives, in case the forwarder has
-    /// failed or is malicious.
+    /// failed or is malicious. With `spares_source`, the zone that it came from is not notified.
     pub(crate) fn far_rotation(
         &mut self,
         packet: &PacketKey,
         turn: u64,
         shape: TreeShape,
+        spares_source: bool,
     ) -> Vec<SocketAddr> {
         let tree = self.tree(packet, shape);
         let subscribers = self.subscribers_of(packet);
@@ -410,7 +411,12 @@ impl Members {
         let headed = tree.headed.iter().filter_map(|depth| {
             let table = self.view.zones.get(*depth)?;
             let others = self.view.far_subscribers(cut.as_ref(), *depth);
-            let others: Vec<usize> = others.filter(|child| Some(*child) != table.own).collect();
+            let source = self
+                .find(sender)
+                .filter(|it| spares_source && it.region.common_depth(&self.view.region) == *depth);
+            let source = source.and_then(|it| table.child_named(it.region.names().nth(*depth)?));
+            let others: Vec<usize> =
+                others.filter(|child| ![table.own, source].contains(&Some(*child))).collect();
             let count = u64::try_from(others.len()).ok().filter(|count| *count > 0)?;
             let after = others.partition_point(|child| Some(*child) < table.own);
             let at = (after + (spread % count) as usize) % others.len();
@@ -464,7 +470,12 @@ impl Members {
 
     /// Whether the partner at an address is in this member's region.
     pub(crate) fn is_near_at(&self, address: SocketAddr) -> bool {
-        !self.has_other_regions() || self.view.position_at(address).is_some()
+        !self.has_other_regions() || self.is_in_region_at(address)
+    }
+
+    /// Whether the table of this member's region lists an address.
+    pub(crate) fn is_in_region_at(&self, address: SocketAddr) -> bool {
+        self.view.position_at(address).is_some()
     }
 
     /// Whether a member was in this region, and has left or failed.

@@ -38,6 +38,7 @@ mod equivocation;
 mod eviction;
 mod fragment;
 mod framing;
+pub(crate) mod gossip;
 mod held;
 mod held_runs;
 pub(crate) mod history;
@@ -100,6 +101,7 @@ use self::cap::Cap;
 use self::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
 use self::claims::Claims;
 pub(crate) use self::fragment::{Fragment, Fragments};
+use self::gossip::Gossip;
 use self::held::HeldRun;
 pub(crate) use self::held::{Held, HeldRef, UNSHARED_BYTES};
 use self::history::{History, ago};
@@ -142,7 +144,7 @@ use crate::time::Instant;
 use crate::timer::{Timer, Timers};
 use crate::trace::Tracer;
 use crate::transport::PathTable;
-use crate::wire::outbox::{Content, Post};
+use crate::wire::outbox::Post;
 
 /// Rounds between two recomputations of how many repair rounds the reliability target needs.
 const PLAN_ROUNDS: u32 = 10;
@@ -250,6 +252,7 @@ pub(crate) struct Multicast {
     pacer: Pacer,
     pub(crate) pace: Pace,
     tails: Tails,
+    gossip: Gossip,
     claims: Claims,
     loss: LossMeter,
     /// Bytes that a backlogged sender accumulates per burst, so that the packets share one
@@ -329,6 +332,7 @@ impl Multicast {
             pacer,
             pace: Pace::new(settings.fixed_pace),
             tails: Tails::new(),
+            gossip: Gossip::NEW,
             claims: Claims::default(),
             loss: LossMeter::default(),
             burst_bytes: BACKLOG_BURST_BYTES.min(config.send_burst_bytes / 4),
@@ -406,21 +410,7 @@ impl Multicast {
         self.retry_starts(cx);
         self.announce_tails(cx);
         self.rest_streams(cx);
-        // Idle members send a digest every `PLAN_ROUNDS`, so that peers do not lose sight of them.
-        // So do those behind a full link, whose digests list no missing packets.
-        let is_heartbeat = round.is_multiple_of(PLAN_ROUNDS);
-        let speaks = self.has_any_part() && !self.is_link_full || is_heartbeat;
-        let digests = if speaks { self.config.digest_fanout } else { 0 };
-        for _ in 0..digests {
-            let topic = self.choose_topic(cx);
-            // An empty digest is not worth a link between regions, unless it draws announcements to
-            // a flooded member.
-            let may_go_far = topic.is_some() || is_heartbeat || is_flooded;
-            let partner = cx.members.choose_partner(topic);
-            if let Some(to) = partner.filter(|to| may_go_far || cx.members.is_near_at(*to)) {
-                cx.outbox.later(to, Content::Digest);
-            }
-        }
+        self.send_digests(is_flooded, cx);
     }
 
     /// Computes how many repair rounds the reliability target needs at the measured loss, in a

@@ -379,6 +379,9 @@ impl Multicast {
             is_late: !is_repair && filled.is_some(),
         };
         self.loss.note(arrival);
+        if is_repair {
+            self.gossip.on_loss();
+        }
         cx.stats.repairs_received += u64::from(is_repair && filled.is_some());
         let Some(hole) = filled else { return arrival };
         if via == Via::Spread {

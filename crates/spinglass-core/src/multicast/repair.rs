@@ -67,6 +67,7 @@ impl Multicast {
         cx: &mut Cx<'_>,
     ) {
         cx.stats.solicits_received += 1;
+        self.gossip.on_loss();
         if !cx.members.is_near(from.id) {
             // Its round trip decides for how long packets are held.
             cx.refresh_path(from.address);

@@ -10,7 +10,7 @@
 //!
 //! So a member spends a bounded number of bytes on each packet that it receives, however many
 //! streams there are, and nothing on idle ones. Only retained streams are announced for ever, a
-//! datagram a second: a member may have missed them in an outage that changed no membership.
+//! datagram at a time: a member may have missed them in an outage that changed no membership.
 
 use alloc::collections::{BTreeMap, BTreeSet};
 use alloc::vec::Vec;
@@ -18,10 +18,11 @@ use core::net::SocketAddr;
 use core::time::Duration;
 
 use super::digest::ENTRY_BYTES_MAX;
+use super::gossip::ends_in_heartbeat;
 use super::idle::is_over;
 use super::request_backoff::is_local;
 use super::stream::Stream;
-use super::{Cx, Multicast, PLAN_ROUNDS};
+use super::{Cx, Multicast};
 use crate::config::Dissemination;
 use crate::id::StreamId;
 use crate::interest::share::Rating;
@@ -145,10 +146,14 @@ impl Multicast {
     /// Schedules an announcement of the stream's newest packet, in case no other packet follows
     /// soon.
     pub(crate) fn watch_tail(&mut self, id: StreamId, cx: &mut Cx<'_>) {
-        let Some(stream) = self.streams.get(&id).filter(|_| !self.config.tail_wait.is_zero())
-        else {
+        let Some(stream) = self.streams.get(&id) else { return };
+        let is_heartbeat = ends_in_heartbeat(stream);
+        if !is_heartbeat {
+            self.gossip.on_news(!stream.tail.was_announced());
+        }
+        if self.config.tail_wait.is_zero() || is_heartbeat && self.gossip.is_quiet() {
             return;
-        };
+        }
         let due = cx.now + self.quiet_after(stream);
         let Some(stream) = self.streams.peek_mut(&id) else { return };
         let was_announced = stream.tail.was_announced();
@@ -235,7 +240,7 @@ impl Multicast {
         let recent = self.round.saturating_sub(self.give_up_rounds);
         let is_listed = |it: &&Stream| it.active_round >= recent && self.has_part(it);
         let is_crowded = self.streams.active().filter(is_listed).count() > self.digest_streams();
-        if is_crowded || !self.loss.is_little() {
+        if is_crowded || self.gossip.has_slowed() || !self.loss.is_little() {
             self.tails.unlisted_round = self.round;
         }
         if self.config.tail_wait.is_zero() {
@@ -252,9 +257,6 @@ impl Multicast {
         for (to, streams) in pages {
             let pages = streams.chunks(self.page_streams());
             pages.for_each(|page| cx.outbox.later(to, Content::Tails(page.into())));
-        }
-        if self.round.is_multiple_of(PLAN_ROUNDS) {
-            self.announce_retained(cx);
         }
     }
 
@@ -280,7 +282,11 @@ impl Multicast {
         let (newest, shape) =
             (stream.key(stream.high().saturating_sub(1)), self.config.tree_shape());
         let near = cx.members.rotation(&newest, turn.into(), shape);
-        let all = near.into_iter().chain(cx.members.far_rotation(&newest, turn.into(), shape));
+        // A quiet member spares links the first of the quick turns, and the first of the late ones.
+        let goes_far = !self.gossip.is_quiet() || is_repeated || !turn.is_multiple_of(QUICK_TURNS);
+        let far = goes_far
+            .then(|| cx.members.far_rotation(&newest, turn.into(), shape, self.gossip.is_quiet()));
+        let all = near.into_iter().chain(far.into_iter().flatten());
         // The sender lacks nothing, and only answers if it has more. Late turns suffice for that.
         let sender = cx.members.address_of(id.sender);
         let spared = sender.filter(|to| turn < QUICK_TURNS && !is_local(*to, cx));
@@ -289,7 +295,8 @@ impl Multicast {
 
     fn end_turn(&mut self, id: StreamId, cx: &mut Cx<'_>) {
         let Some(stream) = self.streams.get(&id) else { return };
-        let quick = if self.loss.is_little() { QUICK_TURNS_MIN } else { QUICK_TURNS };
+        let is_clean = self.loss.is_little() || self.gossip.is_quiet();
+        let quick = if is_clean { QUICK_TURNS_MIN } else { QUICK_TURNS };
         let turn = stream.tail.turn + 1;
         let turn = if turn < quick { turn } else { turn.max(QUICK_TURNS) };
         // Turns that were delayed stay apart: one outage should not cost them all.
@@ -304,7 +311,10 @@ impl Multicast {
     }
 
     /// Announces the next few retained streams to a subscriber of one of them.
-    fn announce_retained(&mut self, cx: &mut Cx<'_>) {
+    pub(super) fn announce_retained(&mut self, cx: &mut Cx<'_>) {
+        if self.config.tail_wait.is_zero() {
+            return;
+        }
         let cursor = self.tails.retained_cursor;
         let first = self.streams.dormant_after(None).take_while(|it| Some(it.id) <= cursor);
         let (mut page, mut over) = (Vec::new(), Vec::new());

@@ -59,7 +59,10 @@ impl Node {
             Frame::Probe(number) if !self.has_left => {
                 self.outbox.post(Some(from)).later(from.address, Content::Answer(number));
             }
-            Frame::Answer(ZONE_PROBE) => self.on_zone_answer(from.id, now),
+            Frame::Answer(ZONE_PROBE) => {
+                self.members.note_answer(from.address, now);
+                self.on_zone_answer(from.id, now);
+            }
             Frame::Answer(number) => {
                 self.path_table.on_answer(from.address, number, now, &mut self.outbox.post(None));
                 self.on_ack(from, Answer { number, counts: None, is_busy: false }, now);
@@ -67,7 +70,7 @@ impl Node {
                 let agent = RowKey::of_hash(Hash(from.id.0));
                 let was_asked = self.detector.on_answer(number, agent, &mut self.table);
                 if was_asked {
-                    self.members.note_answer(from.address);
+                    self.members.note_answer(from.address, now);
                 }
             }
             Frame::Doubt(subject) if self.has_detector() => {

@@ -8,7 +8,6 @@ use super::Node;
 use super::origin::Peer;
 use crate::event::{Event, Reject};
 use crate::id::{MemberId, StreamId};
-use crate::interest;
 use crate::multicast::Cx;
 use crate::multicast::history::{Contact, HistoryMessage, SentRun, Sibling, ago};
 use crate::security::rules::Action;
@@ -46,9 +45,7 @@ impl Node {
     #[doc(hidden)]
     #[must_use]
     pub fn all_read_histories(&self) -> bool {
-        let region = self.table.region();
-        let levels = (0..=region.depth()).filter_map(|it| self.table.rows(&region.ancestor(it)));
-        levels.flatten().all(|row| !interest::lacks_history(row.attributes()))
+        self.table.all_read_histories()
     }
 
     /// Whether a member of this region has just left, and taken its history with it.

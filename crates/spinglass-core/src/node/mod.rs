@@ -752,6 +752,9 @@ impl Node {
         self.pass_proofs_on();
         self.members.on_round(round, self.table.agents_in_all());
         self.on_history_round(round, now);
+        if !self.table.may_be_quiet() || self.detector.has_suspects() {
+            self.multicast.alert();
+        }
         self.multicast.on_round(round, self.reply_port.is_some(), &mut cx!(self, now));
         self.multicast.is_link_full |= self.path_table.has_long_queue();
         if self.table.is_suspended() {

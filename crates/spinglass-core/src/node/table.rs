@@ -173,6 +173,9 @@ impl Node {
         let next = if now < first { first } else { first + interval * next };
         self.path_table.windows_mut().into_iter().for_each(|it| it.drop_table_gossip());
         let lost = self.detector.lost(self.config.get().table.silent_rounds, &self.table);
+        if self.detector.has_suspects() {
+            self.table.reset_timer();
+        }
         self.table.on_round(&lost, &mut table_cx!(self, wall_ms));
         self.table.update_lost(&self.detector.unresponsive_zones());
         let soon = now + interval / JOIN_HASTE;
@@ -240,7 +243,7 @@ impl Node {
         let region = record.region.clone();
         if matches!(frame, Frame::Inventory(_) | Frame::Want(_) | Frame::Page(_)) {
             // These frames are answers.
-            self.members.note_answer(to);
+            self.members.note_answer(to, now.monotonic);
         }
         let cx = &mut table_cx!(self, now.wall_ms, Some(from));
         if let Some(inventory) = inventory.filter(|_| region == *self.table.region()) {

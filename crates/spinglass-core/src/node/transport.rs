@@ -199,11 +199,11 @@ impl Node {
 
     pub(super) fn on_ack_frame(&mut self, from: &Peer, ack: &Ack, now: Instant) {
         let Ack { number, received, subtree, is_busy, .. } = *ack;
-        self.members.note_answer(from.address);
+        self.members.note_answer(from.address, now);
         if let Some(windows) = self.path_table.windows_mut() {
             let named = windows.named_stream(from.address, number);
             if let Some(stream) = named.filter(|_| subtree != Subtree::UNKNOWN) {
-                self.members.confirm_introduction(from.address, stream.sender);
+                self.members.confirm_introduction(from.address, stream.sender, now);
                 windows.skip(from.address, stream, ack.needed_from);
             }
             if named.is_some() && windows.is_congested_link(from.address, now) {

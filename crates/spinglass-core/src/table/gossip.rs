@@ -195,9 +195,9 @@ impl Table {
     /// from the local table, and a newly discovered peer.
     fn choose_partners(&mut self) -> Vec<SocketAddr> {
         let mut partners = Vec::new();
-        let leaf = self.levels.len() - 1;
+        let (leaf, are_zones_due) = (self.levels.len() - 1, self.are_zones_due());
         for depth in (0..self.levels.len()).rev() {
-            if depth == leaf || self.speaks_for(depth + 1) {
+            if depth == leaf || are_zones_due && self.speaks_for(depth + 1) {
                 let comparisons = self.effort.of(1, &mut self.rng);
                 partners.extend((0..comparisons).filter_map(|_| self.choose_sibling(depth)));
             }
@@ -206,13 +206,14 @@ impl Table {
         partners.extend(stranger);
         partners.extend(self.strangers.pop_front());
         let is_rejoin = self.round.is_multiple_of(REJOIN_ROUNDS) && self.looks_for_absent();
-        if partners.is_empty() || is_rejoin {
+        if partners.is_empty() && (are_zones_due || self.agents_in_all() <= 1) || is_rejoin {
             let known = self.seeds.iter().chain(self.remembered.iter().copied());
             let known: Vec<_> = known.filter(|address| *address != self.address).collect();
-            partners.extend(known.get(self.rng.index(known.len())));
+            let drawn = known.get(self.rng.index(known.len()));
+            partners.extend(drawn.filter(|it| are_zones_due || self.zone_of(**it).is_none()));
         }
         partners.extend(self.choose_absent());
-        partners.extend(self.choose_missing());
+        partners.extend(self.choose_missing(are_zones_due));
         partners.sort_unstable();
         partners.dedup();
         partners

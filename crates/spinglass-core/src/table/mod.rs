@@ -40,6 +40,7 @@ mod messages;
 mod news;
 pub mod object;
 mod objects;
+mod pacing;
 mod path;
 mod policies;
 mod publish;
@@ -268,6 +269,7 @@ pub struct Table {
     /// Bytes of rows and inventories that may still be sent in this round.
     bytes_left: BytesLeft,
     effort: Effort,
+    pacing: pacing::Pacing,
     seeds: Seeds,
     /// Addresses of discovered agents that are not in the table yet, each queued for one gossip
     /// exchange.
@@ -342,6 +344,7 @@ impl Table {
             bytes_left: BytesLeft::of(config.bytes_per_round),
             listing_bytes: config.bytes_per_round.saturating_mul(listing::BUDGET_TIMES),
             effort: Effort::new(),
+            pacing: pacing::Pacing::NEW,
             summaries: Summaries::default(),
             config,
             region,

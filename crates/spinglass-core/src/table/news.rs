@@ -64,6 +64,9 @@ impl Table {
         self.has_news = false;
         self.announce_interest(cx);
         let mut lines: Vec<_> = self.levels.iter_mut().flat_map(Level::take_news).collect();
+        if lines.iter().any(|(_, row)| *row.zone() != self.region) {
+            self.reset_timer();
+        }
         // The newest first, then the nearest, which matter to most of the receivers.
         lines.sort_by_key(|(last_seen, row)| Reverse((*last_seen, row.zone().depth())));
         let mut filled = 0;
@@ -85,6 +88,9 @@ impl Table {
             let fanout = self.effort.of(self.news_fanout(depth), &mut self.rng);
             let mut partners: Vec<_> =
                 (0..fanout).filter_map(|_| self.choose_sibling(depth)).collect();
+            // A quiet zone that chance leaves out would not ask for seconds.
+            let next = self.next_zones(depth).next().filter(|_| self.may_be_quiet());
+            partners.extend(next.and_then(|zone| zone.row.contacts().first()));
             partners.sort_unstable();
             partners.dedup();
             for to in partners {

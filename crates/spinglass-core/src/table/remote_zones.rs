@@ -1,11 +1,8 @@
-//! Zones beside the path, for the failure detector: those so small that the death of a few agents
-//! silences them, and other agents that hold their rows.
+//! Zones beside the path, for the failure detector, and other agents that hold their rows.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
-
-use spinglass_summary::Value;
 
 use super::Table;
 use super::level::{Level, Line};
@@ -14,22 +11,18 @@ use super::row::{Kind, RowKey, TableRow};
 /// The number of agents, at each level of the zone hierarchy, that are notified of an unresponsive
 /// zone. They probe the zone themselves, and notify others.
 const NOTIFIED: usize = 3;
-/// A remote zone with at most this many agents is probed by the failure detector, since a few
-/// crashes could silence it.
-const FEW_AGENTS: usize = 8;
 
 impl Table {
-    /// Returns the summary row with this key, if its zone has at most `FEW_AGENTS` agents and does
-    /// not contain this agent.
-    pub(crate) fn small_zone(&self, key: RowKey) -> Option<&Arc<TableRow>> {
+    /// Returns the summary row with this key, unless its zone contains this agent.
+    pub(crate) fn remote_zone(&self, key: RowKey) -> Option<&Arc<TableRow>> {
         let line = self.levels.iter().find_map(|level| level.find(key))?;
-        Some(&line.row).filter(|row| is_small(row) && !self.zone_keys.contains(&key))
+        Some(&line.row).filter(|row| has_contacts(row) && !self.zone_keys.contains(&key))
     }
 
-    /// Whether every agent of a small zone is one of its representatives, so that the zone must be
+    /// Whether every agent of a zone is one of its representatives, so that the zone must be
     /// empty if none of them answers.
     pub(crate) fn speaks_for_itself(&self, zone: RowKey) -> bool {
-        self.small_zone(zone).is_some_and(|row| agents_in(row) <= row.contacts().len())
+        self.remote_zone(zone).is_some_and(|row| row.members() <= row.contacts().len())
     }
 
     /// The addresses of an agent of the region, or of a zone's representatives.
@@ -45,28 +38,31 @@ impl Table {
         Some(self.round.saturating_sub(line.last_seen))
     }
 
-    /// Returns the small zones that this agent monitors for failure: the next `count` siblings, in
-    /// key order, of each zone that it represents. Each zone is thus monitored by other zones'
-    /// representatives.
-    pub(crate) fn small_neighbours(
-        &self,
-        count: usize,
-        is_under_suspicion: impl Fn(RowKey) -> bool,
-    ) -> Vec<Arc<TableRow>> {
-        let mut found = Vec::new();
-        for (depth, level) in self.levels.iter().enumerate() {
-            let Some(own) = self.zone_keys.get(depth + 1) else { break };
-            if !self.speaks_for(depth + 1) {
-                continue;
-            }
+    /// The other zones of the table at `depth`, in key order from this agent's zone on.
+    pub(super) fn next_zones(&self, depth: usize) -> impl Iterator<Item = &Line> {
+        let table = self.levels.get(depth).zip(self.zone_keys.get(depth + 1));
+        table.into_iter().flat_map(|(level, own)| {
             let lines = level.lines();
             let (before, after) = lines.split_at(lines.partition_point(|line| line.key() <= *own));
-            let others = after.iter().chain(before).filter(|line| line.key() != *own);
-            let small =
-                others.filter(|line| is_small(&line.row) && !is_under_suspicion(line.key()));
-            found.extend(small.take(count).map(|line| Arc::clone(&line.row)));
-        }
-        found
+            after.iter().chain(before).filter(|line| line.key() != *own && has_contacts(&line.row))
+        })
+    }
+
+    /// The other zone that the agent at an address represents.
+    pub(crate) fn zone_of(&self, contact: SocketAddr) -> Option<RowKey> {
+        let mut zones = (0..self.levels.len()).flat_map(|depth| self.next_zones(depth));
+        zones.find(|line| line.row.contacts().contains(&contact)).map(Line::key)
+    }
+
+    /// The zones that this agent monitors: the next `count` siblings of each one that it represents.
+    pub(crate) fn neighbours(
+        &self,
+        count: usize,
+        is_suspected: impl Fn(RowKey) -> bool,
+    ) -> Vec<Arc<TableRow>> {
+        let depths = (0..self.levels.len()).filter(|depth| self.speaks_for(depth + 1));
+        let next = |depth| self.next_zones(depth).filter(|it| !is_suspected(it.key())).take(count);
+        depths.flat_map(next).map(|line| Arc::clone(&line.row)).collect()
     }
 
     /// The addresses of some other agents that hold this zone's row.
@@ -105,12 +101,6 @@ impl Table {
     }
 }
 
-fn is_small(row: &TableRow) -> bool {
-    let is_there = row.kind() == Kind::Zone && !row.is_removed() && !row.contacts().is_empty();
-    is_there && (1..=FEW_AGENTS).contains(&agents_in(row))
-}
-
-fn agents_in(zone: &TableRow) -> usize {
-    let count = zone.attributes().get("nmembers").and_then(Value::as_int);
-    count.and_then(|agents| usize::try_from(agents).ok()).unwrap_or(0)
+fn has_contacts(row: &TableRow) -> bool {
+    row.kind() == Kind::Zone && !row.is_removed() && !row.contacts().is_empty()
 }

@@ -8,8 +8,9 @@ use std::task::{Context, Poll};
 use std::time::Duration;
 
 use bytes::Bytes;
+use spinglass_core::internal::as_heartbeat;
 use spinglass_core::{Draft, MemberId, Message};
-use spinglass_order::message::{Join, To};
+use spinglass_order::message::{Body, Join, To};
 use spinglass_order::placement::Profile;
 use spinglass_order::{Generation, Incarnation, Input, MemberIncarnation, Packets};
 use tokio::sync::{mpsc, oneshot, watch};
@@ -178,6 +179,7 @@ pub(super) struct Task {
     saved: Option<Saved>,
     numbers: Numbers,
     outgoing: Outgoing,
+    last_heartbeat: Bytes,
     pending: PendingCalls,
     position: Position,
     /// Whether the application has received its first membership view or snapshot. Any later
@@ -240,6 +242,7 @@ impl Task {
             saved: None,
             numbers: Numbers::default(),
             outgoing: Outgoing::default(),
+            last_heartbeat: Bytes::new(),
             pending,
             position: Position::default(),
             has_begun: false,
@@ -721,13 +724,18 @@ impl Task {
                 ControlMessage::Payload(.., bytes) => is_large || bytes.len() > LARGE_ANSWER_BYTES,
                 _ => is_large,
             };
+            let draft = self.draft(&control);
+            let draft = self.mark_heartbeat(&control, draft);
             match to {
-                To::All => self.outgoing.control(&self.log, self.draft(&control)),
+                To::All => self.outgoing.control(&self.log, draft),
                 To::One(peer) if is_bulk => {
                     let group = self.member(core_id(peer)).clone();
-                    self.outgoing.part(&group, self.draft(&control));
+                    self.outgoing.part(&group, draft);
                 }
-                To::One(peer) => self.post_to(core_id(peer), &control),
+                To::One(peer) => {
+                    let group = self.member(core_id(peer)).for_all();
+                    self.outgoing.control(&group, draft);
+                }
             }
             is_large = match control {
                 ControlMessage::Wait(..) => true,
@@ -750,9 +758,14 @@ impl Task {
         self.outgoing.send(&self.group, store)
     }
 
-    fn post_to(&mut self, member: MemberId, control: &ControlMessage) {
-        let group = self.member(member).for_all();
-        self.outgoing.control(&group, self.draft(control));
+    /// Marks an `Append` or an acknowledgment that repeats the last one of an idle group.
+    fn mark_heartbeat(&mut self, control: &ControlMessage, draft: Draft) -> Draft {
+        let protocol = self.engine.member().protocol();
+        let is_heartbeat = matches!(control, ControlMessage::Protocol(_, message, _)
+                if matches!(message.body, Body::Append(_) | Body::Held(_)))
+            && protocol.latest().at.index == protocol.committed()
+            && std::mem::replace(&mut self.last_heartbeat, draft.payload.clone()) == draft.payload;
+        if is_heartbeat { as_heartbeat(draft) } else { draft }
     }
 
     fn draft(&self, message: &ControlMessage) -> Draft {

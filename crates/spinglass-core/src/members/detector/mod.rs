@@ -23,8 +23,8 @@
 //! which returns in a new incarnation once it has been well for a while: one that flaps stays away.
 //!
 //! If no other observer is left to agree, an observer drops its subject by itself, after a longer
-//! silence. `survey.rs` finds the dead when many fail at once. `outlook.rs` watches small zones
-//! beside this agent's own, which few observe.
+//! silence. `survey.rs` finds the dead when many fail at once. `outlook.rs` watches the zones
+//! beside this agent's own.
 //!
 //! Invariants: an accusation counts only with the signature of one of the subject's observers,
 //! according to this agent's own table; it names the subject's incarnation and the version of its
@@ -276,7 +276,7 @@ impl Detector {
         self.send_suspicions(cx);
         self.run_survey(cx);
         let has_witness = self.send_probes(cx);
-        self.outlook.on_tick(tick.is_multiple_of(REGULAR_TICKS), !has_witness, cx);
+        self.outlook.on_tick(!has_witness, cx);
         self.health.on_tick(cx.table, self.config.return_rounds);
         self.due
     }
@@ -369,13 +369,18 @@ impl Detector {
             || self.survey.as_ref().is_some_and(|it| it.suspects(agent))
     }
 
+    /// Whether an agent or a zone has missed a probe, and is still watched.
+    pub(crate) fn has_suspects(&self) -> bool {
+        !self.watched.is_empty() || self.outlook.has_suspects()
+    }
+
     /// Whether the running check for mass failure has found `agent` unresponsive.
     pub(crate) fn is_unresponsive(&self, agent: RowKey) -> bool {
         self.survey.as_ref().is_some_and(|survey| survey.is_unresponsive(agent))
     }
 
     /// Returns the membership rows to remove without a quorum of failure reports: agents reported
-    /// for `rounds` rounds or with no other monitor left, and small unresponsive zones.
+    /// for `rounds` rounds or with no other monitor left, and unresponsive zones.
     pub(crate) fn lost(&mut self, rounds: u32, table: &Table) -> Vec<RowKey> {
         let patience = rounds.saturating_mul(REGULAR_TICKS);
         let is_lost = |(subject, watch): &(&RowKey, &Watch)| {

@@ -4,7 +4,7 @@
 //!
 //! - An agent alone with its subject probes agents beyond the region, to make sure that its own
 //!   network works, and drops the subject by itself ([`Silence`]).
-//! - The representatives of neighbouring zones watch a zone of few agents. If none of its contacts
+//! - The representatives of neighbouring zones watch each zone. If none of its contacts
 //!   answers, they notify some other agents that hold the zone's row ([`Frame::Doubt`], which
 //!   released versions ignore). Those probe the zone themselves, and notify others. Each agent
 //!   drops the row only after its own probes fail; another agent's suspicion only makes it sooner.
@@ -22,7 +22,7 @@ use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
-use super::DetectorCx;
+use super::{DetectorCx, REGULAR_TICKS};
 use crate::rng::Prng;
 use crate::table::{RowKey, Table};
 use crate::wire::frame::types::Frame;
@@ -33,8 +33,8 @@ const CUT_OFF_TICKS: u32 = 16;
 /// Detector ticks without any incoming datagram after which an agent drops its only peer.
 const ONLY_OTHER_TICKS: u32 = 20;
 /// Detector ticks without any incoming datagram after which an arbitrary agent is probed to test
-/// connectivity.
-const QUIET_TICKS: u32 = 3;
+/// connectivity, plus one for each round between two contacts with other zones.
+const QUIET_TICKS: u32 = 2;
 /// Number of sibling zones that a zone's representative probes, at each level at which it
 /// represents a zone.
 const NEIGHBOURS: usize = 2;
@@ -171,6 +171,10 @@ impl Outlook {
         self.is_cut_off
     }
 
+    pub(super) fn has_suspects(&self) -> bool {
+        !self.watched.is_empty()
+    }
+
     /// Records a probe answer, which clears the suspicion of its zone or reconnects a dropped
     /// agent. Returns whether it was expected.
     pub(super) fn on_answer(&mut self, number: u64, table: &mut Table) -> bool {
@@ -193,7 +197,7 @@ impl Outlook {
 
     /// Notes that another agent suspects a zone.
     pub(super) fn on_suspicion(&mut self, zone: RowKey, from: SocketAddr, table: &Table) {
-        if table.small_zone(zone).is_none() {
+        if table.remote_zone(zone).is_none() {
             return;
         }
         if let Some(doubted) = self.watch(zone)
@@ -243,37 +247,40 @@ impl Outlook {
         self.probes.retain(|probe| tick.saturating_sub(probe.tick) < LATE_TICKS);
         self.missed.retain(|(_, since)| tick.saturating_sub(*since) < MISSED_TICKS);
         self.drops.retain(|_, (since, _)| tick.saturating_sub(*since) < DROPS_TICKS);
-        self.watched.retain(|zone, _| table.small_zone(*zone).is_some());
+        self.watched.retain(|zone, _| table.remote_zone(*zone).is_some());
     }
 
     /// Starts a detector tick: reports suspected zones and sends probes. `needs_witness`: the
     /// region has a suspect, but no other agent whose answer could show that the local network
     /// works.
-    pub(super) fn on_tick(
-        &mut self,
-        is_regular: bool,
-        needs_witness: bool,
-        cx: &mut DetectorCx<'_>,
-    ) {
+    pub(super) fn on_tick(&mut self, needs_witness: bool, cx: &mut DetectorCx<'_>) {
         self.tick += 1;
         self.send_suspicions(cx);
         let mut targets: Vec<(SocketAddr, Option<RowKey>)> = Vec::new();
         for zone in self.watched.keys() {
-            let row = cx.table.small_zone(*zone);
+            let row = cx.table.remote_zone(*zone);
             let contacts = row.into_iter().flat_map(|row| row.contacts());
             targets.extend(contacts.map(|contact| (*contact, Some(*zone))));
         }
-        if is_regular {
+        let interval = cx.table.zone_interval();
+        if self.tick.is_multiple_of(REGULAR_TICKS * interval) {
             let watched = &self.watched;
             let is_under_suspicion = |zone| watched.contains_key(&zone);
-            for row in cx.table.small_neighbours(NEIGHBOURS, is_under_suspicion) {
+            for row in cx.table.neighbours(NEIGHBOURS, is_under_suspicion) {
                 let contact = row.contacts().get(self.rng.index(row.contacts().len()));
                 targets.extend(contact.map(|contact| (*contact, Some(row.key()))));
             }
+        }
+        if self.tick.is_multiple_of(REGULAR_TICKS) {
             let missed = self.missed.get(self.rng.index(self.missed.len()));
             targets.extend(missed.map(|(missed, _)| (*missed, None)));
         }
-        if needs_witness || !self.watched.is_empty() || self.quiet >= QUIET_TICKS {
+        if self.tick.is_multiple_of(QUIET_TICKS + 1) && interval > 1 {
+            // Nothing reaches an agent whose NAT has changed its port until it sends.
+            let forwarder = cx.table.own_row().and_then(|row| row.forwarders().next());
+            targets.extend(forwarder.map(|to| (to, cx.table.zone_of(to))));
+        }
+        if needs_witness || !self.watched.is_empty() || self.quiet >= QUIET_TICKS + interval {
             targets.extend(cx.table.anybody().map(|anybody| (anybody, None)));
         }
         for (to, zone) in targets {
@@ -308,7 +315,7 @@ impl Outlook {
         }
     }
 
-    /// Returns the table rows to drop because this agent's own probes failed: silent small zones,
+    /// Returns the table rows to drop because this agent's own probes failed: silent zones,
     /// or its only peer.
     pub(super) fn lost(&mut self, table: &Table) -> Vec<RowKey> {
         let mut lost = Vec::new();

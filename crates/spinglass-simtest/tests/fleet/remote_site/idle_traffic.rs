@@ -3,15 +3,13 @@
 use std::time::Duration;
 
 use spinglass::env::simulated::time;
-use spinglass::env::sleep;
-use spinglass::{StoreRole, VotingRole};
+use spinglass::env::{sleep, timeout};
+use spinglass::{Event, StoreRole, VotingRole};
 
-use super::{REMOTE, SEED, simulation, start};
+use super::{Link, REMOTE, SEED, builder, simulation, simulation_with, spawn, start};
 
 const ROUND_TRIP: Duration = Duration::from_millis(60);
-/// The time before idle traffic is measured. It is long because a member announces packets more
-/// often until it has received enough to measure the loss.
-const WARM_UP: Duration = Duration::from_secs(300);
+const WARM_UP: Duration = Duration::from_secs(80);
 const SAMPLE_TIME: Duration = Duration::from_secs(120);
 const MONTH: Duration = Duration::from_secs(30 * 24 * 3_600);
 
@@ -20,7 +18,7 @@ const SERVER: Option<VotingRole> = Some(VotingRole::Server);
 const CLIENT: Option<VotingRole> = Some(VotingRole::Client);
 const PROGRAM: Option<VotingRole> = None;
 
-/// Returns the remote agent's role in the store, and its idle traffic in gigabytes per month.
+/// Returns the remote agent's role in the store, and its idle traffic in bytes a second.
 /// `roles[0]` configures that agent. With `uses_store`, each agent writes one key after it starts.
 fn measure(roles: &'static [Option<VotingRole>], uses_store: bool) -> (StoreRole, f64) {
     let (simulation, link) = simulation(1, roles.len(), ROUND_TRIP);
@@ -40,9 +38,10 @@ fn measure(roles: &'static [Option<VotingRole>], uses_store: bool) -> (StoreRole
         link.bytes.set(0);
         (results.swap_remove(REMOTE).await.unwrap(), link.bytes.get())
     });
-    let gigabytes = bytes as f64 * MONTH.div_duration_f64(SAMPLE_TIME) / 1e9;
-    println!("{gigabytes:4.1} GB a month as {role:?}, store used: {uses_store}, among {roles:?}");
-    (role, gigabytes)
+    let rate = bytes as f64 / SAMPLE_TIME.as_secs_f64();
+    let gigabytes = rate * MONTH.as_secs_f64() / 1e9;
+    println!("{rate:.0} bytes a second, {gigabytes:.1} GB a month as {role:?} among {roles:?}");
+    (role, rate)
 }
 
 /// A store's leader with fewer than five voting replicas keeps looking for more, unless the voters
@@ -58,15 +57,52 @@ fn a_voter_vacancy_that_no_member_can_fill_adds_almost_no_idle_traffic() {
 #[test]
 fn the_idle_traffic_of_each_store_role_stays_within_its_monthly_budget() {
     let budgets: [(&[_], _, _, _); 5] = [
-        (&[AUTO; 4], false, StoreRole::None, 5.8),
-        (&[CLIENT, AUTO, AUTO, AUTO], true, StoreRole::Client, 7.1),
-        (&[AUTO, SERVER, SERVER, SERVER], true, StoreRole::Replica, 15.5),
-        (&[AUTO; 3], true, StoreRole::Keeper, 19.0),
-        (&[AUTO; 5], true, StoreRole::Keeper, 27.0),
+        (&[AUTO; 4], false, StoreRole::None, 350.0),
+        (&[CLIENT, AUTO, AUTO, AUTO], true, StoreRole::Client, 600.0),
+        (&[AUTO, SERVER, SERVER, SERVER], true, StoreRole::Replica, 1_250.0),
+        (&[AUTO; 3], true, StoreRole::Keeper, 1_800.0),
+        (&[AUTO; 5], true, StoreRole::Keeper, 2_500.0),
     ];
     let is_within = |(roles, uses_store, expected, budget)| {
-        let (role, gigabytes) = measure(roles, uses_store);
-        role == expected && gigabytes < budget
+        let (role, rate) = measure(roles, uses_store);
+        role == expected && rate < budget
     };
     assert_eq!(budgets.map(is_within), [true; 5]);
+}
+
+#[test]
+fn a_light_topic_costs_a_site_of_six_agents_little_more_than_its_data() {
+    const SITE: usize = 7;
+    let link = Link { round_trip: ROUND_TRIP, further_machines: SITE..12, ..Link::default() };
+    let bytes = simulation_with(1, 12, &link).block_on(async move {
+        let run = |machine| {
+            spawn(machine, async move {
+                let region = if (SEED..SITE).contains(&machine) { "/central" } else { "/remote" };
+                let node = builder(machine).region(region).start().await.unwrap();
+                let topic = node.topic("readings");
+                let mut readings = topic.subscribe();
+                sleep(Duration::from_secs(10)).await;
+                for _ in 0..(WARM_UP + SAMPLE_TIME).as_secs() {
+                    if machine == SEED {
+                        topic.publish(vec![0; 200]).await.unwrap();
+                        sleep(Duration::from_secs(1)).await;
+                    } else {
+                        while !matches!(readings.next().await.unwrap(), Event::Message(_)) {}
+                    }
+                }
+            })
+        };
+        let members: Vec<_> = (0..12).map(run).collect();
+        sleep(WARM_UP).await;
+        link.bytes.set(0);
+        sleep(SAMPLE_TIME).await;
+        let bytes = link.bytes.get();
+        for member in members {
+            timeout(WARM_UP, member).await.expect("a message is missing").unwrap();
+        }
+        bytes
+    });
+    let rate = bytes as u64 / SAMPLE_TIME.as_secs();
+    println!("{rate} bytes a second");
+    assert!(rate < 1_800);
 }

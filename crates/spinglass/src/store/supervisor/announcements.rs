@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use spinglass_core::internal::as_heartbeat;
 use spinglass_core::{Draft, MemberId};
 
 use super::Supervisor;
@@ -211,7 +212,7 @@ impl Supervisor {
             self.announcer.checked_links_at = Some(facts.now);
             for id in facts.linked_keepers().iter().filter(|id| **id != member.status.sequencer) {
                 let message = gate::tag(Draft::default(), identity.id, facts.traits());
-                drop(self.control.for_member(*id).try_publish(message));
+                drop(self.control.for_member(*id).for_all().try_publish(as_heartbeat(message)));
             }
         }
     }

@@ -1,0 +1,59 @@
+//! How often representatives contact other zones: a [`Trickle`] timer paces their comparisons and
+//! probes. News above the region, a suspicion or an overdue row resets it. A row that is only
+//! refreshed does not, or no fleet would ever be quiet.
+//!
+//! Comparisons within a region are not paced. They cost no link anything, and let an agent that has
+//! missed news find it within a round.
+
+use super::Table;
+use super::level::Level;
+use crate::interest;
+use crate::trickle::Trickle;
+
+#[derive(Debug)]
+pub(super) struct Pacing {
+    /// Eight rounds leave the time to prove within 30 s that a zone is lost.
+    timer: Trickle<8>,
+    may_be_quiet: bool,
+}
+
+impl Pacing {
+    pub(super) const NEW: Self = Self { timer: Trickle::RESET, may_be_quiet: false };
+}
+
+impl Table {
+    /// Whether every agent and zone in the table announces that it reads histories.
+    pub(crate) fn all_read_histories(&self) -> bool {
+        let mut lines = self.levels.iter().flat_map(Level::children);
+        lines.all(|line| !interest::lacks_history(line.row.attributes()))
+    }
+
+    /// Whether gossip may slow down. A member without histories depends on steady gossip, and so
+    /// does one that is in no tree.
+    pub(crate) const fn may_be_quiet(&self) -> bool {
+        self.pacing.may_be_quiet
+    }
+
+    /// The current number of rounds between two contacts with other zones.
+    pub(crate) fn zone_interval(&self) -> u32 {
+        self.pacing.timer.interval().into()
+    }
+
+    pub(crate) const fn reset_timer(&mut self) {
+        self.pacing.timer = Trickle::RESET;
+    }
+
+    /// Advances the timer, and returns whether other zones are contacted in this round.
+    pub(super) fn are_zones_due(&mut self) -> bool {
+        self.pacing.may_be_quiet = self.has_history
+            && !self.is_suspended
+            && !self.is_joining()
+            && self.all_read_histories();
+        let overdue = self.round.saturating_sub(self.config.silent_rounds / 4 * 3);
+        let mut zones = self.levels.iter().rev().skip(1).flat_map(Level::children);
+        if !self.may_be_quiet() || zones.any(|line| line.last_seen < overdue) {
+            self.pacing.timer = Trickle::RESET;
+        }
+        self.pacing.timer.on_round(&mut self.rng)
+    }
+}
