@@ -7,6 +7,7 @@ use spinglass_core::{Draft, MemberId};
 
 use super::Supervisor;
 use super::facts::{Facts, Log, Phase};
+use super::links::polls_per_check;
 use super::timing::{BEAT, FRESH, POLL, REPORT, TICK};
 use crate::env::{self, Instant};
 use crate::store::beacon::{Beacon, Query, Stage};
@@ -40,6 +41,7 @@ pub(super) struct Announcer {
     called_released_at: Option<Instant>,
     answered_released_at: Option<Instant>,
     checked_links_at: Option<Instant>,
+    link_polls: u32,
 }
 
 impl Facts {
@@ -210,7 +212,14 @@ impl Supervisor {
         }
         if !facts.is_within(self.announcer.checked_links_at, POLL - TICK) {
             self.announcer.checked_links_at = Some(facts.now);
-            for id in facts.linked_keepers().iter().filter(|id| **id != member.status.sequencer) {
+            self.announcer.link_polls += 1;
+            let is_due = |id: &&MemberId| {
+                let polls = polls_per_check(&facts.host, member.profiles.traits(**id));
+                **id != member.status.sequencer
+                    && (!facts.fleet.may_be_quiet
+                        || self.announcer.link_polls.is_multiple_of(polls))
+            };
+            for id in facts.linked_keepers().iter().filter(is_due) {
                 let message = gate::tag(Draft::default(), identity.id, facts.traits());
                 drop(self.control.for_member(*id).for_all().try_publish(as_heartbeat(message)));
             }

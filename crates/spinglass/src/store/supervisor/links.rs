@@ -12,11 +12,17 @@ use spinglass_core::MemberId;
 use super::facts::Facts;
 use super::timing::{ANSWER, POLL};
 use crate::env::Instant;
+use crate::store::beacon::Traits;
 
 #[derive(Debug, Default)]
 pub(super) struct Links {
     expected_since: BTreeMap<MemberId, Instant>,
     pub(super) is_broken: bool,
+}
+
+/// The polls between two checks of a link. It takes more between regions, where traffic costs.
+pub(super) fn polls_per_check(own: &Traits, other: Option<Traits>) -> u32 {
+    if other.is_some_and(|it| it.failure_domain != own.failure_domain) { 4 } else { 1 }
 }
 
 impl Facts {
@@ -36,7 +42,8 @@ impl Facts {
         let mut is_missed = |id: &MemberId| {
             let since = *expected_since.entry(*id).or_insert(self.now);
             let checked_at = member.observed.link_checked_at.get(id).copied().unwrap_or(since);
-            self.now.since(checked_at.max(since)) >= 3 * POLL + ANSWER
+            self.now.since(checked_at.max(since))
+                >= 3 * POLL * polls_per_check(&self.host, member.profiles.traits(*id)) + ANSWER
         };
         // One failing end accounts for a link. If both have reported it, the lower one goes on.
         let is_explained = |id: &MemberId| failing.contains(id) && !(*is_broken && self.own < *id);
