@@ -48,7 +48,7 @@ pub(crate) struct Tree {
     pub(crate) crown: Vec<SocketAddr>,
     /// Extra destinations if this agent is its zone's backup forwarder: other zones' backup
     /// forwarders, and the top two levels of its region's tree.
-    spares: Vec<SocketAddr>,
+    pub(crate) spares: Vec<SocketAddr>,
 }
 
 impl Tree {

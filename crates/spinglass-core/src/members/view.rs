@@ -425,6 +425,12 @@ impl Members {
         headed.collect()
     }
 
+    /// All representatives of the zone that the agent at an address represents.
+    pub(crate) fn representatives_with(&self, one: SocketAddr) -> &[SocketAddr] {
+        let row = self.view.zones.iter().find_map(|table| table.child(table.child_of(one)?));
+        row.map_or(&[], TableRow::contacts)
+    }
+
     /// Returns a replacement representative for each zone whose usual receiver of `packet` from
     /// this member is `unresponsive`.
     pub(crate) fn substitutes(
@@ -433,13 +439,11 @@ impl Members {
         shape: TreeShape,
         unresponsive: &[SocketAddr],
     ) -> Vec<SocketAddr> {
-        let substitute = |head: SocketAddr, view: &View| {
-            let row = view.zones.iter().find_map(|table| table.child(table.child_of(head)?))?;
-            row.contacts().iter().copied().find(|other| !unresponsive.contains(other))
-        };
         let tree = self.tree(packet, shape);
+        let substitute =
+            |head| self.representatives_with(head).iter().find(|it| !unresponsive.contains(it));
         let heads = tree.heads().filter(|head| unresponsive.contains(head));
-        heads.filter_map(|head| substitute(head, &self.view)).collect()
+        heads.filter_map(substitute).copied().collect()
     }
 
     /// Whether the group extends beyond this region, judged by having about twice as many members

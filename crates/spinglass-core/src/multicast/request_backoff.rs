@@ -88,11 +88,7 @@ pub(super) fn is_local(to: SocketAddr, cx: &Cx<'_>) -> bool {
 
 /// The time for which a member's repair is expected, before another member is asked.
 pub(super) fn expected_answer(from: SocketAddr, cx: &Cx<'_>) -> Duration {
-    if cx.members.is_near_at(from) {
-        cx.paths.hedged(from, cx.now)
-    } else {
-        cx.paths.expected(from)
-    }
+    if cx.members.is_near_at(from) { cx.paths.hedged(from) } else { cx.paths.expected(from) }
 }
 
 impl Multicast {
@@ -132,7 +128,7 @@ impl Multicast {
         let is_near = cx.members.is_near_at(to);
         let rtt = cx.paths.rtt(to);
         let is_exempt = is_local(to, cx)
-            || is_near && cx.paths.has_no_queue(to, cx.now)
+            || is_near && rtt.is_some_and(|rtt| rtt.has_no_queue())
             || self.pace.is_recovering();
         let Some(stream) = self.streams.peek_mut(&id).filter(|_| !is_exempt) else {
             return falling.into();

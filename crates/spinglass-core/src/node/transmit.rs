@@ -21,7 +21,7 @@ use crate::wire::frame::types::Frame;
 use crate::wire::frame::{self, FRAME_HEADER_BYTES, TimeReport};
 use crate::wire::jumbo::MtuFrame;
 use crate::wire::link::{LONG_HEADER_BYTES, OVERHEAD_BYTES, SHORT_HEADER_BYTES};
-use crate::wire::outbox::{Content, Envelope, Route, Way};
+use crate::wire::outbox::{Content, Envelope, Route};
 
 /// Bytes of a control datagram at most, also where packets may be larger: gossip stays small.
 pub(super) const CONTROL_BYTES_MAX: usize = 1200;
@@ -44,19 +44,12 @@ impl Node {
         self.clock.wall_ms = self.clock.host(now).wall_ms;
         loop {
             buffer.clear();
-            if let Some(transmit) = self.write_spaced(now.monotonic, buffer) {
-                return Some(transmit);
-            }
             let made = if let Some(envelope) = self.next_control(now.monotonic) {
-                let is_spaced = envelope.content.is_forwarding();
-                self.write_control(envelope, now.monotonic, buffer).map(|it| (it, is_spaced))
+                self.write_control(envelope, now.monotonic, buffer)
             } else if let Some(run) = self.outbox.first_run() {
-                let is_spaced = !matches!(run.way, Way::Repair(_));
                 self.write_run(run, segments_max.max(1), now.monotonic, buffer)
-                    .map(|it| (it, is_spaced))
             } else if let Some(due) = self.next_due(now.monotonic) {
                 self.write_due(due, segments_max.max(1), now.monotonic, buffer)
-                    .map(|it| (it, due.is_forwarding()))
             } else if self.multicast.waiting() > 0
                 && self.multicast.make_burst(&mut cx!(self, now.monotonic))
             {
@@ -70,51 +63,18 @@ impl Node {
                 self.count_sent(&transmit, buffer.len());
                 return Some(transmit);
             };
-            if let Some((transmit, is_spaced)) = made {
+            if let Some(transmit) = made {
                 self.multicast.pace.overload.sends(now.monotonic, true);
                 self.count_sent(&transmit, buffer.len());
-                if !is_spaced {
-                    return Some(transmit);
-                } else if let Some(rest) = self.space(transmit, buffer, now.monotonic) {
-                    return Some(rest);
-                }
+                return Some(transmit);
             }
         }
-    }
-
-    /// Queues the copies of a send that must be spaced out on a slow link, and returns the rest for
-    /// sending now. Gossip and repairs bypass this, since they count for the round in which they
-    /// are sent.
-    fn space(&mut self, mut transmit: Transmit, bytes: &[u8], now: Instant) -> Option<Transmit> {
-        // A member that has left may end at any moment.
-        if !self.has_left
-            && self.path_table.windows().is_some_and(|it| it.is_narrow(now))
-            && let Destinations::Members(members) = &mut transmit.to
-        {
-            let remote: Vec<_> =
-                members.extract_if(.., |to| !self.path_table.is_local(*to)).collect();
-            for datagram in bytes.chunks(transmit.segment_bytes.max(1)) {
-                remote.iter().for_each(|to| windows!(self).spacer.push(*to, datagram, now));
-            }
-            members.first()?;
-        }
-        Some(transmit)
-    }
-
-    fn write_spaced(&mut self, now: Instant, buffer: &mut Vec<u8>) -> Option<Transmit> {
-        let spacer = &mut self.path_table.windows_mut()?.spacer;
-        let Some((to, datagram)) = spacer.pop(now) else {
-            self.timers.set_earlier(Timer::Pace, spacer.due()?);
-            return None;
-        };
-        buffer.put(&datagram);
-        Some(Route::to(to).transmit(buffer.len()))
     }
 
     /// Removes and returns the next control message that its path's congestion control admits.
     fn next_control(&mut self, now: Instant) -> Option<Envelope> {
         loop {
-            let envelope = self.outbox.pop_control().or_else(|| self.next_waiting_gossip(now))?;
+            let envelope = self.outbox.pop_control().or_else(|| self.next_waiting_gossip())?;
             // A member that names a port is flooded, and loses the requests to its address. A
             // member that has left cannot wait with its last rows.
             let is_exempt = envelope.route.port.is_some()
@@ -131,9 +91,9 @@ impl Node {
 
     /// Returns the next gossip message that was delayed by congestion control, may now be sent, and
     /// is still needed.
-    fn next_waiting_gossip(&mut self, now: Instant) -> Option<Envelope> {
+    fn next_waiting_gossip(&mut self) -> Option<Envelope> {
         let windows = self.path_table.windows_mut()?;
-        core::iter::from_fn(|| windows.pop_gossip(now)).find(|envelope| match &envelope.content {
+        core::iter::from_fn(|| windows.pop_gossip()).find(|envelope| match &envelope.content {
             Content::Solicit(request) => self.multicast.still_lacks(&request.solicit),
             _ => true,
         })

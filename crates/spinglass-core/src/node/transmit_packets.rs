@@ -84,7 +84,7 @@ impl Node {
         run.from = from;
         let first = self.multicast.key(&run.stream, from);
         run.until = self.same_way_until(&run, &first);
-        let Some((mut to, kind)) = self.resolve(&run, &first) else {
+        let Some((mut to, kind)) = self.resolve(&run, &first, now) else {
             self.outbox.sent(run.until);
             return None;
         };
@@ -453,7 +453,12 @@ impl Node {
     }
 
     /// The current destinations of the first packet in a queued range; `None` if there are none.
-    fn resolve(&mut self, run: &Run, packet: &PacketKey) -> Option<(Destinations, PacketKind)> {
+    fn resolve(
+        &mut self,
+        run: &Run,
+        packet: &PacketKey,
+        now: Instant,
+    ) -> Option<(Destinations, PacketKind)> {
         let multicast = &self.config.get().multicast;
         let (shape, has_trees) =
             (multicast.tree_shape(), multicast.dissemination != Dissemination::Multicast);
@@ -482,7 +487,15 @@ impl Node {
                     .concat(),
             ),
             Way::Repair(to) => Some((Destinations::Members(alloc::vec![to]), PacketKind::Repair)),
-            Way::Tree { zones_only } => spread(members.tree(packet, shape).children(zones_only)),
+            Way::Tree { zones_only } => {
+                let (tree, windows) = (members.tree(packet, shape), self.path_table.windows());
+                // A second copy shares the link of the first, and must not take its place.
+                let is_full = |to: &SocketAddr| windows.is_some_and(|it| it.is_saturated(*to, now));
+                let has_room = |to| !members.representatives_with(to).iter().any(is_full);
+                let mut children = tree.children(zones_only);
+                children.retain(|to| !tree.spares.contains(to) || has_room(*to));
+                spread(children)
+            }
         }
     }
 }

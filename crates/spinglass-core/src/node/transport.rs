@@ -89,12 +89,7 @@ impl Node {
         self.note_socket_state();
         let pace = &self.multicast.pace;
         let is_overloaded = pace.is_recovering() || pace.overload.is_busy();
-        self.path_table.on_round(
-            self.multicast.has_any_part(),
-            is_overloaded,
-            self.members.count(),
-            now,
-        );
+        self.path_table.on_round(self.multicast.has_any_part(), is_overloaded, now);
     }
 
     /// Returns how many copies of this member's packets are queued on congested paths or await an

@@ -13,10 +13,10 @@ use core::time::Duration;
 
 use super::bbr::{WINDOW_INITIAL, bytes_in};
 use super::flight::Sample;
-use super::macroflow::Macroflow;
-use super::overload::LinkOverload;
-use super::spacer::NARROW_RATE;
+use super::rtt::RTT_WITHOUT_QUEUE;
 
+/// The loss, in per cent, above which credit shrinks. Radio links lose up to 20 % at any load.
+const TOLERATED_LOSS: u64 = 28;
 /// The rate at which a path's send credit refills towards its initial value, in bytes per second.
 const TRICKLE_RATE: u64 = 512;
 /// The interval at which one datagram may be sent despite exhausted send credit, shared among all
@@ -27,9 +27,6 @@ const MEMORY: Duration = Duration::from_secs(2);
 /// Bytes assumed delivered when computing the loss rate across all paths, so that a small sample
 /// cannot show a high loss.
 const PRIOR_BYTES: u64 = 8 << 10;
-/// The most bytes with overdue acknowledgments that one path adds to the overall loss rate. It is
-/// small, since the peer may be dead.
-const OVERDUE_BYTES_MAX: u64 = 1 << 10;
 /// Limits the initial send credit and refill rate of all of a member's paths together to this
 /// multiple of one path's amount. Each path still gets `SHARED_PERCENT_MIN` per cent of that
 /// amount.
@@ -55,7 +52,7 @@ impl Class {
     /// Radio links lose up to 20 % regardless of load.
     const fn tolerated_loss(self) -> u64 {
         match self {
-            Self::Essential => 28,
+            Self::Essential => TOLERATED_LOSS,
             Self::Redundant => 14,
         }
     }
@@ -162,12 +159,6 @@ impl Credit {
         self.introduced.0 += bytes;
     }
 
-    /// Returns the bytes of member records sent ahead of the next packet that have not yet been
-    /// charged to the send credit.
-    pub(super) const fn unpaid(&self) -> u64 {
-        self.introduced.0
-    }
-
     pub(super) const fn is_granted(&self) -> bool {
         self.is_granted
     }
@@ -182,10 +173,6 @@ impl Credit {
 
     pub(super) fn grant(&mut self, bytes: u64) {
         self.add(Class::Essential, bytes.cast_signed());
-    }
-
-    pub(super) const fn min_rtt(&self) -> Duration {
-        self.min_rtt
     }
 
     /// Whether an acknowledgment with this round trip has waited in a long queue.
@@ -270,16 +257,35 @@ impl Credit {
     }
 }
 
+/// The bytes that were acknowledged in the last seconds, and how many of them were delivered.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Loss {
+    acknowledged: u64,
+    pub(super) delivered: u64,
+}
+
+impl Loss {
+    /// Loss counts half on a path too short for a queue, where only a policer is congested.
+    pub(super) fn add(&mut self, &Sample { acknowledged, delivered, rtt, .. }: &Sample) {
+        self.acknowledged += acknowledged;
+        self.delivered +=
+            if rtt <= RTT_WITHOUT_QUEUE { delivered.midpoint(acknowledged) } else { delivered };
+    }
+
+    pub(super) fn fade(&mut self, time: Duration) {
+        self.acknowledged -= faded(self.acknowledged, time);
+        self.delivered -= faded(self.delivered, time);
+    }
+
+    pub(super) const fn percent(self) -> u64 {
+        self.acknowledged.saturating_sub(self.delivered) * 100 / (self.acknowledged + PRIOR_BYTES)
+    }
+}
+
 /// Recent loss statistics, aggregated over all of a member's paths that leave the local network.
 #[derive(Debug, Default)]
 pub(super) struct CommonLoss {
-    pub(super) macroflow: Macroflow,
-    pub(super) overload: LinkOverload,
-    acknowledged: u64,
-    delivered: u64,
-    /// The bytes whose acknowledgments are overdue. They hint at loss, since a badly congested link
-    /// delivers few acknowledgments.
-    overdue: u64,
+    pub(super) loss: Loss,
     /// The number of non-local network paths as of the last round, plus those added since.
     paths: u64,
     /// The number of network paths whose queued data is blocked by exhausted send credit.
@@ -287,20 +293,6 @@ pub(super) struct CommonLoss {
 }
 
 impl CommonLoss {
-    pub(super) const fn on_ack(&mut self, sample: &Sample) {
-        self.acknowledged += sample.acknowledged;
-        self.delivered += sample.delivered;
-    }
-
-    /// Decays the loss statistics by the elapsed `time`, and sums up each path's bytes whose
-    /// acknowledgments are `overdue`.
-    pub(super) fn on_round(&mut self, time: Duration, overdue: impl Iterator<Item = u64>) {
-        self.acknowledged -= faded(self.acknowledged, time);
-        self.delivered -= faded(self.delivered, time);
-        self.overload.on_round(time);
-        self.overdue = overdue.map(|bytes| bytes.min(OVERDUE_BYTES_MAX)).sum();
-    }
-
     pub(super) const fn set_paths(&mut self, paths: u64, starved: u64) {
         (self.paths, self.starved) = (paths, starved);
     }
@@ -309,32 +301,15 @@ impl CommonLoss {
         self.paths += 1;
     }
 
-    /// Whether traffic is spread over many paths, yet is so light in total that a link of
-    /// `NARROW_RATE` could carry it.
-    pub(super) fn is_thinly_spread(&self) -> bool {
-        self.paths > SHARED_PATHS && self.delivered <= bytes_in(MEMORY, NARROW_RATE)
-    }
-
-    /// Whether the loss across all paths is [notable](Self::is_notable) even without counting
-    /// overdue acknowledgments, which may be due to dead or hostile members rather than the link.
-    pub(super) fn is_of_link(&self) -> bool {
-        Self { overdue: 0, ..*self }.is_notable()
-    }
-
-    fn percent(&self) -> u64 {
-        let lost = self.acknowledged.saturating_sub(self.delivered) + self.overdue;
-        lost * 100 / (self.acknowledged + self.overdue + PRIOR_BYTES)
-    }
-
     /// Whether the loss rate across all non-local paths exceeds the tolerance of essential traffic.
     pub(super) fn is_high(&self) -> bool {
-        self.percent() > Class::Essential.tolerated_loss()
+        self.loss.percent() > Class::Essential.tolerated_loss()
     }
 
     /// Whether the loss rate across all paths exceeds half the rate at which low-priority gossip is
     /// throttled. One saturated path among several may then be carrying no such gossip.
     pub(super) fn is_notable(&self) -> bool {
-        self.percent() > Class::Redundant.tolerated_loss() / 2
+        self.loss.percent() > Class::Redundant.tolerated_loss() / 2
     }
 
     /// Returns one path's portion of `bytes` of send credit granted without acknowledgment. It
@@ -346,7 +321,7 @@ impl CommonLoss {
 }
 
 /// Returns how much of `bytes` decays in `time`, with the time constant `MEMORY`.
-pub(super) fn faded(bytes: u64, time: Duration) -> u64 {
+fn faded(bytes: u64, time: Duration) -> u64 {
     let [time, memory] = [time.min(MEMORY), MEMORY].map(|it| it.as_millis() as u64);
     bytes.saturating_mul(time).div_ceil(memory)
 }

@@ -218,11 +218,6 @@ impl Flight {
         self.requests.front().map(|request| request.at)
     }
 
-    /// Returns the number of outstanding acknowledgment requests that were sent before `time`.
-    pub(super) fn requests_before(&self, time: Instant) -> usize {
-        self.requests.partition_point(|request| request.at < time)
-    }
-
     pub(super) fn has_open_request(&self) -> bool {
         !self.requests.is_empty()
     }

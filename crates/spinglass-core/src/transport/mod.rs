@@ -7,13 +7,10 @@ mod direct_queue;
 mod flight;
 mod frames;
 mod gossip_queue;
-mod macroflow;
-mod overload;
 mod path_table;
 mod queue;
 mod rtt;
 mod socket_delay;
-mod spacer;
 #[cfg(test)]
 mod tests;
 mod unconfirmed;

@@ -17,7 +17,7 @@ use core::time::Duration;
 use super::credit::Class;
 use super::direct_queue::Traffic;
 use super::frames::Answer;
-use super::rtt::{RTT_MAX, RTT_WITHOUT_QUEUE, Rtt};
+use super::rtt::{RTT_MAX, Rtt};
 use super::windows::Windows;
 use crate::rng::mix;
 use crate::time::Instant;
@@ -43,9 +43,6 @@ const SETTLED_SAMPLES: u8 = 8;
 /// `QUEUE_TTL`.
 const LONG_QUEUE: Duration = Duration::from_millis(500);
 const QUEUE_TTL: Duration = Duration::from_secs(10);
-/// The number of measured paths, all without queueing delay, from which unmeasured paths are
-/// assumed to have none either.
-const REPRESENTATIVE_PATHS: usize = 4;
 /// The number of recent probes over which a path's probe loss rate is averaged.
 const LOSS_PROBES: u32 = 32;
 /// The tolerance for scheduling jitter when round-trip times are compared.
@@ -164,21 +161,10 @@ impl PathTable {
 
     /// Returns how long to wait for `to` before asking another nearby member: at most twice the
     /// median round trip, so that one slow member causes no delay. The cap is lifted while this
-    /// member or its link is overloaded.
-    pub(crate) fn hedged(&self, to: SocketAddr, now: Instant) -> Duration {
-        let paths =
-            self.0.as_ref().filter(|it| !it.is_overloaded && !self.has_overloaded_link(now));
+    /// member is overloaded.
+    pub(crate) fn hedged(&self, to: SocketAddr) -> Duration {
+        let paths = self.0.as_ref().filter(|it| !it.is_overloaded);
         self.expected(to).min(paths.and_then(|it| it.median).map_or(RTT_MAX, |median| 2 * median))
-    }
-
-    /// Whether the round trip to `to` is too short for queue overflow to explain any loss, and the
-    /// local link is not overloaded.
-    pub(crate) fn has_no_queue(&self, to: SocketAddr, now: Instant) -> bool {
-        self.rtt(to).is_some_and(|rtt| rtt.has_no_queue()) && !self.has_overloaded_link(now)
-    }
-
-    fn has_overloaded_link(&self, now: Instant) -> bool {
-        self.windows().is_some_and(|windows| windows.has_overloaded_link(now))
     }
 
     /// Returns the round-trip time that seven eighths of the paths do not exceed, as of the last
@@ -251,12 +237,6 @@ impl PathTable {
         }
     }
 
-    /// Whether the network path to `to` crosses a link that the members' combined traffic
-    /// overloads.
-    pub(crate) fn is_overloaded(&self, to: SocketAddr, now: Instant) -> bool {
-        self.windows().is_some_and(|windows| windows.is_overloaded(to, now))
-    }
-
     /// Whether `to` has answered within `RTT_LOCAL`, and so counts as being on the local network.
     pub(crate) fn is_local(&self, to: SocketAddr) -> bool {
         self.rtt(to).is_some_and(|rtt| rtt.is_local())
@@ -299,21 +279,14 @@ impl PathTable {
 
     /// Expires old probes and measurements, and recomputes the round-trip statistics, once per
     /// gossip round. `is_in_use` means that this member uses some topic.
-    pub(crate) fn on_round(
-        &mut self,
-        is_in_use: bool,
-        is_overloaded: bool,
-        members: usize,
-        now: Instant,
-    ) {
+    pub(crate) fn on_round(&mut self, is_in_use: bool, is_overloaded: bool, now: Instant) {
         self.0.take_if(|paths| !is_in_use && paths.records.is_empty() && paths.windows.is_none());
         if !is_in_use && self.0.is_none() {
             return;
         }
         let paths = self.0.get_or_insert_default();
         (paths.is_in_use, paths.is_overloaded) = (is_in_use, is_overloaded);
-        paths.windows.take_if(|windows| !windows.on_round(members, now));
-        paths.windows.iter_mut().filter(|_| is_overloaded).for_each(|it| it.on_overload());
+        paths.windows.take_if(|windows| !windows.on_round(now));
         let overdue = paths.probes.iter().take_while(|it| now.since(it.sent) > RTT_MAX).count();
         for lost in paths.probes.drain(..overdue) {
             paths.records.entry(lost.to).and_modify(|record| record.count_probe(true));
@@ -323,9 +296,6 @@ impl PathTable {
         let mut all: Vec<Duration> = known.map(|rtt| rtt.expected()).collect();
         all.sort_unstable();
         paths.median = all.get(all.len() / 2).copied();
-        if all.len() >= REPRESENTATIVE_PATHS && all.last() <= Some(&RTT_WITHOUT_QUEUE) {
-            paths.windows.iter_mut().for_each(|windows| windows.on_no_queues());
-        }
         paths.usual = all.get(all.len().saturating_sub(1) * 7 / 8).copied().unwrap_or_default();
         let is_recent = |it: &&Record| it.used.is_some_and(|used| now.since(used) < QUEUE_TTL);
         let recent = paths.records.values().filter(is_recent).filter_map(|record| record.rtt);
@@ -339,12 +309,11 @@ impl PathTable {
     /// Sends a round-trip probe to `to`, unless that path was measured or probed recently, or the
     /// probe rate limit is reached.
     pub(crate) fn refresh(&mut self, to: SocketAddr, now: Instant, outbox: &mut Post<'_>) {
-        let spacing = if self.is_overloaded(to, now) { REFRESH_INTERVAL } else { PROBE_SPACING };
         let paths = self.0.get_or_insert_default();
         let used = paths.records.get(&to).and_then(|record| record.used);
         let is_fresh = used.is_some_and(|used| now.since(used) < REFRESH_INTERVAL);
         if !is_fresh && paths.spent_until < now + REFRESH_INTERVAL {
-            paths.spent_until = paths.spent_until.max(now) + spacing;
+            paths.spent_until = paths.spent_until.max(now) + PROBE_SPACING;
             paths.probe(to, now, outbox);
         }
     }
@@ -576,7 +545,7 @@ mod tests {
         let mut member = Member::new();
         (1..=8).chain(1..=8).for_each(|port| _ = member.repair(port, MS(u64::from(port) * 10)));
         assert_eq!(member.table.expected(address(99)), Duration::ZERO, "before the first round");
-        member.table.on_round(true, false, 2, member.now);
+        member.table.on_round(true, false, member.now);
         assert_eq!((member.table.expected(address(99)), member.table.longest()), (MS(70), MS(80)));
         (100..2_000).for_each(|port| _ = member.repair(port, MS(5)));
         assert_eq!(member.table.0.unwrap().records.len(), RECORDS_MAX);
@@ -586,7 +555,7 @@ mod tests {
     fn a_single_unconfirmed_sample_does_not_count_towards_the_longest_rtt() {
         let mut member = Member::new();
         member.repair(1, MS(300));
-        member.table.on_round(true, false, 2, member.now);
+        member.table.on_round(true, false, member.now);
         assert_eq!(member.table.longest(), Duration::ZERO);
     }
 
@@ -604,7 +573,7 @@ mod tests {
         let Member { mut table, mut outbox, now } = Member::new();
         table.on_probe_sent(address(1), 7, now);
         table.on_answer(address(1), 7, now + MS(1), &mut outbox.post(None));
-        table.on_round(false, false, 2, now);
+        table.on_round(false, false, now);
         assert!(table.0.is_none());
     }
 }

@@ -63,7 +63,7 @@ impl Rtt {
 
     /// Whether the path's current round-trip time is too short to include a full network queue: at
     /// most [`RTT_WITHOUT_QUEUE`].
-    pub(super) fn has_no_queue(&self) -> bool {
+    pub(crate) fn has_no_queue(&self) -> bool {
         self.expected() <= RTT_WITHOUT_QUEUE
     }
 

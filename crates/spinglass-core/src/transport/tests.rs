@@ -65,7 +65,7 @@ impl Member {
         self.now = self.now + ROUND;
         let Self { windows, now, .. } = self;
         self.answers.drain(..).for_each(|(from, it)| _ = windows.on_ack(from, it, *now));
-        windows.on_round(usize::from(paths) + 1, *now);
+        windows.on_round(*now);
         // With their bytes, and the numbers of their requests.
         let mut sent = Vec::new();
         for to in (1..=paths).flat_map(|port| core::iter::repeat_n(address(port), datagrams)) {
@@ -134,7 +134,7 @@ fn paths_recover_within_two_seconds_of_an_outage() {
 }
 
 #[test]
-fn paths_with_total_loss_share_a_rate_limit_that_spares_healthy_and_new_paths() {
+fn paths_with_total_loss_stop_gossiping_and_spare_healthy_and_new_paths() {
     let (mut member, healthy, new) = (Member::new(), address(100), address(101));
     for round in 1..=30 {
         let Member { windows, now, .. } = &mut member;
@@ -147,8 +147,8 @@ fn paths_with_total_loss_share_a_rate_limit_that_spares_healthy_and_new_paths() 
         member.answers.push((healthy, Answer { number, counts, is_busy: false }));
         member.round((16, 10), Class::Redundant, |_| 1_000_000);
     }
-    let admits = [address(1), healthy, new].map(|to| member.windows.admits(to, 0, member.now));
-    assert_eq!(admits, [false, true, true]);
+    assert!(member.round((16, 10), Class::Redundant, |_| 1_000_000) < 4);
+    assert!([healthy, new].iter().all(|to| member.windows.admits(*to, 0, member.now)));
 }
 
 #[test]
@@ -227,18 +227,17 @@ fn the_gossip_queue_is_bounded_and_sends_table_digests_and_small_requests_first(
     for content in contents.into_iter().chain((0..2_000).map(|_| request(30))) {
         assert!(windows.admit_gossip(path, envelope(to, content), now).is_none());
     }
-    assert_eq!((windows.pop_gossip(now).is_none(), windows.take_dropped()), (true, 2_003 - 1_024));
-    windows.on_round(2, now);
-    windows.on_round(2, now + ROUND / 2);
+    assert_eq!((windows.pop_gossip().is_none(), windows.take_dropped()), (true, 2_003 - 1_024));
+    windows.on_round(now);
+    windows.on_round(now + ROUND / 2);
     let packets = |envelope: Envelope| match envelope.content {
         Content::Solicit(request) => (request.solicit.packets(), request.solicit.round),
         _ => (0, 0),
     };
-    let first: Vec<_> =
-        core::iter::from_fn(|| windows.pop_gossip(now)).map(packets).take(3).collect();
+    let first: Vec<_> = core::iter::from_fn(|| windows.pop_gossip()).map(packets).take(3).collect();
     assert_eq!(first, [(0, 0), (2, 0), (9, 0)]);
-    windows.on_round(2, now + ROUND);
-    assert!(windows.pop_gossip(now).is_none());
+    windows.on_round(now + ROUND);
+    assert!(windows.pop_gossip().is_none());
 }
 
 #[test]

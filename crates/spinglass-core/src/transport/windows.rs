@@ -13,11 +13,9 @@ use core::time::Duration;
 use super::credit::{Class, CommonLoss};
 use super::direct_queue::{Traffic, Unicast};
 use super::frames::{Answer, Run, Subtree};
-use super::macroflow::{Kind, Macroflow};
 use super::queue::{Flow, FlowId, Queued, cost};
 use super::socket_delay::SocketDelay;
-use super::spacer::Spacer;
-use super::window::{ABSENCE, CONGESTION_TTL, PATH_TTL, Publisher, Sent, Step, Window};
+use super::window::{ABSENCE, PATH_TTL, Publisher, Sent, Step, Window};
 use crate::event::DESTINATIONS_MAX;
 use crate::id::{MemberId, StreamId};
 use crate::rng::mix;
@@ -37,9 +35,6 @@ const RECENT_ANSWER: Duration = Duration::from_millis(200);
 /// The time in a send queue that counts as long: by then gossip has announced a packet, even though
 /// it is still queued.
 const LONG_WAIT: Duration = Duration::from_millis(250);
-/// The bytes charged to the shared rate limit for a standalone acknowledgment request and its
-/// reply.
-const REQUEST_BYTES: u64 = 200;
 
 #[derive(Debug)]
 pub(crate) struct Windows {
@@ -49,12 +44,7 @@ pub(crate) struct Windows {
     /// subscribers.
     busy: BTreeSet<SocketAddr>,
     common: CommonLoss,
-    pub(crate) spacer: Spacer,
     socket_delay: SocketDelay,
-    narrow_until: Instant,
-    /// The round-robin positions under the shared rate limit: the peers that were last sent data
-    /// and gossip, respectively.
-    turns: [Option<SocketAddr>; 2],
     last_round: Option<Instant>,
     /// For each member that requests acknowledgments, the total bytes received from it and the time
     /// of its last request.
@@ -80,17 +70,6 @@ pub(crate) enum Due {
     Wait(Option<Instant>),
 }
 
-impl Due {
-    /// Whether this action forwards multicast packets, or sends an acknowledgment request, which
-    /// must not overtake them.
-    pub(crate) fn is_forwarding(self) -> bool {
-        match self {
-            Self::Send(_, flow, _) => flow.kind() == PacketKind::Spread,
-            _ => matches!(self, Self::Request(_)),
-        }
-    }
-}
-
 /// A request for an acknowledgment that is about to leave.
 #[derive(Debug)]
 pub(crate) struct Request {
@@ -109,10 +88,7 @@ impl Windows {
             windows: BTreeMap::new(),
             busy: BTreeSet::new(),
             common: CommonLoss::default(),
-            spacer: Spacer::default(),
             socket_delay: SocketDelay::default(),
-            narrow_until: Instant::START,
-            turns: [None; 2],
             last_round: None,
             received: BTreeMap::new(),
             requests: 0,
@@ -176,57 +152,22 @@ impl Windows {
 
     /// Updates the shared loss state and expires stale queue entries and paths, once per gossip
     /// round. Returns whether any state remains.
-    pub(super) fn on_round(&mut self, members: usize, now: Instant) -> bool {
+    pub(super) fn on_round(&mut self, now: Instant) -> bool {
         let time = now.since(self.last_round.replace(now).unwrap_or(now));
         let remote = self.windows.values().filter(|it| it.shares_link(now));
-        self.common.on_round(time, remote.clone().map(|window| window.overdue(now)));
+        self.common.loss.fade(time);
         let starved = remote.clone().filter(|it| it.is_starved()).count();
-        self.common.macroflow.on_round(
-            time,
-            remote.clone().filter(|it| it.is_in_macroflow()).count(),
-            members,
-        );
-        // A link that lets next to no acknowledgment pass yields no other evidence.
-        let are_most_stalled =
-            2 * remote.clone().filter(|it| it.is_stalled()).count() > remote.clone().count();
-        if !self.common.overload.is_suspected(now) && !are_most_stalled {
-            self.common.macroflow.end_limit();
-        }
         self.common.set_paths(remote.count() as u64, starved as u64);
-        if !self.common.is_thinly_spread() || !self.common.overload.is_suspected(now) {
-            self.narrow_until = now;
-        } else if self.common.is_of_link() {
-            self.narrow_until = now + CONGESTION_TTL;
-        }
         self.queued = 0;
         self.windows.retain(|to, window| {
             self.dropped += window.expire(now);
             self.queued += window.queue.bytes();
-            let is_needed = window.on_round(time, &mut self.common, now);
+            let is_needed = window.on_round(time, &self.common, now);
             self.busy.extend(window.unconfirmed(now).map(|_| *to));
             is_needed || self.busy.contains(to)
         });
         self.received.retain(|_, (_, asked)| now.since(*asked) < PATH_TTL);
-        !self.windows.is_empty() || !self.received.is_empty() || self.spacer.due().is_some()
-    }
-
-    /// Resets the shared rate limit while this member is overloaded, because acknowledgments then
-    /// time out in its own sockets rather than on a link.
-    pub(super) fn on_overload(&mut self) {
-        self.common.macroflow = Macroflow::default();
-    }
-
-    /// Clears the evidence of link overload and lifts the shared rate limit, after several paths
-    /// were measured and none showed queueing delay.
-    pub(super) fn on_no_queues(&mut self) {
-        self.common.overload.clear();
-        self.common.macroflow.end_limit();
-    }
-
-    /// Whether packet loss together with queueing delay has recently confirmed that a network link
-    /// is overloaded.
-    pub(super) fn has_overloaded_link(&self, now: Instant) -> bool {
-        self.common.overload.is_confirmed(now)
+        !self.windows.is_empty() || !self.received.is_empty()
     }
 
     /// Returns the number of packets dropped from the send queues since the last call.
@@ -244,9 +185,8 @@ impl Windows {
         envelope: Envelope,
         now: Instant,
     ) -> Option<Envelope> {
-        let (window, common) = self.path(to, now);
-        let is_closed = common.macroflow.closed_until(Kind::Gossip(class), now).is_some();
-        if window.admits_gossip(class) && !(is_closed && window.is_in_macroflow()) {
+        let (window, _) = self.path(to, now);
+        if window.admits_gossip(class) {
             return Some(envelope);
         }
         let is_added = window.gossip.push(class, envelope, now);
@@ -256,37 +196,11 @@ impl Windows {
     }
 
     /// Dequeues the next gossip message whose path has regained send credit.
-    pub(crate) fn pop_gossip(&mut self, now: Instant) -> Option<Envelope> {
-        let is_open =
-            |class| self.common.macroflow.closed_until(Kind::Gossip(class), now).is_none();
-        in_turn(&self.busy, self.turns[1]).find_map(|to| {
+    pub(crate) fn pop_gossip(&mut self) -> Option<Envelope> {
+        self.busy.iter().find_map(|to| {
             let window = self.windows.get_mut(to)?;
-            let is_free = !window.is_in_macroflow();
-            let classes = [Class::Essential, Class::Redundant].into_iter();
-            classes.filter(|it| is_free || is_open(*it)).find_map(|it| window.pop_gossip(it))
+            [Class::Essential, Class::Redundant].into_iter().find_map(|it| window.pop_gossip(it))
         })
-    }
-
-    /// Charges sent bytes to the rate limit shared by lossy paths (the macroflow), if the path to
-    /// `to` is one of them.
-    fn count(&mut self, to: SocketAddr, kind: Kind, bytes: u64, now: Instant) {
-        if self.get(to).is_some_and(Window::is_in_macroflow) {
-            self.common.macroflow.on_sent(kind, bytes, now);
-            let [data, gossip] = &mut self.turns;
-            *(if matches!(kind, Kind::Data) { data } else { gossip }) =
-                self.common.macroflow.is_limiting().then_some(to);
-        }
-    }
-
-    /// Whether the path to `to` is under the shared rate limit because of real loss, not just
-    /// failed peers. It should then be probed less often.
-    pub(super) fn is_overloaded(&self, to: SocketAddr, now: Instant) -> bool {
-        self.get(to).is_some_and(|window| self.is_limited(window))
-            && self.windows.values().any(|window| window.answers_with_loss(now))
-    }
-
-    fn is_limited(&self, window: &Window) -> bool {
-        self.common.macroflow.is_limiting() && window.is_in_macroflow()
     }
 
     /// Drops queued membership table gossip, so that it does not add to the traffic of the table's
@@ -303,7 +217,6 @@ impl Windows {
         bytes: u64,
         now: Instant,
     ) -> bool {
-        self.count(to, Kind::Gossip(class), bytes, now);
         self.windows.get_mut(&to).is_some_and(|window| window.on_gossip(class, bytes, now))
     }
 
@@ -331,10 +244,8 @@ impl Windows {
     /// Whether a datagram may be sent to `to` without queueing, given `bytes_before` ahead of it in
     /// the same batch.
     pub(crate) fn admits(&mut self, to: SocketAddr, bytes_before: u64, now: Instant) -> bool {
-        let is_limiting = self.common.macroflow.is_limiting();
         let window = self.window(to, now);
-        !(window.has_waiting_data() || is_limiting && window.is_in_macroflow())
-            && window.allowance(now) > bytes_before
+        !window.has_waiting_data() && window.allowance(now) > bytes_before
     }
 
     /// Returns how many bytes congestion control allows to be sent to `to` now. The last datagram
@@ -346,8 +257,6 @@ impl Windows {
     /// Charges data sent to `to` to that path's congestion state. Returns whether an acknowledgment
     /// request must follow.
     pub(crate) fn on_sent(&mut self, to: SocketAddr, sent: Sent, now: Instant) -> bool {
-        let introduced = self.get(to).map_or(0, |window| window.credit.unpaid());
-        self.count(to, Kind::Data, sent.bytes + introduced, now);
         let window = self.window(to, now);
         let (is_due, is_far_ahead) = (window.on_sent(sent, now), window.is_far_ahead());
         self.busy.extend(is_far_ahead.then_some(to));
@@ -439,7 +348,6 @@ impl Windows {
                     && first.eq(others)
             };
             window.next_flow() == Some(flow)
-                && !self.is_limited(window)
                 && window.takes_fragments(now) == self.takes_fragments(to, now)
                 && window.allowance(now) * 2 > bytes.min(total)
                 && window.queue.flow(&flow).is_some_and(is_same)
@@ -487,21 +395,8 @@ impl Windows {
         let windows = &mut self.windows;
         self.busy.retain(|to| windows.get(to).is_some_and(|window| !window.is_clear(now)));
         let mut next: Option<Instant> = None;
-        let macroflow = &self.common.macroflow;
-        let poll = |window: &mut Box<Window>| {
-            if !macroflow.is_limiting() || !window.is_in_macroflow() {
-                return window.poll(now);
-            }
-            match macroflow
-                .closed_until(Kind::Data, now)
-                .map_or_else(|| window.poll(now), Step::Wait)
-            {
-                Step::Send(flow, _) => Step::Send(flow, 1),
-                step => step,
-            }
-        };
-        for to in in_turn(&self.busy, self.turns[0]) {
-            match windows.get_mut(to).map(poll) {
+        for to in &self.busy {
+            match windows.get_mut(to).map(|window| window.poll(now)) {
                 Some(Step::Send(flow, bytes)) => return Due::Send(*to, flow, bytes),
                 Some(Step::SendDirect) => return Due::SendDirect(*to),
                 Some(Step::Request) => return Due::Request(*to),
@@ -519,9 +414,6 @@ impl Windows {
         now: Instant,
     ) -> Request {
         self.requests += 1;
-        if !is_attached {
-            self.count(to, Kind::Data, REQUEST_BYTES, now);
-        }
         let number = mix(u128::from(self.requests) << 64, now.as_nanos());
         let (window, _) = self.path(to, now);
         let stream = window.on_request(number, now);
@@ -587,6 +479,10 @@ impl Windows {
             .any(|it| !it.credit.is_local && it.is_congested(now) && it.answers(now))
     }
 
+    pub(crate) fn is_saturated(&self, to: SocketAddr, now: Instant) -> bool {
+        self.get(to).is_some_and(|it| it.is_saturated(now))
+    }
+
     /// Whether at least a quarter of the responsive paths that leave the local network are lossy.
     pub(crate) fn has_lossy_link(&self) -> bool {
         let now = self.last_round.unwrap_or_default();
@@ -594,12 +490,6 @@ impl Windows {
             |window: &Window| now.since(window.last_ack()) < ABSENCE && window.answers(now);
         let remote = self.windows.values().filter(|it| !it.credit.is_local && is_recent(it));
         4 * remote.clone().filter(|it| it.is_lossy()).count() >= remote.count().max(1)
-    }
-
-    /// Whether the non-local paths seem to share one low-bandwidth link: there are many, with low
-    /// throughput and high recent loss.
-    pub(crate) fn is_narrow(&self, now: Instant) -> bool {
-        now < self.narrow_until
     }
 
     /// Whether the path to `to` leaves the local network and is congested.
@@ -712,15 +602,6 @@ impl Windows {
         *asked = now;
         *total
     }
-}
-
-/// Iterates over `paths` in round-robin order, starting after `last`.
-fn in_turn(
-    paths: &BTreeSet<SocketAddr>,
-    last: Option<SocketAddr>,
-) -> impl Iterator<Item = &SocketAddr> {
-    let has_had_turn = move |to: &&SocketAddr| Some(**to) <= last;
-    paths.iter().skip_while(has_had_turn).chain(paths.iter().take_while(has_had_turn))
 }
 
 #[cfg(test)]

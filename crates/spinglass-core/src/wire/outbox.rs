@@ -21,7 +21,7 @@ use crate::table::TableRow;
 use crate::table::object;
 use crate::transport::Class;
 use crate::wire::frame::ReplyPort;
-use crate::wire::frame::types::{Frame, SPREAD};
+use crate::wire::frame::types::Frame;
 use crate::wire::jumbo::MtuFrame;
 
 /// Maximum number of waiting control messages. When full, the oldest is dropped: gossip repeats
@@ -153,15 +153,6 @@ impl Content {
             Self::Digest | Self::Tail(_) | Self::Tails(_) => Some(Class::Redundant),
             Self::Solicit(_) | Self::TableDigest | Self::Rows(_) => Some(Class::Essential),
             _ => None,
-        }
-    }
-
-    /// Whether this message is a forwarded multicast packet, or an acknowledgment request, which
-    /// must not overtake such packets.
-    pub(crate) fn is_forwarding(&self) -> bool {
-        match self {
-            Self::Frames { bytes, .. } => bytes.first() == Some(&SPREAD),
-            _ => matches!(self, Self::AckRequest),
         }
     }
 

@@ -63,8 +63,6 @@ use survey::Survey;
 
 /// Detector ticks, each one probe timeout long, between two regular probes.
 const REGULAR_TICKS: u32 = 2;
-/// Detector ticks between two probes of a suspected agent behind an overloaded link.
-const OVERLOADED_TICKS: u32 = 4;
 /// Detector ticks for which a late answer to a probe is still accepted.
 const LATE_TICKS: u32 = 20;
 /// Minimum number of detector ticks for which an agent stays under suspicion, so that its score can
@@ -120,13 +118,6 @@ pub(crate) struct DetectorCx<'a> {
 }
 
 impl DetectorCx<'_> {
-    /// Whether to skip probing a suspect in this tick because the link is overloaded. All agents
-    /// then have many suspects, and probes would add to the loss (as with local health in
-    /// Lifeguard).
-    fn skips(&self, to: SocketAddr, tick: u32) -> bool {
-        !tick.is_multiple_of(OVERLOADED_TICKS) && self.paths.is_overloaded(to, self.now)
-    }
-
     /// Extra detector ticks to wait for a probe answer from `to`: with the path's usual queueing
     /// delay, and without it.
     fn extra_ticks(&self, to: SocketAddr) -> (u32, u32) {
@@ -519,9 +510,6 @@ impl Detector {
             let Some(to) = cx.table.address_of(target) else { continue };
             let number = self.rng.next_u64();
             let under_suspicion = self.is_under_suspicion(target);
-            if under_suspicion && cx.skips(to, self.tick.wrapping_add(target.0 as u32)) {
-                continue;
-            }
             let (awaited, prompt) = cx.extra_ticks(to);
             self.probes.push_back(Probe {
                 number,

@@ -215,9 +215,6 @@ impl Survey {
                 continue;
             };
             self.cursor = key;
-            if cx.skips(to, self.ticks.wrapping_add(key.0 as u32)) {
-                continue;
-            }
             (suspect.probes, suspect.is_awaited) = (suspect.probes + 1, true);
             cx.stats.probes_sent += 1;
             cx.outbox.later(to, Content::Probe(mix(key.0.into(), self.secret)));

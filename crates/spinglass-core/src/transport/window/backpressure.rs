@@ -24,6 +24,13 @@ impl Window {
         (backlog > bytes_in(FULL_TIME, self.bbr.bandwidth()) || is_crowded) && !self.is_silent(now)
     }
 
+    /// Whether the path's link has had no room for all its data lately.
+    pub(in crate::transport) fn is_saturated(&self, now: Instant) -> bool {
+        self.is_congested(now)
+            && (self.bbr.is_limiting(now) || !self.queue.is_empty())
+            && !self.is_silent(now)
+    }
+
     fn fresh_reports(&self, now: Instant) -> impl DoubleEndedIterator<Item = &Report> {
         let ttl = 2 * (REQUEST_INTERVAL + self.rtt());
         self.reports.iter().filter(move |report| now.since(report.at) < ttl)

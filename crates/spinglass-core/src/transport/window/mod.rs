@@ -4,21 +4,18 @@
 mod backpressure;
 mod fragments;
 mod lag;
-mod macroflow;
-mod overload;
+mod loss;
 mod resend;
 
 use alloc::vec::Vec;
 use core::time::Duration;
 
 use super::bbr::{ACK_ALLOWANCE, Bbr, MILLION, bytes_in, time_for};
-use super::credit::{Class, CommonLoss, Credit};
+use super::credit::{Class, CommonLoss, Credit, Loss};
 use super::direct_queue::{DirectQueue, Traffic};
 use super::flight::{Flight, Sample};
 use super::frames::{Answer, Subtree};
 use super::gossip_queue::GossipQueue;
-use super::macroflow::Loss;
-use super::overload::PathOverload;
 use super::queue::{BURST_BYTES_MAX, FairQueue, FlowId, Limit, Queued};
 use super::rtt::{RTT_INITIAL, RTT_LOCAL, RTT_MAX, RTT_WITHOUT_QUEUE};
 use super::unconfirmed::Unconfirmed;
@@ -43,7 +40,7 @@ const RETRY_MIN: Duration = Duration::from_millis(5);
 /// the time to transmit one datagram.
 const REQUEST_GAP_MAX: Duration = Duration::from_millis(250);
 /// How long a path still counts as congested after packets had to queue for it.
-pub(super) const CONGESTION_TTL: Duration = Duration::from_secs(10);
+const CONGESTION_TTL: Duration = Duration::from_secs(10);
 /// The longest wait before a congested path's sent packets are listed in an acknowledgment request,
 /// unless a quarter of the round trip is longer.
 const LIST_INTERVAL: Duration = Duration::from_millis(100);
@@ -150,10 +147,8 @@ pub(super) struct Window {
     pub(super) flight: Flight,
     pub(super) credit: Credit,
     loss: Loss,
-    overload: PathOverload,
-    /// Whether the path's loss appears random rather than caused by overload, as of the last gossip
-    /// round or acknowledgment.
-    is_loss_random: bool,
+    /// The bytes of gossip that need no credit, since the member's other paths deliver theirs.
+    gossip_advance: u64,
     pub(super) gossip: GossipQueue,
     pub(super) queue: FairQueue,
     pub(super) directs: DirectQueue,
@@ -183,9 +178,6 @@ pub(super) struct Window {
     /// is when the first repeat was sent.
     retries: u32,
     first_retry: Instant,
-    /// The number of outstanding acknowledgment requests that had timed out as of the last round; 0
-    /// if the peer is presumed absent.
-    timeouts: usize,
     /// Whether data was queued for this non-local path when the last acknowledgment arrived.
     was_full: bool,
     /// The fraction of recent acknowledgment requests that went unanswered, in parts per million,
@@ -208,8 +200,7 @@ impl Window {
             flight: Flight::new(now),
             credit: Credit::new(datagram, common),
             loss: Loss::default(),
-            overload: PathOverload::new(),
-            is_loss_random: !PathOverload::new().is_likely(Some(&common.overload), now),
+            gossip_advance: common.loss.delivered.min(datagram),
             gossip: GossipQueue::default(),
             queue: FairQueue::default(),
             directs: DirectQueue::default(),
@@ -225,7 +216,6 @@ impl Window {
             awaits_pacer: false,
             owes_request: false,
             retries: 0,
-            timeouts: 0,
             was_full: false,
             first_retry: now,
             unanswered_ppm: 0,
@@ -332,7 +322,6 @@ impl Window {
     /// an acknowledgment request.
     pub(super) fn on_gossip(&mut self, class: Class, bytes: u64, now: Instant) -> bool {
         self.flight.on_gossip(bytes, class);
-        self.overload.on_sent(bytes, self.datagram);
         self.credit.spend(class, bytes);
         self.is_turn_of_gossip &= class == Class::Redundant;
         self.is_request_due(class, REQUESTS_PER_WINDOW_MIN, now)
@@ -403,7 +392,6 @@ impl Window {
         self.lag.on_sent(bytes, now.since(self.last_sent()), now);
         self.flight.on_sent(bytes, !has_waited, self.bbr.smoothed_rtt(), now);
         self.stream = stream.or(self.stream);
-        self.overload.on_sent(bytes, self.datagram);
         self.credit.spend(Class::Essential, bytes);
         self.is_turn_of_gossip = true;
         self.awaits_pacer &= self.has_waiting_data();
@@ -475,7 +463,7 @@ impl Window {
     ) -> Option<(Sample, u64)> {
         let Answer { number, counts, is_busy } = answer;
         // Check for silence first: the acknowledgment resets the retries that show it.
-        let was_silent = self.is_silent(now);
+        let (was_silent, last_ack) = (self.is_silent(now), self.last_ack());
         let sample = self.flight.on_ack(number, counts.map(|(received, _)| received), now)?;
         self.fragments.on_sample(&sample);
         self.note_stall(&sample, is_busy, now);
@@ -501,20 +489,21 @@ impl Window {
             // A released agent reports no byte counts, so its samples include the loss of the way
             // back. They would overstate the loss that all paths share.
             if self.has_acks {
-                common.on_ack(&sample);
+                common.loss.add(&sample);
             }
-            self.report_loss(&sample, &mut common.macroflow.loss);
         }
-        self.timeouts = 0;
+        self.loss.fade(now.since(last_ack));
         if !was_silent {
-            self.test_overload(&sample, is_busy, &mut common.overload, now);
+            if !is_busy && !sample.is_uncertain {
+                self.loss.add(&sample);
+            }
             let outcomes = core::iter::repeat_n(MILLION, sample.unanswered).chain([0]);
             self.unanswered_ppm =
                 outcomes.fold(self.unanswered_ppm, |mean, it| (15 * mean + it) / 16);
             // Gossip alone would only spoil the estimates for the next data.
             let is_recent = now.since(self.flight.last_sent()) < POLL_TIME;
             if self.has_data && (is_recent || self.has_waiting_data()) {
-                self.bbr.is_loss_random = self.is_loss_random;
+                self.bbr.is_loss_random = self.is_loss_random();
                 self.bbr.on_sample(&sample, is_busy, now);
             }
             return Some((sample, 0));
@@ -587,7 +576,7 @@ impl Window {
         let rate = self.bbr.bandwidth();
         let bytes = if rate == 0 { u64::MAX } else { bytes_in(QUEUE_TIME, rate) };
         // During a startup without signs of overload, the rate is far below the path's capacity.
-        let is_starting = self.is_loss_random && !self.bbr.is_limiting(queued.since);
+        let is_starting = self.is_loss_random() && !self.bbr.is_limiting(queued.since);
         let waits = is_reliable || is_starting && !self.credit.is_local;
         let bytes =
             bytes.max(if waits { BURST_BYTES_MAX } else { QUEUE_DATAGRAMS * self.datagram });
@@ -600,15 +589,7 @@ impl Window {
 
     /// Refills the send credit, updates the loss state and expires queued gossip, `time` after the
     /// last round. Returns whether the path's state is still needed.
-    pub(super) fn on_round(
-        &mut self,
-        time: Duration,
-        common: &mut CommonLoss,
-        now: Instant,
-    ) -> bool {
-        self.overload.on_round(time);
-        self.classify_loss(&common.overload, now);
-        self.report_timeouts(&mut common.macroflow.loss, now);
+    pub(super) fn on_round(&mut self, time: Duration, common: &CommonLoss, now: Instant) -> bool {
         let window = if self.has_data { self.bbr.window() } else { 0 };
         if self.is_starved() && self.shares_link(now) {
             self.credit.persist(time, common);
@@ -618,6 +599,7 @@ impl Window {
         let time = if self.overdue(now) > 0 { time / OVERDUE_SLOWDOWN } else { time };
         let has_rested = self.credit.on_round(time, window, common);
         self.is_loss_common = common.is_high();
+        self.gossip_advance = common.loss.delivered.min(self.datagram);
         if common.is_notable() || self.queue.bytes() > bytes_in(FULL_TIME, self.bbr.bandwidth()) {
             self.congested_until = now + CONGESTION_TTL;
         }
@@ -625,7 +607,7 @@ impl Window {
         !self.gossip.is_empty()
             || match self.has_data {
                 true => now.since(self.last_sent()) < PATH_TTL,
-                false => !has_rested || self.is_measuring(now) || self.answers_with_loss(now),
+                false => !has_rested || self.is_measuring(now),
             }
     }
 
@@ -731,7 +713,7 @@ impl Window {
             }
             // On a full link, requests must not take the place of what waits.
             _ if lacks_credit
-                && (self.is_lossy() && !self.is_loss_random
+                && (self.is_lossy() && !self.is_loss_random()
                     || !self.has_waiting_data()
                     || self.flight.is_only_redundant()) =>
             {

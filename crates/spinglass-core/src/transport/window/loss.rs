@@ -3,9 +3,11 @@
 use super::Window;
 use crate::time::Instant;
 use crate::transport::credit::Class;
-use crate::transport::flight::Sample;
-use crate::transport::overload::LinkOverload;
 
+/// The most loss, in per cent, that counts as random.
+const RANDOM_LOSS: u64 = 30;
+/// The datagrams of data that a path with random loss may have in flight without credit.
+const ADVANCE_DATAGRAMS: u64 = 8;
 /// The fraction of unanswered acknowledgment requests, in parts per million, above which their loss
 /// often leaves the congestion window full.
 const UNANSWERED_NOTABLE_PPM: u64 = 50_000;
@@ -15,32 +17,21 @@ const DOUBLINGS_MAX: u32 = 8;
 const DOUBLINGS_UNDER_LOSS: u32 = 1;
 
 impl Window {
-    /// Feeds an acknowledgment to the path and link overload detectors. Loss is ignored while a
-    /// host `is_busy`.
-    pub(super) fn test_overload(
-        &mut self,
-        sample: &Sample,
-        is_busy: bool,
-        link: &mut LinkOverload,
-        now: Instant,
-    ) {
-        let sample = if is_busy { &Sample { lost: 0, unanswered: 0, ..*sample } } else { sample };
-        let crossed = Some(&mut *link).filter(|_| !self.credit.is_local);
-        self.overload.on_ack(sample, self.credit.min_rtt(), crossed, now);
-        self.classify_loss(link, now);
-    }
-
-    pub(super) fn classify_loss(&mut self, link: &LinkOverload, now: Instant) {
-        let crossed = Some(link).filter(|_| !self.credit.is_local);
-        self.is_loss_random = !self.overload.is_likely(crossed, now)
-            && !self.latest_rtt.is_some_and(|rtt| self.credit.is_queued(rtt));
+    /// Whether the path's loss is no sign of congestion: its round trip shows no queue, and it loses
+    /// too little for a policer.
+    pub(super) fn is_loss_random(&self) -> bool {
+        self.loss.percent() <= RANDOM_LOSS
+            && (self.credit.is_local || !self.is_loss_common)
+            && !self.latest_rtt.is_some_and(|rtt| self.credit.is_queued(rtt))
     }
 
     /// Returns how many bytes of this class may be sent: the send credit, or a larger allowance for
     /// essential traffic while loss appears random.
     pub(super) fn available(&self, class: Class) -> u64 {
-        let has_advance = self.is_loss_random && class == Class::Essential;
-        let advance = if has_advance { self.overload.advance() } else { 0 };
+        let has_advance = self.is_loss_random() && class == Class::Essential;
+        let least =
+            if self.has_data { ADVANCE_DATAGRAMS * self.datagram } else { self.gossip_advance };
+        let advance = if has_advance { least + self.loss.delivered } else { 0 };
         self.credit.available(class).max(advance.saturating_sub(self.flight.essential_bytes()))
     }
 
@@ -61,8 +52,8 @@ impl Window {
 
     /// Whether this path loses a significant fraction of acknowledgments, through random loss
     /// rather than overload.
-    pub(in crate::transport) const fn loses_acks(&self) -> bool {
-        self.is_loss_random && self.misses_answers()
+    pub(in crate::transport) fn loses_acks(&self) -> bool {
+        self.is_loss_random() && self.misses_answers()
     }
 
     /// Whether a significant fraction of this path's acknowledgment requests goes unanswered,
@@ -79,6 +70,6 @@ impl Window {
     ) -> bool {
         let is_overdue = self.retries > 0 || self.latest_rtt.is_none();
         !self.bbr.is_limiting(self.last_ack())
-            && (self.loses_acks() || self.is_loss_random && is_overdue && others_lose_acks())
+            && (self.loses_acks() || self.is_loss_random() && is_overdue && others_lose_acks())
     }
 }
