@@ -63,10 +63,6 @@ impl Backoff {
         self.0 &= !TIMES_MAX;
     }
 
-    pub(super) const fn was_sent(self) -> bool {
-        self.times() > 0
-    }
-
     /// Whether the member record has been sent exactly once, at `now`.
     pub(super) fn is_first(self, now: Instant) -> bool {
         self.times() == 1 && self.at() == now

@@ -321,22 +321,16 @@ impl Members {
     }
 
     /// Returns the destinations that need the signed records of this member and of `sender` to
-    /// verify a batch of packets, and marks them as sent. Destinations for which `resends` is true
-    /// get the records once, and again only with retransmitted packets.
+    /// verify a batch of packets, and marks them as sent.
     pub(crate) fn introduces(
         &mut self,
         to: &Destinations,
         sender: MemberId,
         now: Instant,
-        resends: impl Fn(SocketAddr) -> bool,
     ) -> Introductions {
         let own = self.own.id();
         let mut just_now = false;
         let mut should_introduce = |to: To| {
-            let was_sent = |id| self.introduction(to, id).is_some_and(|it| it.was_sent());
-            if to.is_some_and(&resends) && was_sent(own) && was_sent(sender) {
-                return false;
-            }
             let sends = [self.note_send(to, own, now), self.note_send(to, sender, now)];
             just_now |= sends.iter().any(|(_, backoff)| backoff.is_fresh(now));
             sends.iter().any(|(is_due, _)| *is_due)

@@ -12,11 +12,9 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use super::delegation::REPORT_ROUNDS;
-use super::keep::{KEPT_GIVE_UP_ROUNDS, TAIL_ROUNDS};
+use super::keep::TAIL_ROUNDS;
 use super::patience::round_trip_to;
 use super::request_backoff::is_local;
-use super::slot::Hole;
-use super::solicit::HOLES_SCANNED;
 use super::stream::Stream;
 use super::{Cx, Multicast};
 use crate::config::{Dissemination, GIVE_UP_ROUNDS_MAX};
@@ -35,10 +33,6 @@ pub(super) const QUEUED_ROUNDS_MAX: u32 = 600;
 /// A saturated link counts as slow below this throughput: it needs over half a second to drain a
 /// publisher's queue.
 const NARROW_BYTES_PER_ROUND: u32 = 16 << 10;
-/// Repairs count as lagging if more than this many packets have been missing for `LAG_ATTEMPTS`
-/// rounds or round trips, whichever is longer.
-const LAG_PACKETS: usize = 16;
-const LAG_ATTEMPTS: u32 = 4;
 
 /// The queueing and drops that this member's parents in the multicast tree last reported for a
 /// stream.
@@ -57,16 +51,10 @@ pub(super) struct Upstream {
     forwarded: u64,
     /// The last round in which missing packets were probably still on their way.
     pub(super) awaited_round: u32,
-    /// The round until which long-missing packets are still expected to arrive.
-    late_until: u32,
 }
 
 const fn fingerprint(MemberId([a, b, c, d, ..]): MemberId) -> u32 {
     u32::from_le_bytes([a, b, c, d])
-}
-
-fn is_beyond_link(sender: MemberId, cx: &Cx<'_>) -> bool {
-    cx.members.address_of(sender).is_some_and(|address| !is_local(address, cx))
 }
 
 impl Upstream {
@@ -181,9 +169,6 @@ impl Multicast {
         if self.pace.is_fixed() || cx.paths.windows().is_none_or(|windows| windows.are_clear()) {
             return false;
         }
-        if self.is_light_and_awaited(topic, cx) {
-            return false;
-        }
         let below = self.count_below(&self.key(&self.own_id(topic), self.next_own(topic)), cx);
         // A few subscribers may be an ordered group's quorum, and the others fetch what they miss.
         let tolerated = match self.skips_stale(topic) {
@@ -191,16 +176,6 @@ impl Multicast {
             false => below.subscribers / 2,
         };
         below.blocked > tolerated
-    }
-
-    /// Whether `topic` may bypass other topics' send backlog: it belongs to the consensus store,
-    /// has at most one packet to send, and has none queued.
-    fn is_light_and_awaited(&self, topic: TopicId, cx: &Cx<'_>) -> bool {
-        let mut flows = cx.paths.windows().into_iter().flat_map(|windows| windows.flows());
-        !topic.is_for_all()
-            && self.skips_stale(topic)
-            && self.senders.get(&topic).is_some_and(|it| it.waiting() <= self.packet_bytes)
-            && flows.all(|(_, flow, _)| flow.stream != self.own_id(topic))
     }
 
     /// Returns the maximum size of this member's next burst on `topic`: the median of what its
@@ -213,8 +188,7 @@ impl Multicast {
         let packet = self.key(&self.own_id(topic), self.next_own(topic));
         let subtrees = self.subtrees(&packet, cx).into_iter();
         let initial = WINDOW_INITIAL * cost(self.packet_bytes);
-        let window =
-            |to| cx.paths.windows().and_then(|windows| windows.burst_bytes(to, packet.stream));
+        let window = |to| cx.paths.windows().and_then(|windows| windows.burst_bytes(to));
         let sizes = subtrees.map(|(to, it)| (window(to).unwrap_or(initial), it.subscribers.into()));
         let mut sizes: Vec<(u64, u64)> = sizes.collect();
         sizes.sort_unstable();
@@ -255,32 +229,7 @@ impl Multicast {
         let own = u32::from(
             self.fraction(id.topic) > Rating::NONE || self.perhaps(id.topic, cx).is_some(),
         );
-        Subtree {
-            subscribers: below.subscribers.saturating_add(own),
-            blocked: below.blocked.saturating_add(own * u32::from(self.do_repairs_lag(stream, cx))),
-        }
-    }
-
-    /// Returns the lowest sequence number of a stream that this member still needs from its parent
-    /// in the multicast tree.
-    pub(crate) fn needed_from(&self, id: &StreamId) -> u64 {
-        // A stream that is starting may yet go back to earlier packets.
-        self.streams.get(id).filter(|_| !self.is_starting(id)).map_or(0, Stream::next)
-    }
-
-    /// Whether a stream's repairs are starved by new packets on a saturated path that does not
-    /// retransmit losses itself. Congestion windows cannot detect this, since repairs come from
-    /// other members. Returns `false` after an outage, where slowing down would not recover the
-    /// packets.
-    fn do_repairs_lag(&self, stream: &Stream, cx: &Cx<'_>) -> bool {
-        let overdue = LAG_ATTEMPTS * self.config.round.max(round_trip_to(stream.id.sender, cx));
-        stream.upstream.delays(self.round)
-            && stream
-                .holes()
-                .values()
-                .nth(LAG_PACKETS)
-                .is_some_and(|it| cx.now.since(it.since) > overdue)
-            && !stream.holes().values().take(HOLES_SCANNED).any(|it| it.is_kept)
+        Subtree { subscribers: below.subscribers.saturating_add(own), ..below }
     }
 
     /// Builds a report for `to`, a child in the multicast tree, on whether a stream's packets are
@@ -350,19 +299,15 @@ impl Multicast {
         }
         self.on_delay(id, from, Delay { drops: false, ..delay });
         let (is_starting, (high, _)) = (self.is_starting(&id), self.reach_of(&id));
-        let may_wait = self.may_wait_for_queues();
-        let mut stream = self.streams.peek_mut(&id);
-        let is_parent =
-            stream.as_ref().is_some_and(|it| it.upstream.parents.contains(&fingerprint(from)));
-        if let Some(Stream { upstream, .. }) = stream.as_deref_mut().filter(|_| is_parent) {
+        if let Some(Stream { upstream, .. }) = self.streams.peek_mut(&id)
+            && upstream.parents.contains(&fingerprint(from))
+        {
             upstream.resending_until = upstream.delayed_until;
         }
+        let stream = self.streams.get(&id);
         let is_missing = |sequence: &u64| {
             *sequence >= high
-                || stream.as_mut().is_some_and(|stream| {
-                    if may_wait && is_parent {
-                        stream.await_resend(*sequence, cx.now, self.round);
-                    }
+                || stream.is_some_and(|stream| {
                     // A stream that is starting may yet go back to earlier packets.
                     stream.holes().contains_key(sequence)
                         || is_starting && *sequence < stream.next()
@@ -371,32 +316,12 @@ impl Multicast {
         run.sequences().filter(is_missing).fold(0, |mask, it| mask | 1 << (it - run.first))
     }
 
-    /// Extends a stream's repair deadline when a missing packet arrives late over a network link.
-    /// Also buffers its packets for longer, since neighbours probably lack that packet too and
-    /// their requests have backed off.
-    pub(super) fn on_hole_filled(&mut self, id: StreamId, hole: &Hole, cx: &Cx<'_>) {
-        let is_late =
-            cx.now.since(hole.since) >= self.config.round * self.config.give_up_rounds_min.into();
-        if is_late
-            && self.may_wait_for(id.sender, cx)
-            && let Some(stream) = self.streams.peek_mut(&id)
-        {
-            stream.upstream.late_until = self.round.saturating_add(KEPT_GIVE_UP_ROUNDS);
-            stream.awaited_until = self.round.saturating_add(self.config.give_up_rounds_max.into());
-        }
-    }
-
     /// Whether `sender` is beyond a network link and the settings allow waiting past the usual
     /// deadline for its queued packets.
     fn may_wait_for(&self, sender: MemberId, cx: &Cx<'_>) -> bool {
-        self.may_wait_for_queues() && is_beyond_link(sender, cx)
-    }
-
-    /// Whether packets still in transit may be awaited past the repair deadline
-    /// `give_up_rounds_max`. False if the user has lowered that setting, and so prefers loss to
-    /// delay.
-    pub(super) const fn may_wait_for_queues(&self) -> bool {
+        // A user who has lowered this setting prefers loss to delay.
         self.config.give_up_rounds_max >= GIVE_UP_ROUNDS_MAX
+            && cx.members.address_of(sender).is_some_and(|address| !is_local(address, cx))
     }
 
     /// The time until which a stream's next packets should arrive without a repair request; `None`
@@ -444,20 +369,10 @@ impl Multicast {
             .filter(|it| round.saturating_sub(TAIL_ROUNDS) < it.upstream.long_until);
         let delayed: BTreeSet<MemberId> =
             delayed.map(|it| it.id.sender).filter(|it| self.may_wait_for(*it, cx)).collect();
-        let overdue_rounds = u32::from(self.config.give_up_rounds_min / 2);
         for stream in self.streams.active_mut().filter(|it| it.has_holes()) {
             let upstream = stream.upstream;
             let is_queued = delayed.contains(&stream.id.sender) && !upstream.has_dropped(round);
-            let is_late = round < upstream.late_until && !upstream.has_dropped(round);
-            // The requests to another region back off by now. They may be those of another
-            // representative, also if this member is one.
-            let is_overdue = |hole: &Hole| round.saturating_sub(hole.since_round) > overdue_rounds;
-            let is_delegated = self.config.solicit_on_arrival
-                && stream.holes().values().next().is_some_and(is_overdue)
-                && is_beyond_link(stream.id.sender, cx)
-                && !(cx.members.is_representative() && cx.members.is_near(stream.id.sender));
-            if is_queued || is_late || is_delegated || upstream.delays(round) || stream.backs_off()
-            {
+            if is_queued || upstream.delays(round) || stream.backs_off() {
                 // Its repairs take longer, too.
                 stream.slept(1);
             }
@@ -467,9 +382,8 @@ impl Multicast {
             }
             // A packet that was old when a parent skipped it was lost in an outage.
             let oldest = stream.holes().first_key_value();
-            if is_late
-                || is_queued
-                    && !oldest.is_some_and(|(at, hole)| hole.is_kept && *at < upstream.forwarded)
+            if is_queued
+                && !oldest.is_some_and(|(at, hole)| hole.is_kept && *at < upstream.forwarded)
             {
                 stream.upstream.awaited_round = round;
             }

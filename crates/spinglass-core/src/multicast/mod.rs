@@ -115,7 +115,6 @@ pub(crate) use self::patterns::MatchChange;
 use self::patterns::Patterns;
 use self::peers::Peers;
 use self::pool::Pool;
-pub(crate) use self::publish::INTRODUCED_PACKETS;
 pub(crate) use self::reassembly::Reassembled;
 use self::reassembly::Reassembly;
 pub(crate) use self::receive::{Candidate, Hop, Via};
@@ -459,17 +458,12 @@ impl Multicast {
         let usual = self.catch_up.buffer_bytes(&self.config);
         let spare_bytes = (self.config.catch_up_bytes_max() / SPARE_ONE_IN).min(usual / 8 * 7);
         let mut changed = Vec::new();
-        let is_link_congested = self.may_wait_for_queues()
-            && (self.is_link_full
-                || cx.paths.windows().is_some_and(|it| it.has_congested_link(cx.now)));
         let holds_own = cx.members.has_other_regions() || self.pace.buffers_own();
         let patterns = self.patterns.as_ref();
         let is_open = |topic| patterns.is_some_and(|patterns| patterns.leave_open(topic));
         for stream in self.streams.active_mut() {
             let mut lost = 0;
-            if stream.has_holes()
-                && !(is_link_congested && stream.awaits_retained(round, QUEUED_ROUNDS_MAX))
-            {
+            if stream.has_holes() {
                 let give_up = patience.rounds(round_trip_to(stream.id.sender, cx));
                 let queued =
                     if stream.upstream.awaited_round == round { QUEUED_ROUNDS_MAX } else { 0 };

@@ -127,11 +127,6 @@ impl Peers {
         }
     }
 
-    /// The partners whose last digest has come since a time.
-    pub(super) fn active_since(&self, since: Instant) -> impl Iterator<Item = MemberId> {
-        self.recent.iter().filter(move |peer| peer.last_seen >= since).map(|peer| peer.id)
-    }
-
     pub(super) fn find(&self, address: SocketAddr) -> Option<&Peer> {
         self.recent.iter().find(|peer| peer.address == address)
     }

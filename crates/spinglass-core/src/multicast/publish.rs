@@ -24,7 +24,7 @@ use crate::wire::outbox::Way;
 
 /// How many of a stream's first packets leave space in their datagram for the sender's member
 /// record.
-pub(crate) const INTRODUCED_PACKETS: u64 = 4;
+const INTRODUCED_PACKETS: u64 = 4;
 /// The largest factor by which a topic's batching delay can be extended: a burst then nearly
 /// empties the token bucket.
 const STRETCH_MAX: u32 = 4;
@@ -399,27 +399,19 @@ impl Multicast {
                 cx.outbox.packets(id, Way::Tree { zones_only: true }, start, until);
             }
         }
-        self.bypass_slow_children(id, start, until, cx);
+        self.bypass_silent_heads(id, start, until, cx);
         self.watch_tail(id, cx);
         self.make_room(id, cx.now);
     }
 
-    /// Also sends a short latency-sensitive burst around slow tree children: to another
-    /// representative of an unresponsive zone, and to local members whose parents may be behind a
-    /// congested link. Repair would add a round trip to each step of an election.
-    fn bypass_slow_children(&self, id: StreamId, start: u64, until: u64, cx: &mut Cx<'_>) {
+    /// Also sends a short latency-sensitive burst to another representative of an unresponsive
+    /// zone. Repair would add a round trip to each step of an election.
+    fn bypass_silent_heads(&self, id: StreamId, start: u64, until: u64, cx: &mut Cx<'_>) {
         if !self.is_awaited(id.topic) || until - start > BYPASS_PACKETS_MAX {
             return;
         }
         let (packet, shape) = (self.key(&id, start), self.config.tree_shape());
-        let mut others = cx.members.substitutes(&packet, shape, &cx.paths.unresponsive(cx.now));
-        let (tree, windows) = (cx.members.tree(&packet, shape), cx.paths.windows());
-        if tree.agents.iter().any(|to| windows.is_some_and(|it| it.is_congested_link(*to, cx.now)))
-        {
-            let near = cx.members.near_subscribers(&packet).into_iter();
-            let local = near.filter(|to| cx.paths.is_local(*to) && !tree.agents.contains(to));
-            others.extend(local.take(shape.arity));
-        }
+        let others = cx.members.substitutes(&packet, shape, &cx.paths.unresponsive(cx.now));
         others.into_iter().for_each(|to| cx.outbox.packets(id, Way::Repair(to), start, until));
     }
 }

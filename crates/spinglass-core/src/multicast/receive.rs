@@ -323,18 +323,12 @@ impl Multicast {
         self.buffered.bytes += bytes;
         cx.stats.packets_received += 1;
         let is_kept = age > TAIL_ROUNDS || accepted.filled.is_some_and(|hole| hole.is_kept);
-        accepted.filled.iter().for_each(|hole| self.on_hole_filled(id, hole, cx));
         let arrival = self.note_arrival(via, accepted, hop.from, cx);
         if !is_kept {
             self.pace.note(id.sender, bytes, arrival, round);
         }
         if via == Via::Repair {
             self.catch_up.note(bytes);
-            if !cx.paths.is_local(hop.source)
-                && let Some(stream) = self.streams.peek_mut(&id)
-            {
-                stream.request_credit.on_repair();
-            }
             self.note_answer(hop.from, cx);
         }
         if via == Via::Repair && age <= TAIL_ROUNDS {

@@ -23,7 +23,7 @@ use crate::wire::outbox::{Content, PacketRequest, Route};
 /// Maximum number of packets in one repair request; further ones are requested from another member.
 pub(super) const SOLICIT_PACKETS_MAX: usize = 32;
 /// Maximum number of a stream's missing packets that one pass checks for due repair requests.
-pub(super) const HOLES_SCANNED: usize = 4096;
+const HOLES_SCANNED: usize = 4096;
 /// How many members, on average, request a packet from its sender if the whole group lacks it and
 /// has asked others in vain.
 const SENDER_ASKED_BY: u64 = 4;
@@ -31,8 +31,6 @@ const SENDER_ASKED_BY: u64 = 4;
 /// lack some.
 const FAR_SENDER_ASKED_BY: u64 = 64;
 
-/// Extra rounds allowed for the answer to a repair request when a saturated path drops packets.
-const QUEUED_ROUNDS: u32 = 4;
 /// The factor by which the wait for a late packet grows behind a saturated path, since a stream's
 /// packets pass through the queues of several tree parents.
 const QUEUED_WAITS: u32 = 4;
@@ -65,13 +63,8 @@ impl Multicast {
 
     /// The timeout of a repair request to `address`: a quarter above its usual answer time, plus
     /// any expected queueing.
-    fn answer_within(&self, id: &StreamId, address: SocketAddr, cx: &Cx<'_>) -> Duration {
-        let upstream = self.streams.get(id).map(|stream| stream.upstream).unwrap_or_default();
-        let rounds = match upstream.drops(self.round) {
-            true => QUEUED_ROUNDS,
-            false => self.pace.is_recovering().into(),
-        };
-        let queued = self.config.round * rounds;
+    fn answer_within(&self, address: SocketAddr, cx: &Cx<'_>) -> Duration {
+        let queued = self.config.round * self.pace.is_recovering().into();
         (expected_answer(address, cx) / 4 * 5 + queued).max(self.config.solicit_retry)
     }
 
@@ -215,12 +208,11 @@ impl Multicast {
         }
         // Its round trip decides for how long the packets are waited for.
         cx.refresh_path(sender);
-        let is_alone = self.is_region_silent(cx);
         let is_overdue = |(_, hole): &&(u64, Hole)| {
             let slept = if cx.paths.is_local(sender) { hole.slept.into() } else { 0 };
             let awake = self.round.saturating_sub(hole.since_round).saturating_sub(slept);
             // Loss makes this member more patient, but the sender holds packets no longer for it.
-            is_alone || awake >= u32::from(self.config.give_up_rounds_min / 2)
+            awake >= u32::from(self.config.give_up_rounds_min / 2)
         };
         let overdue = old.iter().rev().filter(is_overdue).take(most);
         let mut overdue: Vec<u64> = overdue.map(|(sequence, _)| *sequence).collect();
@@ -305,7 +297,7 @@ impl Multicast {
         cx: &Cx<'_>,
     ) -> Instant {
         let now = cx.now;
-        let within = whom.map_or(self.config.round, |whom| self.answer_within(&id, whom, cx));
+        let within = whom.map_or(self.config.round, |whom| self.answer_within(whom, cx));
         let stream = self.streams.get_mut(&id);
         let Some(hole) = stream.and_then(|stream| stream.hole_mut(sequence)) else {
             return now + within;

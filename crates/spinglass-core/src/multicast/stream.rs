@@ -28,7 +28,6 @@ use super::packet::PacketHeader;
 use super::pool::Pool;
 use super::positions::Position;
 use super::replay::Suspended;
-use super::request_backoff::RequestCredit;
 use super::share_change::ShareChange;
 use super::slot::{Accepted, Holding, Hole, Next, Released, Slot};
 use super::streams::Class;
@@ -50,9 +49,6 @@ pub(super) const HOLES_PER_PACKET_MAX: u64 = 1 << 16;
 const STALE_ROUNDS: u32 = 5;
 /// Up to this many missing packets can be repaired without waiting for a repair budget.
 const FEW_HOLES: usize = 32;
-/// The longest time for which a tree parent's promise to resend keeps a missing packet from being
-/// given up.
-const RESEND_TIME_MAX: Duration = Duration::from_secs(60);
 /// The cap on a measured pause between a stream's packets, so that one long pause fades quickly
 /// from the estimate.
 const PAUSE_MAX: Duration = Duration::from_millis(200);
@@ -91,7 +87,6 @@ pub(super) struct Stream {
     pub(super) credit: usize,
     pub(super) tail: Tail,
     pub(super) upstream: Upstream,
-    pub(super) request_credit: RequestCredit,
     pub(super) history: Progress,
     pub(super) class: Class,
     packet_bytes: usize,
@@ -163,7 +158,6 @@ impl Stream {
             credit: BACKLOG_BYTES,
             tail: Tail::default(),
             upstream: Upstream::default(),
-            request_credit: RequestCredit::default(),
             history: Progress::default(),
             class: Class::Application,
             packet_bytes: 0,
@@ -660,16 +654,6 @@ impl Stream {
         }
     }
 
-    /// Restarts the deadline of a missing packet that a parent in the multicast tree is about to
-    /// resend.
-    pub(super) fn await_resend(&mut self, sequence: u64, now: Instant, round: u32) {
-        if let Some(hole) =
-            self.holes.get_mut(&sequence).filter(|it| now.since(it.since) < RESEND_TIME_MAX)
-        {
-            (hole.since_round, hole.is_kept, self.upstream.awaited_round) = (round, false, round);
-        }
-    }
-
     /// Gives up packets that have been missing for `rounds` in which this member was awake, or for
     /// `rounds_max`; returns how many. Retained packets are waited for as long as others of them
     /// come: a narrow link may need minutes for them.
@@ -728,15 +712,6 @@ impl Stream {
         self.take_from(sent.start);
         self.deliver_from =
             if self.deliver_from == NOTHING { sent.start } else { self.deliver_from };
-    }
-
-    /// Whether the oldest missing packet is a retained one, and its recovery started or progressed
-    /// within the last `rounds` rounds.
-    pub(super) fn awaits_retained(&self, round: u32, rounds: u32) -> bool {
-        self.holes.first_key_value().is_some_and(|(first, hole)| {
-            let progress = hole.since_round.max(self.fetched_round);
-            self.is_retained(*first) && round.saturating_sub(progress) < rounds
-        })
     }
 
     /// Whether the sender still retains a packet for later subscribers.

@@ -70,12 +70,6 @@ impl Node {
         self.control_bytes_max() - (LONG_HEADER_BYTES + FRAME_HEADER_BYTES + RECORD_BYTES_MAX)
     }
 
-    /// Returns the largest packet size that usually leaves space for an acknowledgment request in
-    /// the same datagram.
-    pub(super) fn small_packet_bytes_max(&self) -> usize {
-        self.introduced_bytes_max() / 4 * 3
-    }
-
     /// Bytes of direct datagrams that the path to `address` accepts now from a connection with
     /// `in_flight` unacknowledged bytes. Any excess is delayed, and dropped after seconds. Capacity
     /// grows with received datagrams and timeouts.
@@ -145,26 +139,16 @@ impl Node {
         }
     }
 
+    /// Sends a frame of data. If a request for an acknowledgment is due, it shares the datagram.
     pub(super) fn post_direct(
         &mut self,
         to: SocketAddr,
-        frame: Vec<u8>,
+        mut frame: Vec<u8>,
         has_waited: bool,
         now: Instant,
     ) {
         let sent = Sent { bytes: frame_cost(&frame), stream: None, has_waited };
-        self.post_data(to, frame, sent, now);
-    }
-
-    /// Sends a frame of data. If a request for an acknowledgment is due, it shares the datagram.
-    pub(super) fn post_data(
-        &mut self,
-        to: SocketAddr,
-        mut frame: Vec<u8>,
-        sent: Sent,
-        now: Instant,
-    ) {
-        let has_room = frame.len() <= FRAME_HEADER_BYTES + self.small_packet_bytes_max();
+        let has_room = frame.len() <= FRAME_HEADER_BYTES + self.introduced_bytes_max() / 4 * 3;
         let windows = windows!(self);
         // A new path is measured before a burst makes a queue on it.
         let needs_request = windows.is_new(to) | windows.on_sent(to, sent, now)

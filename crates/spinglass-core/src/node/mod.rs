@@ -574,9 +574,6 @@ impl Node {
             is_gossip |= frame.is_gossip();
             self.on_frame(frame, &mut origin, candidates, now)?;
         }
-        if let Some((windows, address)) = self.path_table.windows_mut().zip(origin.address) {
-            windows.on_activity(address, now.monotonic);
-        }
         self.note_received(member);
         if !tests_path {
             self.note_source(member, source, bytes);

@@ -18,13 +18,11 @@ use crate::wire::link::{Link, OVERHEAD_BYTES};
 pub(super) struct Taken {
     pub(super) packets: u64,
     pub(super) bytes: u64,
-    /// The frames of a small packet that must still be encrypted separately for each destination.
-    pub(super) unsealed: Option<Vec<u8>>,
 }
 
 impl Taken {
     pub(super) const fn one(packet_bytes: usize) -> Self {
-        Self { packets: 1, bytes: cost(packet_bytes), unsealed: None }
+        Self { packets: 1, bytes: cost(packet_bytes) }
     }
 }
 
@@ -75,7 +73,7 @@ impl Sealer<'_> {
             segment_bytes.get_or_insert(buffer.len());
         }
         let (packets, bytes) = (run.packets() as u64, buffer.len() as u64);
-        (segment_bytes.unwrap_or(0), Taken { packets, bytes, unsealed: None })
+        (segment_bytes.unwrap_or(0), Taken { packets, bytes })
     }
 
     fn seal_packets<'p>(

@@ -15,7 +15,7 @@ use crate::security::equivocation::PROVEN_BYTES_MAX;
 use crate::table::TableRow;
 use crate::time::{Instant, Now};
 use crate::timer::Timer;
-use crate::transport::{Class, Due, Unicast, cost};
+use crate::transport::{Due, Unicast, cost};
 use crate::wire::Put as _;
 use crate::wire::frame::types::Frame;
 use crate::wire::frame::{self, FRAME_HEADER_BYTES, TimeReport};
@@ -79,10 +79,10 @@ impl Node {
             // member that has left cannot wait with its last rows.
             let is_exempt = envelope.route.port.is_some()
                 || self.has_left && matches!(envelope.content, Content::Rows(_));
-            let path = envelope.route.to.zip(envelope.content.gossip_class());
-            let Some(path) = path.filter(|_| !is_exempt) else { return Some(envelope) };
+            let to = envelope.route.to.filter(|_| envelope.content.is_gossip() && !is_exempt);
+            let Some(to) = to else { return Some(envelope) };
             let datagram_bytes = self.config.get().link.datagram_bytes;
-            let admitted = self.path_table.admit_gossip(path, envelope, datagram_bytes, now);
+            let admitted = self.path_table.admit_gossip(to, envelope, datagram_bytes, now);
             if admitted.is_some() {
                 return admitted;
             }
@@ -101,15 +101,9 @@ impl Node {
 
     /// Charges a gossip datagram, whose frames begin at `start`, to its path's congestion window,
     /// and adds an acknowledgment request if one is due.
-    fn count_gossip(
-        &mut self,
-        path @ (to, _): (SocketAddr, Class),
-        start: usize,
-        now: Instant,
-        buffer: &mut Vec<u8>,
-    ) {
+    fn count_gossip(&mut self, to: SocketAddr, start: usize, now: Instant, buffer: &mut Vec<u8>) {
         let bytes = cost(buffer.len() - start);
-        if self.path_table.windows_mut().is_some_and(|it| it.on_gossip(path, bytes, now))
+        if self.path_table.windows_mut().is_some_and(|it| it.on_gossip(to, bytes, now))
             && let Some(request) =
                 self.attach_ack_request(to, self.control_bytes_max(), now, buffer)
         {
@@ -225,15 +219,15 @@ impl Node {
         }
         let epoch = route.epoch.unwrap_or_else(|| self.link.epoch());
         let begun = self.link.begin_under(epoch, long, buffer, &mut *self.crypto)?;
-        let (start, class) = (buffer.len(), content.gossip_class());
+        let (start, is_gossip) = (buffer.len(), content.is_gossip());
         if long {
             let own = Arc::clone(&self.own);
             frame::put_record(|buffer| own.encode(buffer), buffer);
         }
         self.write_reply_port(route, &content, buffer);
         self.write_content(to, route, content, now, buffer);
-        if let Some(class) = class {
-            self.count_gossip((to, class), start, now, buffer);
+        if is_gossip {
+            self.count_gossip(to, start, now, buffer);
         }
         self.link.seal(&begun, buffer, &mut *self.crypto);
         Some(route.transmit(buffer.len()))

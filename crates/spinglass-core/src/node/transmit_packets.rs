@@ -12,14 +12,12 @@ use super::transmit::{INTRODUCTION_BYTES, RUN_BYTES_MAX};
 use crate::config::Dissemination;
 use crate::event::{DESTINATIONS_MAX, Destinations, Transmit};
 use crate::id::{MemberId, StreamId};
-use crate::interest::pattern::TEXT_BYTES_MAX;
 use crate::interest::share::PacketKey;
 use crate::members::Introductions;
-use crate::multicast::{Cx, HeldRef, INTRODUCED_PACKETS, Multicast};
+use crate::multicast::{Cx, HeldRef, Multicast};
 use crate::time::Instant;
 use crate::transport::{FlowId, Publisher, Queued, Sent, cost};
 use crate::wire::Put as _;
-use crate::wire::frame::types::Frame;
 use crate::wire::frame::{self, FRAME_HEADER_BYTES, PacketKind, ReplyPort, Role};
 use crate::wire::jumbo::{JUMBO_DATAGRAM_BYTES, JUMBO_PACKETS};
 use crate::wire::link::OVERHEAD_BYTES;
@@ -224,9 +222,7 @@ impl Node {
         let stream = batch.is_forwarded.then_some(batch.flow.stream);
         let has_waited = matches!(batch.source, Source::Queue(..));
         let sent = Sent { bytes: taken.bytes, stream, has_waited };
-        if let Some(frames) = &taken.unsealed {
-            self.post_data(to, frames.clone(), sent, now);
-        } else if taken.bytes > 0 && windows!(self).on_sent(to, sent, now) {
+        if taken.bytes > 0 && windows!(self).on_sent(to, sent, now) {
             self.outbox.add(Route::to(to), Content::AckRequest);
         }
     }
@@ -242,11 +238,8 @@ impl Node {
     ) -> (Option<Transmit>, Taken) {
         let (Batch { flow, port, .. }, nothing) = (batch, Taken::default());
         let sender = flow.stream.sender;
-        let is_first_copy = batch.is_forwarded && flow != flow.resent();
-        let windows = self.path_table.windows().filter(|_| is_first_copy);
-        let resends = |to| windows.is_some_and(|it| it.is_congested_link(to, now));
         let Introductions { mut unintroduced, just_now } =
-            self.members.introduces(&to, sender, now, resends);
+            self.members.introduces(&to, sender, now);
         if unintroduced.as_ref().is_some_and(|it| self.owe_certificates(it, port, sender, now)) {
             return (None, nothing);
         }
@@ -256,15 +249,7 @@ impl Node {
         if batch.is_forwarded {
             is_stranger |= self.aim_packets(&mut to, now);
         }
-        let text = self.text_to_attach(batch);
-        if !is_stranger
-            && text.is_none()
-            && unintroduced.is_none()
-            && let Some(taken) = self.take_small_packet(batch, &to, now)
-        {
-            return (None, taken);
-        }
-        if (unintroduced.is_some() || just_now) && text.is_none() || is_stranger {
+        if unintroduced.is_some() || just_now || is_stranger {
             let capacity =
                 self.config.get().link.datagram_bytes - OVERHEAD_BYTES - INTRODUCTION_BYTES;
             let packet = self.first_packet(batch);
@@ -277,56 +262,7 @@ impl Node {
         if let Some(unintroduced) = unintroduced {
             return (Some(self.write_introduction(unintroduced, sender, None, buffer)), nothing);
         }
-        let Some((text, packet)) =
-            text.and_then(|it| Some((it, self.first_packet(batch)?.shared())))
-        else {
-            return self.write_packets(batch, to, now, buffer);
-        };
-        let begun = self.link.begin(false, buffer);
-        Frame::Topic(&text).encode(buffer);
-        frame::put_packet_with(batch.frame_kind(), buffer, |body| packet.encode(body));
-        self.link.seal(&begun, buffer, &mut *self.crypto);
-        self.count_packets(flow.kind(), sender == self.own.id(), 1, buffer.len() as u64, &to);
-        let taken = Taken::one(packet.len());
-        (Some(Transmit { to, segment_bytes: buffer.len() }), taken)
-    }
-
-    /// On a congested path, takes a packet small enough to share a datagram with an acknowledgment
-    /// request, since a full queue drops the second of two datagrams far more often.
-    fn take_small_packet(
-        &mut self,
-        batch: Batch,
-        to: &Destinations,
-        now: Instant,
-    ) -> Option<Taken> {
-        let (windows, sender) = (self.path_table.windows()?, batch.flow.stream.sender);
-        let Destinations::Members(members) = to else { return None };
-        let is_small = |packet: &HeldRef<'_>| packet.len() <= self.small_packet_bytes_max();
-        let packet = self.first_packet(batch).filter(is_small)?;
-        // A reply port is no member's address.
-        if !members.iter().any(|to| windows.is_congested_link(*to, now))
-            || !members.iter().all(|to| self.members.has_met(*to))
-        {
-            return None;
-        }
-        let (mut frames, is_own) = (Vec::new(), sender == self.own.id());
-        frame::put_packet_with(batch.frame_kind(), &mut frames, |body| packet.encode(body));
-        let (taken, bytes) = (Taken::one(packet.len()), (OVERHEAD_BYTES + frames.len()) as u64);
-        self.count_packets(batch.flow.kind(), is_own, 1, bytes, to);
-        Some(Taken { unsealed: Some(frames), ..taken })
-    }
-
-    /// Returns the topic name to attach to one of a stream's first packets, if the packet was
-    /// queued and wildcard subscribers may need the name. A saturated link may lose all replies to
-    /// a name request, whereas the packet is resent.
-    fn text_to_attach(&self, Batch { flow, source, .. }: Batch) -> Option<Arc<str>> {
-        let Source::Queue(to, _) = source else { return None };
-        let first = self.path_table.windows()?.flow(to, &flow)?.packets.front();
-        let first =
-            first.filter(|it| it.sequence < INTRODUCED_PACKETS && self.members.know_patterns())?;
-        let used = OVERHEAD_BYTES + 2 * FRAME_HEADER_BYTES + first.packet.len();
-        let room = self.config.get().link.datagram_bytes.saturating_sub(used).min(TEXT_BYTES_MAX);
-        self.members.text(flow.stream.topic).filter(|it| (1..=room).contains(&it.len())).cloned()
+        self.write_packets(batch, to, now, buffer)
     }
 
     fn first_packet(&self, Batch { flow, source, .. }: Batch) -> Option<HeldRef<'_>> {
@@ -398,11 +334,6 @@ impl Node {
         let of_sender = self.members.find(sender).filter(|record| record.id() != own.id());
         for record in core::iter::once(&own).chain(of_sender) {
             frame::put_record(|buffer| record.encode(buffer), buffer);
-        }
-        if let (Destinations::Members(members), Some(windows)) =
-            (&to, self.path_table.windows_mut())
-        {
-            members.iter().for_each(|to| windows.on_introduction(*to, buffer.len() as u64));
         }
         if let Some((kind, packet)) = packet {
             frame::put_packet_with(kind, buffer, |body| body.put(packet));

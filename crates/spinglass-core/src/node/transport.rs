@@ -10,8 +10,7 @@ use super::Node;
 use crate::id::MemberId;
 use crate::multicast::{Candidate, Cx};
 use crate::node::origin::Peer;
-use crate::security::crypto::Hash;
-use crate::table::{RowKey, TableRow, ZonePath};
+use crate::table::{TableRow, ZonePath};
 use crate::time::{Instant, Now};
 use crate::transport::{Ack, AckRequest, Answer, PathStats, Rtt, Subtree, cost};
 use crate::wire::frame::PacketKind;
@@ -169,8 +168,6 @@ impl Node {
         let (subtree, is_busy) =
             (subtree.unwrap_or_default(), self.multicast.pace.overload.is_busy());
         let delay = request.stream.map(|(_, delay)| delay).unwrap_or_default();
-        let delayed = request.stream.filter(|(_, delay)| delay.is_long);
-        let needed_from = delayed.map_or(0, |(id, _)| self.multicast.needed_from(&id));
         let invites_fragments = self.multicast.invites_fragments();
         let missing = request.runs.iter().map(|run| {
             let headers = pending.clone().map(|candidate| &candidate.packet.header);
@@ -186,7 +183,6 @@ impl Node {
             is_busy,
             invites_fragments,
             is_uplink_full,
-            needed_from,
             missing: missing.collect(),
         };
         cx.outbox.send(from.address, &[Frame::Ack(ack)]);
@@ -199,10 +195,6 @@ impl Node {
             let named = windows.named_stream(from.address, number);
             if let Some(stream) = named.filter(|_| subtree != Subtree::UNKNOWN) {
                 self.members.confirm_introduction(from.address, stream.sender, now);
-                windows.skip(from.address, stream, ack.needed_from);
-            }
-            if named.is_some() && windows.is_congested_link(from.address, now) {
-                self.detector.on_acknowledgment(RowKey::of_hash(Hash(from.id.0)), &mut self.table);
             }
             windows.on_invitation(from.address, number, ack.invites_fragments);
             windows.on_link_report(from.address, number, ack.is_uplink_full, now);

@@ -139,8 +139,7 @@ pub(super) struct Bbr {
     /// The number of consecutive samples in which loss stayed high despite pacing: see
     /// [`FUTILE_SAMPLES`].
     futile_samples: u8,
-    /// Whether link overload detection, which spans many rounds, attributes the loss to chance
-    /// rather than to congestion.
+    /// Whether the loss of the last seconds is random, and no sign of congestion.
     pub(super) is_loss_random: bool,
     /// The time for which acknowledgments wait in this member's own socket.
     pub(super) socket_delay: Duration,
@@ -312,19 +311,10 @@ impl Bbr {
         }
         self.follow_flight(sample, now);
         let least = if self.phase == Phase::Startup { WINDOW_INITIAL } else { WINDOW_MIN };
-        let target = self.estimated_window() + self.headroom();
-        let target = self.light_window(sample.rtt, is_path_limited).max(target);
+        let target = self.light_window(sample.rtt, is_path_limited).max(self.estimated_window());
         // Grow by no more than the bytes that have left the flight, so that a wrong or forged rate
         // sample cannot open the window at once.
         self.window = (self.window + sample.acknowledged).min(target).max(least * self.datagram);
-    }
-
-    /// Returns one extra datagram of congestion window if the window is full and nothing is lost.
-    /// Otherwise a small window would keep losing bandwidth to paths that overestimate their
-    /// round-trip time.
-    fn headroom(&self) -> u64 {
-        let has_loss = self.round.has_loss || self.has_much_loss();
-        if self.round.is_window_full && !has_loss { self.datagram } else { 0 }
     }
 
     fn note_rtt(&mut self, rtt: Duration, now: Instant) {
@@ -397,9 +387,6 @@ impl Bbr {
             }
             Phase::Startup => self.on_startup_round(round, now),
             _ if now.since(self.limited) > RESTART_AFTER => self.enter(Phase::Startup, now),
-            // Few samples span the one round of a probe, and their acknowledgments may be lost.
-            Phase::Up
-                if self.ignores_loss() && self.has_much_loss() && self.rounds_in_phase == 1 => {}
             Phase::Up => self.enter(Phase::Down, now),
             Phase::Down if self.rounds_in_phase >= DOWN_ROUNDS_MAX => self.enter(Phase::Up, now),
             Phase::Down => (),
@@ -463,13 +450,13 @@ impl Bbr {
     /// the path must also show no queueing delay.
     fn ignores_loss(&self) -> bool {
         let queue = self.smoothed_rtt.saturating_sub(self.min_rtt());
-        // The test tolerates twice the loss on a short path, which would hide a policer.
+        // Twice the loss counts as random on a short path, which would hide a policer.
         let is_clear = queue <= RTT_WITHOUT_QUEUE && self.latest_rtt > RTT_WITHOUT_QUEUE;
         self.is_loss_random && (self.phase == Phase::Startup || is_clear)
     }
 
     /// Whether the path's loss is random: its round trip is too short to include queueing, and
-    /// overload detection has ruled out a traffic policer. Such loss may exceed the extra rate of a
+    /// it loses too little for a traffic policer. Such loss may exceed the extra rate of a
     /// bandwidth probe.
     fn is_near_with_random_loss(&self) -> bool {
         self.is_loss_random && self.smoothed_rtt <= RTT_WITHOUT_QUEUE

@@ -9,7 +9,6 @@ use alloc::collections::VecDeque;
 use core::time::Duration;
 
 use super::bbr::rate_of;
-use super::credit::Class;
 use super::unconfirmed::LISTS_MAX;
 use crate::id::StreamId;
 use crate::time::Instant;
@@ -17,9 +16,6 @@ use crate::time::Instant;
 /// Maximum number of outstanding acknowledgment requests tracked per path. When full, the second
 /// oldest is forgotten.
 const REQUESTS_MAX: usize = LISTS_MAX + 64;
-/// Maximum number of acknowledgment requests that are presumed lost but remembered in case their
-/// answer comes late. When full, the oldest is dropped.
-const OVERTAKEN_MAX: usize = 32;
 
 /// The minimum interval over which the delivery rate is measured, since a traffic shaper lets
 /// shorter bursts pass unthrottled.
@@ -40,8 +36,6 @@ pub(super) struct Sample {
     pub(super) rate: u64,
     /// Bytes that are no longer in flight, lost or not.
     pub(super) acknowledged: u64,
-    /// The acknowledged bytes that were low-priority gossip ([`Class::Redundant`]).
-    pub(super) redundant: u64,
     /// Bytes that reached the receiver since the previous sample. Reordering can make this exceed
     /// `acknowledged`.
     pub(super) delivered: u64,
@@ -50,8 +44,7 @@ pub(super) struct Sample {
     pub(super) is_uncertain: bool,
     /// Bytes that are now known to be lost.
     pub(super) lost: u64,
-    /// The number of earlier acknowledgment requests that went unanswered, minus those that have
-    /// since been answered late.
+    /// The number of earlier acknowledgment requests that went unanswered.
     pub(super) unanswered: usize,
     pub(super) in_flight: u64,
     /// Whether the network path, rather than the application, limited sending throughout this
@@ -89,39 +82,10 @@ struct Request {
     number: u64,
     stream: Option<StreamId>,
     at: Instant,
-    /// The total bytes sent on the path before this acknowledgment request. `redundant` is the part
-    /// that was redundant gossip.
+    /// The total bytes sent on the path before this acknowledgment request.
     sent: u64,
-    redundant: u64,
     base: Base,
     is_path_limited: bool,
-}
-
-/// Acknowledgment requests that were presumed lost because a later one was answered first. A late
-/// answer reverses this, as in RFC 3708, so that jitter does not look like loss.
-#[derive(Debug)]
-struct Overtaken {
-    numbers: VecDeque<u64>,
-    /// The number of late answers not yet deducted from later counts of unanswered requests.
-    answered: usize,
-}
-
-impl Overtaken {
-    /// Records acknowledgment requests that a later answer skipped. Returns how many count as lost
-    /// after deducting earlier late answers.
-    fn add(&mut self, numbers: impl ExactSizeIterator<Item = u64>) -> usize {
-        let (count, undone) = (numbers.len(), numbers.len().min(self.answered));
-        self.numbers.extend(numbers);
-        self.numbers.drain(..self.numbers.len().saturating_sub(OVERTAKEN_MAX));
-        self.answered -= undone;
-        count - undone
-    }
-
-    fn on_answer(&mut self, number: u64) {
-        let before = self.numbers.len();
-        self.numbers.retain(|it| *it != number);
-        self.answered += before - self.numbers.len();
-    }
 }
 
 #[derive(Debug)]
@@ -132,9 +96,6 @@ pub(super) struct Flight {
     requested: u64,
     acknowledged: u64,
     delivered: u64,
-    /// Running totals of redundant gossip bytes sent: overall, and up to the last answered
-    /// acknowledgment request.
-    redundant: (u64, u64),
     /// Total bytes deemed lost because they were missing in two consecutive acknowledgments.
     lost: u64,
     /// The total of received bytes that the peer reported in its last acknowledgment.
@@ -145,7 +106,6 @@ pub(super) struct Flight {
     /// `SAMPLE_TIME` old.
     next_base: Option<Delivery>,
     requests: VecDeque<Request>,
-    overtaken: Overtaken,
     last_sent: Instant,
     last_request: Instant,
     last_ack: Instant,
@@ -161,14 +121,12 @@ impl Flight {
             requested: 0,
             acknowledged: 0,
             delivered: 0,
-            redundant: (0, 0),
             received: None,
             acks: 0,
             lost: 0,
             base: Base::Pause(now, 0),
             next_base: None,
             requests: VecDeque::new(),
-            overtaken: Overtaken { numbers: VecDeque::new(), answered: 0 },
             last_sent: now,
             last_request: now,
             last_ack: now,
@@ -180,20 +138,9 @@ impl Flight {
         self.sent - self.acknowledged
     }
 
-    /// Returns the bytes in flight, excluding low-priority gossip ([`Class::Redundant`]).
-    pub(super) const fn essential_bytes(&self) -> u64 {
-        self.bytes() - (self.redundant.0 - self.redundant.1)
-    }
-
     /// Whether every byte sent on the path is known to be either delivered or lost.
     pub(super) const fn is_settled(&self) -> bool {
         self.sent == self.acknowledged && self.sent <= self.delivered + self.lost
-    }
-
-    /// Whether only gossip of [`Class::Redundant`] is outstanding, so that no application data
-    /// depends on an acknowledgment.
-    pub(super) const fn is_only_redundant(&self) -> bool {
-        self.essential_bytes() == 0 && self.acknowledged <= self.delivered + self.lost
     }
 
     /// Returns the bytes sent since the last acknowledgment request.
@@ -259,26 +206,17 @@ impl Flight {
 
     /// Adds sent gossip to the bytes in flight, without affecting whether the path counts as
     /// application-limited.
-    pub(super) fn on_gossip(&mut self, bytes: u64, class: Class) {
+    pub(super) const fn on_gossip(&mut self, bytes: u64) {
         self.sent += bytes;
-        self.redundant.0 += if class == Class::Redundant { bytes } else { 0 };
     }
 
     pub(super) fn on_request(&mut self, number: u64, stream: Option<StreamId>, now: Instant) {
         if self.requests.len() >= REQUESTS_MAX {
             self.requests.remove(1);
         }
-        let Self { sent, redundant: (redundant, _), base, .. } = *self;
+        let Self { sent, base, .. } = *self;
         let is_path_limited = matches!(base, Base::Delivery(it) if self.app_limited < it.sent_at);
-        self.requests.push_back(Request {
-            number,
-            stream,
-            at: now,
-            sent,
-            redundant,
-            base,
-            is_path_limited,
-        });
+        self.requests.push_back(Request { number, stream, at: now, sent, base, is_path_limited });
         (self.requested, self.last_request) = (sent, now);
     }
 
@@ -290,14 +228,10 @@ impl Flight {
         received: Option<u64>,
         now: Instant,
     ) -> Option<Sample> {
-        self.overtaken.on_answer(number);
         let position = self.requests.iter().position(|request| request.number == number)?;
-        let skipped = self.overtaken.add(self.requests.range(..position).map(|it| it.number));
         let previous_ack = core::mem::replace(&mut self.last_ack, now);
         let unanswered = self.requests.drain(..position).next_back();
-        let Request { stream, at, sent, redundant, base, is_path_limited, .. } =
-            self.requests.pop_front()?;
-        let redundant = redundant - core::mem::replace(&mut self.redundant.1, redundant);
+        let Request { stream, at, sent, base, is_path_limited, .. } = self.requests.pop_front()?;
         let acknowledged = sent - self.acknowledged;
         let counted = core::mem::replace(&mut self.received, received).zip(received);
         let missing = self.acknowledged.saturating_sub(self.delivered);
@@ -335,12 +269,11 @@ impl Flight {
             rtt: now.since(at),
             rate,
             acknowledged,
-            redundant,
             delivered,
             is_uncertain: self.acks <= 2,
             lost,
-            unanswered: skipped,
-            in_flight: self.essential_bytes(),
+            unanswered: position,
+            in_flight: self.bytes(),
             is_path_limited,
             stall: now.since(at.max(previous_ack)),
             is_after_pause: matches!(base, Base::Pause(..)),
@@ -357,29 +290,5 @@ impl Flight {
             Some(next) => (self.base, self.next_base) = (Base::Delivery(next), Some(latest)),
             None => self.next_base = Some(latest),
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Sends ten batches of three acknowledgment requests, answers each batch in `order`, and
-    /// returns how many requests counted as lost.
-    fn unanswered(order: &[u64]) -> usize {
-        let (mut flight, now) = (Flight::new(Instant::START), Instant::START);
-        let round = |first: u64| {
-            (first..first + 3).for_each(|number| flight.on_request(number, None, now));
-            let samples = order.iter().filter_map(|it| flight.on_ack(first + it, Some(0), now));
-            samples.map(|sample| sample.unanswered).sum::<usize>()
-        };
-        (0..30).step_by(3).map(round).sum()
-    }
-
-    #[test]
-    fn a_late_ack_cancels_a_counted_loss_but_a_duplicate_ack_does_not() {
-        assert_eq!(unanswered(&[2]), 20);
-        assert_eq!(unanswered(&[2, 1, 0]), 2);
-        assert_eq!(unanswered(&[2, 2, 1, 1]), 11);
     }
 }

@@ -89,9 +89,6 @@ pub(crate) struct Ack {
     /// Whether the acknowledging member's uplink lacks the bandwidth for the packets that it
     /// forwards.
     pub(crate) is_uplink_full: bool,
-    /// The lowest sequence number that the acknowledging member still needs of the stream named in
-    /// the request.
-    pub(crate) needed_from: u64,
     /// One bitmask of missing packets for each range listed in the request. Bit 0 is the range's
     /// first packet.
     pub(crate) missing: Vec<u64>,
@@ -130,7 +127,7 @@ impl Subtree {
     }
 }
 
-// Both skip further bytes, which later versions may add.
+// Both skip further bytes, which other versions may add.
 
 impl AckRequest {
     pub(crate) fn parse(body: &[u8]) -> Result<Self, Malformed> {
@@ -172,17 +169,7 @@ impl Ack {
         let subtree = Subtree { subscribers: reader.u32()?, blocked: reader.u32()? };
         let (flags, missing) = (reader.u8()?, parse_list(&mut reader, Reader::varint)?);
         let [is_busy, invites_fragments, is_uplink_full] = [1, 2, 4].map(|bit| flags & bit != 0);
-        let needed_from = if reader.is_empty() { 0 } else { reader.varint()? };
-        Ok(Self {
-            number,
-            received,
-            subtree,
-            is_busy,
-            invites_fragments,
-            is_uplink_full,
-            needed_from,
-            missing,
-        })
+        Ok(Self { number, received, subtree, is_busy, invites_fragments, is_uplink_full, missing })
     }
 
     pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
@@ -196,10 +183,6 @@ impl Ack {
                 | u8::from(self.is_uplink_full) << 2,
         );
         put_list(&self.missing, |mask, buffer| buffer.put_varint(*mask), buffer);
-        if self.needed_from > 0 {
-            buffer.extend(self.missing.is_empty().then_some(0));
-            buffer.put_varint(self.needed_from);
-        }
     }
 }
 

@@ -1,16 +1,16 @@
 //! The gossip that waits for one path's credit.
 //!
-//! The table goes first, since membership depends on it. Of the requests for packets, the smallest
-//! go first: a busy stream must not take the credit of a light one.
+//! The table goes first, since membership depends on it, and announcements last. Of the requests
+//! for packets, the smallest go first:
+//! a busy stream must not take the credit of a light one.
 
 use alloc::collections::VecDeque;
 use core::time::Duration;
 
-use super::credit::Class;
 use crate::time::Instant;
 use crate::wire::outbox::{Content, Envelope};
 
-/// Maximum number of gossip messages queued per path and traffic class. Further ones are dropped.
+/// Maximum number of gossip messages queued per path. Further ones are dropped.
 const MESSAGES_MAX: usize = 1024;
 /// How long gossip may wait for send credit: `SHORT_WAIT` if it is repeated anyway, otherwise
 /// `LONG_WAIT`, which gives a high-latency path time to build up credit.
@@ -19,27 +19,17 @@ const LONG_WAIT: Duration = Duration::from_secs(10);
 
 /// Gossip messages that wait for one network path's send credit, each with its expiry time.
 #[derive(Debug, Default)]
-pub(super) struct GossipQueue {
-    essential: VecDeque<(Envelope, Instant)>,
-    redundant: VecDeque<(Envelope, Instant)>,
-}
+pub(super) struct GossipQueue(VecDeque<(Envelope, Instant)>);
 
 impl GossipQueue {
     pub(super) fn is_empty(&self) -> bool {
-        self.essential.is_empty() && self.redundant.is_empty()
-    }
-
-    const fn queue(&mut self, class: Class) -> &mut VecDeque<(Envelope, Instant)> {
-        match class {
-            Class::Essential => &mut self.essential,
-            Class::Redundant => &mut self.redundant,
-        }
+        self.0.is_empty()
     }
 
     /// Queues a gossip message until the path has send credit. Returns `false` if the queue is
     /// full.
-    pub(super) fn push(&mut self, class: Class, mut envelope: Envelope, now: Instant) -> bool {
-        let queue = self.queue(class);
+    pub(super) fn push(&mut self, mut envelope: Envelope, now: Instant) -> bool {
+        let queue = &mut self.0;
         if let Content::Solicit(request) = &mut envelope.content {
             // Its receiver's round will have passed, and a request for a past round is refused.
             request.solicit.round = 0;
@@ -59,6 +49,7 @@ impl GossipQueue {
         };
         let rank = |envelope: &Envelope| match &envelope.content {
             Content::Solicit(request) => request.solicit.packets(),
+            content if content.is_announcement() => usize::MAX,
             _ => 0,
         };
         let has_room = queue.len() < MESSAGES_MAX;
@@ -69,20 +60,22 @@ impl GossipQueue {
         has_room
     }
 
-    pub(super) fn pop(&mut self, class: Class) -> Option<Envelope> {
-        self.queue(class).pop_front().map(|(envelope, _)| envelope)
+    pub(super) fn first(&self) -> Option<&Envelope> {
+        self.0.front().map(|(envelope, _)| envelope)
+    }
+
+    pub(super) fn pop(&mut self) -> Option<Envelope> {
+        self.0.pop_front().map(|(envelope, _)| envelope)
     }
 
     pub(super) fn drop_table(&mut self) {
         let is_of_table =
             |it: &Envelope| matches!(it.content, Content::Rows(_) | Content::TableDigest);
-        self.essential.retain(|(envelope, _)| !is_of_table(envelope));
+        self.0.retain(|(envelope, _)| !is_of_table(envelope));
     }
 
     /// Drops the queued gossip messages that have expired.
     pub(super) fn expire(&mut self, now: Instant) {
-        for queue in [&mut self.essential, &mut self.redundant] {
-            queue.retain(|(_, until)| now < *until);
-        }
+        self.0.retain(|(_, until)| now < *until);
     }
 }

@@ -18,7 +18,6 @@ mod window;
 mod windows;
 
 pub(crate) use bbr::WINDOW_INITIAL;
-pub(crate) use credit::Class;
 pub(crate) use direct_queue::{Traffic, Unicast, frame_cost};
 pub(crate) use frames::{Ack, AckRequest, Answer, Delay, Run, Subtree};
 pub use path_table::PathStats;

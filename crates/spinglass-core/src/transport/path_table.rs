@@ -14,7 +14,6 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::credit::Class;
 use super::direct_queue::Traffic;
 use super::frames::Answer;
 use super::rtt::{RTT_MAX, Rtt};
@@ -254,7 +253,7 @@ impl PathTable {
     /// No credit is needed on a local path, or if this member uses no topic or is overloaded.
     pub(crate) fn admit_gossip(
         &mut self,
-        path @ (to, _): (SocketAddr, Class),
+        to: SocketAddr,
         envelope: Envelope,
         datagram_bytes: usize,
         now: Instant,
@@ -263,7 +262,7 @@ impl PathTable {
         if self.find_local(to) || !is_limited {
             return Some(envelope);
         }
-        self.open_windows(datagram_bytes).admit_gossip(path, envelope, now)
+        self.open_windows(datagram_bytes).admit_gossip(to, envelope, now)
     }
 
     /// Updates the congestion window and round-trip estimate of the path to `from` with an

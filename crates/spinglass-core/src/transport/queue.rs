@@ -213,9 +213,7 @@ impl FairQueue {
         let flow = self.flows.entry(id).or_default();
         flow.long_since = (backlog > limit.bytes).then(|| flow.long_since.unwrap_or(now));
         let long_for = flow.long_since.map_or(Duration::ZERO, |since| now.since(since));
-        // A slight excess grows slowly, and is better dropped while others can still repair it.
-        let is_steep = backlog / (long_for.as_secs() + 2) >= limit.bytes / 2;
-        let may_grow = is_steep && long_for <= limit.grace + limit.burst_time;
+        let may_grow = long_for <= limit.grace + limit.burst_time;
         // A part of a message is of no use (early packet discard: Romanow and Floyd, 1994).
         let is_burst = !flow.has_dropped
             && backlog < BURST_BYTES_MAX
@@ -288,15 +286,6 @@ impl FairQueue {
         }
         if flow.packets.is_empty() {
             self.flows.remove(&id);
-        }
-    }
-
-    /// Removes a stream's packets with sequence numbers below `until` from those queued for
-    /// forwarding.
-    pub(super) fn skip(&mut self, stream: StreamId, until: u64) {
-        let id = FlowId::new(stream, PacketKind::Spread);
-        if let Some(Ok(count) | Err(count)) = self.flow(&id).map(|flow| flow.position(until)) {
-            self.remove(id, count, drop);
         }
     }
 

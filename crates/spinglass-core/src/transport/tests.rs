@@ -7,7 +7,7 @@ use core::net::SocketAddr;
 use core::time::Duration;
 
 use super::windows::Windows;
-use super::{Answer, Class, Due, Sent, Subtree, Traffic, Unicast};
+use super::{Answer, Due, Sent, Subtree, Traffic, Unicast};
 use crate::id::StreamId;
 use crate::multicast::Solicit;
 use crate::rng::Prng;
@@ -59,7 +59,6 @@ impl Member {
     fn round(
         &mut self,
         (paths, datagrams): (u16, usize),
-        class: Class,
         loss_ppm: impl Fn(usize) -> u32,
     ) -> usize {
         self.now = self.now + ROUND;
@@ -69,8 +68,8 @@ impl Member {
         // With their bytes, and the numbers of their requests.
         let mut sent = Vec::new();
         for to in (1..=paths).flat_map(|port| core::iter::repeat_n(address(port), datagrams)) {
-            if windows.admit_gossip((to, class), envelope(to, tail()), *now).is_some() {
-                let is_due = windows.on_gossip((to, class), GOSSIP_BYTES, *now);
+            if windows.admit_gossip(to, envelope(to, tail()), *now).is_some() {
+                let is_due = windows.on_gossip(to, GOSSIP_BYTES, *now);
                 sent.push((
                     to,
                     GOSSIP_BYTES,
@@ -95,9 +94,9 @@ impl Member {
 
     /// Simulates `load`, and returns the mean number of datagrams sent per round after a ten-second
     /// warm-up.
-    fn rate(load: (u16, usize), class: Class, loss_ppm: impl Fn(usize) -> u32) -> f64 {
+    fn rate(load: (u16, usize), loss_ppm: impl Fn(usize) -> u32) -> f64 {
         let mut member = Self::new();
-        let counts: Vec<usize> = (0..400).map(|_| member.round(load, class, &loss_ppm)).collect();
+        let counts: Vec<usize> = (0..400).map(|_| member.round(load, &loss_ppm)).collect();
         counts[100..].iter().sum::<usize>() as f64 / 300.0
     }
 }
@@ -106,28 +105,24 @@ impl Member {
 fn paths_that_share_a_link_together_send_less_than_twice_its_capacity() {
     // The link carries 16 datagrams in a round, which is 256 kbit/s.
     let loss_ppm = |count: usize| (count.saturating_sub(16) * 1_000_000 / count.max(1)) as u32;
-    let load = |paths, class| Member::rate((paths, 100), class, loss_ppm) / 16.0;
-    for (class, limit) in [(Class::Essential, 2.0), (Class::Redundant, 1.5)] {
-        let loads = [1, 4, 16, 64].map(|paths| load(paths, class));
-        std::println!("{class:?}: {loads:.2?}");
-        // Few paths overshoot and then pause, so they do not fill the link.
-        assert!(loads.iter().all(|load| (0.1..limit).contains(load)), "{class:?}: {loads:?}");
-    }
+    let loads = [1, 4, 16, 64].map(|paths| Member::rate((paths, 100), loss_ppm) / 16.0);
+    // Few paths overshoot and then pause, so they do not fill the link.
+    assert!(loads.iter().all(|load| (0.1..2.0).contains(load)), "{loads:?}");
 }
 
 #[test]
-fn random_loss_throttles_gossip_only_above_the_tolerance_of_its_traffic_class() {
-    let share = |class, loss_ppm| Member::rate((1, 100), class, |_| loss_ppm) / 100.0;
-    assert!(share(Class::Redundant, 50_000) > 0.9);
-    assert!(share(Class::Essential, 200_000) > 0.9);
-    let shares = [share(Class::Redundant, 400_000), share(Class::Essential, 600_000)];
+fn random_loss_throttles_gossip_only_above_the_tolerated_loss() {
+    let share = |loss_ppm| Member::rate((1, 100), |_| loss_ppm) / 100.0;
+    assert!(share(50_000) > 0.9);
+    assert!(share(200_000) > 0.9);
+    let shares = [share(400_000), share(600_000)];
     assert!(shares.iter().all(|share| *share > 0.0 && *share < 0.05), "{shares:?}");
 }
 
 #[test]
 fn paths_recover_within_two_seconds_of_an_outage() {
     let (mut member, load) = (Member::new(), (16, 10));
-    let mut round = |loss_ppm| member.round(load, Class::Redundant, |_| loss_ppm);
+    let mut round = |loss_ppm| member.round(load, |_| loss_ppm);
     assert_eq!((0..50).map(|_| round(0)).last(), Some(160));
     assert!((0..200).map(|_| round(1_000_000)).skip(100).sum::<usize>() < 100);
     assert_eq!((0..20).map(|_| round(0)).last(), Some(160));
@@ -145,9 +140,9 @@ fn paths_with_total_loss_stop_gossiping_and_spare_healthy_and_new_paths() {
             Some((300 * round, Subtree::default())),
         );
         member.answers.push((healthy, Answer { number, counts, is_busy: false }));
-        member.round((16, 10), Class::Redundant, |_| 1_000_000);
+        member.round((16, 10), |_| 1_000_000);
     }
-    assert!(member.round((16, 10), Class::Redundant, |_| 1_000_000) < 4);
+    assert!(member.round((16, 10), |_| 1_000_000) < 4);
     assert!([healthy, new].iter().all(|to| member.windows.admits(*to, 0, member.now)));
 }
 
@@ -155,7 +150,7 @@ fn paths_with_total_loss_stop_gossiping_and_spare_healthy_and_new_paths() {
 fn a_lightly_used_path_requests_no_acks_and_its_congestion_state_is_dropped() {
     let mut member = Member::new();
     for round in 0..100 {
-        member.round((1, usize::from(round % 10 == 0)), Class::Redundant, |_| 0);
+        member.round((1, usize::from(round % 10 == 0)), |_| 0);
         assert!(member.answers.is_empty());
     }
     assert!(member.windows.get(address(1)).is_none());
@@ -174,10 +169,10 @@ fn a_sender_requests_another_ack_if_its_ack_request_arrived_before_the_data() {
     };
     exchange(&mut windows, 0, 0);
     exchange(&mut windows, 0, 0);
-    let now = exchange(&mut windows, 4_000, 0);
+    let now = exchange(&mut windows, 5_000, 0);
     windows.enqueue_direct(to, Unicast::Pieces, now);
     assert!(matches!(windows.poll(now), Due::Request(_)));
-    let now = exchange(&mut windows, 0, 4_000);
+    let now = exchange(&mut windows, 0, 5_000);
     assert!(matches!(windows.poll(now), Due::SendDirect(_)));
 }
 
@@ -186,18 +181,18 @@ fn send_credit_for_reordered_data_is_refunded_even_if_acked_together_with_gossip
     let (mut windows, to, mut now) = (Windows::new(DATAGRAM), address(1), Instant::START);
     for (data, gossip, received) in [(0, 0, 0), (0, 0, 0), (4_000, 0, 0), (0, 40, 4_040)] {
         windows.on_sent(to, Sent { bytes: data, stream: None, has_waited: false }, now);
-        windows.on_gossip((to, Class::Redundant), gossip, now);
+        windows.on_gossip(to, gossip, now);
         let (number, counts) =
             (windows.on_request(to, false, now).number, Some((received, Subtree::default())));
         now = now + ROUND;
         windows.on_ack(to, Answer { number, counts, is_busy: false }, now);
     }
-    assert!(windows.get(to).unwrap().credit.available(Class::Essential) >= 4_000);
+    assert!(windows.get(to).unwrap().credit.available() >= 4_000);
 }
 
 #[test]
 fn many_new_network_paths_share_one_initial_send_budget() {
-    let first_round = |paths| Member::new().round((paths, 100), Class::Essential, |_| 0);
+    let first_round = |paths| Member::new().round((paths, 100), |_| 0);
     assert!(first_round(40) < 4 * first_round(4), "{}", first_round(40));
 }
 
@@ -220,12 +215,11 @@ fn urgent_datagrams_are_sent_first_and_each_traffic_class_has_its_own_queue_spac
 #[test]
 fn the_gossip_queue_is_bounded_and_sends_table_digests_and_small_requests_first() {
     let (mut windows, to, now) = (Windows::new(DATAGRAM), address(1), Instant::START);
-    let path = (to, Class::Essential);
-    windows.admit_gossip(path, envelope(to, request(1)), now);
-    windows.on_gossip(path, 4 << 10, now);
+    windows.admit_gossip(to, envelope(to, request(1)), now);
+    windows.on_gossip(to, 4 << 10, now);
     let contents = [request(9), request(2), Content::TableDigest];
     for content in contents.into_iter().chain((0..2_000).map(|_| request(30))) {
-        assert!(windows.admit_gossip(path, envelope(to, content), now).is_none());
+        assert!(windows.admit_gossip(to, envelope(to, content), now).is_none());
     }
     assert_eq!((windows.pop_gossip().is_none(), windows.take_dropped()), (true, 2_003 - 1_024));
     windows.on_round(now);
@@ -259,39 +253,27 @@ fn a_low_rate_stream_can_still_burst_after_bbr_remeasures_the_minimum_rtt() {
         now = now + if round == 1 { ROUND * 3 / 4 } else { ROUND };
         windows.on_ack(to, Answer { number, counts, is_busy: false }, now);
     }
-    assert!(windows.burst_bytes(to, StreamId::default()) >= Some(12 * DATAGRAM as u64));
+    assert!(windows.burst_bytes(to) >= Some(12 * DATAGRAM as u64));
 }
 
-/// Simulates an acknowledgment request that is answered after `rtt`. Returns the path's essential
-/// and redundant send credit.
-fn acknowledge(windows: &mut Windows, received: u64, rtt: Duration, now: &mut Instant) -> [u64; 2] {
+/// Simulates an acknowledgment request that is answered after `rtt`.
+fn acknowledge(windows: &mut Windows, received: u64, rtt: Duration, now: &mut Instant) {
     let (to, counts) = (address(1), Some((received, Subtree::default())));
     let number = windows.on_request(to, false, *now).number;
     *now = *now + rtt;
     windows.on_ack(to, Answer { number, counts, is_busy: false }, *now);
-    [Class::Essential, Class::Redundant].map(|it| windows.get(to).unwrap().credit.available(it))
 }
 
 #[test]
-fn a_path_keeps_send_credit_after_one_lost_burst_but_not_after_a_second_loss() {
-    let (mut windows, mut now) = (Windows::new(DATAGRAM), Instant::START);
-    windows.grant_window(address(1), now);
-    let credits = [0, 0, 18_000, 1_200].map(|bytes| {
-        windows.on_sent(address(1), Sent { bytes, stream: None, has_waited: true }, now);
-        acknowledge(&mut windows, 0, ROUND, &mut now)[0]
-    });
-    assert_eq!(credits[2..], [1, 0]);
-}
-
-#[test]
-fn queueing_delay_without_loss_reduces_the_send_credit_of_redundant_gossip() {
-    let credit_after = |rtt| {
-        let (mut windows, mut now) = (Windows::new(DATAGRAM), Instant::START);
-        let [_, before] = acknowledge(&mut windows, 0, ROUND, &mut now);
-        windows.on_gossip((address(1), Class::Redundant), 1_000, now);
-        acknowledge(&mut windows, 1_000, rtt, &mut now)[1].cmp(&before)
+fn a_path_behind_a_long_queue_sends_no_more_than_its_credit() {
+    let admits_after = |rtt| {
+        let (mut windows, to, mut now) = (Windows::new(DATAGRAM), address(1), Instant::START);
+        acknowledge(&mut windows, 0, ROUND, &mut now);
+        acknowledge(&mut windows, 0, rtt, &mut now);
+        windows.on_sent(to, Sent { bytes: 5_000, stream: None, has_waited: false }, now);
+        windows.admits(to, 0, now)
     };
-    assert!(credit_after(2 * ROUND).is_gt() && credit_after(3 * ROUND).is_lt());
+    assert_eq!([2 * ROUND, 3 * ROUND].map(admits_after), [true, false]);
 }
 
 #[test]

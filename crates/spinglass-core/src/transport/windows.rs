@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::credit::{Class, CommonLoss};
+use super::credit::CommonLoss;
 use super::direct_queue::{Traffic, Unicast};
 use super::frames::{Answer, Run, Subtree};
 use super::queue::{Flow, FlowId, Queued, cost};
@@ -128,14 +128,11 @@ impl Windows {
         window
     }
 
-    /// Grants a path send credit for an initial window of data, or a fraction of it if other paths
-    /// are using theirs. Repairs get no grant, since many members may send them towards one link.
+    /// Grants a path the credit for its first window of data. Repairs get none, since many members
+    /// may send them towards one link.
     pub(crate) fn grant_window(&mut self, to: SocketAddr, now: Instant) {
-        if self.get(to).is_none_or(|window| !window.credit.is_granted()) {
-            let others = self.windows.values().filter(|window| window.uses_grant()).count();
-            let (window, common) = self.path(to, now);
-            window.credit.grant_window(others as u64 + 1, common);
-        }
+        let (window, common) = self.path(to, now);
+        window.credit.grant_window(common);
     }
 
     /// Records that new packets are to be forwarded to `to`, and checks whether that receiver has
@@ -181,15 +178,15 @@ impl Windows {
     /// and returns `None`.
     pub(super) fn admit_gossip(
         &mut self,
-        (to, class): (SocketAddr, Class),
+        to: SocketAddr,
         envelope: Envelope,
         now: Instant,
     ) -> Option<Envelope> {
         let (window, _) = self.path(to, now);
-        if window.admits_gossip(class) {
+        if window.admits_gossip(&envelope) {
             return Some(envelope);
         }
-        let is_added = window.gossip.push(class, envelope, now);
+        let is_added = window.gossip.push(envelope, now);
         self.dropped += u64::from(!is_added);
         self.busy.insert(to);
         None
@@ -197,10 +194,7 @@ impl Windows {
 
     /// Dequeues the next gossip message whose path has regained send credit.
     pub(crate) fn pop_gossip(&mut self) -> Option<Envelope> {
-        self.busy.iter().find_map(|to| {
-            let window = self.windows.get_mut(to)?;
-            [Class::Essential, Class::Redundant].into_iter().find_map(|it| window.pop_gossip(it))
-        })
+        self.busy.iter().find_map(|to| self.windows.get_mut(to)?.pop_gossip())
     }
 
     /// Drops queued membership table gossip, so that it does not add to the traffic of the table's
@@ -211,13 +205,8 @@ impl Windows {
 
     /// Charges sent gossip to the path's congestion state, if it has any. Returns whether to attach
     /// an acknowledgment request.
-    pub(crate) fn on_gossip(
-        &mut self,
-        (to, class): (SocketAddr, Class),
-        bytes: u64,
-        now: Instant,
-    ) -> bool {
-        self.windows.get_mut(&to).is_some_and(|window| window.on_gossip(class, bytes, now))
+    pub(crate) fn on_gossip(&mut self, to: SocketAddr, bytes: u64, now: Instant) -> bool {
+        self.windows.get_mut(&to).is_some_and(|window| window.on_gossip(bytes, now))
     }
 
     /// Returns how many more bytes of unicast datagrams a path accepts now from a connection that
@@ -261,12 +250,6 @@ impl Windows {
         let (is_due, is_far_ahead) = (window.on_sent(sent, now), window.is_far_ahead());
         self.busy.extend(is_far_ahead.then_some(to));
         is_due
-    }
-
-    /// Records `bytes` of member records sent ahead of data, to be charged to the path's send
-    /// credit with that data.
-    pub(crate) fn on_introduction(&mut self, to: SocketAddr, bytes: u64) {
-        self.windows.entry(to).and_modify(|window| window.credit.on_introduction(bytes));
     }
 
     /// Queues a flow's packets until congestion control lets them be sent to `to`. Packets beyond
@@ -377,12 +360,6 @@ impl Windows {
         self.busy.extend(window.unconfirmed(now).map(|_| to));
     }
 
-    /// Removes a stream's packets with sequence numbers below `until` from the send queue for `to`,
-    /// which has received them from other members.
-    pub(crate) fn skip(&mut self, to: SocketAddr, stream: StreamId, until: u64) {
-        self.windows.entry(to).and_modify(|window| window.queue.skip(stream, until));
-    }
-
     /// Requeues the packets that `to` reported missing in its reply to acknowledgment request
     /// `number`.
     pub(crate) fn resend(&mut self, to: SocketAddr, number: u64, missing: &[u64], now: Instant) {
@@ -471,14 +448,6 @@ impl Windows {
         self.busy.is_empty()
     }
 
-    /// Whether any path that leaves the local network is congested while its receiver is still
-    /// responsive.
-    pub(crate) fn has_congested_link(&self, now: Instant) -> bool {
-        self.windows
-            .values()
-            .any(|it| !it.credit.is_local && it.is_congested(now) && it.answers(now))
-    }
-
     pub(crate) fn is_saturated(&self, to: SocketAddr, now: Instant) -> bool {
         self.get(to).is_some_and(|it| it.is_saturated(now))
     }
@@ -490,11 +459,6 @@ impl Windows {
             |window: &Window| now.since(window.last_ack()) < ABSENCE && window.answers(now);
         let remote = self.windows.values().filter(|it| !it.credit.is_local && is_recent(it));
         4 * remote.clone().filter(|it| it.is_lossy()).count() >= remote.count().max(1)
-    }
-
-    /// Whether the path to `to` leaves the local network and is congested.
-    pub(crate) fn is_congested_link(&self, to: SocketAddr, now: Instant) -> bool {
-        self.get(to).is_some_and(|it| !it.credit.is_local && it.is_congested(now))
     }
 
     /// Whether an acknowledgment request to `to` is due, and would need its own datagram unless
@@ -512,8 +476,8 @@ impl Windows {
         self.get(to).filter(|it| it.has_acks).map_or(0, |it| it.controller().bandwidth())
     }
 
-    pub(crate) fn burst_bytes(&self, to: SocketAddr, stream: StreamId) -> Option<u64> {
-        Some(self.get(to)?.burst_bytes(stream))
+    pub(crate) fn burst_bytes(&self, to: SocketAddr) -> Option<u64> {
+        Some(self.get(to)?.controller().window())
     }
 
     /// Estimates how many subscribers, at most `most`, get a stream through `child` in the
@@ -578,11 +542,6 @@ impl Windows {
     }
 
     // --- receiving
-
-    /// Records that traffic arrived from `from`, which postpones declaring an outage on its path.
-    pub(crate) fn on_activity(&mut self, from: SocketAddr, now: Instant) {
-        self.windows.get_mut(&from).into_iter().for_each(|window| window.on_activity(now));
-    }
 
     /// Adds `bytes` to the total received from a member, which is tracked only for members that
     /// request acknowledgments.

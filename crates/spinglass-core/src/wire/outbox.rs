@@ -19,7 +19,6 @@ use crate::security::equivocation::Exhibit;
 use crate::security::handshake::Strange;
 use crate::table::TableRow;
 use crate::table::object;
-use crate::transport::Class;
 use crate::wire::frame::ReplyPort;
 use crate::wire::frame::types::Frame;
 use crate::wire::jumbo::MtuFrame;
@@ -146,14 +145,15 @@ impl Content {
         Self::Exhibits { exhibits, introduced: false }
     }
 
-    /// Returns the traffic class whose send credit this message uses, or `None` if it is not
-    /// gossip. See also [`Frame::is_gossip`].
-    pub(crate) const fn gossip_class(&self) -> Option<Class> {
-        match self {
-            Self::Digest | Self::Tail(_) | Self::Tails(_) => Some(Class::Redundant),
-            Self::Solicit(_) | Self::TableDigest | Self::Rows(_) => Some(Class::Essential),
-            _ => None,
-        }
+    /// Whether this message is gossip, which needs its path's credit.
+    pub(crate) const fn is_gossip(&self) -> bool {
+        self.is_announcement()
+            || matches!(self, Self::Solicit(_) | Self::TableDigest | Self::Rows(_))
+    }
+
+    /// Whether this message only lists packets, which is seldom news to its receiver.
+    pub(crate) const fn is_announcement(&self) -> bool {
+        matches!(self, Self::Digest | Self::Tail(_) | Self::Tails(_))
     }
 
     /// Whether this message may get a reply, and so should carry this member's reply port. Messages

@@ -536,17 +536,6 @@ impl Detector {
         self.other_observers(self.own, table)
     }
 
-    /// Counts a suspect's data acknowledgment as the reply to its outstanding probe, since a
-    /// saturated link may lose many probes in a row.
-    pub(crate) fn on_acknowledgment(&mut self, from: RowKey, table: &mut Table) {
-        let is_open = |it: &&Probe| {
-            it.to == from && it.under_suspicion && !it.answered && it.tick >= self.tick
-        };
-        if let Some(probe) = self.probes.iter().find(is_open) {
-            self.on_answer(probe.number, from, table);
-        }
-    }
-
     /// Records a probe answer and returns whether it was expected. An answer from another agent
     /// that has taken over a dead agent's address does not count.
     pub(crate) fn on_answer(&mut self, number: u64, from: RowKey, table: &mut Table) -> bool {

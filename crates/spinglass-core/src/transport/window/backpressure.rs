@@ -8,14 +8,6 @@ use crate::transport::{FlowId, Subtree};
 use crate::wire::frame::PacketKind;
 
 impl Window {
-    /// Returns how many bytes a stream may send in its next burst: its share of the congestion
-    /// window among the queued flows.
-    pub(in crate::transport) fn burst_bytes(&self, stream: StreamId) -> u64 {
-        let others = self.queue.flows().filter(|(id, _)| id.stream != stream);
-        let flows = if self.credit.is_local { 0 } else { others.count() as u64 };
-        (self.bbr.window() / (flows + 1)).max(self.datagram)
-    }
-
     /// Whether this path should apply backpressure to a stream: its backlog exceeds `FULL_TIME` of
     /// sending, or too many flows are queued.
     pub(in crate::transport) fn is_full(&self, stream: StreamId, now: Instant) -> bool {

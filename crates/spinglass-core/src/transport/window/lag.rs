@@ -211,7 +211,7 @@ mod tests {
         let now = Instant::START + RECORD_TTL;
         let kilobytes = [10_000, 2_000_000, u64::MAX].map(|rate| {
             let mut window = Window::new(1_000, &CommonLoss::default(), now);
-            window.credit.grant_window(1, &CommonLoss::default());
+            window.credit.grant_window(&CommonLoss::default());
             window.take_over(rate, now);
             window.note_lag(Duration::ZERO, now);
             window.take_over(u64::MAX, now);

@@ -1,11 +1,15 @@
 //! Whether a path's loss is random, and what the path may do while it is.
 
+use core::time::Duration;
+
 use super::Window;
 use crate::time::Instant;
-use crate::transport::credit::Class;
 
+/// The queueing delay from which loss means congestion: the target of LEDBAT (RFC 6817). A quarter
+/// of the round trip is added for jitter.
+const QUEUE_DELAY_MAX: Duration = Duration::from_millis(100);
 /// The most loss, in per cent, that counts as random.
-const RANDOM_LOSS: u64 = 30;
+const RANDOM_LOSS: u64 = 35;
 /// The datagrams of data that a path with random loss may have in flight without credit.
 const ADVANCE_DATAGRAMS: u64 = 8;
 /// The fraction of unanswered acknowledgment requests, in parts per million, above which their loss
@@ -22,32 +26,24 @@ impl Window {
     pub(super) fn is_loss_random(&self) -> bool {
         self.loss.percent() <= RANDOM_LOSS
             && (self.credit.is_local || !self.is_loss_common)
-            && !self.latest_rtt.is_some_and(|rtt| self.credit.is_queued(rtt))
+            && self
+                .latest_rtt
+                .is_none_or(|rtt| rtt <= self.min_rtt + self.min_rtt / 4 + QUEUE_DELAY_MAX)
     }
 
-    /// Returns how many bytes of this class may be sent: the send credit, or a larger allowance for
-    /// essential traffic while loss appears random.
-    pub(super) fn available(&self, class: Class) -> u64 {
-        let has_advance = self.is_loss_random() && class == Class::Essential;
+    /// Returns how many bytes may be sent: the credit, or an advance while loss appears random.
+    pub(super) fn available(&self) -> u64 {
         let least =
             if self.has_data { ADVANCE_DATAGRAMS * self.datagram } else { self.gossip_advance };
-        let advance = if has_advance { least + self.loss.delivered } else { 0 };
-        self.credit.available(class).max(advance.saturating_sub(self.flight.essential_bytes()))
+        let advance = if self.is_loss_random() { least + self.loss.delivered } else { 0 };
+        self.credit.available().max(advance.saturating_sub(self.flight.bytes()))
     }
 
     /// Returns the backoff exponent for repeating an acknowledgment request. It stays low under
     /// random loss, where backing off would only stall the path.
     pub(super) fn doublings(&self, now: Instant) -> u32 {
-        let is_explained = (self.loses_acks() || self.is_way_back_full()) && !self.is_silent(now);
+        let is_explained = self.loses_acks() && !self.is_silent(now);
         self.retries.min(if is_explained { DOUBLINGS_UNDER_LOSS } else { DOUBLINGS_MAX })
-    }
-
-    /// Whether urgent data is held up only by acknowledgments lost on a congested return path:
-    /// ample send credit shows that data arrives, and the receiver has sent since the last request.
-    fn is_way_back_full(&self) -> bool {
-        self.has_urgent_data()
-            && self.credit.available(Class::Essential) > self.bbr.window()
-            && self.first_retry > self.flight.last_request()
     }
 
     /// Whether this path loses a significant fraction of acknowledgments, through random loss

@@ -11,7 +11,7 @@ use alloc::vec::Vec;
 use core::time::Duration;
 
 use super::bbr::{ACK_ALLOWANCE, Bbr, MILLION, bytes_in, time_for};
-use super::credit::{Class, CommonLoss, Credit, Loss};
+use super::credit::{CommonLoss, Credit, Loss};
 use super::direct_queue::{DirectQueue, Traffic};
 use super::flight::{Flight, Sample};
 use super::frames::{Answer, Subtree};
@@ -36,20 +36,18 @@ const REQUEST_INTERVAL: Duration = Duration::from_secs(1);
 /// The minimum timeout before an acknowledgment request is repeated. It doubles up to
 /// [`REQUEST_INTERVAL`].
 const RETRY_MIN: Duration = Duration::from_millis(5);
-/// Cap on the minimum gap between acknowledgment requests on a non-local path, which is otherwise
-/// the time to transmit one datagram.
-const REQUEST_GAP_MAX: Duration = Duration::from_millis(250);
 /// How long a path still counts as congested after packets had to queue for it.
 const CONGESTION_TTL: Duration = Duration::from_secs(10);
 /// The longest wait before a congested path's sent packets are listed in an acknowledgment request,
 /// unless a quarter of the round trip is longer.
 const LIST_INTERVAL: Duration = Duration::from_millis(100);
 /// The fraction of unanswered acknowledgment requests above which a path is lossy. It means 14 %
-/// loss each way, or a congested return path, which acknowledgments must not keep congested (RFC
-/// 5690).
+/// loss each way, or a congested return path.
 const LOSSY_PPM: u64 = 260_000;
 /// The factor by which the refill of a path's send credit slows while an acknowledgment is overdue.
 const OVERDUE_SLOWDOWN: u32 = 8;
+/// The bytes of data for each byte of announcements on a saturated path.
+const DATA_PER_GOSSIP: u64 = 16;
 /// The time without an acknowledgment, on top of four round trips, after which a path counts as
 /// unresponsive.
 pub(crate) const SILENCE: Duration = Duration::from_secs(1);
@@ -149,6 +147,8 @@ pub(super) struct Window {
     loss: Loss,
     /// The bytes of gossip that need no credit, since the member's other paths deliver theirs.
     gossip_advance: u64,
+    /// The bytes of data that a saturated path sends before its next announcement.
+    data_owed: u64,
     pub(super) gossip: GossipQueue,
     pub(super) queue: FairQueue,
     pub(super) directs: DirectQueue,
@@ -159,13 +159,11 @@ pub(super) struct Window {
     /// Whether the path has carried data, not only gossip. Acknowledgments are fed to BBR only
     /// then.
     has_data: bool,
-    /// Whether essential gossip should be sent next, because data was sent more recently. The two
-    /// alternate while send credit is low.
-    is_turn_of_gossip: bool,
     /// Whether the loss across all of this member's non-local paths was high in the last round.
     is_loss_common: bool,
     /// The round trip of the last acknowledgment.
     latest_rtt: Option<Duration>,
+    min_rtt: Duration,
     /// The time until which earlier sends have used up the pacing allowance.
     paced_until: Instant,
     /// Whether only pacing holds queued data back. Unused send time is then due to host scheduling,
@@ -178,8 +176,6 @@ pub(super) struct Window {
     /// is when the first repeat was sent.
     retries: u32,
     first_retry: Instant,
-    /// Whether data was queued for this non-local path when the last acknowledgment arrived.
-    was_full: bool,
     /// The fraction of recent acknowledgment requests that went unanswered, in parts per million,
     /// excluding outages.
     unanswered_ppm: u64,
@@ -200,6 +196,7 @@ impl Window {
             flight: Flight::new(now),
             credit: Credit::new(datagram, common),
             loss: Loss::default(),
+            data_owed: 0,
             gossip_advance: common.loss.delivered.min(datagram),
             gossip: GossipQueue::default(),
             queue: FairQueue::default(),
@@ -209,14 +206,13 @@ impl Window {
             congested_until: Instant::START,
             lag: lag::Record::default(),
             has_data: false,
-            is_turn_of_gossip: true,
             is_loss_common: false,
             latest_rtt: None,
+            min_rtt: Duration::MAX,
             paced_until: Instant::START,
             awaits_pacer: false,
             owes_request: false,
             retries: 0,
-            was_full: false,
             first_retry: now,
             unanswered_ppm: 0,
             has_acks: false,
@@ -232,12 +228,6 @@ impl Window {
             self.bbr = Bbr::new(self.datagram, now);
             self.flight.on_sent(0, true, Some(Duration::ZERO), now);
         }
-    }
-
-    /// Whether this non-local path has been granted send credit for an initial window, and has
-    /// bytes in flight.
-    pub(super) const fn uses_grant(&self) -> bool {
-        self.credit.is_granted() && !self.credit.is_local && self.flight.bytes() > 0
     }
 
     pub(super) const fn has_data(&self) -> bool {
@@ -286,13 +276,13 @@ impl Window {
     /// Returns how many bytes both the congestion window and the send credit allow now. A few
     /// urgent datagrams need no credit.
     fn room(&self) -> u64 {
-        let credit = match self.available(Class::Essential) {
+        let credit = match self.available() {
             0 if self.flight.bytes() < URGENT_DATAGRAMS * self.datagram => {
                 self.has_urgent_data().into()
             }
             credit => credit,
         };
-        self.bbr.window().saturating_sub(self.flight.essential_bytes()).min(credit)
+        self.bbr.window().saturating_sub(self.flight.bytes()).min(credit)
     }
 
     fn has_urgent_data(&self) -> bool {
@@ -305,37 +295,34 @@ impl Window {
         self.queue.next().filter(|flow| !self.directs.precedes(is_urgent(*flow)))
     }
 
-    /// Whether gossip of this class may be sent now. It needs send credit, but is exempt from BBR's
-    /// window and pacing.
-    pub(super) fn admits_gossip(&self, class: Class) -> bool {
-        let is_turn_of_data =
-            class == Class::Essential && self.has_waiting_data() && !self.is_turn_of_gossip;
-        self.available(class) > if is_turn_of_data { self.datagram } else { 0 }
+    /// Gossip needs credit, but is exempt from BBR's window and pacing. Announcements get no advance,
+    /// and little of a saturated path.
+    pub(super) fn admits_gossip(&self, gossip: &Envelope) -> bool {
+        if !gossip.content.is_announcement() {
+            return self.available() > 0;
+        }
+        let is_saturated = self.has_waiting_data() && self.bbr.is_limiting(self.last_sent());
+        self.credit.available() > 0 && !(is_saturated && self.data_owed > 0)
     }
 
-    /// Dequeues the next gossip message of this class, if the send credit allows it.
-    pub(super) fn pop_gossip(&mut self, class: Class) -> Option<Envelope> {
-        self.admits_gossip(class).then(|| self.gossip.pop(class))?
+    /// Dequeues the next gossip message, if the send credit allows it.
+    pub(super) fn pop_gossip(&mut self) -> Option<Envelope> {
+        self.admits_gossip(self.gossip.first()?).then(|| self.gossip.pop())?
     }
 
     /// Charges sent gossip to the path's send credit and bytes in flight. Returns whether to attach
     /// an acknowledgment request.
-    pub(super) fn on_gossip(&mut self, class: Class, bytes: u64, now: Instant) -> bool {
-        self.flight.on_gossip(bytes, class);
-        self.credit.spend(class, bytes);
-        self.is_turn_of_gossip &= class == Class::Redundant;
-        self.is_request_due(class, REQUESTS_PER_WINDOW_MIN, now)
+    pub(super) fn on_gossip(&mut self, bytes: u64, now: Instant) -> bool {
+        self.flight.on_gossip(bytes);
+        self.data_owed = DATA_PER_GOSSIP * bytes;
+        self.credit.spend(bytes);
+        self.is_request_due(self.credit.available(), REQUESTS_PER_WINDOW_MIN, now)
     }
 
-    fn ack_timeout(&self) -> Duration {
-        2 * self.latest_rtt.unwrap_or(RTT_INITIAL) + RETRY_MIN
-    }
-
-    /// The bytes in flight, if their acknowledgment is overdue on a path that is not local.
-    pub(super) fn overdue(&self, now: Instant) -> u64 {
-        let timeout = self.ack_timeout();
-        let is_overdue = self.flight.waiting_since().is_some_and(|it| now.since(it) > timeout);
-        if is_overdue && !self.credit.is_local { self.flight.bytes() } else { 0 }
+    fn is_ack_overdue(&self, now: Instant) -> bool {
+        let timeout = 2 * self.latest_rtt.unwrap_or(RTT_INITIAL) + RETRY_MIN;
+        self.flight.bytes() > 0
+            && self.flight.waiting_since().is_some_and(|it| now.since(it) > timeout)
     }
 
     /// Returns how many bytes the congestion window, send credit and pacing allow now. If positive,
@@ -392,8 +379,8 @@ impl Window {
         self.lag.on_sent(bytes, now.since(self.last_sent()), now);
         self.flight.on_sent(bytes, !has_waited, self.bbr.smoothed_rtt(), now);
         self.stream = stream.or(self.stream);
-        self.credit.spend(Class::Essential, bytes);
-        self.is_turn_of_gossip = true;
+        self.data_owed = self.data_owed.saturating_sub(bytes);
+        self.credit.spend(bytes);
         self.awaits_pacer &= self.has_waiting_data();
         // A path that keeps up needs fewer samples.
         let parts = if has_waited || self.loses_acks() {
@@ -401,21 +388,21 @@ impl Window {
         } else {
             REQUESTS_PER_WINDOW_MIN
         };
-        let is_due = self.is_request_due(Class::Essential, parts, now)
+        let is_due = self.is_request_due(self.available(), parts, now)
             || self.unconfirmed(now).is_some_and(Unconfirmed::fill_request);
         self.owes_request = is_due && self.link_free_at() > now + STEP_TIME && has_waited;
         is_due && !self.owes_request
     }
 
     pub(super) fn wants_request(&self, now: Instant) -> bool {
-        let is_list_due = !self.has_waiting_data()
-            && now.since(self.flight.last_request()) >= self.list_interval()
-            && self.unconfirmed(now).is_some_and(Unconfirmed::has_unlisted);
-        self.owes_request || is_list_due
+        self.owes_request
+            || !self.has_waiting_data()
+                && now.since(self.flight.last_request()) >= self.list_interval()
+                && self.unconfirmed(now).is_some_and(Unconfirmed::has_unlisted)
     }
 
     fn list_interval(&self) -> Duration {
-        if self.is_lossy() { REQUEST_INTERVAL / 2 } else { LIST_INTERVAL.max(self.rtt() / 4) }
+        LIST_INTERVAL.max(self.rtt() / 4)
     }
 
     /// Estimates when the data sent so far will have cleared the bottleneck link. An earlier
@@ -429,10 +416,10 @@ impl Window {
 
     /// Whether to request an acknowledgment: since the last request, 1/`parts` of the congestion
     /// window has been sent, or so much that the send credit may run out before the reply.
-    fn is_request_due(&self, class: Class, parts: u64, now: Instant) -> bool {
+    fn is_request_due(&self, credit: u64, parts: u64, now: Instant) -> bool {
         let (unrequested, window) = (self.flight.unrequested(), self.bbr.window());
         let is_overdue = now.since(self.flight.last_request()) >= REQUEST_INTERVAL;
-        unrequested >= self.available(class).min(lag::REQUEST_BYTES_MAX)
+        unrequested >= credit.min(lag::REQUEST_BYTES_MAX)
             || unrequested >= (2 * self.datagram).min(window / 2)
                 && (unrequested >= window / parts || is_overdue)
     }
@@ -477,8 +464,8 @@ impl Window {
             self.reports.push(Report { stream, subtree, at: now, blocked_since });
         }
         self.latest_rtt = Some(sample.rtt);
+        self.min_rtt = self.min_rtt.min(sample.rtt);
         self.credit.is_local |= sample.rtt <= RTT_LOCAL;
-        self.was_full = !self.credit.is_local && self.has_waiting_data();
         if was_silent {
             self.credit.restart(common);
         } else if self.credit.is_local || is_busy {
@@ -532,30 +519,17 @@ impl Window {
         now < self.congested_until
     }
 
-    /// Postpones declaring an outage when other traffic arrives from the receiver, since congestion
-    /// may have lost its acknowledgments. This holds for a limited number of retries, as the path
-    /// may have failed one way.
-    pub(super) fn on_activity(&mut self, now: Instant) {
-        if (1..RETRIES_CERTAIN).contains(&self.retries)
-            && !self.credit.is_local
-            && !self.is_silent(now)
-        {
-            self.first_retry = now;
-        }
-    }
-
     pub(super) fn is_silent(&self, now: Instant) -> bool {
         self.retries > 0
             && now.since(self.first_retry) >= SILENCE + 4 * self.rtt()
             && !self.does_loss_explain_retries()
     }
 
-    /// Whether packet loss, rather than an outage, could explain all missing acknowledgments. A
-    /// saturated link loses many in a row.
+    /// Whether packet loss, rather than an outage, could explain all missing acknowledgments.
     fn does_loss_explain_retries(&self) -> bool {
         let chance =
             || (0..=self.retries).fold(MILLION, |it, _| it * self.unanswered_ppm / MILLION);
-        self.retries < RETRIES_CERTAIN && (self.was_full || chance() >= SILENCE_CHANCE_PPM)
+        self.retries < RETRIES_CERTAIN && chance() >= SILENCE_CHANCE_PPM
     }
 
     /// Adds a packet to the path's send queue. Returns the number of packets dropped because of
@@ -567,19 +541,14 @@ impl Window {
         queued: Queued,
         Publisher { rtt, is_reliable }: Publisher,
     ) -> u64 {
-        // The path resends this packet itself if it is lost, so a repair would be a duplicate.
-        let is_covered = |it: &Unconfirmed| it.contains(id.stream, queued.sequence);
-        if id.kind() == PacketKind::Repair && self.unconfirmed(queued.since).is_some_and(is_covered)
+        if id.kind() == PacketKind::Repair && self.resends(id.stream, queued.sequence, queued.since)
         {
             return 0;
         }
         let rate = self.bbr.bandwidth();
         let bytes = if rate == 0 { u64::MAX } else { bytes_in(QUEUE_TIME, rate) };
-        // During a startup without signs of overload, the rate is far below the path's capacity.
-        let is_starting = self.is_loss_random() && !self.bbr.is_limiting(queued.since);
-        let waits = is_reliable || is_starting && !self.credit.is_local;
         let bytes =
-            bytes.max(if waits { BURST_BYTES_MAX } else { QUEUE_DATAGRAMS * self.datagram });
+            bytes.max(if is_reliable { BURST_BYTES_MAX } else { QUEUE_DATAGRAMS * self.datagram });
         let burst_time = if self.credit.is_local { Duration::ZERO } else { BURST_TIME_MAX };
         if is_reliable && id.kind() == PacketKind::Spread {
             self.queue.expedite(id);
@@ -596,7 +565,7 @@ impl Window {
         }
         // An overdue acknowledgment may mean a full link. Credit that needs no acknowledgment then
         // returns more slowly, or many paths together would keep the link full.
-        let time = if self.overdue(now) > 0 { time / OVERDUE_SLOWDOWN } else { time };
+        let time = if self.is_ack_overdue(now) { time / OVERDUE_SLOWDOWN } else { time };
         let has_rested = self.credit.on_round(time, window, common);
         self.is_loss_common = common.is_high();
         self.gossip_advance = common.loss.delivered.min(self.datagram);
@@ -607,7 +576,11 @@ impl Window {
         !self.gossip.is_empty()
             || match self.has_data {
                 true => now.since(self.last_sent()) < PATH_TTL,
-                false => !has_rested || self.is_measuring(now),
+                false => {
+                    !has_rested
+                        || self.is_measuring(now)
+                        || self.has_answered() && now.since(self.last_ack()) < REQUEST_INTERVAL
+                }
             }
     }
 
@@ -616,10 +589,6 @@ impl Window {
     pub(super) fn expire(&mut self, now: Instant) -> u64 {
         let repairs = now - (REPAIR_TIME + self.rtt());
         let (forwarded, directs) = match self.is_silent(now) {
-            // A backlog may be older than that, however short the silence is.
-            true if !self.credit.is_local && now.since(self.first_retry) < SILENT_QUEUE_TIME => {
-                (Instant::START, repairs)
-            }
             true => (now - SILENT_QUEUE_TIME, repairs),
             false => (Instant::START, repairs - QUEUE_TIME),
         };
@@ -658,17 +627,7 @@ impl Window {
 
     /// Whether data is queued while the path has no send credit left.
     pub(super) fn is_starved(&self) -> bool {
-        self.has_waiting_data() && self.available(Class::Essential) == 0
-    }
-
-    /// Returns the minimum interval between standalone acknowledgment requests, which keeps their
-    /// load on a slow link low.
-    fn request_gap(&self) -> Duration {
-        match self.credit.is_local {
-            true => Duration::ZERO,
-            false if self.is_lossy() && !self.has_waiting_data() => REQUEST_INTERVAL,
-            false => time_for(self.datagram, self.bbr.bandwidth()).min(REQUEST_GAP_MAX),
-        }
+        self.has_waiting_data() && self.available() == 0
     }
 
     /// Decides whether a path with pending work should now send data, request an acknowledgment, or
@@ -685,7 +644,7 @@ impl Window {
             let step = rate.map(|rate| STEP_TIME.min(time_for(bytes, rate)));
             let at = step.map_or(now, |step| self.paced_until + step);
             // Report only a full window to BBR. A wait for credit is no reason to enlarge it.
-            if self.flight.essential_bytes() >= self.bbr.window() {
+            if self.flight.bytes() >= self.bbr.window() {
                 self.bbr.on_window_full();
             } else if self.room() == 0 {
                 lacks_credit = true;
@@ -712,26 +671,18 @@ impl Window {
                 return Step::Wait(now + REQUEST_INTERVAL);
             }
             // On a full link, requests must not take the place of what waits.
-            _ if lacks_credit
-                && (self.is_lossy() && !self.is_loss_random()
-                    || !self.has_waiting_data()
-                    || self.flight.is_only_redundant()) =>
-            {
-                REQUEST_INTERVAL
-            }
+            _ if lacks_credit && !self.has_waiting_data() => REQUEST_INTERVAL,
             (true, ..) => {
                 let rtt = self.bbr.smoothed_rtt().or(self.latest_rtt);
                 let first = rtt.map_or(Duration::ZERO, |rtt| rtt + rtt / 2);
                 let backoff = first.max(RETRY_MIN) * (1 << self.doublings(now));
-                backoff.clamp(self.request_gap(), REQUEST_INTERVAL)
+                backoff.min(REQUEST_INTERVAL)
             }
             // The window is full, or the last request may have overtaken the data.
             (false, true, None) => Duration::ZERO,
             // The publisher learns from these answers when it may go on.
             (false, ..) => match self.blocked_reports(now).map(Report::poll_at).min() {
-                Some(at) => {
-                    at.since(self.flight.last_request()).max(FULL_TIME / 2).max(self.request_gap())
-                }
+                Some(at) => at.since(self.flight.last_request()).max(FULL_TIME / 2),
                 None => return Step::Wait(ready.unwrap_or(now + REQUEST_INTERVAL)),
             },
         };
@@ -766,80 +717,6 @@ mod tests {
     use crate::rng::Prng;
 
     const DATAGRAM: u64 = 1200;
-
-    #[test]
-    fn a_peer_that_sends_but_never_acks_gets_more_retries_before_an_outage_is_declared() {
-        let requests_until_silent = |is_active| {
-            let mut now = Instant::START;
-            let mut window = Window::new(DATAGRAM, &CommonLoss::default(), now);
-            window.on_request(0, now);
-            while !window.is_silent(now) {
-                now = now + REQUEST_INTERVAL;
-                assert!(matches!(window.poll(now), Step::Request) && window.retries < 100);
-                window.on_request(now.as_nanos(), now);
-                if is_active {
-                    window.on_activity(now);
-                }
-            }
-            window.retries
-        };
-        assert_eq!([false, true].map(requests_until_silent), [4, 14]);
-    }
-
-    #[test]
-    fn a_saturated_path_keeps_old_queued_packets_until_many_acks_in_a_row_are_lost() {
-        let (mut now, mut common) = (Instant::START, CommonLoss::default());
-        let mut window = Window::new(DATAGRAM, &common, now);
-        let flow = FlowId::new(StreamId::default(), PacketKind::Spread);
-        window.push(flow, None, packet(now), Publisher { rtt: Duration::ZERO, is_reliable: false });
-        now = now + 2 * SILENT_QUEUE_TIME;
-        window.on_request(0, now - LIST_INTERVAL);
-        window.on_ack(Answer { number: 0, counts: None, is_busy: false }, &mut common, now);
-        window.on_sent(Sent { bytes: 100 * DATAGRAM, stream: None, has_waited: true }, now);
-        let mut states = Vec::new();
-        for number in 1..=13 {
-            now = now + REQUEST_INTERVAL;
-            assert!(matches!(window.poll(now), Step::Request));
-            window.on_request(number, now);
-            states.push((window.is_silent(now), window.expire(now)));
-        }
-        assert_eq!(states.pop(), Some((true, 1)));
-        assert_eq!(states, [(false, 0); 12]);
-    }
-
-    fn packet(now: Instant) -> Queued {
-        Queued::new(0, crate::multicast::Held::filled(0, 1_000), now)
-    }
-
-    /// Simulates a receiver whose own traffic congests the return path, so that all acknowledgments
-    /// are lost for two seconds.
-    #[test]
-    fn ack_requests_for_urgent_data_back_off_less_while_the_receiver_is_sending() {
-        let requests = |is_active| {
-            let (mut now, mut common) = (Instant::START, CommonLoss::default());
-            let mut window = Window::new(DATAGRAM, &common, now);
-            window.on_request(0, now);
-            now = now + ACK_ALLOWANCE;
-            window.on_ack(Answer { number: 0, counts: None, is_busy: false }, &mut common, now);
-            window.on_sent(Sent { bytes: 12 * DATAGRAM, stream: None, has_waited: true }, now);
-            (0..2).for_each(|_| window.credit.grant_window(1, &common));
-            let stream =
-                StreamId { topic: crate::TopicId::default().for_all(), ..StreamId::default() };
-            let publisher = Publisher { rtt: Duration::ZERO, is_reliable: true };
-            window.push(FlowId::new(stream, PacketKind::Spread), None, packet(now), publisher);
-            for number in 1..=200 {
-                now = now + BURST_TIME;
-                if is_active {
-                    window.on_activity(now);
-                }
-                if matches!(window.poll(now), Step::Request) {
-                    window.on_request(number, now);
-                }
-            }
-            window.retries
-        };
-        assert_eq!([false, true].map(requests), [4, 7]);
-    }
 
     #[test]
     fn an_idle_path_remembers_the_subscriber_count_that_its_receiver_reported() {

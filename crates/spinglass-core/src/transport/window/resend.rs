@@ -27,6 +27,11 @@ impl Window {
         Some(&self.unconfirmed).filter(|it| resends && !it.is_empty())
     }
 
+    /// Whether the path resends a packet if it is lost, so that a repair would be a duplicate.
+    pub(super) fn resends(&self, stream: StreamId, sequence: u64, now: Instant) -> bool {
+        self.unconfirmed(now).is_some_and(|it| it.contains(stream, sequence))
+    }
+
     /// Retains packets that were forwarded without queueing, so that they can be resent if the path
     /// turns out to be congested.
     pub(in crate::transport) fn keep(

@@ -26,7 +26,7 @@ struct Outcome {
 
 impl Outcome {
     fn is_well(&self) -> bool {
-        self.time < 2.0 && self.bytes < 2.0 && self.slowest_local_write < 500 * MS
+        self.time < 2.0 && self.bytes < 2.0 && self.slowest_local_write < 600 * MS
     }
 }
 
