@@ -272,7 +272,8 @@ fn what_a_publisher_alone_had_is_a_gap_within_seconds_if_it_has_died_or_cannot_b
         if has_died {
             fleet.wait(12 * S);
         } else {
-            fleet.talk(&[0], 12 * S);
+            // Its calls may have backed off to two a second.
+            fleet.talk(&[0], 14 * S);
         }
         let (inbox, last) = (&fleet.inboxes.0[&3], fleet.sent.len() as u32 - 1);
         assert!(
@@ -523,19 +524,25 @@ fn a_member_that_returns_calls_only_the_publishers_of_its_topics() {
 
 #[test]
 fn a_subscriber_behind_a_link_that_is_too_slow_does_not_trail_the_history() {
-    let mut fleet = Fleet::new((5, 0), BYTES, Topics::One, 1);
-    fleet.message_bytes = 20_000;
-    fleet.subscribe(1..5);
-    fleet.world.network.thin.insert(4, Thin { from: None, to: Some(Pipe::new(125_000, 20_000)) });
-    fleet.message_bytes = 1000;
-    for _ in 0..1200 {
-        (0..20).for_each(|_| fleet.publish(0));
-        fleet.wait(STEP);
+    for seed in spinglass_testbed::seeds(1..6) {
+        let mut fleet = Fleet::new((5, 0), BYTES, Topics::One, seed);
+        fleet.message_bytes = 20_000;
+        fleet.subscribe(1..5);
+        fleet
+            .world
+            .network
+            .thin
+            .insert(4, Thin { from: None, to: Some(Pipe::new(125_000, 20_000)) });
+        fleet.message_bytes = 1000;
+        for _ in 0..1200 {
+            (0..20).for_each(|_| fleet.publish(0));
+            fleet.wait(STEP);
+        }
+        let newest = fleet.inboxes.0[&4].numbers.last().unwrap();
+        let lag = STEP * (fleet.sent.len() as u32 - newest) / 20;
+        assert!(lag < 30 * S && fleet.inboxes.0[&4].gaps > 0, "{lag:?}");
+        fleet.complete(&[1, 2, 3], "the others");
     }
-    let newest = fleet.inboxes.0[&4].numbers.last().unwrap();
-    let lag = STEP * (fleet.sent.len() as u32 - newest) / 20;
-    assert!(lag < 30 * S && fleet.inboxes.0[&4].gaps > 0, "{lag:?}");
-    fleet.complete(&[1, 2, 3], "the others");
 }
 
 #[test]
@@ -592,4 +599,21 @@ fn a_publisher_serves_from_its_history_only_what_the_rules_let_a_member_read() {
     fleet.wait(20 * S);
     let served = fleet.world.node(0).unwrap().limit_stats().history_packets_sent;
     assert_eq!((&fleet.inboxes.0[&2].numbers[..], served), (&[3][..], 1));
+}
+
+#[test]
+fn idle_members_send_few_digests_unless_one_of_them_has_no_history() {
+    let digests = |with_history: usize| {
+        let mut world = World::new(Setup::new(4, Config::lan(), 1), Network::default());
+        let topic = world.topic("orders");
+        (0..with_history).for_each(|member| world.keep_history(member, BYTES, AGE));
+        (0..4).for_each(|member| world.subscribe(member, topic, Start::Live));
+        let [before, after] = [(); 2].map(|()| {
+            world.run(60 * S, &mut Inboxes::default());
+            world.stats(0).digests_sent
+        });
+        after - before
+    };
+    let (quiet, mixed) = (digests(4), digests(3));
+    assert!(quiet <= 13 && mixed >= 590, "{quiet} and {mixed} a minute");
 }

@@ -224,7 +224,7 @@ impl Multicast {
                     // Loss then says nothing about this member's speed.
                     call.fetch.restart_period(cx.now);
                 }
-                if !multicast.review_holes(call, cx) {
+                if !multicast.review_holes(&mut call.fetch, cx) {
                     source.backoff = (source.backoff * 2).clamp(GROWTH_PERIOD, BACKOFF_MAX);
                     source.wanted = None;
                     multicast.limit_stats_mut().history_abandoned += 1;

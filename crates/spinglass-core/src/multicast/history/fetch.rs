@@ -55,7 +55,7 @@ pub(super) struct Fetch {
     /// The backlog at the start of the current period, and for how many periods it has grown.
     backlog: (Instant, usize, u8),
     /// Whether any packet or page has arrived in the current period.
-    pub(super) has_progressed: bool,
+    has_progressed: bool,
 }
 
 /// The packets that were asked for last.
@@ -112,15 +112,16 @@ impl Fetch {
     pub(super) const fn restart_period(&mut self, now: Instant) {
         self.backlog = (now, usize::MAX, 0);
     }
+
+    /// Notes a page of a list. The backlog's growth counts from there, since the page adds to it.
+    pub(super) const fn on_page(&mut self) {
+        (self.backlog.1, self.has_progressed) = (usize::MAX, true);
+    }
 }
 
 impl Multicast {
     /// Gives up the packets that a call will not bring. Returns whether this member keeps up.
-    pub(super) fn review_holes(
-        &mut self,
-        Call { fetch, listing, .. }: &mut Call,
-        cx: &mut Cx<'_>,
-    ) -> bool {
+    pub(super) fn review_holes(&mut self, fetch: &mut Fetch, cx: &mut Cx<'_>) -> bool {
         let (round, mut backlog, mut changed) = (self.round, 0, Vec::new());
         let mut uncounted = Vec::new();
         for id in &fetch.queue {
@@ -144,8 +145,7 @@ impl Multicast {
         }
         let (since, before, growths) = fetch.backlog;
         if cx.now.since(since) >= GROWTH_PERIOD {
-            // While a list is read, the backlog grows by what the subscriber asks for.
-            let has_grown = backlog > before.saturating_add(WINDOW.start) && listing.is_none();
+            let has_grown = backlog > before.saturating_add(WINDOW.start);
             let is_stuck = !core::mem::take(&mut fetch.has_progressed);
             fetch.backlog = (cx.now, backlog, if has_grown || is_stuck { growths + 1 } else { 0 });
         } else if before == usize::MAX {

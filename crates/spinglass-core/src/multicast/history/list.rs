@@ -179,7 +179,9 @@ impl Multicast {
             }
             (call.unanswered, call.heard) = (0, cx.now);
             source.liveness = Liveness::Answered;
-            call.fetch.has_progressed |= next != Next::Unsent(cursor);
+            if next != Next::Unsent(cursor) {
+                call.fetch.on_page();
+            }
             let rtt = cx.members.address_of(sender).and_then(|address| cx.paths.rtt(address));
             for mut entry in entries {
                 entry.age += rtt.map_or(Duration::ZERO, |rtt| rtt.expected() / 2);
