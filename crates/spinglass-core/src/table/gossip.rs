@@ -197,7 +197,7 @@ impl Table {
         let mut partners = Vec::new();
         let (leaf, are_zones_due) = (self.levels.len() - 1, self.are_zones_due());
         for depth in (0..self.levels.len()).rev() {
-            if depth == leaf || are_zones_due && self.speaks_for(depth + 1) {
+            if depth == leaf || are_zones_due && self.compares_for(depth + 1) {
                 let comparisons = self.effort.of(1, &mut self.rng);
                 partners.extend((0..comparisons).filter_map(|_| self.choose_sibling(depth)));
             }
@@ -213,7 +213,8 @@ impl Table {
             partners.extend(drawn.filter(|it| are_zones_due || self.zone_of(**it).is_none()));
         }
         partners.extend(self.choose_absent());
-        partners.extend(self.choose_missing(are_zones_due));
+        let tries_seeds = are_zones_due && (!self.may_be_quiet() || self.looks_for_absent());
+        partners.extend(self.choose_missing(tries_seeds));
         partners.sort_unstable();
         partners.dedup();
         partners

@@ -94,7 +94,12 @@ impl Table {
             partners.sort_unstable();
             partners.dedup();
             for to in partners {
-                self.send_rows(to, rows.clone(), Use::News, cx);
+                // A zone's row does not cross a link back to where it came from.
+                let is_news = |row: &&Arc<TableRow>| {
+                    depth == leaf || !self.may_be_quiet() || !row.contacts().contains(&to)
+                };
+                let rows = rows.iter().filter(is_news).cloned().collect();
+                self.send_rows(to, rows, Use::News, cx);
             }
         }
     }

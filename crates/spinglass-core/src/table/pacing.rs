@@ -1,5 +1,5 @@
-//! How often representatives contact other zones: a [`Trickle`] timer paces their comparisons and
-//! probes. News above the region, a suspicion or an overdue row resets it. A row that is only
+//! How often representatives compare tables with other zones: a [`Trickle`] timer paces that.
+//! News above the region, a suspicion or an overdue row resets it. A row that is only
 //! refreshed does not, or no fleet would ever be quiet.
 //!
 //! Comparisons within a region are not paced. They cost no link anything, and let an agent that has
@@ -10,10 +10,12 @@ use super::level::Level;
 use crate::interest;
 use crate::trickle::Trickle;
 
+/// The longest interval in rounds, which is below that at which zones refresh their rows.
+const INTERVAL_MAX: u8 = 8;
+
 #[derive(Debug)]
 pub(super) struct Pacing {
-    /// Eight rounds leave the time to prove within 30 s that a zone is lost.
-    timer: Trickle<8>,
+    timer: Trickle<INTERVAL_MAX>,
     may_be_quiet: bool,
 }
 
@@ -34,9 +36,11 @@ impl Table {
         self.pacing.may_be_quiet
     }
 
-    /// The current number of rounds between two contacts with other zones.
-    pub(crate) fn zone_interval(&self) -> u32 {
-        self.pacing.timer.interval().into()
+    /// Whether this agent compares tables for its zone at `depth`. At rest, the first representative
+    /// suffices.
+    pub(super) fn compares_for(&self, depth: usize) -> bool {
+        let rank = self.own_zone(depth).and_then(|line| self.rank(line.row.contacts()));
+        rank.is_some_and(|rank| rank == 0 || self.pacing.timer.interval() < INTERVAL_MAX)
     }
 
     pub(crate) const fn reset_timer(&mut self) {

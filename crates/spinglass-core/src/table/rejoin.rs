@@ -29,7 +29,7 @@ impl Table {
 
     /// With fast rejoin, picks known addresses that are missing from the membership table as gossip
     /// partners for this round.
-    pub(super) fn choose_missing(&mut self, are_zones_due: bool) -> Vec<SocketAddr> {
+    pub(super) fn choose_missing(&mut self, tries_seeds: bool) -> Vec<SocketAddr> {
         if !self.rejoins_fast() {
             return Vec::new();
         }
@@ -42,7 +42,7 @@ impl Table {
             agents.by_ref().take(RECENT).chain(zones.by_ref().take(RECENT)).collect();
         let seeds = self.seeds.iter().filter(is_missing).filter(|seed| !chosen.contains(seed));
         // A seed in another zone looks missing for good, unless it is a representative.
-        let seeds = seeds.filter(|_| are_zones_due);
+        let seeds = seeds.filter(|_| tries_seeds);
         let others: Vec<_> = agents.chain(zones).chain(seeds).collect();
         chosen.extend(others.get(self.rng.index(others.len())));
         chosen

@@ -278,6 +278,7 @@ impl Detector {
             return;
         }
         self.revision = table.peers_revision();
+        self.outlook.on_change();
         let checksum = table.agents().fold(0_u64, |sum, row| sum.wrapping_add(row.key().0 | 1));
         if checksum == self.checksum {
             return;

@@ -33,8 +33,12 @@ const CUT_OFF_TICKS: u32 = 16;
 /// Detector ticks without any incoming datagram after which an agent drops its only peer.
 const ONLY_OTHER_TICKS: u32 = 20;
 /// Detector ticks without any incoming datagram after which an arbitrary agent is probed to test
-/// connectivity, plus one for each round between two contacts with other zones.
-const QUIET_TICKS: u32 = 2;
+/// connectivity.
+const QUIET_TICKS: u32 = 3;
+const CALM_QUIET_TICKS: u32 = 10;
+/// Detector ticks between probes of a zone, once nothing has changed for as long. The interval is
+/// fixed, and leaves the time to prove within 30 s that a zone is lost.
+const CALM_TICKS: u32 = 16;
 /// Number of sibling zones that a zone's representative probes, at each level at which it
 /// represents a zone.
 const NEIGHBOURS: usize = 2;
@@ -109,7 +113,9 @@ impl Silence {
 #[derive(Debug, Default)]
 struct Suspected {
     silence: Silence,
-    is_notified: bool,
+    /// The number of unanswered probes when others were last notified. Each notice goes to a few at
+    /// random, so it is repeated whenever that number has doubled.
+    notified_at: u32,
     /// The peers that also suspect the zone of having failed, each with whether it was notified of
     /// this agent's suspicion.
     suspecters: Vec<(SocketAddr, bool)>,
@@ -130,6 +136,8 @@ struct Probe {
 #[derive(Debug)]
 pub(super) struct Outlook {
     tick: u32,
+    /// The last tick with a suspect, or a change of members.
+    changed_at: u32,
     /// Whether a datagram from another member has arrived since the last detector tick.
     has_received: bool,
     /// Consecutive detector ticks without a datagram from another member.
@@ -149,6 +157,7 @@ impl Outlook {
     pub(super) const fn new(rng: Prng) -> Self {
         Self {
             tick: 0,
+            changed_at: 0,
             has_received: false,
             quiet: 0,
             is_cut_off: false,
@@ -169,6 +178,10 @@ impl Outlook {
     /// from them for a long time.
     pub(super) const fn is_cut_off(&self) -> bool {
         self.is_cut_off
+    }
+
+    pub(super) const fn on_change(&mut self) {
+        self.changed_at = self.tick;
     }
 
     pub(super) fn has_suspects(&self) -> bool {
@@ -262,8 +275,11 @@ impl Outlook {
             let contacts = row.into_iter().flat_map(|row| row.contacts());
             targets.extend(contacts.map(|contact| (*contact, Some(*zone))));
         }
-        let interval = cx.table.zone_interval();
-        if self.tick.is_multiple_of(REGULAR_TICKS * interval) {
+        if self.has_suspects() || !cx.table.may_be_quiet() {
+            self.on_change();
+        }
+        let is_calm = self.tick - self.changed_at > CALM_TICKS;
+        if self.tick.is_multiple_of(if is_calm { CALM_TICKS } else { REGULAR_TICKS }) {
             let watched = &self.watched;
             let is_under_suspicion = |zone| watched.contains_key(&zone);
             for row in cx.table.neighbours(NEIGHBOURS, is_under_suspicion) {
@@ -275,12 +291,13 @@ impl Outlook {
             let missed = self.missed.get(self.rng.index(self.missed.len()));
             targets.extend(missed.map(|(missed, _)| (*missed, None)));
         }
-        if self.tick.is_multiple_of(QUIET_TICKS + 1) && interval > 1 {
+        if self.tick.is_multiple_of(QUIET_TICKS) && is_calm {
             // Nothing reaches an agent whose NAT has changed its port until it sends.
             let forwarder = cx.table.own_row().and_then(|row| row.forwarders().next());
             targets.extend(forwarder.map(|to| (to, cx.table.zone_of(to))));
         }
-        if needs_witness || !self.watched.is_empty() || self.quiet >= QUIET_TICKS + interval {
+        let is_silent = self.quiet >= if is_calm { CALM_QUIET_TICKS } else { QUIET_TICKS };
+        if needs_witness || self.has_suspects() || is_silent {
             targets.extend(cx.table.anybody().map(|anybody| (anybody, None)));
         }
         for (to, zone) in targets {
@@ -297,8 +314,8 @@ impl Outlook {
                 continue;
             }
             let mut recipients = Vec::new();
-            if !doubted.is_notified {
-                doubted.is_notified = true;
+            if doubted.silence.count >= 2 * doubted.notified_at {
+                doubted.notified_at = doubted.silence.count;
                 recipients = cx.table.sharers(*zone);
             }
             for (suspecter, is_notified) in

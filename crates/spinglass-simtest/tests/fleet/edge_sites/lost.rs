@@ -7,7 +7,7 @@ use super::{CENTRE, Machine, S, simulate};
 use crate::gateway::Gateway;
 
 /// The number of machines whose alarm names the second site as lost.
-fn alarmed(machines: &[Machine]) -> usize {
+pub(super) fn alarmed(machines: &[Machine]) -> usize {
     let names_it = |it: &spinglass::Alarm| it.kind == "zone_lost" && it.says.contains("/site1 is");
     machines.iter().filter(|machine| machine.node.alarms().iter().any(names_it)).count()
 }

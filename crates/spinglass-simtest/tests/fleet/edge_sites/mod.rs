@@ -1,6 +1,7 @@
 //! Chosen histories of a centre, and of sites that not everybody can reach.
 
 mod lost;
+mod quiet;
 mod reach;
 
 use std::cell::RefCell;

@@ -57,11 +57,11 @@ fn a_voter_vacancy_that_no_member_can_fill_adds_almost_no_idle_traffic() {
 #[test]
 fn the_idle_traffic_of_each_store_role_stays_within_its_monthly_budget() {
     let budgets: [(&[_], _, _, _); 5] = [
-        (&[AUTO; 4], false, StoreRole::None, 350.0),
-        (&[CLIENT, AUTO, AUTO, AUTO], true, StoreRole::Client, 600.0),
-        (&[AUTO, SERVER, SERVER, SERVER], true, StoreRole::Replica, 1_250.0),
-        (&[AUTO; 3], true, StoreRole::Keeper, 1_800.0),
-        (&[AUTO; 5], true, StoreRole::Keeper, 2_500.0),
+        (&[AUTO; 4], false, StoreRole::None, 300.0),
+        (&[CLIENT, AUTO, AUTO, AUTO], true, StoreRole::Client, 530.0),
+        (&[AUTO, SERVER, SERVER, SERVER], true, StoreRole::Replica, 1_200.0),
+        (&[AUTO; 3], true, StoreRole::Keeper, 1_500.0),
+        (&[AUTO; 5], true, StoreRole::Keeper, 1_800.0),
     ];
     let is_within = |(roles, uses_store, expected, budget)| {
         let (role, rate) = measure(roles, uses_store);

@@ -15,6 +15,7 @@ mod mqtt_sessions;
 mod narrow_link;
 mod ordered_topics;
 mod requests;
+mod second_copy;
 mod server_crash;
 mod visitors;
 
