@@ -17,7 +17,7 @@ use tokio::sync::oneshot;
 
 use crate::gateway::{Gateway, Gateways};
 use crate::log;
-use crate::network::{LOCAL_DELAY, ip_of, machine_of};
+use crate::network::{HEADER_BYTES, LOCAL_DELAY, ip_of, machine_of};
 
 const S: Duration = Duration::from_secs(1);
 /// Between any two sites.
@@ -34,6 +34,8 @@ struct State {
     cut_off: BTreeSet<usize>,
     /// A machine that can send, but receives nothing.
     deaf: Option<usize>,
+    /// The bytes that have crossed the links of all sites but the centre, with headers.
+    site_bytes: usize,
     now: Duration,
 }
 
@@ -54,13 +56,15 @@ impl net::Network for Sites {
         &mut self,
         now: Duration,
         (from, to): (SocketAddr, SocketAddr),
-        _: usize,
+        bytes: usize,
         arrivals: &mut Vec<Duration>,
     ) {
         let state = &mut *self.0.borrow_mut();
         let ends = [from, to].map(|address| machine_of(state.gateways.inner(address)));
         let [from, to] = ends.map(|machine| site_of(machine, state.site_size));
         state.now = now;
+        let links = [from, to].into_iter().filter(|site| *site != 0 && from != to);
+        state.site_bytes += links.count() * (bytes + HEADER_BYTES);
         if ends.iter().all(|it| !state.cut_off.contains(it)) && state.deaf != Some(ends[1]) {
             arrivals.push(now + if from == to { LOCAL_DELAY } else { ROUND_TRIP / 2 });
         }
@@ -144,7 +148,8 @@ fn simulate(
     for seed in spinglass_testbed::seeds(0..1) {
         println!("seed {seed}: {gateway:?}");
         let (gateways, cut_off) = (Gateways::new(gateway), BTreeSet::new());
-        let state = State { gateways, site_size, cut_off, deaf: None, now: Duration::ZERO };
+        let state =
+            State { gateways, site_size, cut_off, deaf: None, site_bytes: 0, now: Duration::ZERO };
         let (simulation, network) = (Simulation::new(seed), Sites(Rc::new(state.into())));
         let (count, test) = (CENTRE + sites * site_size, test.clone());
         simulation.set_network(network.clone());

@@ -74,3 +74,19 @@ fn a_single_message_that_an_outage_of_any_length_takes_arrives_soon_after_it() {
         });
     }
 }
+
+#[test]
+fn the_idle_traffic_of_many_branches_stays_within_its_budget() {
+    for (gateway, sites, budget) in
+        [(Gateway::Nat, 1, 650), (Gateway::Routed, 20, 1_500), (Gateway::Nat, 20, 2_900)]
+    {
+        simulate(gateway, (sites, 1), async move |_, state| {
+            sleep(60 * S).await;
+            state.borrow_mut().site_bytes = 0;
+            sleep(60 * S).await;
+            let rate = state.borrow().site_bytes / sites / 60;
+            println!("{sites} branches: {rate} bytes a second each");
+            assert!(rate < budget);
+        });
+    }
+}
