@@ -40,8 +40,6 @@ const MTU: &str = "mtu";
 const HEADER_BYTES: u64 = 80;
 /// `doctor` warns about a certificate that expires in fewer than this many days.
 const DAYS_LEFT: u64 = 7;
-/// The age in seconds of a peer's table row above which `doctor` reports that peer as silent.
-const SILENT_SECONDS: f64 = 30.0;
 /// The maximum number of agents in the reachability matrix, so that it fits a terminal.
 const MATRIX_MAX: usize = 24;
 /// The packet loss fraction at or above which `doctor` warns about the network path to another
@@ -501,6 +499,12 @@ async fn store_of_older_agent(client: &Client) -> Option<Finding> {
     })
 }
 
+/// Whether a row of this age in seconds has missed three refreshes. A zone refreshes its row every
+/// 10 s, and an agent whose attributes don't change only every minute.
+fn is_silent(age: f64, is_agent: bool) -> bool {
+    age > 3.0 * if is_agent { 60.0 } else { 10.0 }
+}
+
 /// Checks the membership table: reports zone sizes, peers with stale rows, failed summaries and
 /// blocked network paths.
 async fn peers(client: &Client) -> Vec<Finding> {
@@ -514,7 +518,7 @@ async fn peers(client: &Client) -> Vec<Finding> {
     }
     let mut findings = vec![Finding::good("company", zone_sizes(&zones))];
     for zone in &zones {
-        let silent = zone.rows.iter().filter(|row| !row.own && row.age > SILENT_SECONDS);
+        let silent = zone.rows.iter().filter(|row| !row.own && is_silent(row.age, zone.region));
         findings.extend(silent.map(|row| {
             let says = format!("no news of {} in {} for {:.0} s", row.name, zone.path, row.age);
             Finding::weak("company", says, "does it run? does UDP 7710 get through both ways?")
@@ -651,6 +655,11 @@ fn certificate(path: &Path) -> Finding {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_idle_agent_is_not_silent_between_two_refreshes_of_its_row() {
+        assert!(!is_silent(65.0, true) && is_silent(200.0, true) && is_silent(35.0, false));
+    }
 
     #[test]
     fn the_mtu_check_passes_only_if_the_agents_datagrams_fit_the_interface() {
