@@ -4,10 +4,10 @@
 //!
 //! - An agent alone with its subject probes agents beyond the region, to make sure that its own
 //!   network works, and drops the subject by itself ([`Silence`]).
-//! - The representatives of neighbouring zones watch each zone. If none of its contacts
-//!   answers, they notify some other agents that hold the zone's row ([`Frame::Doubt`], which
-//!   released versions ignore). Those probe the zone themselves, and notify others. Each agent
-//!   drops the row only after its own probes fail; another agent's suspicion only makes it sooner.
+//! - The representatives of its neighbours watch each zone. If none of its contacts answers, they
+//!   notify some other agents that hold the zone's row ([`Frame::Doubt`], which released versions
+//!   ignore). Those probe the zone themselves, and notify others. Each agent drops the row only
+//!   after its own probes fail; another agent's suspicion only makes it sooner.
 //!   If the zone has more agents than contacts, the others first get time to speak for it.
 //! - An agent that was dropped this way is probed now and then, and met again when it answers.
 //!
@@ -42,6 +42,8 @@ const CALM_TICKS: u32 = 16;
 /// Number of sibling zones that a zone's representative probes, at each level at which it
 /// represents a zone.
 const NEIGHBOURS: usize = 2;
+/// Attempts to draw a witness that is not being probed already.
+const WITNESS_DRAWS: usize = 8;
 /// The number of unanswered probes to a zone after which other agents are notified that it is
 /// suspected.
 const SUSPICION_SILENCES: u32 = 2;
@@ -298,7 +300,10 @@ impl Outlook {
         }
         let is_silent = self.quiet >= if is_calm { CALM_QUIET_TICKS } else { QUIET_TICKS };
         if needs_witness || self.has_suspects() || is_silent {
-            targets.extend(cx.table.anybody().map(|anybody| (anybody, None)));
+            // A missed probe counts only if a witness answers, so a suspect is a poor one.
+            let mut drawn = (0..WITNESS_DRAWS).filter_map(|_| cx.table.anybody());
+            let witness = drawn.find(|it| targets.iter().all(|(to, _)| to != it));
+            targets.extend(witness.map(|witness| (witness, None)));
         }
         for (to, zone) in targets {
             let (number, tick) = (self.rng.next_u64(), self.tick + cx.extra_ticks(to).0);
@@ -332,8 +337,8 @@ impl Outlook {
         }
     }
 
-    /// Returns the table rows to drop because this agent's own probes failed: silent zones,
-    /// or its only peer.
+    /// Returns the table rows to drop because this agent's own probes failed: silent zones, or its
+    /// only peer.
     pub(super) fn lost(&mut self, table: &Table) -> Vec<RowKey> {
         let mut lost = Vec::new();
         for (zone, doubted) in &self.watched {

@@ -12,7 +12,7 @@ use crate::gateway::Gateway;
 
 #[test]
 fn a_lost_site_of_any_size_is_reported_within_30_seconds() {
-    for size in [1, 6, 12] {
+    for size in [1, 6, 16] {
         simulate(Gateway::Routed, (1, size), async |machines, state| {
             state.borrow_mut().cut_off = (CENTRE..machines.len()).collect();
             let since = time();
