@@ -14,8 +14,8 @@
 //!   /usa/ithaca    agent ... agent ... agent ...         region's table: a row per agent
 //! ```
 //!
-//! Once a round each agent compares tables with a random agent of its region, and a representative
-//! also with a random representative of a sibling zone, at that level and all above
+//! Once a round each agent compares tables with a random agent of its region. At the pace of
+//! change, a representative also does so with one of a sibling zone, at that level and all above
 //! ([`TableDigest`], [`Inventory`], [`Want`]). Rows that differ are exchanged, newest first, within
 //! a byte budget. Between rounds, a row with new content is passed on at once.
 //!

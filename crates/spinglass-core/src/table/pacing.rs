@@ -36,8 +36,8 @@ impl Table {
         self.pacing.may_be_quiet
     }
 
-    /// Whether this agent compares tables for its zone at `depth`. At rest, the first representative
-    /// suffices.
+    /// Whether this agent compares tables for its zone at `depth`. At rest, the first
+    /// representative suffices.
     pub(super) fn compares_for(&self, depth: usize) -> bool {
         let rank = self.own_zone(depth).and_then(|line| self.rank(line.row.contacts()));
         rank.is_some_and(|rank| rank == 0 || self.pacing.timer.interval() < INTERVAL_MAX)

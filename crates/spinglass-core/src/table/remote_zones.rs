@@ -54,7 +54,7 @@ impl Table {
         zones.find(|line| line.row.contacts().contains(&contact)).map(Line::key)
     }
 
-    /// The zones that this agent monitors: the next `count` siblings of each one that it represents.
+    /// The zones that this agent monitors: the next `count` siblings of each that it represents.
     pub(crate) fn neighbours(
         &self,
         count: usize,

@@ -140,7 +140,7 @@ pub(super) struct Bbr {
     /// [`FUTILE_SAMPLES`].
     futile_samples: u8,
     /// Whether the loss of the last seconds is random, and no sign of congestion.
-    pub(super) is_loss_random: bool,
+    pub(super) is_loss_benign: bool,
     /// The time for which acknowledgments wait in this member's own socket.
     pub(super) socket_delay: Duration,
     had_long_queue: bool,
@@ -171,7 +171,7 @@ impl Bbr {
             loss_sample: (0, 0),
             loss_ppm: None,
             futile_samples: 0,
-            is_loss_random: false,
+            is_loss_benign: false,
             socket_delay: Duration::ZERO,
             had_long_queue: false,
             has_filled_path: false,
@@ -452,14 +452,14 @@ impl Bbr {
         let queue = self.smoothed_rtt.saturating_sub(self.min_rtt());
         // Twice the loss counts as random on a short path, which would hide a policer.
         let is_clear = queue <= RTT_WITHOUT_QUEUE && self.latest_rtt > RTT_WITHOUT_QUEUE;
-        self.is_loss_random && (self.phase == Phase::Startup || is_clear)
+        self.is_loss_benign && (self.phase == Phase::Startup || is_clear)
     }
 
     /// Whether the path's loss is random: its round trip is too short to include queueing, and
     /// it loses too little for a traffic policer. Such loss may exceed the extra rate of a
     /// bandwidth probe.
     fn is_near_with_random_loss(&self) -> bool {
-        self.is_loss_random && self.smoothed_rtt <= RTT_WITHOUT_QUEUE
+        self.is_loss_benign && self.smoothed_rtt <= RTT_WITHOUT_QUEUE
     }
 
     fn has_much_loss(&self) -> bool {

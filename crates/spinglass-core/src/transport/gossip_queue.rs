@@ -1,8 +1,7 @@
 //! The gossip that waits for one path's credit.
 //!
 //! The table goes first, since membership depends on it, and announcements last. Of the requests
-//! for packets, the smallest go first:
-//! a busy stream must not take the credit of a light one.
+//! for packets, the smallest go first: a busy stream must not take the credit of a light one.
 
 use alloc::collections::VecDeque;
 use core::time::Duration;

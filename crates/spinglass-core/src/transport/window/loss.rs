@@ -21,9 +21,9 @@ const DOUBLINGS_MAX: u32 = 8;
 const DOUBLINGS_UNDER_LOSS: u32 = 1;
 
 impl Window {
-    /// Whether the path's loss is no sign of congestion: its round trip shows no queue, and it loses
-    /// too little for a policer.
-    pub(super) fn is_loss_random(&self) -> bool {
+    /// Whether the path's loss is no sign of congestion: its round trip shows no queue, and it
+    /// loses too little for a policer.
+    pub(super) fn is_loss_benign(&self) -> bool {
         self.loss.percent() <= RANDOM_LOSS
             && (self.credit.is_local || !self.is_loss_common)
             && self
@@ -35,7 +35,7 @@ impl Window {
     pub(super) fn available(&self) -> u64 {
         let least =
             if self.has_data { ADVANCE_DATAGRAMS * self.datagram } else { self.gossip_advance };
-        let advance = if self.is_loss_random() { least + self.loss.delivered } else { 0 };
+        let advance = if self.is_loss_benign() { least + self.loss.delivered } else { 0 };
         self.credit.available().max(advance.saturating_sub(self.flight.bytes()))
     }
 
@@ -49,7 +49,7 @@ impl Window {
     /// Whether this path loses a significant fraction of acknowledgments, through random loss
     /// rather than overload.
     pub(in crate::transport) fn loses_acks(&self) -> bool {
-        self.is_loss_random() && self.misses_answers()
+        self.is_loss_benign() && self.misses_answers()
     }
 
     /// Whether a significant fraction of this path's acknowledgment requests goes unanswered,
@@ -66,6 +66,6 @@ impl Window {
     ) -> bool {
         let is_overdue = self.retries > 0 || self.latest_rtt.is_none();
         !self.bbr.is_limiting(self.last_ack())
-            && (self.loses_acks() || self.is_loss_random() && is_overdue && others_lose_acks())
+            && (self.loses_acks() || self.is_loss_benign() && is_overdue && others_lose_acks())
     }
 }

@@ -295,8 +295,8 @@ impl Window {
         self.queue.next().filter(|flow| !self.directs.precedes(is_urgent(*flow)))
     }
 
-    /// Gossip needs credit, but is exempt from BBR's window and pacing. Announcements get no advance,
-    /// and little of a saturated path.
+    /// Gossip needs credit, but is exempt from BBR's window and pacing. Announcements get no
+    /// advance, and little of a saturated path.
     pub(super) fn admits_gossip(&self, gossip: &Envelope) -> bool {
         if !gossip.content.is_announcement() {
             return self.available() > 0;
@@ -490,7 +490,7 @@ impl Window {
             // Gossip alone would only spoil the estimates for the next data.
             let is_recent = now.since(self.flight.last_sent()) < POLL_TIME;
             if self.has_data && (is_recent || self.has_waiting_data()) {
-                self.bbr.is_loss_random = self.is_loss_random();
+                self.bbr.is_loss_benign = self.is_loss_benign();
                 self.bbr.on_sample(&sample, is_busy, now);
             }
             return Some((sample, 0));
