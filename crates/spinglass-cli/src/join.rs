@@ -160,7 +160,7 @@ pub(crate) struct Join {
     #[arg(long, value_name = "TIME", value_parser = crate::duration::parse)]
     #[arg(help_heading = heading::TUNING)]
     history_age: Option<Duration>,
-    /// Send each packet to other regions twice, and wait longer before asking for a repair
+    /// Send packets to other regions twice if links have room, and wait longer before a repair
     #[arg(long, help_heading = heading::TUNING)]
     wan: bool,
     /// The reliability target: 6 means that a member misses a message with a probability of 10^-6
