@@ -43,6 +43,13 @@ impl Table {
         rank.is_some_and(|rank| rank == 0 || self.pacing.timer.interval() < INTERVAL_MAX)
     }
 
+    /// The number of agents that share the search for lost ones, if the fleet is at rest. Each
+    /// then tries with a probability of the lost to the living. So every address is still tried
+    /// about once a round, and a small site that is cut off does not slow down.
+    pub(crate) fn searchers(&self) -> Option<usize> {
+        (self.pacing.timer.interval() == INTERVAL_MAX).then(|| self.agents_in_all())
+    }
+
     pub(crate) const fn reset_timer(&mut self) {
         self.pacing.timer = Trickle::RESET;
     }

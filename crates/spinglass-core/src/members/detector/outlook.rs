@@ -291,6 +291,9 @@ impl Outlook {
         }
         if self.tick.is_multiple_of(REGULAR_TICKS) {
             let missed = self.missed.get(self.rng.index(self.missed.len()));
+            let missed = missed.filter(|_| {
+                cx.table.searchers().is_none_or(|all| self.rng.index(all) < self.missed.len())
+            });
             targets.extend(missed.map(|(missed, _)| (*missed, None)));
         }
         if self.tick.is_multiple_of(QUIET_TICKS) && is_calm {

@@ -36,6 +36,8 @@ struct State {
     deaf: Option<usize>,
     /// The bytes that have crossed the links of all sites but the centre, with headers.
     site_bytes: usize,
+    /// The datagrams that others have sent to machines that are cut off.
+    calls_to_lost: usize,
     now: Duration,
 }
 
@@ -65,6 +67,8 @@ impl net::Network for Sites {
         state.now = now;
         let links = [from, to].into_iter().filter(|site| *site != 0 && from != to);
         state.site_bytes += links.count() * (bytes + HEADER_BYTES);
+        state.calls_to_lost +=
+            usize::from(ends.map(|it| state.cut_off.contains(&it)) == [false, true]);
         if ends.iter().all(|it| !state.cut_off.contains(it)) && state.deaf != Some(ends[1]) {
             arrivals.push(now + if from == to { LOCAL_DELAY } else { ROUND_TRIP / 2 });
         }
@@ -148,8 +152,15 @@ fn simulate(
     for seed in spinglass_testbed::seeds(0..1) {
         println!("seed {seed}: {gateway:?}");
         let (gateways, cut_off) = (Gateways::new(gateway), BTreeSet::new());
-        let state =
-            State { gateways, site_size, cut_off, deaf: None, site_bytes: 0, now: Duration::ZERO };
+        let state = State {
+            gateways,
+            site_size,
+            cut_off,
+            deaf: None,
+            site_bytes: 0,
+            calls_to_lost: 0,
+            now: Duration::ZERO,
+        };
         let (simulation, network) = (Simulation::new(seed), Sites(Rc::new(state.into())));
         let (count, test) = (CENTRE + sites * site_size, test.clone());
         simulation.set_network(network.clone());

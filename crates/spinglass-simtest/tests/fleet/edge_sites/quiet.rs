@@ -90,3 +90,17 @@ fn the_idle_traffic_of_many_branches_stays_within_its_budget() {
         });
     }
 }
+
+/// On their own, 15 agents would each send a probe and a digest every second.
+#[test]
+fn the_agents_at_rest_share_the_search_for_a_lost_site() {
+    simulate(Gateway::Routed, (10, 1), async |_, state| {
+        state.borrow_mut().cut_off.insert(CENTRE);
+        sleep(90 * S).await;
+        state.borrow_mut().calls_to_lost = 0;
+        sleep(60 * S).await;
+        let rate = state.borrow().calls_to_lost / 60;
+        println!("{rate} datagrams a second");
+        assert!((1..12).contains(&rate));
+    });
+}
