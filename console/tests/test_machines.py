@@ -115,7 +115,11 @@ class LargeFleet(ConsoleTest):
         wait(lambda: row.press("End") or int(note.inner_text().split()[1].replace(",", "")) >= 600)
         # Values of the agent's own region are newer than the order.
         others = page.locator(".table .body [role=row]").filter(has_not_text="/eu/frankfurt")
-        shares = [int(it.split()[0]) for it in others.locator("> :nth-child(3)").all_inner_texts()]
+        cells = others.locator("> :nth-child(3)").all_inner_texts()
+        # A doubtful machine of a later page is listed last, without values.
+        while cells and cells[-1] == "–":
+            cells.pop()
+        shares = [int(it.split()[0]) for it in cells]
         self.assertGreater(len(shares), 20)
         self.assertEqual(shares, sorted(shares, reverse=True))
 
