@@ -184,13 +184,12 @@ impl Multicast {
 
     /// Whether a stream flows steadily through a multicast tree, without long pauses or loss. Its
     /// packets then queue in the forwarders' sockets, so announcements and repairs would overtake
-    /// them. In the narrow trees they always queue, in front of full links.
+    /// them.
     pub(super) fn is_flowing(&self, stream: &Stream) -> bool {
-        stream.is_narrow()
-            || self.config.dissemination == Dissemination::Trees
-                && stream.load().bytes_per_second() > LIGHT_RATE
-                && stream.pause <= self.config.round
-                && self.loss.is_little()
+        self.config.dissemination == Dissemination::Trees
+            && stream.load().bytes_per_second() > LIGHT_RATE
+            && stream.pause <= self.config.round
+            && self.loss.is_little()
     }
 
     /// Returns how long a stream must be idle before its last packet is announced. The wait is
