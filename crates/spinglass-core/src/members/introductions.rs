@@ -31,7 +31,7 @@ impl Backoff {
         Self(at.as_nanos().min(u64::MAX >> TIMES_BITS) << TIMES_BITS | times)
     }
 
-    const fn at(self) -> Instant {
+    pub(super) const fn at(self) -> Instant {
         Instant::from_nanos(self.0 >> TIMES_BITS)
     }
 

@@ -275,8 +275,11 @@ impl Members {
     /// it already has this member's record.
     pub(crate) fn note_answer(&mut self, from: SocketAddr, now: Instant) {
         self.was_answered = true;
+        // Within a region the record is still repeated: a host that another one with its key has
+        // displaced learns that from the refusal.
+        let is_near = self.is_in_region_at(from);
         if let Some(backoff) = self.directory.backoff_mut(from) {
-            backoff.confirm(now);
+            backoff.confirm(if is_near { backoff.at() } else { now });
         }
     }
 
