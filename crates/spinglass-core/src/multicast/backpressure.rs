@@ -15,6 +15,7 @@ use super::delegation::REPORT_ROUNDS;
 use super::keep::TAIL_ROUNDS;
 use super::patience::round_trip_to;
 use super::request_backoff::is_local;
+use super::solicit::HOLES_SCANNED;
 use super::stream::Stream;
 use super::{Cx, Multicast};
 use crate::config::{Dissemination, GIVE_UP_ROUNDS_MAX};
@@ -33,6 +34,10 @@ pub(super) const QUEUED_ROUNDS_MAX: u32 = 600;
 /// A saturated link counts as slow below this throughput: it needs over half a second to drain a
 /// publisher's queue.
 const NARROW_BYTES_PER_ROUND: u32 = 16 << 10;
+/// Repairs count as lagging if more than this many packets have been missing for `LAG_ATTEMPTS`
+/// rounds or round trips, whichever is longer.
+const LAG_PACKETS: usize = 16;
+const LAG_ATTEMPTS: u32 = 4;
 
 /// The queueing and drops that this member's parents in the multicast tree last reported for a
 /// stream.
@@ -229,7 +234,25 @@ impl Multicast {
         let own = u32::from(
             self.fraction(id.topic) > Rating::NONE || self.perhaps(id.topic, cx).is_some(),
         );
-        Subtree { subscribers: below.subscribers.saturating_add(own), ..below }
+        Subtree {
+            subscribers: below.subscribers.saturating_add(own),
+            blocked: below.blocked.saturating_add(own * u32::from(self.do_repairs_lag(stream, cx))),
+        }
+    }
+
+    /// Whether a stream's repairs are starved by new packets on a saturated path that does not
+    /// retransmit losses itself. Congestion windows cannot detect this, since repairs come from
+    /// other members. Returns `false` after an outage, where slowing down would not recover the
+    /// packets.
+    fn do_repairs_lag(&self, stream: &Stream, cx: &Cx<'_>) -> bool {
+        let overdue = LAG_ATTEMPTS * self.config.round.max(round_trip_to(stream.id.sender, cx));
+        stream.upstream.delays(self.round)
+            && stream
+                .holes()
+                .values()
+                .nth(LAG_PACKETS)
+                .is_some_and(|it| cx.now.since(it.since) > overdue)
+            && !stream.holes().values().take(HOLES_SCANNED).any(|it| it.is_kept)
     }
 
     /// Builds a report for `to`, a child in the multicast tree, on whether a stream's packets are

@@ -23,7 +23,7 @@ use crate::wire::outbox::{Content, PacketRequest, Route};
 /// Maximum number of packets in one repair request; further ones are requested from another member.
 pub(super) const SOLICIT_PACKETS_MAX: usize = 32;
 /// Maximum number of a stream's missing packets that one pass checks for due repair requests.
-const HOLES_SCANNED: usize = 4096;
+pub(super) const HOLES_SCANNED: usize = 4096;
 /// How many members, on average, request a packet from its sender if the whole group lacks it and
 /// has asked others in vain.
 const SENDER_ASKED_BY: u64 = 4;

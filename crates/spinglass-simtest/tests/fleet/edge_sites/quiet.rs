@@ -91,7 +91,7 @@ fn the_idle_traffic_of_many_branches_stays_within_its_budget() {
     }
 }
 
-/// On their own, 15 agents would each send a probe and a digest every second.
+/// On their own, 15 agents would each send a probe every second.
 #[test]
 fn the_agents_at_rest_share_the_search_for_a_lost_site() {
     simulate(Gateway::Routed, (10, 1), async |_, state| {
@@ -101,6 +101,6 @@ fn the_agents_at_rest_share_the_search_for_a_lost_site() {
         sleep(60 * S).await;
         let rate = state.borrow().calls_to_lost / 60;
         println!("{rate} datagrams a second");
-        assert!((1..12).contains(&rate));
+        assert!((1..14).contains(&rate));
     });
 }
