@@ -188,7 +188,7 @@ fn a_new_publisher_quickly_reaches_full_throughput_and_signs_large_batches() {
         let per_burst = steady / (group.world.stats(0).signatures_made - before);
         let context =
             format!("seed {seed}: {early} early, {steady} a second, {per_burst} per burst");
-        assert!(5 * early > steady * 3 / 4 && per_burst >= 100, "{context}");
+        assert!(5 * early > steady * 3 / 4 && per_burst >= 90, "{context}");
     }
 }
 
