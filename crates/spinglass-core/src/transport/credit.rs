@@ -143,6 +143,11 @@ impl Loss {
     pub(super) const fn percent(self) -> u64 {
         self.acknowledged.saturating_sub(self.delivered) * 100 / (self.acknowledged + PRIOR_BYTES)
     }
+
+    /// Whether the loss suggests a saturated link.
+    pub(super) const fn is_notable(self) -> bool {
+        self.percent() > TOLERATED_LOSS / 4
+    }
 }
 
 /// Recent loss statistics, aggregated over all of a member's paths that leave the local network.
@@ -167,11 +172,6 @@ impl CommonLoss {
     /// Whether the loss rate across all non-local paths is more than credit tolerates.
     pub(super) fn is_high(&self) -> bool {
         self.loss.percent() > TOLERATED_LOSS
-    }
-
-    /// Whether the loss rate across all paths suggests that one of them is saturated.
-    pub(super) fn is_notable(&self) -> bool {
-        self.loss.percent() > TOLERATED_LOSS / 4
     }
 
     /// Returns one path's portion of `bytes` of send credit granted without acknowledgment. It

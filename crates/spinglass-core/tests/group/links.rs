@@ -16,16 +16,6 @@ impl Eager {
         Self { group, topic, sent: 0 }
     }
 
-    /// Gives all members the history that agents have by default, which repairs long losses.
-    fn with_history(mut self) -> Self {
-        let now = self.group.now();
-        for (driver, _) in &mut self.group.nodes {
-            driver.keep_history(now, 32 << 20, Duration::from_secs(900));
-        }
-        self.group.run(Duration::from_secs(3));
-        self
-    }
-
     /// Publishes as fast as possible for one simulated millisecond, and returns the publisher's
     /// current rate limit.
     fn step(&mut self) -> u64 {
@@ -88,7 +78,7 @@ fn a_slow_link_to_three_receivers_loses_nothing() {
 /// Asserts that no message is lost when each receiver's downlink is limited to `mbits` Mbit/s, with
 /// a 50 ms burst allowance.
 fn slow_downlinks(members: usize, mbits: usize) {
-    let mut eager = Eager::new(members, 3000).with_history();
+    let mut eager = Eager::new(members, 3000);
     for _ in 0..12_000 {
         for link in &mut eager.group.downlinks[1..] {
             *link = (*link).min(50 * 125 * mbits) + 125 * mbits;

@@ -569,7 +569,9 @@ impl Window {
         let has_rested = self.credit.on_round(time, window, common);
         self.is_loss_common = common.is_high();
         self.gossip_advance = common.loss.delivered.min(self.datagram);
-        if common.is_notable() || self.queue.bytes() > bytes_in(FULL_TIME, self.bbr.bandwidth()) {
+        // A local path shares no link with the others.
+        let loss = if self.credit.is_local { self.loss } else { common.loss };
+        if loss.is_notable() || self.queue.bytes() > bytes_in(FULL_TIME, self.bbr.bandwidth()) {
             self.congested_until = now + CONGESTION_TTL;
         }
         self.gossip.expire(now);
