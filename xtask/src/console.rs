@@ -85,14 +85,16 @@ pub(crate) fn test(clients: &Path, count: &mut Count) -> Result<()> {
         || ["chromium-headless-shell", "chromium"].iter().any(|name| is_there(name, "--version"));
     count.requirement("chromium, for the console's tests in a browser", has_browser);
     if has_browser {
-        count.one("the console in a browser", test_at_once(clients)?);
+        let failures = test_at_once(clients)?;
+        let name = [String::from("the console in a browser")].into_iter().chain(failures.clone());
+        count.one(&name.collect::<Vec<_>>().join("; "), failures.is_empty());
     }
     Ok(())
 }
 
 /// Runs the browser test files in parallel, since each is idle half of the time, and prints each
-/// file's output when it finishes. Returns whether all tests passed.
-fn test_at_once(clients: &Path) -> Result<bool> {
+/// file's output when it finishes. Returns the files that failed, each with its failed tests.
+fn test_at_once(clients: &Path) -> Result<Vec<String>> {
     let mut files = Vec::new();
     for entry in fs::read_dir(folder().join("tests"))? {
         let name = entry?.file_name().to_string_lossy().into_owned();
@@ -104,19 +106,24 @@ fn test_at_once(clients: &Path) -> Result<bool> {
     // The same order everywhere.
     files.sort();
     let next = AtomicUsize::new(0);
-    let work = || -> Result<bool> {
-        let mut good = true;
+    let work = || -> Result<Vec<String>> {
+        let mut failures = Vec::new();
         while let Some(file) = files.get(next.fetch_add(1, Ordering::Relaxed)) {
-            good &= run_beside(&format!("console: {file}"), browser_tests(clients, file))?.success;
+            let run = run_beside(&format!("console: {file}"), browser_tests(clients, file))?;
+            if !run.success {
+                let is_heading = |it: &&String| it.starts_with("FAIL:") || it.starts_with("ERROR:");
+                failures.push(file.clone());
+                failures.extend(run.stdout.iter().filter(is_heading).cloned());
+            }
         }
-        Ok(good)
+        Ok(failures)
     };
     thread::scope(|scope| {
         let other = scope.spawn(|| (work(), times::spent()));
         let here = work();
         let (there, spent) = other.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
         times::add(spent);
-        Ok(here? & there?)
+        Ok([here?, there?].concat())
     })
 }
 
