@@ -1,5 +1,6 @@
 //! Chosen histories of a centre, and of sites that not everybody can reach.
 
+mod batching;
 mod lost;
 mod quiet;
 mod reach;
