@@ -43,11 +43,11 @@ impl Table {
         rank.is_some_and(|rank| rank == 0 || self.pacing.timer.interval() < INTERVAL_MAX)
     }
 
-    /// The number of agents that share the search for lost ones, if the fleet is at rest. Each
-    /// then tries with a probability of the lost to the living. So every address is still tried
-    /// about once a round, and a small site that is cut off does not slow down.
-    pub(crate) fn searchers(&self) -> Option<usize> {
-        (self.pacing.timer.interval() == INTERVAL_MAX).then(|| self.agents_in_all())
+    /// Draws whether this agent tries one of its `lost` addresses now. At rest the agents share
+    /// that search, in the ratio of the lost to the living. So a small site that is cut off does
+    /// not slow down.
+    pub(crate) fn searches_now(&mut self, lost: usize) -> bool {
+        self.pacing.timer.interval() < INTERVAL_MAX || self.rng.index(self.agents_in_all()) < lost
     }
 
     pub(crate) const fn reset_timer(&mut self) {

@@ -45,10 +45,8 @@ impl Table {
         let seeds = seeds.filter(|_| tries_seeds);
         let others: Vec<_> = agents.chain(zones).chain(seeds).collect();
         chosen.extend(others.get(self.rng.index(others.len())));
-        if let Some(searchers) = self.searchers() {
-            let lost = chosen.len();
-            chosen.retain(|_| self.rng.index(searchers) < lost);
-        }
+        let lost = chosen.len();
+        chosen.retain(|_| self.searches_now(lost));
         chosen
     }
 

@@ -259,7 +259,9 @@ impl Outlook {
             }
         }
         let tick = self.tick;
-        self.probes.retain(|probe| tick.saturating_sub(probe.tick) < LATE_TICKS);
+        let lifetime = |probe: &Probe| if probe.answered { 0 } else { LATE_TICKS };
+        self.probes.retain(|probe| tick < probe.tick + lifetime(probe));
+        self.probes.shrink_to_fit();
         self.missed.retain(|(_, since)| tick.saturating_sub(*since) < MISSED_TICKS);
         self.drops.retain(|_, (since, _)| tick.saturating_sub(*since) < DROPS_TICKS);
         self.watched.retain(|zone, _| table.remote_zone(*zone).is_some());
@@ -291,9 +293,7 @@ impl Outlook {
         }
         if self.tick.is_multiple_of(REGULAR_TICKS) {
             let missed = self.missed.get(self.rng.index(self.missed.len()));
-            let missed = missed.filter(|_| {
-                cx.table.searchers().is_none_or(|all| self.rng.index(all) < self.missed.len())
-            });
+            let missed = missed.filter(|_| cx.table.searches_now(self.missed.len()));
             targets.extend(missed.map(|(missed, _)| (*missed, None)));
         }
         if self.tick.is_multiple_of(QUIET_TICKS) && is_calm {
