@@ -66,7 +66,8 @@ impl net::Network for Sites {
         let ends = [from, to].map(|address| machine_of(state.gateways.inner(address)));
         let [from, to] = ends.map(|machine| site_of(machine, state.site_size));
         state.now = now;
-        let links = [from, to].into_iter().filter(|site| *site != 0 && from != to);
+        let passed = ends.iter().take_while(|it| !state.cut_off.contains(it));
+        let links = passed.zip([from, to]).filter(|(_, site)| *site != 0 && from != to);
         state.site_bytes += links.count() * (bytes + HEADER_BYTES);
         state.calls_to_lost +=
             usize::from(ends.map(|it| state.cut_off.contains(&it)) == [false, true]);

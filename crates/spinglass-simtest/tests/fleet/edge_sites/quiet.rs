@@ -104,3 +104,23 @@ fn the_agents_at_rest_share_the_search_for_a_lost_site() {
         assert!((1..14).contains(&rate));
     });
 }
+
+#[test]
+fn a_lost_site_adds_little_to_the_traffic_of_the_others() {
+    const SITES: usize = 4;
+    for gateway in [Gateway::Routed, Gateway::Nat] {
+        simulate(gateway, (SITES, 1), async |_, state| {
+            let rate = async |sites: usize| {
+                sleep(120 * S).await;
+                state.borrow_mut().site_bytes = 0;
+                sleep(300 * S).await;
+                state.borrow().site_bytes / sites / 300
+            };
+            let before = rate(SITES).await;
+            state.borrow_mut().cut_off.insert(CENTRE);
+            let after = rate(SITES - 1).await;
+            println!("{before}, then {after} bytes a second each");
+            assert!(after < before + before / 4);
+        });
+    }
+}

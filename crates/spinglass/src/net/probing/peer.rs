@@ -15,6 +15,8 @@ use crate::env;
 
 /// The rounds in which a search tries for a better path than the one that works.
 pub(super) const ROUNDS: u32 = 4;
+/// The longest wait between two rounds for an address that is in the table, or is a forwarder's.
+/// The search for any other may be for a lost member, and backs off to `RETRY_INTERVAL_MAX`.
 const ROUND_INTERVAL_MAX: Duration = Duration::from_secs(16);
 /// A response that takes longer has followed losses or an outage.
 const RTT_MAX: Duration = Duration::from_secs(3);
@@ -28,7 +30,7 @@ pub(super) const MAPPING_TTL: Duration = Duration::from_secs(20);
 /// The wait after a search that found no path, or not the best. It grows fourfold each time.
 const RETRY_INTERVAL: Duration = Duration::from_secs(4);
 const RETRY_INTERVAL_MAX: Duration = Duration::from_secs(300);
-/// A search for a peer that has not been needed for this long gives up.
+/// A search for a peer that has not been needed for this long, nor in its round, gives up.
 const NEEDED_WITHIN: Duration = Duration::from_secs(10);
 const CANDIDATES_MAX: usize = 12;
 /// The maximum number of members with one advertised address that get its traffic.
@@ -151,6 +153,16 @@ impl Peer {
         self.needed = cx.now;
     }
 
+    /// Limits the wait for the next round to `ROUND_INTERVAL_MAX` if the peer `is_present`.
+    pub(super) fn limit_backoff(&mut self, is_present: impl FnOnce() -> bool) {
+        if let (Some(search), Some(challenged)) = (&mut self.search, self.challenged)
+            && search.due > challenged + ROUND_INTERVAL_MAX
+            && is_present()
+        {
+            search.due = challenged + ROUND_INTERVAL_MAX;
+        }
+    }
+
     /// Whether the last round was at least this long ago, and no search runs.
     pub(super) fn has_rested(&self, time: Duration, now: Instant) -> bool {
         self.search.is_none() && self.challenged.is_none_or(|at| now.since(at) >= time)
@@ -197,7 +209,9 @@ impl Peer {
         let Some(Search { round, improves, .. }) = self.search else { return true };
         let is_wanting = improves && self.has_better_candidate(name);
         let is_over = match self.is_confirmed() {
-            _ if now.since(self.needed) > NEEDED_WITHIN => true,
+            _ if now.since(self.needed) > NEEDED_WITHIN && Some(self.needed) <= self.challenged => {
+                true
+            }
             true => round >= if is_wanting { ROUNDS } else { 1 },
             // An agent of 0.1.3 sends, but does not respond.
             false => round >= ROUNDS && last_seen > self.challenged,
@@ -234,7 +248,7 @@ impl Peer {
         }
         let is_confirmed = self.is_confirmed();
         let interval = self.best(name).map_or(cx.interval, |it| it.interval(cx));
-        let wait = interval.saturating_mul(1 << round.min(u8::BITS)).min(ROUND_INTERVAL_MAX);
+        let wait = interval.saturating_mul(1 << round.min(u16::BITS)).min(RETRY_INTERVAL_MAX);
         self.search.iter_mut().for_each(|it| (it.round, it.due) = (round + 1, cx.now + wait));
         self.challenged = Some(cx.now);
         self.sent_bytes = cx.traffic.get(name).map_or(0, |it| it.sent_bytes);

@@ -149,6 +149,7 @@ impl Peers {
         if is_due && peer.search.is_none() {
             peer.start(false, cx);
         }
+        peer.limit_backoff(|| true);
     }
 
     /// Starts searches for the peers that were sent to since the last call, and are silent or may
@@ -197,10 +198,11 @@ impl Peers {
             };
             if (is_due || self.peers.contains_key(&name))
                 && let Some(peer) = self.peer(name, cx.now)
-                && is_due
-                && peer.search.is_none()
             {
-                peer.start(improves, cx);
+                if is_due && peer.search.is_none() {
+                    peer.start(improves, cx);
+                }
+                peer.limit_backoff(|| path.is_some() || is_listed(name));
             }
             for forwarder in forwarders.into_iter().filter(|it| cx.is_other(*it)) {
                 self.refresh(forwarder, KEEPALIVE, true, cx);
