@@ -25,6 +25,7 @@ mod knocking;
 mod long_paths;
 mod machines;
 mod narrow_paths;
+mod narrow_trees;
 mod object_transfers;
 mod objects;
 mod pace;

@@ -6,8 +6,12 @@
 //! both which of them take the packet: of a stream at twice its ceiling, a member takes an even
 //! half of its share ([`Share::under`]).
 //!
+//! A packet's load also says whether it takes the narrow trees: codes of over 1 TB/s, which no
+//! stream reaches, stand for the rates from 1 KB/s to 12 GB/s with that mark.
+//!
 //! [`Share::under`]: crate::interest::share::Share::under
 
+use core::ops::Range;
 use core::time::Duration;
 
 use crate::time::Instant;
@@ -20,6 +24,9 @@ const POWERS: [u64; STEPS as usize] = [65_536, 77_936, 92_682, 110_218];
 /// The fraction of packets kept when a stream is downsampled because it exceeds a subscriber's rate
 /// limit by 0 to 3 steps of 19 %, in 16.16 fixed point.
 const SHARES: [u64; STEPS as usize] = [65_536, 55_109, 46_341, 38_968];
+/// The codes of packets that take the narrow trees, and their distance from the plain codes.
+const NARROW: Range<u8> = 160..u8::MAX;
+const NARROW_OFFSET: u8 = 120;
 
 /// A data rate in bytes per second, encoded logarithmically in one byte with four steps per
 /// doubling.
@@ -51,7 +58,23 @@ impl Load {
 
     /// Returns the base-2 logarithm of the data rate, rounded down.
     pub(crate) fn octave(self) -> u32 {
-        (self.0 / STEPS).into()
+        (self.plain().0 / STEPS).into()
+    }
+
+    /// Whether a packet with this load takes the narrow trees.
+    pub(crate) const fn is_narrow(self) -> bool {
+        NARROW.start <= self.0 && self.0 < NARROW.end
+    }
+
+    /// A packet's load without the mark of the narrow trees.
+    pub(crate) const fn plain(self) -> Self {
+        if self.is_narrow() { Self(self.0 - NARROW_OFFSET) } else { self }
+    }
+
+    /// The same rate, with or without the mark of the narrow trees. Rates out of range get none.
+    pub(crate) const fn marked(self, is_narrow: bool) -> Self {
+        let narrow = self.plain().more(NARROW_OFFSET);
+        if is_narrow && narrow.is_narrow() { narrow } else { self.plain() }
     }
 
     /// Returns this data rate raised by `steps` steps of about 19 % each.
@@ -63,7 +86,7 @@ impl Load {
     /// Reduces the sampling fraction `share` in proportion to how far the stream's data rate `of`
     /// exceeds this rate limit.
     pub(crate) fn leaves(self, of: Self, share: u32) -> u32 {
-        let steps = of.0.saturating_sub(self.0);
+        let steps = of.plain().0.saturating_sub(self.0);
         let part = SHARES.get(usize::from(steps % STEPS)).copied().unwrap_or_default();
         ((u64::from(share) * part) >> 16 >> (steps / STEPS)) as u32
     }
@@ -144,6 +167,16 @@ mod tests {
         assert_eq!([left(1), left(2), left(32)], [1_000_000, 500_000, 31_250]);
         assert_eq!(ceiling.leaves(ceiling.more(1), 1_000_000), 840_896);
         assert_eq!(Load::ANY.leaves(Load::ANY, 7), 7);
+    }
+
+    #[test]
+    fn the_mark_of_the_narrow_trees_changes_neither_a_rate_nor_its_receivers() {
+        for load in (0..NARROW.start).map(Load) {
+            let narrow = load.marked(true);
+            assert_eq!(narrow.is_narrow(), (1 << 10..13 << 30).contains(&load.bytes_per_second()));
+            assert_eq!([narrow.plain(), narrow.marked(false)], [load; 2]);
+            assert_eq!(Load(70).leaves(narrow, 1_000), Load(70).leaves(load, 1_000));
+        }
     }
 
     #[test]

@@ -44,6 +44,7 @@ pub use record::{MemberRecord, RECORD_BYTES_MAX, UnverifiedRecord};
 pub(crate) use directory::Learned;
 
 pub(crate) use self::bufferers::BufferingDuty;
+pub(crate) use self::subscribers::Lane;
 use crate::compact::make_room;
 use crate::config::MembersConfig;
 use crate::event::{Destinations, Reject};

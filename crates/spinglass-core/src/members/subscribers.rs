@@ -51,6 +51,37 @@ pub(super) struct Subscribers {
     has_long_turns: bool,
 }
 
+/// One of the two narrow trees, which carry the turns of a stream alternately.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Lane {
+    Even,
+    Odd,
+}
+
+impl Lane {
+    /// The tree of a packet; `None` if it takes the wide one.
+    pub(crate) fn of(packet: &PacketKey) -> Option<Self> {
+        let is_even = || (packet.sequence / long_turn(packet.load)).is_multiple_of(2);
+        packet.load.is_narrow().then(|| if is_even() { Self::Even } else { Self::Odd })
+    }
+
+    /// The number of packets from this one to the end of its turn, if it takes a narrow tree.
+    pub(crate) fn rest_of_turn(packet: &PacketKey) -> Option<u64> {
+        let turn = long_turn(packet.load);
+        packet.load.is_narrow().then(|| turn - packet.sequence % turn)
+    }
+
+    /// A packet of the same stream in the other narrow tree, if `packet` takes one.
+    pub(crate) fn other(packet: &PacketKey) -> Option<PacketKey> {
+        let sequence = packet.sequence ^ long_turn(packet.load);
+        packet.load.is_narrow().then_some(PacketKey { sequence, ..*packet })
+    }
+}
+
+fn long_turn(load: Load) -> u64 {
+    TURN_PACKETS << load.octave().saturating_sub(TURN_OCTAVE).min(TURN_DOUBLINGS_MAX)
+}
+
 /// A routing class of packets: all packets with the same value go to the same subscribers in the
 /// same forwarding order.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -62,6 +93,7 @@ pub(crate) struct Cut {
     /// The rotation of the forwarding role: the fraction of the region's subscribers that is
     /// skipped, out of `TURNS`.
     turn: u64,
+    pub(super) lane: Option<Lane>,
 }
 
 impl Subscribers {
@@ -149,20 +181,20 @@ impl Subscribers {
     /// How many consecutive packets at the data rate `load` use one tree before the forwarding role
     /// rotates.
     pub(super) fn turn_packets(&self, load: Load) -> u64 {
-        let octave = if self.has_long_turns { load.octave() } else { 0 };
-        TURN_PACKETS << octave.saturating_sub(TURN_OCTAVE).min(TURN_DOUBLINGS_MAX)
+        if self.has_long_turns { long_turn(load) } else { TURN_PACKETS }
     }
 
     /// The routing class of `packet`: its receivers and forwarding order. `None` if every member
-    /// receives the whole topic.
+    /// receives the whole topic by the wide tree.
     pub(super) fn cut(&self, packet: &PacketKey, arity: usize) -> Option<Cut> {
-        if self.are_all() {
+        let lane = Lane::of(packet);
+        if self.are_all() && lane.is_none() {
             return None;
         }
         let PacketKey { stream, sequence, .. } = packet;
         let rank = too_small(packet);
         let (class, count) = self.class(rank);
-        let turns = turns(count, arity) as u64;
+        let turns = if lane.is_some() { 1 } else { turns(count, arity) as u64 };
         let first = mix(u128::from_le_bytes(stream.sender.0), 0);
         let turn = sequence / self.turn_packets(packet.load);
         let drawn = first.wrapping_add(turn.wrapping_mul(GOLDEN)) >> 48;
@@ -171,6 +203,7 @@ impl Subscribers {
             load: self.load,
             class,
             turn: (drawn * turns / TURNS * TURNS).div_ceil(turns),
+            lane,
         })
     }
 
@@ -225,7 +258,7 @@ impl Subscribers {
 impl Cut {
     /// The routing class of `topic` that sorts first, as the lower bound of range lookups.
     pub(super) const fn first_of(topic: TopicId) -> Self {
-        Self { topic, load: Load::NONE, class: 0, turn: 0 }
+        Self { topic, load: Load::NONE, class: 0, turn: 0, lane: None }
     }
 
     pub(super) const fn topic(&self) -> TopicId {

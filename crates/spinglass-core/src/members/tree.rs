@@ -10,11 +10,15 @@
 //! packets to other zones' heads, and begins the tree inside its own zone. A second one, the *spare
 //! head*, may do the same by a tree of its own ([`TreeShape::has_spares`]). Zones and agents that
 //! do not subscribe to a packet's class are not in its tree. Edge zones are leaves.
+//!
+//! Within a region, a stream that fills its links takes two *narrow* trees by turns. They are
+//! binary, and the forwarders of each are the leaves of the other, so no member sends more than it
+//! receives (Sanders, Speck and Träff, 2009).
 
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
-use super::subscribers::{Cut, Subscribers};
+use super::subscribers::{Cut, Lane, Subscribers};
 use super::view::{View, ZoneTable};
 use super::{MemberRecord, Members};
 use crate::config::TreeShape;
@@ -102,7 +106,7 @@ pub(super) struct Heap {
 impl Heap {
     /// Builds a multicast tree from `root` and the ascending `nodes`, which need not include it.
     /// With `cut`, the forwarding role rotates, and the root gets the smallest fan-out that adds no
-    /// depth, which shifts work to the subscribers.
+    /// depth, which shifts work to the subscribers. In a narrow tree it has one child.
     pub(super) fn new(
         root: usize,
         nodes: impl Iterator<Item = usize>,
@@ -114,9 +118,21 @@ impl Heap {
         let skipped = cut.map_or(0, |cut| cut.skips(others.len()));
         let start = (after + skipped) % others.len().max(1);
         others.rotate_left(start);
-        let first = if cut.is_some() { fewest(others.len(), arity) } else { arity };
+        let (first, arity) = match cut.map(|cut| cut.lane) {
+            None => (arity, arity),
+            Some(None) => (fewest(others.len(), arity), arity),
+            Some(Some(lane)) => {
+                // The wide tree's forwarders go to the bottom, since they still have a backlog.
+                let half = others.len() / 2;
+                others.rotate_left(half);
+                if lane == Lane::Odd {
+                    others.reverse();
+                }
+                (1, 2)
+            }
+        };
         others.insert(0, root);
-        Self { nodes: others, first, arity, is_dealt: cut.is_some() }
+        Self { nodes: others, first, arity, is_dealt: cut.is_some_and(|it| it.lane.is_none()) }
     }
 
     fn position(&self, node: usize) -> Option<usize> {
@@ -416,6 +432,24 @@ mod tests {
                 assert_eq!(parents.remove(root), 0, "the root has no parent");
                 assert!(parents.iter().all(|count| *count == 1));
             }
+        }
+    }
+
+    #[test]
+    fn each_narrow_tree_reaches_all_and_no_member_sends_more_than_two_copies_in_both() {
+        for members in 2..70 {
+            let subscribers = Subscribers::some((0..members as u32).map(|it| (it, Rating::ALL)));
+            let load = Load::of(1 << 21).marked(true);
+            let even = PacketKey { stream: StreamId::default(), sequence: 0, load };
+            let mut copies = alloc::vec![0; members];
+            for packet in [even, Lane::other(&even).unwrap()] {
+                let heap = Heap::new(1, 0..members, 8, subscribers.cut(&packet, 8).as_ref());
+                assert!(
+                    matches!(heap.subtrees(1, |_| 1)[..], [(_, all)] if all == members as u32 - 1)
+                );
+                (0..members).for_each(|member| copies[member] += heap.below(member).count());
+            }
+            assert!(copies.iter().all(|count| *count <= 2), "{copies:?}");
         }
     }
 

@@ -518,6 +518,7 @@ impl Members {
     /// Returns the subscribers of `topic` for streams with the data rate `load`, computing and
     /// caching them if needed.
     fn subscribers(&mut self, topic: TopicId, load: Load) -> Arc<Subscribers> {
+        let load = load.plain();
         let borne = self.view.topics.range((topic, Load::NONE)..=(topic, load)).next_back();
         if let Some((_, subscribers)) =
             borne.filter(|(_, subscribers)| subscribers.holds_under(load))
@@ -549,8 +550,11 @@ impl Members {
         arity: usize,
     ) -> Option<u64> {
         let subscribers = self.subscribers_of(first);
-        // If every member subscribes to everything, there is only one way.
-        let cut = Some(subscribers.cut(first, arity)?);
+        let cut = subscribers.cut(first, arity);
+        if cut.is_none() {
+            // If every member subscribes to everything, there is only one wide tree.
+            return packets.find(|it| it.load.is_narrow()).map(|it| it.sequence);
+        }
         let turn = subscribers.turn_packets(first.load);
         let is_same_turn = |packet: &PacketKey| !packet.sequence.is_multiple_of(turn);
         let differs = |packet: &PacketKey| match packet.load == first.load {

@@ -21,6 +21,7 @@ use super::{Cx, Multicast};
 use crate::config::{Dissemination, GIVE_UP_ROUNDS_MAX};
 use crate::id::{MemberId, Sequence, StreamId, TopicId};
 use crate::interest::share::{PacketKey, Rating};
+use crate::members::Lane;
 use crate::time::Instant;
 use crate::transport::{Delay, Run, Subtree, WINDOW_INITIAL, cost};
 use crate::wire::frame::PacketKind;
@@ -162,10 +163,7 @@ impl Multicast {
             let lags = lags(to) || is_at_limit && is_assisted;
             Subtree { blocked: if lags { subtree.subscribers } else { subtree.blocked }, ..subtree }
         });
-        children.fold(Subtree::default(), |sum, child| Subtree {
-            subscribers: sum.subscribers.saturating_add(child.subscribers),
-            blocked: sum.blocked.saturating_add(child.blocked),
-        })
+        children.sum()
     }
 
     /// Whether backpressure from congested subscribers holds back this member's next packet on
@@ -174,7 +172,7 @@ impl Multicast {
         if self.pace.is_fixed() || cx.paths.windows().is_none_or(|windows| windows.are_clear()) {
             return false;
         }
-        let below = self.count_below(&self.key(&self.own_id(topic), self.next_own(topic)), cx);
+        let below = self.count_below(&self.next_key(topic), cx);
         // A few subscribers may be an ordered group's quorum, and the others fetch what they miss.
         let tolerated = match self.skips_stale(topic) {
             true => below.subscribers.saturating_sub(1),
@@ -185,12 +183,12 @@ impl Multicast {
 
     /// Returns the maximum size of this member's next burst on `topic`: the median of what its
     /// subscribers' network paths allow. A larger burst would be queued, and block the topic's
-    /// later packets.
+    /// later packets. It also ends with its turn in a narrow tree.
     pub(super) fn burst_limit(&self, topic: TopicId, cx: &mut Cx<'_>) -> usize {
         if self.pace.is_fixed() || self.config.dissemination != Dissemination::Trees {
             return usize::MAX;
         }
-        let packet = self.key(&self.own_id(topic), self.next_own(topic));
+        let packet = self.next_key(topic);
         let subtrees = self.subtrees(&packet, cx).into_iter();
         let initial = WINDOW_INITIAL * cost(self.packet_bytes);
         let window = |to| cx.paths.windows().and_then(|windows| windows.burst_bytes(to));
@@ -202,7 +200,9 @@ impl Multicast {
             slower += count;
             slower > all / 2
         });
-        median.and_then(|(bytes, _)| usize::try_from(*bytes).ok()).unwrap_or(usize::MAX)
+        let turn = Lane::rest_of_turn(&packet).map(|packets| packets * self.packet_bytes as u64);
+        let bytes = median.map(|(bytes, _)| *bytes).into_iter().chain(turn).min();
+        bytes.and_then(|bytes| usize::try_from(bytes).ok()).unwrap_or(usize::MAX)
     }
 
     /// The median rate at which this member's tree children acknowledge data on its most recent
@@ -212,9 +212,7 @@ impl Multicast {
             .latest_topics
             .front()
             .filter(|_| self.config.dissemination == Dissemination::Trees)?;
-        let tree = cx
-            .members
-            .tree(&self.key(&self.own_id(topic), self.next_own(topic)), self.config.tree_shape());
+        let tree = cx.members.tree(&self.next_key(topic), self.config.tree_shape());
         let windows = cx.paths.windows()?;
         let mut rates: Vec<u64> =
             tree.subtrees().map(|(to, _)| windows.delivery_rate(to)).collect();
@@ -228,7 +226,11 @@ impl Multicast {
         let Some(stream) = self.streams.get(&id) else {
             return Subtree::UNKNOWN;
         };
-        let below = self.count_below(&stream.key(stream.high().saturating_sub(1)), cx);
+        // Of two narrow trees, this member is a leaf in one.
+        let newest = stream.key(stream.high().saturating_sub(1));
+        let trees = [newest].into_iter().chain(Lane::other(&newest));
+        let counts = trees.map(|packet| self.count_below(&packet, cx));
+        let below = counts.max_by_key(|it| (it.subscribers, it.blocked)).unwrap_or_default();
         // A pattern counts while the topic's text is on its way. Else nothing would hold the
         // publisher back for that round trip.
         let own = u32::from(
@@ -336,7 +338,9 @@ impl Multicast {
                         || is_starting && *sequence < stream.next()
                 })
         };
-        run.sequences().filter(is_missing).fold(0, |mask, it| mask | 1 << (it - run.first))
+        let missing =
+            run.sequences().filter(is_missing).filter(|it| self.early(&id, *it).is_none());
+        missing.fold(0, |mask, it| mask | 1 << (it - run.first))
     }
 
     /// Whether `sender` is beyond a network link and the settings allow waiting past the usual

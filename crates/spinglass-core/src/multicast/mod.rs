@@ -62,12 +62,14 @@ mod receive;
 mod repair;
 mod replay;
 mod request_backoff;
+mod resequence;
 mod restart_order;
 mod run;
 #[cfg(test)]
 mod run_tests;
 mod send_queue;
 mod sender;
+mod shape;
 mod share_change;
 mod slot;
 mod solicit;
@@ -118,6 +120,7 @@ use self::pool::Pool;
 pub(crate) use self::reassembly::Reassembled;
 use self::reassembly::Reassembly;
 pub(crate) use self::receive::{Candidate, Hop, Via};
+use self::resequence::Resequencer;
 use self::send_queue::SendQueue;
 pub(crate) use self::sender::ENVELOPE_BYTES;
 use self::sender::{Pacer, Sender, Settings};
@@ -193,6 +196,9 @@ pub(crate) struct PacketCapacity {
 struct RunState {
     pool: Pool,
     reassembly: Reassembly,
+    resequencer: Resequencer,
+    /// Whether this member may publish on the narrow trees.
+    knows_narrow_trees: bool,
     /// The round until which this member [delegates](delegation) some of its forwarding.
     delegates_until: u32,
 }
@@ -386,6 +392,7 @@ impl Multicast {
         self.catch_up.has_backlog &= self.buffered.bytes > self.config.buffer_bytes_max;
         self.loss.end_round();
         self.peers.on_round(round);
+        self.expire_early(cx);
         self.follow_queues(cx);
         self.find_stalled(cx);
         self.on_pace_round(cx);
@@ -525,7 +532,10 @@ impl Multicast {
     /// it is known here.
     pub(crate) fn key(&self, id: &StreamId, sequence: u64) -> PacketKey {
         let unknown = PacketKey { stream: *id, sequence, load: Load::NONE };
-        self.streams.get(id).map_or(unknown, |stream| stream.key(sequence))
+        match self.early(id, sequence).and_then(|run| run.get(sequence)) {
+            Some(early) => PacketKey { load: early.load(), ..unknown },
+            None => self.streams.get(id).map_or(unknown, |stream| stream.key(sequence)),
+        }
     }
 
     /// Removes a member that is down from the recently seen gossip partners.
@@ -547,6 +557,7 @@ impl Multicast {
         move |sequence| {
             last.get().and_then(|run| run.get(sequence)).or_else(|| {
                 let buffered = stream.and_then(|stream| stream.run_of(sequence));
+                let buffered = buffered.or_else(|| self.early(&id, sequence));
                 last.set(buffered.or_else(|| self.recorded(&id, sequence)));
                 last.get()?.get(sequence)
             })

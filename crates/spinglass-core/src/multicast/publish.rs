@@ -16,6 +16,7 @@ use super::stream::Stream;
 use super::{Cx, LEAF_HEADER_BYTES, Multicast, proof_bytes};
 use crate::config::Dissemination;
 use crate::id::{Incarnation, Sequence, StreamId, TopicId};
+use crate::interest::share::PacketKey;
 use crate::multicast::draft::Draft;
 use crate::time::Instant;
 use crate::timer::Timer;
@@ -35,7 +36,7 @@ const OVERTAKING_BYTES_MAX: usize = 2 << 10;
 /// a backlog.
 const OVERTAKEN_TOPICS_MAX: usize = 256;
 /// Maximum number of queued topics tried per burst to find one that backpressure does not block.
-const TURNS_TRIED: usize = 16;
+pub(super) const TURNS_TRIED: usize = 16;
 /// Maximum number of blocked topics with a send queue limit of their own; further ones use the
 /// shared limit. It leaves one of `TURNS_TRIED` for other topics.
 const STALLED_MAX: usize = TURNS_TRIED - 1;
@@ -106,6 +107,13 @@ impl Multicast {
     pub(super) fn next_own(&self, topic: TopicId) -> u64 {
         let idle = || self.resumption(topic, Instant::default()).0;
         self.senders.get(&topic).map_or_else(idle, |sender| sender.packets_made())
+    }
+
+    /// The key that decides the tree of this member's next packet on a topic.
+    pub(super) fn next_key(&self, topic: TopicId) -> PacketKey {
+        let key = self.key(&self.own_id(topic), self.next_own(topic));
+        let is_narrow = self.senders.get(&topic).is_some_and(|it| it.shape.is_narrow());
+        PacketKey { load: key.load.marked(is_narrow), ..key }
     }
 
     /// The sequence number of this member's first packet on `topic` that may be at most `age` old,
@@ -350,8 +358,9 @@ impl Multicast {
         let is_single = self.pacer.is_busy(cx.now) && sender.rest_may_wait(packet_bytes);
         let bytes_max = if is_single { packet_bytes } else { available };
         let before = sender.waiting();
-        let pool = &mut self.runs.get_or_insert_default().pool;
-        let burst = sender.next_burst(self.round, packet_bytes, bytes_max, pool, cx);
+        let runs = self.runs.get_or_insert_default();
+        sender.shape.advance(self.round, cx.stats.repair_bytes_sent, runs.knows_narrow_trees);
+        let burst = sender.next_burst(self.round, packet_bytes, bytes_max, &mut runs.pool, cx);
         self.queue.update(topic, before, sender.waiting());
         if !self.latest_topics.contains(&topic) {
             self.latest_topics.truncate(LATEST_TOPICS_MAX - 1);

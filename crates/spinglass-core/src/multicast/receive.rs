@@ -23,7 +23,7 @@ use super::{Cx, Multicast};
 use crate::config::Dissemination;
 use crate::event::Reject;
 use crate::id::{MemberId, Sequence, StreamId};
-use crate::interest::share::{PacketKey, Rating};
+use crate::interest::share::PacketKey;
 use crate::security::crypto::{Crypto, Hash, PublicKey};
 use crate::trace::Seen;
 use crate::wire::frame::Role;
@@ -147,15 +147,38 @@ impl Multicast {
         let stream = self.streams.get_active(id)?;
         let is_steady = (run.start..run.end.min(stream.high()))
             .all(|it| stream.holes().contains_key(&it))
-            && stream.sieve().rating() > Rating::NONE
-            && !stream.is_raised()
-            && stream.deliver_from != NOTHING;
+            && stream.is_steady()
+            && self.early_among(id, run).is_none();
         let (key, _) = cx.members.key_of(id.sender)?;
         (is_steady && id.sender != self.own).then_some(key)
     }
 
+    /// Forwards new, verified packets if they were spread, and adds them to their stream.
+    fn accept_run(&mut self, id: StreamId, hop: &Hop, run: HeldRun, cx: &mut Cx<'_>) {
+        if let Some(run) = self.pass_on(id, hop, run, cx) {
+            self.store_run(id, hop, run, cx);
+        }
+        self.release_early(id, false, cx);
+    }
+
+    /// Forwards packets if they were spread. Returns them, unless they must wait for earlier ones.
+    fn pass_on(
+        &mut self,
+        id: StreamId,
+        hop: &Hop,
+        run: HeldRun,
+        cx: &mut Cx<'_>,
+    ) -> Option<HeldRun> {
+        if hop.via == Via::Repair {
+            return Some(run);
+        }
+        self.forward_run(id, hop.role, &run, cx);
+        self.streams.peek_mut(&id)?.upstream.on_forwarded(hop.from, Sequence(run.range().end - 1));
+        self.resequence(id, hop, run, cx.now)
+    }
+
     /// Adds consecutive, verified packets to their stream.
-    fn accept_run(&mut self, id: StreamId, hop: &Hop, mut run: HeldRun, cx: &mut Cx<'_>) {
+    pub(super) fn store_run(&mut self, id: StreamId, hop: &Hop, mut run: HeldRun, cx: &mut Cx<'_>) {
         // One by one as long as they fill holes, or open some. The stream joins them again.
         loop {
             let Some(stream) = self.streams.get(&id) else { return };
@@ -173,11 +196,9 @@ impl Multicast {
             run = rest;
         }
         hop.trace(id, &run, cx);
-        self.forward_run(id, hop.role, &run, cx);
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let (packets, bytes) = (run.packets(), run.bytes());
         self.buffered.add(&run);
-        stream.upstream.on_forwarded(hop.from, Sequence(run.range().end - 1));
         stream.append(run, cx.now, self.round);
         stream.count_received(packets, bytes);
         cx.stats.packets_received += packets as u64;
@@ -214,7 +235,10 @@ impl Multicast {
             if self.is_nothing_to_us(stream.sieve().rating(), &header, cx) {
                 return Ok(false);
             }
-            if stream.wants(header.sequence.0) || is_conflicting(stream, &candidate.packet) {
+            let is_early = self.early(&header.stream, header.sequence.0).is_some();
+            if stream.wants(header.sequence.0) && !is_early
+                || is_conflicting(stream, &candidate.packet)
+            {
                 return Ok(true);
             }
             self.note_duplicate(candidate, cx);
@@ -291,7 +315,10 @@ impl Multicast {
             }
             Some(_) => (),
         }
-        self.accept(&packet.header, hop, HeldRun::single(packet, bytes, self.round), age, cx);
+        if let Some(held) = self.pass_on(id, hop, HeldRun::single(packet, bytes, self.round), cx) {
+            self.accept(&packet.header, hop, held, age, cx);
+        }
+        self.release_early(id, false, cx);
         Ok(())
     }
 
@@ -316,9 +343,6 @@ impl Multicast {
         let Some(stream) = self.streams.get_mut(&id) else { return };
         hop.trace(id, &held, cx);
         let accepted = stream.accept(header, held, age, cx.now, round);
-        if via == Via::Spread {
-            stream.upstream.on_forwarded(hop.from, header.sequence);
-        }
         self.buffered.packets += 1;
         self.buffered.bytes += bytes;
         cx.stats.packets_received += 1;
@@ -333,9 +357,6 @@ impl Multicast {
         }
         if via == Via::Repair && age <= TAIL_ROUNDS {
             self.repaired(header, hop, is_kept, cx);
-        }
-        if via == Via::Spread {
-            self.forward(header.key(), hop.role, 1, cx);
         }
         if let Some(hole) = self.streams.get(&id).filter(|stream| !stream.holes().is_empty()) {
             self.watch_holes(accepted.advance, hole.id, cx);

@@ -15,6 +15,7 @@ use super::keep::{Keeper, TAIL_ROUNDS};
 use super::packet::{BURST_PACKETS_MAX, LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, proof_bytes};
 use super::pool::Pool;
 use super::proof::RunProof;
+use super::shape::Shape;
 use super::start::SendLog;
 use super::tally::TopicTally;
 use crate::config::Keep;
@@ -80,6 +81,7 @@ pub(super) struct Sender {
     tally: TopicTally,
     next: u64,
     load: LoadMeter,
+    pub(super) shape: Shape,
     /// Decides which packets are kept for later subscribers.
     keeper: Keeper,
     /// The factor by which the batching delay of this topic's messages is extended.
@@ -106,6 +108,7 @@ impl Sender {
             tally,
             next,
             load,
+            shape: Shape::default(),
             keeper,
             stretch: 1,
             round_starts,
@@ -196,6 +199,8 @@ impl Sender {
             let recent = u32::try_from(self.next - recent).unwrap_or(u32::MAX);
             let bytes = buffer.len() - at + proof_bytes(count) + ENVELOPE_BYTES;
             let load = self.load.note(bytes, first == NO_FIRST, cx.now);
+            let load = load.marked(self.shape.is_narrow());
+            self.shape.on_sent(bytes);
             encoded.clear();
             PacketHeader { stream, sequence, recent, first, kept, load }.encode(&mut encoded);
             buffer.split_at_mut(at).1.split_at_mut(LEAF_HEADER_BYTES).0.copy_from_slice(&encoded);

@@ -251,7 +251,12 @@ impl Stream {
 
     /// The stream's data rate, as stated in its newest packet.
     pub(super) const fn load(&self) -> Load {
-        self.load
+        self.load.plain()
+    }
+
+    /// Whether the stream's newest packet took a narrow tree.
+    pub(super) const fn is_narrow(&self) -> bool {
+        self.load.is_narrow()
     }
 
     /// Builds the key that decides which members receive a packet, with the best known data rate
@@ -321,7 +326,8 @@ impl Stream {
         let recent = if age > TAIL_ROUNDS { 0 } else { u64::from(header.recent) };
         let recent = sequence.saturating_sub(recent);
         // The load of the packets between this one and the newest before is not known.
-        let opened = self.open_holes(sequence, recent, self.load.max(header.load), now, round);
+        let load = core::cmp::max_by_key(self.load, header.load, |it| it.plain());
+        let opened = self.open_holes(sequence, recent, load, now, round);
         if sequence >= self.newest.end {
             self.note_newest(header, age, round);
         }
@@ -440,6 +446,11 @@ impl Stream {
     /// Whether the stream's sampling fraction was raised, and no new packet has arrived since.
     pub(super) fn is_raised(&self) -> bool {
         self.share_change.is_some_and(|it| !it.is_over())
+    }
+
+    /// Whether the stream has begun, so that its next packet decides nothing about its start.
+    pub(super) fn is_steady(&self) -> bool {
+        self.sieve.rating() > Rating::NONE && !self.is_raised() && self.deliver_from != NOTHING
     }
 
     /// The sampling fraction that applied to the packets so far, ignoring an increase that has not

@@ -184,12 +184,13 @@ impl Multicast {
 
     /// Whether a stream flows steadily through a multicast tree, without long pauses or loss. Its
     /// packets then queue in the forwarders' sockets, so announcements and repairs would overtake
-    /// them.
+    /// them. In the narrow trees they always queue, in front of full links.
     pub(super) fn is_flowing(&self, stream: &Stream) -> bool {
-        self.config.dissemination == Dissemination::Trees
-            && stream.load().bytes_per_second() > LIGHT_RATE
-            && stream.pause <= self.config.round
-            && self.loss.is_little()
+        stream.is_narrow()
+            || self.config.dissemination == Dissemination::Trees
+                && stream.load().bytes_per_second() > LIGHT_RATE
+                && stream.pause <= self.config.round
+                && self.loss.is_little()
     }
 
     /// Returns how long a stream must be idle before its last packet is announced. The wait is

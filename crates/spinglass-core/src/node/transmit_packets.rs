@@ -106,7 +106,7 @@ impl Node {
                 for to in all {
                     windows.grant_window(*to, now);
                     if matches!(run.way, Way::Substitute | Way::Assistant) {
-                        windows.take_over(*to, first.load.bytes_per_second(), now);
+                        windows.take_over(*to, first.load.plain().bytes_per_second(), now);
                     }
                     windows.note_lag(*to, now);
                 }

@@ -127,6 +127,15 @@ impl Subtree {
     }
 }
 
+impl core::iter::Sum for Subtree {
+    fn sum<I: Iterator<Item = Self>>(subtrees: I) -> Self {
+        subtrees.fold(Self::default(), |sum, it| Self {
+            subscribers: sum.subscribers.saturating_add(it.subscribers),
+            blocked: sum.blocked.saturating_add(it.blocked),
+        })
+    }
+}
+
 // Both skip further bytes, which other versions may add.
 
 impl AckRequest {

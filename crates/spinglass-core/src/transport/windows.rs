@@ -448,6 +448,14 @@ impl Windows {
         self.busy.is_empty()
     }
 
+    pub(crate) fn is_short(&self, to: SocketAddr) -> bool {
+        self.get(to).is_some_and(Window::is_short)
+    }
+
+    pub(crate) fn is_silent(&self, to: SocketAddr, now: Instant) -> bool {
+        self.get(to).is_some_and(|it| it.is_silent(now))
+    }
+
     pub(crate) fn is_saturated(&self, to: SocketAddr, now: Instant) -> bool {
         self.get(to).is_some_and(|it| it.is_saturated(now))
     }
