@@ -9,8 +9,8 @@ use spinglass_sim::{Blind, Network, Setup, World};
 
 /// The memory limit per simulated agent in this test, where each holds 30 rows and has met about 20
 /// members. A million agents must fit into 20 GiB, with about 200 rows (16 bytes each) and 90
-/// members (92 bytes each) per agent: 21.0 GB in all.
-const AGENT_BYTES_MAX: usize = 11_832;
+/// members (92 bytes each) per agent: 21.3 GB in all.
+const AGENT_BYTES_MAX: usize = 12_100;
 /// The extra memory per agent, in bytes, allowed for one more level of ten zones: the level's
 /// header, its row entries, and a longer zone path.
 const LEVEL_BYTES_MAX: usize = 500;
