@@ -128,6 +128,12 @@ pub mod internal {
         node.may_name_forwarders()
     }
 
+    /// Whether all members announce the wire forms that version 0.1.3 lacks.
+    #[must_use]
+    pub const fn is_fleet_upgraded(node: &crate::Node) -> bool {
+        node.table().may_be_quiet()
+    }
+
     /// Whether the node still fetches the list or the rules of a directive.
     #[must_use]
     pub fn awaits_directives(node: &crate::Node, now: crate::Now) -> bool {

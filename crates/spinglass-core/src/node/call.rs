@@ -26,6 +26,7 @@ use crate::table::object::ObjectName;
 use crate::table::query::Question;
 use crate::table::{NewFunction, ZonePath};
 use crate::time::Now;
+use crate::transport::Traffic;
 use crate::wire::{Malformed, Put as _, Reader};
 
 /// Defines [`Call`], the enum of a node's recordable API calls. Each entry has a name, arguments,
@@ -152,6 +153,8 @@ calls! {
         18 RemoveLostZone { zone: Cow<'a, str> } => |node, now| {
             ZonePath::parse(&zone).map(|zone| node.remove_lost_zone(now, &zone))
         },
+        19 SendTagged { address: SocketAddr, payload: Cow<'a, [u8]> }
+            => |node, now| node.send_as(now, (address, Traffic::Requests), &payload),
         60 SealSignal { bytes: usize, payload: Cow<'a, [u8]> }
             => |node, now| node.seal_signal(now, &payload, bytes),
         61 SealCertificate => |node, now| node.seal_certificate(now),

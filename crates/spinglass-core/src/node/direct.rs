@@ -75,7 +75,7 @@ impl Node {
     /// grows with received datagrams and timeouts.
     #[must_use]
     pub fn direct_room(&self, now: Now, address: SocketAddr, in_flight: usize) -> usize {
-        self.room((address, Traffic::Signed), in_flight, now.monotonic)
+        self.room((address, Traffic::Requests), in_flight, now.monotonic)
     }
 
     /// Bytes of [unsigned](Self::send_unsigned) datagrams that the path to an address accepts now.
@@ -106,7 +106,7 @@ impl Node {
             let signature = node.crypto.sign(&signed(to, payload));
             node.stats.signatures_made += 1;
             let frame = Frame::Direct(SignedDirect { to, signature, payload });
-            node.send_frame((address, Traffic::Signed), &frame, now.monotonic);
+            node.send_frame((address, Traffic::Requests), &frame, now.monotonic);
         });
     }
 
@@ -115,9 +115,12 @@ impl Node {
     /// the [limit](Self::unsigned_bytes_max) is dropped, and older releases ignore them all. The
     /// receiver needs this member's record, which only a small datagram can include.
     pub fn send_unsigned(&mut self, now: Now, to: SocketAddr, is_urgent: bool, payload: &[u8]) {
+        self.send_as(now, (to, Traffic::unsigned(is_urgent)), payload);
+    }
+
+    pub(super) fn send_as(&mut self, now: Now, to: (SocketAddr, Traffic), payload: &[u8]) {
         self.input(now, |node| {
             if payload.len() <= node.unsigned_bytes_max() {
-                let to = (to, Traffic::unsigned(is_urgent));
                 node.send_frame(to, &Frame::Unsigned(payload), now.monotonic);
             }
         });

@@ -447,6 +447,13 @@ impl Driver {
         self.make(now, Call::SendDirect { to, address, payload: payload.into() });
     }
 
+    /// Sends an [unsigned](Node::send_unsigned) datagram in place of a signed one: it takes the
+    /// [room](Node::direct_room) of those.
+    #[doc(hidden)]
+    pub fn send_tagged(&mut self, now: Now, to: SocketAddr, payload: &[u8]) {
+        self.make(now, Call::SendTagged { address: to, payload: payload.into() });
+    }
+
     /// Sends a datagram that the host authenticates: see [`Node::send_unsigned`].
     pub fn send_unsigned(&mut self, now: Now, to: SocketAddr, is_urgent: bool, payload: &[u8]) {
         self.make(now, Call::SendUnsigned { address: to, is_urgent, payload: payload.into() });

@@ -24,7 +24,8 @@ pub(crate) const fn frame_cost(frame: &[u8]) -> u64 {
 /// another.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Traffic {
-    Signed,
+    /// Signed datagrams, and the tagged ones that replace them.
+    Requests,
     Unsigned,
     /// Unsigned unicast datagrams that are queued ahead of all others.
     Urgent,
@@ -56,15 +57,15 @@ impl Unicast {
     const fn traffic(&self) -> Traffic {
         match self {
             Self::Frame(traffic, _) => *traffic,
-            Self::Pieces => Traffic::Signed,
+            Self::Pieces => Traffic::Requests,
         }
     }
 }
 
-/// The queued bytes of each class of unicast traffic: signed, unsigned and urgent.
+/// The queued bytes of each class of unicast traffic.
 #[derive(Debug, Clone, Copy, Default)]
 struct Sizes {
-    signed: u64,
+    requests: u64,
     unsigned: u64,
     urgent: u64,
 }
@@ -72,7 +73,7 @@ struct Sizes {
 impl Sizes {
     const fn of(&mut self, traffic: Traffic) -> &mut u64 {
         match traffic {
-            Traffic::Signed => &mut self.signed,
+            Traffic::Requests => &mut self.requests,
             Traffic::Unsigned => &mut self.unsigned,
             Traffic::Urgent => &mut self.urgent,
         }
@@ -91,7 +92,7 @@ pub(super) struct DirectQueue {
 
 impl DirectQueue {
     pub(super) const fn bytes(&self) -> u64 {
-        self.bytes.signed + self.bytes.unsigned + self.bytes.urgent
+        self.bytes.requests + self.bytes.unsigned + self.bytes.urgent
     }
 
     pub(super) const fn bytes_of(&self, traffic: Traffic) -> u64 {
@@ -132,7 +133,7 @@ impl DirectQueue {
                 Traffic::Urgent => {
                     self.entries.partition_point(|it| it.0.traffic() == Traffic::Urgent)
                 }
-                Traffic::Signed | Traffic::Unsigned => self.entries.len(),
+                Traffic::Requests | Traffic::Unsigned => self.entries.len(),
             };
             self.entries.insert(at, (entry, now));
         }

@@ -199,7 +199,7 @@ fn many_new_network_paths_share_one_initial_send_budget() {
 #[test]
 fn urgent_datagrams_are_sent_first_and_each_traffic_class_has_its_own_queue_space() {
     let (mut windows, to, now) = (Windows::new(DATAGRAM), address(1), Instant::START);
-    let kinds = [Traffic::Unsigned, Traffic::Signed, Traffic::Urgent];
+    let kinds = [Traffic::Unsigned, Traffic::Requests, Traffic::Urgent];
     for traffic in kinds {
         assert!(windows.direct_room((to, traffic), 0, now) > 0);
         while windows.direct_room((to, traffic), 0, now) > 0 {
@@ -209,7 +209,7 @@ fn urgent_datagrams_are_sent_first_and_each_traffic_class_has_its_own_queue_spac
     let traffic = |entry| if let Unicast::Frame(traffic, _) = entry { Some(traffic) } else { None };
     let mut order: Vec<_> = core::iter::from_fn(|| traffic(windows.pop_direct(to)?)).collect();
     order.dedup();
-    assert_eq!(order, [Traffic::Urgent, Traffic::Unsigned, Traffic::Signed]);
+    assert_eq!(order, [Traffic::Urgent, Traffic::Unsigned, Traffic::Requests]);
 }
 
 #[test]

@@ -83,6 +83,8 @@ struct Peer {
     /// Whether the last connection attempt failed. If so, high-priority calls fail instead of
     /// waiting for the next attempt.
     was_unavailable: bool,
+    /// Whether a datagram could not be tagged since the last poll.
+    needs_key: bool,
     calls: BTreeMap<CallId, Call>,
     /// The ids of the calls whose requests are still waiting to be sent ([`Phase::Unsent`]).
     unsent: Vec<CallId>,
@@ -109,11 +111,29 @@ impl Client {
         Self { peers, active, last_call: 0, finished, sweep_at: Instant::START, rng }
     }
 
-    pub(super) fn call(&mut self, request: &Request, now: Instant) -> CallId {
+    fn sweep(&mut self, now: Instant) {
         if now >= self.sweep_at {
             self.peers.retain(|_, it| !it.calls.is_empty() || now < it.used + IDLE_MAX);
             self.sweep_at = now + IDLE_MAX / 10;
         }
+    }
+
+    /// Returns a tagged datagram for a member if the connection to it is open. Otherwise the next
+    /// poll begins to open one.
+    pub(super) fn tag(&mut self, to: MemberId, payload: Bytes, now: Instant) -> Option<Vec<u8>> {
+        self.sweep(now);
+        let peer = self.peers.entry(to).or_default();
+        peer.used = now;
+        if let State::Open(session) = &peer.state {
+            return Some(session.tag(payload));
+        }
+        peer.needs_key = true;
+        self.active.insert(to);
+        None
+    }
+
+    pub(super) fn call(&mut self, request: &Request, now: Instant) -> CallId {
+        self.sweep(now);
         self.last_call += 1;
         let message = Bytes::from([&request.service.0[..], &request.body].concat());
         if message.len() > REQUEST_BYTES_MAX {
@@ -289,7 +309,8 @@ impl Peer {
             State::Connecting(attempt) => attempt.retry_at.is_some_and(|at| at <= now),
             State::Closed | State::Open(_) => true,
         };
-        if may_begin && !self.calls.is_empty() {
+        let is_needed = std::mem::take(&mut self.needs_key) || !self.calls.is_empty();
+        if may_begin && is_needed {
             self.connection = rng.next_u64();
             let share = KeyShare::from_seed(env::crypto::random_bytes());
             let hello = (Step::Hello, self.connection, share.public());

@@ -76,6 +76,7 @@ impl Endpoint {
                 Role::Client => self.server.on_data(from, data, bytes, cx.now),
                 Role::Server => self.client.on_data(from, data, bytes, cx.now),
             },
+            Ok(Datagram::Tagged(tagged)) => self.server.on_tagged(from, tagged, bytes, cx.now),
             Err(_) => (),
         }
     }

@@ -3,7 +3,7 @@
 //!
 //! Store calls, snapshots, missing payloads of ordered groups and item fetches use them. A call has
 //! no fixed timeout: it lasts while its request or its answer makes progress. Requests to workers
-//! use the same [`Channel`], in the packets that released agents know.
+//! use the same [`Channel`] in packets of their own, which a connection's key authenticates.
 
 mod channel;
 mod client;

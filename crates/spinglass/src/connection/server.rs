@@ -10,7 +10,7 @@ use spinglass_crypto::KeyShare;
 
 use super::endpoint::Cx;
 use super::session::{INTERLEAVED, Session};
-use super::wire::{Data, Frame, Handshake, Kind, Role, Step};
+use super::wire::{Data, Frame, Handshake, Kind, Role, Step, Tagged};
 use super::{IDLE_MAX, Priority, REQUEST_BYTES_MAX, SILENCE_MAX};
 use crate::env;
 
@@ -121,6 +121,8 @@ pub(super) struct Server {
     queued_bytes: usize,
     /// Fully received requests with their service ids, which the node's task drains and dispatches.
     pub(super) requests: Vec<(Ticket, TopicId, Bytes)>,
+    /// The payloads of authentic tagged datagrams, which the node's task drains.
+    pub(super) tagged: Vec<(MemberId, Bytes)>,
     sweep_at: Instant,
 }
 
@@ -163,25 +165,42 @@ impl Server {
         oldest.into_iter().for_each(|(.., id)| drop(self.connections.remove(&id)));
     }
 
-    pub(super) fn on_data(&mut self, from: MemberId, data: Data, datagram: &[u8], now: Instant) {
-        let id = (from, data.connection);
+    /// Returns a datagram's connection if the datagram is authentic. An unknown one will be reset.
+    fn admit(
+        &mut self,
+        id: ConnectionId,
+        datagram: &[u8],
+        now: Instant,
+    ) -> Option<&mut Connection> {
         let Some(connection) = self.connections.get_mut(&id) else {
             self.unknown.insert(id);
-            return;
+            return None;
         };
-        if !connection.session.is_authentic(datagram) {
-            return;
+        connection.session.is_authentic(datagram).then(|| {
+            (connection.welcome, connection.last_seen) = (None, now);
+            connection
+        })
+    }
+
+    pub(super) fn on_tagged(&mut self, from: MemberId, it: Tagged, datagram: &[u8], now: Instant) {
+        if self.admit((from, it.connection), datagram, now).is_some() {
+            self.tagged.push((from, it.payload));
         }
-        (connection.welcome, connection.last_seen) = (None, now);
-        self.active.insert(id);
+    }
+
+    pub(super) fn on_data(&mut self, from: MemberId, data: Data, datagram: &[u8], now: Instant) {
+        let (id, mut requests) = ((from, data.connection), Vec::new());
+        let Some(connection) = self.admit(id, datagram, now) else { return };
         let handled = connection.session.receive(data, now).and_then(|frames| {
             frames.into_iter().try_for_each(|frame| {
                 let ticket = Ticket { connection: id, call: frame.call };
                 let request = connection.on_frame(frame, now)?;
-                self.requests.extend(request.map(|(service, body)| (ticket, service, body)));
+                requests.extend(request.map(|(service, body)| (ticket, service, body)));
                 Ok(())
             })
         });
+        self.requests.append(&mut requests);
+        self.active.insert(id);
         if handled.is_err() {
             self.connections.remove(&id);
         }

@@ -90,6 +90,21 @@ impl Connections {
         result
     }
 
+    /// Authenticates one datagram for a member by their session key. Returns `None` until that is
+    /// agreed on.
+    pub(crate) fn tag(&self, to: MemberId, payload: Bytes, now: Instant) -> Option<Vec<u8>> {
+        let tagged = self.lock().endpoint.client.tag(to, payload, now);
+        if tagged.is_none() {
+            self.change(|_, _| ());
+        }
+        tagged
+    }
+
+    /// Takes the payloads that members have [tagged](Self::tag) for this one.
+    pub(crate) fn take_tagged(&self) -> Vec<(MemberId, Bytes)> {
+        std::mem::take(&mut self.lock().endpoint.server.tagged)
+    }
+
     /// Delivers completed results to their callers and incoming requests to their services,
     /// refusing those that the access rules deny.
     fn dispatch(self: &Arc<Self>, mut state: MutexGuard<'_, State>, network: &dyn Network) {

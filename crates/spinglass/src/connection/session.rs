@@ -13,7 +13,7 @@ use spinglass_crypto::SessionKey;
 use super::Priority;
 use super::channel::{Channel, Limits};
 use super::endpoint::Cx;
-use super::wire::{self, Data, Frame, HEADER_BYTES_MAX, Kind, Role};
+use super::wire::{self, Data, Frame, HEADER_BYTES_MAX, Kind, Role, Tagged};
 
 /// The maximum size of a high-priority message. Larger ones get normal priority, so that they do
 /// not delay small ones.
@@ -133,6 +133,10 @@ impl Session {
     /// unacknowledged.
     pub(super) fn silence(&self) -> Duration {
         self.lanes.iter().map(|lane| lane.channel.silence()).max().unwrap_or_default()
+    }
+
+    pub(super) fn tag(&self, payload: Bytes) -> Vec<u8> {
+        Tagged { connection: self.connection, payload }.authenticate(&self.key)
     }
 
     pub(super) fn is_authentic(&self, datagram: &[u8]) -> bool {

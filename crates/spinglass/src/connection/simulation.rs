@@ -351,6 +351,35 @@ fn another_member_can_neither_answer_for_the_server_nor_reset_its_connection() {
 }
 
 #[test]
+fn a_tagged_datagram_is_taken_only_unaltered_and_a_restart_renews_the_key() {
+    let mut world = World::new(1, LAN);
+    let tag = |world: &mut World| {
+        let (to, now) = (world.members[SERVER].id, world.now);
+        let tagged = world.members[CLIENT].endpoint.client.tag(to, "payload".into(), now);
+        world.step(CLIENT, None);
+        world.run(MS(1));
+        tagged
+    };
+    let deliver = |world: &mut World, datagram: &[u8]| {
+        world.step(SERVER, Some(&Bytes::copy_from_slice(datagram)));
+        world.run(MS(1));
+        std::mem::take(&mut world.members[SERVER].endpoint.server.tagged)
+    };
+    for _ in 0..2 {
+        assert_eq!(tag(&mut world), None);
+        let tagged = tag(&mut world).unwrap();
+        for at in 0..tagged.len() {
+            let mut altered = tagged.clone();
+            altered[at] ^= 1;
+            assert_eq!(deliver(&mut world, &altered), []);
+        }
+        assert_eq!(deliver(&mut world, &tagged), [(world.members[CLIENT].id, "payload".into())]);
+        world.restart_server();
+        assert_eq!(deliver(&mut world, &tagged), []);
+    }
+}
+
+#[test]
 fn a_cancelled_request_does_not_arrive_when_a_partition_heals() {
     let mut world = World::new(1, LAN);
     assert_eq!(world.exchange(0, 0), Ok(()));

@@ -19,6 +19,7 @@ pub(super) const HEADER_BYTES_MAX: usize =
 /// The base value of a data datagram's type byte. Add 2 if the server sent it, and 1 if it has
 /// normal priority.
 const DATA: u8 = 4;
+const TAGGED: u8 = 8;
 
 /// Identifies which end of a connection sent a datagram.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -104,11 +105,31 @@ impl Data {
     }
 
     pub(super) fn authenticate(&self, key: &SessionKey) -> Vec<u8> {
-        let mut out = self.encode();
-        let tag = key.tag(&out);
-        out.put(&tag);
-        out
+        with_tag(self.encode(), key)
     }
+}
+
+/// A client's datagram outside the lanes. It is not repeated, and any member can replay it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Tagged {
+    pub(super) connection: u64,
+    pub(super) payload: Bytes,
+}
+
+impl Tagged {
+    fn encode(&self) -> Vec<u8> {
+        [&[TAGGED][..], &self.connection.to_le_bytes(), &self.payload].concat()
+    }
+
+    pub(super) fn authenticate(&self, key: &SessionKey) -> Vec<u8> {
+        with_tag(self.encode(), key)
+    }
+}
+
+fn with_tag(mut text: Vec<u8>, key: &SessionKey) -> Vec<u8> {
+    let tag = key.tag(&text);
+    text.put(&tag);
+    text
 }
 
 /// Whether the authentication tag at the end of a data datagram is valid under the session `key`.
@@ -120,6 +141,7 @@ pub(super) fn is_authentic(datagram: &[u8], key: &SessionKey) -> bool {
 pub(super) enum Datagram {
     Handshake(Handshake),
     Data(Data),
+    Tagged(Tagged),
 }
 
 impl Datagram {
@@ -133,10 +155,13 @@ impl Datagram {
             let handshake = Handshake { step, connection, share, key, signature };
             return reader.is_empty().then_some(Self::Handshake(handshake)).ok_or(Malformed);
         }
+        let (text, _) = reader.rest().split_last_chunk::<SESSION_TAG_BYTES>().ok_or(Malformed)?;
+        if kind == TAGGED {
+            return Ok(Self::Tagged(Tagged { connection, payload: bytes.slice_ref(text) }));
+        }
         let bits = kind.checked_sub(DATA).filter(|bits| *bits < 4).ok_or(Malformed)?;
         let sender = if bits & 2 == 0 { Role::Client } else { Role::Server };
         let lane = if bits & 1 == 0 { Priority::High } else { Priority::Normal };
-        let (text, _) = reader.rest().split_last_chunk::<SESSION_TAG_BYTES>().ok_or(Malformed)?;
         let reader = &mut Reader::new(text);
         let (number, echo, next) = (reader.varint()?, reader.varint()?, reader.varint()?);
         let length = usize::try_from(reader.varint()?).map_err(|_| Malformed)?;
@@ -188,11 +213,11 @@ impl Frame {
 
 /// Parses bytes as a datagram and as a frame, and encodes what is valid again, for the fuzzer.
 pub(crate) fn reencode(bytes: &Bytes) -> impl Iterator<Item = Vec<u8>> {
+    let tag = || &bytes[bytes.len() - SESSION_TAG_BYTES..];
     let datagram = Datagram::parse(bytes).map(|datagram| match datagram {
         Datagram::Handshake(handshake) => handshake.encode(),
-        Datagram::Data(data) => {
-            [&data.encode(), &bytes[bytes.len() - SESSION_TAG_BYTES..]].concat()
-        }
+        Datagram::Data(data) => [&data.encode(), tag()].concat(),
+        Datagram::Tagged(tagged) => [&tagged.encode(), tag()].concat(),
     });
     let frame = Frame::parse(bytes).map(Frame::encode);
     datagram.into_iter().chain(frame.map(|(head, bytes)| [&head[..], &bytes].concat()))

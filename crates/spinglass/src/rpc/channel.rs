@@ -25,7 +25,7 @@ impl Channel {
     }
 
     /// Queues a message about job attempt `attempt`. An `Accepted` receipt is delayed briefly, so
-    /// that it can share a signed packet with the reply.
+    /// that it can share a packet with the reply.
     pub(super) fn send(&mut self, attempt: u64, body: Body, now: Instant) {
         let may_wait = matches!(body, Body::Accepted(_));
         self.0.push(attempt, Message { attempt, body }.encode(), may_wait, now);

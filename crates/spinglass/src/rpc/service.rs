@@ -6,16 +6,18 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Waker};
 use std::time::Duration;
 
+use bytes::Bytes;
 use spinglass_core::rules::Action;
-use spinglass_core::{Driver, Instant, Now};
+use spinglass_core::{Driver, Instant, Now, internal};
 use tokio::sync::{oneshot, watch};
 
 use super::client::CallId;
 use super::discovery::{self, Discovery};
-use super::endpoint::{Cx, Endpoint};
+use super::endpoint::{Cx, Endpoint, Remote};
 use super::queueing::Published;
 use super::server::WorkerId;
 use super::startup::StartupLog;
+use super::wire::{Kind, Packet};
 use super::{Reply, RpcError, RpcStats};
 use crate::node::{NodeStatus, Shared};
 use crate::runtime::clock::Clock;
@@ -217,7 +219,7 @@ impl Service {
         status: &watch::Sender<NodeStatus>,
         now: Now,
     ) -> Option<Instant> {
-        let received: Vec<_> = std::iter::from_fn(|| driver.node_mut().poll_direct()).collect();
+        let received = receive(shared, driver);
         let mut state = shared.rpc.lock();
         Self::refresh(shared, &mut state, driver, now.monotonic);
         let node = driver.node();
@@ -240,8 +242,8 @@ impl Service {
         let is_due = state.is_blocked || state.due.is_some_and(|due| due <= cx.now);
         if std::mem::take(&mut state.is_changed) || is_due || !received.is_empty() {
             cx.now = shared.rpc.clock.monotonic();
-            for it in received {
-                state.endpoint.receive((it.sender, it.address), &it.payload.into(), &mut cx);
+            for (from, payload) in received {
+                state.endpoint.receive(from, &payload, &mut cx);
             }
             state.due = state.endpoint.poll(&mut cx);
             state.is_blocked = cx.is_blocked;
@@ -269,9 +271,29 @@ impl Service {
         if is_asking {
             driver.measure_zones(now);
         }
-        out.into_iter()
-            .for_each(|((to, address), it)| driver.send_direct(now, to, address, &it.encode()));
+        out.iter().for_each(|(to, packet)| send(shared, driver, *to, packet, now));
         due
+    }
+}
+
+/// Takes the packets that have arrived with a valid signature or tag.
+fn receive(shared: &Shared, driver: &mut Driver) -> Vec<(Remote, Bytes)> {
+    let signed = std::iter::from_fn(|| driver.node_mut().poll_direct());
+    let mut all: Vec<_> = signed.map(|it| ((it.sender, it.address), it.payload.into())).collect();
+    let located = |(from, payload)| Some(((from, driver.node().address_of(from)?), payload));
+    all.extend(shared.connections.take_tagged().into_iter().filter_map(located));
+    all
+}
+
+/// Sends a packet with a tag if it can, which costs a hundredth of a signature. Packets outside a
+/// channel are too rare to be worth a handshake.
+fn send(shared: &Shared, driver: &mut Driver, (to, address): Remote, packet: &Packet, now: Now) {
+    let bytes = Bytes::from(packet.encode());
+    let may_tag = matches!(packet.kind, Kind::ToServer | Kind::ToClient)
+        && internal::is_fleet_upgraded(driver.node());
+    match may_tag.then(|| shared.connections.tag(to, bytes.clone(), now.monotonic)).flatten() {
+        Some(tagged) => driver.send_tagged(now, address, &tagged),
+        None => driver.send_direct(now, to, address, &bytes),
     }
 }
 

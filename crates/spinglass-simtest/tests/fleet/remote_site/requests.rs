@@ -110,3 +110,20 @@ fn requests_and_a_bulk_stream_share_a_link_without_starving_each_other() {
     // The request and its reply need 2.4 s of the link, which carries 1.25 MB a second.
     assert!(large < 10 * S && published > MEGABYTE);
 }
+
+#[test]
+fn only_the_first_requests_to_a_member_are_signed_also_after_a_long_pause() {
+    let signatures = run(&Link::default(), async |node, echo| {
+        let mut counts = Vec::new();
+        for _ in 0..2 {
+            let before = node.stats().await.protocol.signatures_made;
+            for _ in 0..50 {
+                assert_eq!(echo.request("hello").await.unwrap().payload, "hello");
+            }
+            counts.push(node.stats().await.protocol.signatures_made - before);
+            sleep(400 * S).await;
+        }
+        counts
+    });
+    assert!(signatures.iter().all(|count| (1..15).contains(count)), "{signatures:?}");
+}
