@@ -144,9 +144,9 @@ impl Loss {
         self.acknowledged.saturating_sub(self.delivered) * 100 / (self.acknowledged + PRIOR_BYTES)
     }
 
-    /// Whether the loss suggests a saturated link.
-    pub(super) const fn is_notable(self) -> bool {
-        self.percent() > TOLERATED_LOSS / 4
+    /// Whether a local path, whose loss counts half, loses more than is tolerated.
+    pub(super) const fn suggests_policer(self) -> bool {
+        self.percent() > TOLERATED_LOSS / 2
     }
 }
 
@@ -172,6 +172,11 @@ impl CommonLoss {
     /// Whether the loss rate across all non-local paths is more than credit tolerates.
     pub(super) fn is_high(&self) -> bool {
         self.loss.percent() > TOLERATED_LOSS
+    }
+
+    /// Whether the loss rate across all paths suggests that one of them is saturated.
+    pub(super) fn is_notable(&self) -> bool {
+        self.loss.percent() > TOLERATED_LOSS / 4
     }
 
     /// Returns one path's portion of `bytes` of send credit granted without acknowledgment. It

@@ -570,8 +570,9 @@ impl Window {
         self.is_loss_common = common.is_high();
         self.gossip_advance = common.loss.delivered.min(self.datagram);
         // A local path shares no link with the others.
-        let loss = if self.credit.is_local { self.loss } else { common.loss };
-        if loss.is_notable() || self.queue.bytes() > bytes_in(FULL_TIME, self.bbr.bandwidth()) {
+        let drops =
+            if self.credit.is_local { self.loss.suggests_policer() } else { common.is_notable() };
+        if drops || self.queue.bytes() > bytes_in(FULL_TIME, self.bbr.bandwidth()) {
             self.congested_until = now + CONGESTION_TTL;
         }
         self.gossip.expire(now);

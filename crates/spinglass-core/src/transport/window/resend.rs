@@ -17,7 +17,7 @@ impl Window {
     /// Whether queueing on this path may be due to a link. On a local network it is usually due to
     /// slow hosts, unless BBR finds a bottleneck, or a policer drops what BBR takes for chance.
     fn may_congest(&self, now: Instant) -> bool {
-        !self.credit.is_local || self.bbr.is_limiting(now) || self.loss.is_notable()
+        !self.credit.is_local || self.bbr.is_limiting(now) || self.loss.suggests_policer()
     }
 
     /// Returns the sent packets that are retained for resending in case of loss, or `None` if there
