@@ -79,7 +79,7 @@ fn run_python(script: &str, arguments: &[&str]) {
     }
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/clients");
     let mut command = Command::new(clients().expect("clients are installed").join("bin/python"));
-    command.arg(folder.join(script)).args(arguments);
+    command.arg(folder.join(script)).args(arguments).envs([PATIENT_SQL]);
     run(command);
 }
 

@@ -13,11 +13,12 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[4] / "tests/testbed"))
 from waiting import HANG_LIMIT
 
 PLACE = {"host": "127.0.0.1", "port": int(sys.argv[1]), "user": "me", "database": "spinglass"}
+# A busy machine exceeds the default timeout, and asyncpg does not read PGOPTIONS.
+PLACE["server_settings"] = {"statement_timeout": "60s"}
 
 
 async def main():
     connection = await asyncpg.connect(**PLACE)
-    await connection.execute("SET statement_timeout = '60s'")
     assert await connection.fetchval("SELECT count(*) FROM hosts") == 3
     sql = "SELECT id, cpus, up, load FROM hosts WHERE cpus >= $1 AND id = $2"
     row = await connection.fetchrow(sql, 1, "web1")

@@ -35,7 +35,7 @@ use super::error::{PgError, Remark};
 use super::lexer::{Kind, Token, quoted_name};
 use super::live::{Live, Shape};
 use super::read_set::ReadSet;
-use super::settings::Settings;
+use super::settings::{Settings, WITHIN_MAX};
 use super::statement::no_parameter;
 use super::translate::{translated, without_distinct_on};
 use super::types::{Clock, Moment, Zone, seen, typed};
@@ -398,15 +398,16 @@ impl Worker {
         shapes: &Arc<Vec<Shape>>,
         shared: Option<&Arc<Vec<Shape>>>,
     ) -> Result<(), PgError> {
+        let mut run = self.desk.run();
+        run.shapes = Arc::clone(shapes);
+        // This work is bounded. If a busy host interrupted it, every statement would start it anew.
+        run.deadline = Instant::now() + WITHIN_MAX;
+        drop(run);
         self.connection.flush_prepared_statement_cache();
         for gone in self.installed.iter().filter(|shape| !shapes.contains(shape)) {
             let name = quoted_name(&gone.name);
             self.connection.execute_batch(&format!("DROP TABLE IF EXISTS public.{name}"))?;
         }
-        let mut run = self.desk.run();
-        run.shapes = Arc::clone(shapes);
-        run.deadline = Instant::now() + GRACE;
-        drop(run);
         for new in shapes.iter().filter(|shape| !self.installed.contains(shape)) {
             let name = quoted_name(&new.name);
             self.connection.execute_batch(&format!("DROP TABLE IF EXISTS public.{name}"))?;

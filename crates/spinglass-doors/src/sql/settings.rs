@@ -17,7 +17,7 @@ use super::types::Zone;
 /// The default `statement_timeout`: how long a statement may wait for other agents. `WITHIN_MAX` is
 /// its upper limit.
 const WITHIN: Duration = Duration::from_secs(3);
-const WITHIN_MAX: Duration = Duration::from_secs(60);
+pub(super) const WITHIN_MAX: Duration = Duration::from_secs(60);
 /// The time zone of clients that choose none.
 const UTC: &str = "UTC";
 /// The most bytes in a time zone's name.
