@@ -2,11 +2,13 @@
 
 import argparse
 import json
+import re
 from pathlib import Path
 from typing import Any
 
 import matplotlib
 from matplotlib.figure import Figure
+from matplotlib.ticker import LogLocator
 
 from run import RESULTS
 
@@ -17,6 +19,8 @@ Series = dict[str, dict[str, float]]
 matplotlib.rcParams["svg.fonttype"] = "none"
 matplotlib.rcParams["svg.hashsalt"] = "spinglass"
 matplotlib.rcParams["font.sans-serif"] = ["DejaVu Sans"]
+METADATA = {"Date": None, "Creator": None}
+ONE_SENDER = r"1 KB, \d+ members"
 
 
 def messages(results: Any) -> Series:
@@ -63,7 +67,33 @@ def draw(title: str, series: Series, path: Path) -> None:
     axes.spines[["top", "right"]].set_visible(False)
     figure.suptitle(title)
     figure.legend(loc="outside lower center", ncols=len(series), frameon=False)
-    figure.savefig(path, metadata={"Date": None, "Creator": None})
+    figure.savefig(path, metadata=METADATA)
+
+
+def draw_group_sizes(results: Any, path: Path) -> None:
+    """Draws each system's rate against the group's size, with limited and with unlimited links."""
+    loads = (it for load, it in results["messages"].items() if re.fullmatch(ONE_SENDER, load))
+    cases = {
+        "Each member can send 25 Mbit/s": results["limited_links"],
+        "Unlimited links, two shared cores": [it for systems in loads for it in systems],
+    }
+    figure = Figure(figsize=(7.5, 3.6), layout="constrained")
+    for index, (title, medians) in enumerate(cases.items()):
+        axes = figure.add_subplot(1, len(cases), index + 1, title=title, xlabel="members")
+        for name, marker in {"Spinglass": "o", "Zenoh": "s", "NATS": "^"}.items():
+            own = [it for it in medians if it["name"].startswith(name) and it["role"] != "peer_tls"]
+            sizes = [it["members"] for it in own]
+            rates = [it["messages_per_second"] for it in own]
+            axes.loglog(sizes, rates, marker=marker, label=None if index else name)
+            axes.set_xticks(sizes, map(str, sizes))
+        axes.yaxis.set_major_locator(LogLocator(subs=(1, 3)))
+        axes.yaxis.set_major_formatter("{x:,.0f}")
+        axes.minorticks_off()
+        axes.grid(axis="y", color="gainsboro")
+        axes.spines[["top", "right"]].set_visible(False)
+    figure.suptitle("Messages of 1 KB per second, from one publisher to every member")
+    figure.legend(loc="outside lower center", ncols=3, frameon=False)
+    figure.savefig(path, metadata=METADATA)
 
 
 PLOTS = {
@@ -84,6 +114,10 @@ def main() -> None:
             file = folder / f"{path.stem}-{name}.svg"
             draw(title, series(results), file)
             print(file)
+    if {"messages", "limited_links"} <= results.keys():
+        file = folder / f"{path.stem}-group-sizes.svg"
+        draw_group_sizes(results, file)
+        print(file)
 
 
 if __name__ == "__main__":

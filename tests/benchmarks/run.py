@@ -32,6 +32,7 @@ MESSAGE_LOADS = {
     "7 KB, 32 members": "eager --runs 3 --members 32 --size 7168 --tls",
     "1 KB, 8 members that all send": "eager --runs 3 --members 8 --all-send",
 }
+GROUP_SIZES = [4, 8, 16, 32, 64]
 
 
 def report_of(*command: str | Path) -> Any:
@@ -54,6 +55,12 @@ def beside_peers(programs: Path, options: str) -> Any:
 
 def messages(programs: Path) -> Any:
     return {name: beside_peers(programs, options) for name, options in MESSAGE_LOADS.items()}
+
+
+def limited_links(programs: Path) -> Any:
+    """Each member can send 25 Mbit/s. The runs are long, so that their start counts little."""
+    options = "eager --runs 3 --link 25 --seconds 10 --members"
+    return [it for size in GROUP_SIZES for it in beside_peers(programs, f"{options} {size}")]
 
 
 def latency(programs: Path) -> Any:
@@ -85,7 +92,10 @@ def idle(programs: Path) -> Any:
     return script("tests/benchmarks/idle.py", programs / "spinglass")
 
 
-SECTIONS = {it.__name__: it for it in (messages, latency, wide_area, scale, store, mqtt, idle)}
+SECTIONS = {
+    it.__name__: it
+    for it in (messages, limited_links, latency, wide_area, scale, store, mqtt, idle)
+}
 
 
 def describe_machine() -> dict[str, object]:

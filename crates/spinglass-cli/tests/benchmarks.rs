@@ -70,6 +70,19 @@ fn a_benchmark_in_which_all_members_send_counts_each_message_once() {
 }
 
 #[test]
+fn a_limited_link_caps_the_rate_and_the_busiest_link_is_reported() {
+    if !require(&[Need::Namespaces]) {
+        return;
+    }
+    let report = report(&mut lab("lab opponents eager --members 2 --seconds 2 --link 1"));
+    let figure = |name: &str| report["ours"][0][name].as_f64().unwrap();
+    // The link carries 122 messages a second, after a burst of 96.
+    assert!(figure("messages_per_second") < 122.0 + 96.0 / 2.0, "{report}");
+    // The sender's link carries each message, and the receiver's only acknowledgments.
+    assert!(figure("busiest_bytes_per_message") > 1024.0, "{report}");
+}
+
+#[test]
 fn an_interrupted_benchmark_removes_its_network_namespaces() {
     if !require(&[Need::Namespaces]) {
         return;
@@ -100,6 +113,7 @@ fn a_bridge_benchmark_without_privileges_fails_and_asks_for_root() {
 fn invalid_benchmark_options_are_rejected_with_the_reason() {
     for (words, reason) in [
         ("lab opponents rate --all-send", "only for eager"),
+        ("lab opponents eager --link 25", "--link needs --network bridge"),
         ("lab opponents eager --through http", "needs --network bridge"),
         ("lab opponents asleep --network bridge --through http", "neither asleep"),
         ("lab opponents eager --network bridge --through http --size 41", "42 or more"),

@@ -1,5 +1,5 @@
 //! A network of namespaces: one for each member, and one with a bridge between them. The bridge
-//! can drop packets of each link independently.
+//! can drop packets of each link independently, and the members' sending rate can be limited.
 //!
 //! The namespaces' names hold this process's id, and the namespaces are deleted on drop.
 
@@ -27,6 +27,8 @@ const PLAIN_SWITCH: &str =
     "f=/proc/sys/net/bridge/bridge-nf-call-iptables; if [ -w $f ]; then echo 0 > $f; fi";
 /// The factor that converts a loss fraction to the thousandths that the nftables rule uses.
 const THOUSAND: f64 = 1000.0;
+/// The queue of a limited link. Its burst admits one offloaded send, which is at most 64 KiB.
+const LINK_QUEUE: &str = "burst 96k latency 50ms";
 
 /// A bridged network with one namespace per member.
 #[derive(Debug)]
@@ -138,18 +140,32 @@ impl Fabric {
         ))
     }
 
-    /// Bytes that the members have handed to the network since it was created.
+    /// Limits the rate at which each member can send.
+    ///
+    /// # Errors
+    /// `tc` fails.
+    pub(crate) fn limit(&self, megabits_per_second: u32) -> Result<()> {
+        let limit =
+            format!("qdisc add dev eth0 root tbf rate {megabits_per_second}mbit {LINK_QUEUE}\n");
+        for member in &self.members {
+            output("tc", &["-n", member, "-batch", "-"], &limit)
+                .context("cannot limit the links, which needs the kernel module sch_tbf")?;
+        }
+        Ok(())
+    }
+
+    /// Bytes that each member has handed to the network since it was created.
     ///
     /// # Errors
     /// `ip` fails.
-    pub(crate) fn bytes_sent(&self) -> Result<u64> {
+    pub(crate) fn bytes_sent(&self) -> Result<Vec<u64>> {
         let json = output("ip", &["-n", &self.bridge, "-s", "-j", "link", "show"], "")?;
         let links: serde_json::Value = serde_json::from_str(&json)?;
         let is_port = |link: &&serde_json::Value| {
             link["ifname"].as_str().is_some_and(|name| name.starts_with('v'))
         };
         let ports = links.as_array().into_iter().flatten().filter(is_port);
-        Ok(ports.filter_map(|link| link["stats64"]["rx"]["bytes"].as_u64()).sum())
+        Ok(ports.filter_map(|link| link["stats64"]["rx"]["bytes"].as_u64()).collect())
     }
 
     fn filter(&self, rules: &str) -> Result<()> {

@@ -112,8 +112,8 @@ pub(crate) struct Measured {
     /// Seconds until the last message reached the slowest of the receivers that the benchmark waits
     /// for.
     pub(crate) delivered_seconds: f64,
-    /// The total CPU time that all member processes used during the measurement, in seconds.
-    pub(crate) processor_seconds: f64,
+    /// The CPU time that each process used during the measurement, in seconds.
+    pub(crate) processor_seconds: Vec<f64>,
     /// Bytes that all members handed to the network.
     pub(crate) wire_bytes: u64,
     /// Each receiver's message counts and latencies for this benchmark step.
@@ -168,7 +168,19 @@ impl Measured {
 
     /// Processor microseconds per delivery, over all processes.
     pub(crate) fn processor_us_per_delivery(&self) -> f64 {
-        self.processor_seconds * 1e6 / self.deliveries().max(1) as f64
+        self.processor_seconds.iter().sum::<f64>() * 1e6 / self.deliveries().max(1) as f64
+    }
+
+    /// Processor microseconds of the busiest process, per message at the average receiver. That
+    /// limits a fleet, in which each member has its own cores.
+    pub(crate) fn busiest_us_per_message(&self) -> f64 {
+        self.processor_seconds.iter().copied().fold(0.0, f64::max) * 1e6 / self.mean_messages()
+    }
+
+    /// The number of messages at the average receiver, including its own. It is at least 1.
+    pub(crate) fn mean_messages(&self) -> f64 {
+        let all = self.deliveries() + self.own.iter().sum::<u64>();
+        (all as f64 / self.receivers.len().max(1) as f64).max(1.0)
     }
 
     /// Bytes on the wire per delivery.
@@ -237,7 +249,7 @@ pub(crate) async fn run_while<G>(
     let bytes_before = wire_bytes(&processes.tallies().await?);
     processes.begin_step_confirmed(bin, watched).await?;
     let guard = begin(processes);
-    let processor_before = processes.processor_seconds();
+    let processor_before = processes.processor_seconds_by_process();
     let begin_ns = monotonic_ns();
     let senders = if load.all_send { processes.count() } else { 1 };
     for sender in 0..senders {
@@ -262,7 +274,8 @@ pub(crate) async fn run_while<G>(
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-    let processor_seconds = processes.processor_seconds() - processor_before;
+    let used = processes.processor_seconds_by_process().into_iter().zip(processor_before);
+    let processor_seconds = used.map(|(now, before)| now - before).collect();
     drop(guard);
     let mut receivers = processes.tallies().await?;
     let wire_bytes = wire_bytes(&receivers).saturating_sub(bytes_before);

@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use clap::ValueEnum;
 use serde::Serialize;
 
@@ -60,6 +60,25 @@ impl Testbed {
     pub(crate) fn build(network: Network, members: usize) -> Result<Self> {
         let fabric = (network == Network::Bridge).then(|| Fabric::build(members)).transpose()?;
         Ok(Self { members, fabric })
+    }
+
+    /// Limits the rate at which each member can send, if a rate is given.
+    ///
+    /// # Errors
+    /// The network has no links, or they can't be limited.
+    pub(crate) fn limited(self, megabits_per_second: Option<u32>) -> Result<Self> {
+        if let Some(rate) = megabits_per_second {
+            self.fabric.as_ref().context("--link needs --network bridge")?.limit(rate)?;
+        }
+        Ok(self)
+    }
+
+    /// Bytes that each member has sent on its link so far. Empty on loopback.
+    ///
+    /// # Errors
+    /// The links' counters can't be read.
+    pub(crate) fn bytes_sent(&self) -> Result<Vec<u64>> {
+        self.fabric.as_ref().map_or(Ok(Vec::new()), Fabric::bytes_sent)
     }
 
     pub(crate) const fn members(&self) -> usize {

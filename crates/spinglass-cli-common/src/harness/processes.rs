@@ -592,10 +592,15 @@ impl Processes {
     /// Processor seconds, user and system, that all members have used so far, with the processes
     /// that they started.
     pub fn processor_seconds(&self) -> f64 {
+        self.processor_seconds_by_process().iter().sum()
+    }
+
+    /// Like [`Self::processor_seconds`], for each member and then each process that they started.
+    pub fn processor_seconds_by_process(&self) -> Vec<f64> {
         let beside = self.about.iter().flat_map(|about| &about.processes);
         let beside = beside.filter_map(|process| Pid::from_raw(*process));
         let all = self.members.iter().map(|member| member.pid).chain(beside);
-        all.filter_map(processor_seconds).sum()
+        all.map(|pid| processor_seconds(pid).unwrap_or_default()).collect()
     }
 
     /// Returns the resident memory of each member process.

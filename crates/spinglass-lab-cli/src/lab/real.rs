@@ -200,7 +200,8 @@ async fn one(
     who: &str,
     x: f64,
 ) -> Result<Run> {
-    let (bytes_before, processor_before) = (fabric.bytes_sent()?, processes.processor_seconds());
+    let bytes_sent = || fabric.bytes_sent().map(|each| each.iter().sum::<u64>());
+    let (bytes_before, processor_before) = (bytes_sent()?, processes.processor_seconds());
     let mut run = match options.scenario {
         Scenario::Figure1 => sleeping(options, processes, x).await?,
         Scenario::Loss | Scenario::Latency => {
@@ -211,7 +212,7 @@ async fn one(
         }
     };
     let deliveries = run.deliveries.max(1) as f64;
-    run.wire_bytes = (fabric.bytes_sent()? - bytes_before) as f64 / deliveries;
+    run.wire_bytes = (bytes_sent()? - bytes_before) as f64 / deliveries;
     run.processor_us = (processes.processor_seconds() - processor_before) * 1e6 / deliveries;
     Ok(Run { who: who.to_owned(), x, ..run })
 }

@@ -126,7 +126,7 @@ pub(super) async fn run(experiment: &Experiment, format: Format) -> Result<Verdi
         healthy: side(healthy, bins),
         flooded: side(victims, bins),
         removed: measured.receivers.iter().map(|tally| tally.stats.removed).sum(),
-        processor_seconds: measured.processor_seconds,
+        processor_seconds: measured.processor_seconds.iter().sum(),
     };
     format.print(&report, text)?;
     let good = report.healthy.worst_rate_share >= HEALTHY_MIN

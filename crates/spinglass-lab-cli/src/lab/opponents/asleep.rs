@@ -88,7 +88,7 @@ async fn all(options: &Opponents, format: Format, report: &mut Report) -> Result
             *members >= least,
             "it takes {least} members or more: one sends, and one stays awake"
         );
-        let testbed = Testbed::build(options.network, *members)?;
+        let testbed = Testbed::build(options.network, *members)?.limited(options.link)?;
         for _ in 0..options.runs {
             let mut offered = None;
             for contender in Contender::all(options) {

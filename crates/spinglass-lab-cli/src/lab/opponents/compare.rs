@@ -25,6 +25,8 @@ pub(super) struct Medians {
     /// The lowest share of delivered messages in any run.
     pub(super) delivered_share: f64,
     pub(super) cpu_us_per_delivery: f64,
+    pub(super) busiest_cpu_us_per_message: f64,
+    pub(super) busiest_bytes_per_message: Option<f64>,
     pub(super) p50_ms: f64,
     pub(super) p99_ms: f64,
     pub(super) ramp_seconds: Option<f64>,
@@ -62,6 +64,9 @@ pub(super) fn medians(what: What, runs: &[Run]) -> Vec<Medians> {
     };
     let of_group = |runs: Vec<&Run>| {
         let of = |figure: &dyn Fn(&Run) -> f64| median(runs.iter().copied().map(figure).collect());
+        let if_measured = |figure: fn(&Run) -> Option<f64>| {
+            runs.iter().copied().map(figure).collect::<Option<_>>().map(median)
+        };
         let least = |figure: &dyn Fn(&Run) -> f64| {
             runs.iter().copied().map(figure).fold(f64::MAX, f64::min)
         };
@@ -75,13 +80,11 @@ pub(super) fn medians(what: What, runs: &[Run]) -> Vec<Medians> {
             least_over_median: ratio(least(&counted), of(&counted)),
             delivered_share: least(&|run| run.delivered_share),
             cpu_us_per_delivery: of(&|run| run.cpu_us_per_delivery),
+            busiest_cpu_us_per_message: of(&|run| run.busiest_cpu_us_per_message),
+            busiest_bytes_per_message: if_measured(|run| run.busiest_bytes_per_message),
             p50_ms: of(&|run| run.times.p50_ms),
             p99_ms: of(&|run| run.times.p99_ms),
-            ramp_seconds: runs
-                .iter()
-                .map(|run| run.ramp_seconds)
-                .collect::<Option<_>>()
-                .map(median),
+            ramp_seconds: if_measured(|run| run.ramp_seconds),
         }
     };
     groups.into_iter().map(of_group).collect()
@@ -144,6 +147,8 @@ mod tests {
             messages_per_second: rate,
             sustained,
             cpu_us_per_delivery: rate / 100.0,
+            busiest_cpu_us_per_message: 0.0,
+            busiest_bytes_per_message: None,
             times: Times { p50_ms: rate / 1000.0, ..Times::default() },
         }
     }

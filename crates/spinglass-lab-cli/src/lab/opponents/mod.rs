@@ -39,6 +39,7 @@ Examples:
   spinglass lab opponents eager --network bridge --runs 3 --against ./zenoh-member --tls
   spinglass lab opponents eager --network bridge --mode trees,multicast --baseline ./old/spinglass
   spinglass lab opponents eager --network bridge --members 8 --through commands,http --all-send
+  spinglass lab opponents eager --network bridge --link 25 --members 4,8,16 --seconds 10
   spinglass lab opponents rate --members 8,16,32 --against ./zenoh-member --against ./nats-member
   spinglass lab opponents cost --members 32 --rate 200 --against ./nats-member
   spinglass lab opponents asleep --against ./zenoh-member
@@ -70,6 +71,9 @@ pub(crate) struct Opponents {
     /// The network between the members
     #[arg(long, value_enum, default_value_t = Network::Loopback)]
     network: Network,
+    /// Megabits per second that each member can send; needs --network bridge [default: no limit]
+    #[arg(long, value_name = "MBIT", value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    link: Option<u32>,
     /// Every member sends, in eager; the rate is that of all together
     #[arg(long, conflicts_with_all = ["ordered", "baseline"])]
     all_send: bool,
@@ -129,6 +133,9 @@ struct Run {
     /// Whether the sender and all receivers kept up with the message rate of this benchmark run.
     sustained: bool,
     cpu_us_per_delivery: f64,
+    busiest_cpu_us_per_message: f64,
+    /// Bytes on the busiest member's link. Measured only in the `eager` benchmark, on a bridge.
+    busiest_bytes_per_message: Option<f64>,
     times: Times,
     /// The share of the messages that arrived at the worst receiver.
     delivered_share: f64,
@@ -141,6 +148,7 @@ struct Run {
 struct Report {
     what: What,
     network: Network,
+    link_megabits_per_second: Option<u32>,
     all_send: bool,
     size: usize,
     /// The offered rate in messages per second. Set only in the `cost` benchmark.
@@ -170,6 +178,7 @@ pub(super) async fn run(options: &Opponents, format: Format) -> Result<Verdict> 
     let report = Report {
         what: options.what,
         network: options.network,
+        link_megabits_per_second: options.link,
         all_send: options.all_send,
         size: options.size(),
         rate: (options.what == What::Cost).then_some(options.rate),
@@ -185,7 +194,7 @@ pub(super) async fn run(options: &Opponents, format: Format) -> Result<Verdict> 
 /// Benchmarks each messaging system at each group size, and appends the results to `runs`.
 async fn all(options: &Opponents, format: Format, runs: &mut Vec<Run>) -> Result<Verdict> {
     for members in &options.members {
-        let testbed = Testbed::build(options.network, *members)?;
+        let testbed = Testbed::build(options.network, *members)?.limited(options.link)?;
         for _ in 0..options.runs {
             for contender in Contender::all(options) {
                 for run in one(options, &testbed, &contender, format).await? {
@@ -250,6 +259,8 @@ async fn one(
         messages_per_second: measured.rate(),
         sustained: measured.is_sustained(),
         cpu_us_per_delivery: measured.processor_us_per_delivery(),
+        busiest_cpu_us_per_message: measured.busiest_us_per_message(),
+        busiest_bytes_per_message: None,
         times: measured.times(),
         delivered_share: measured.delivered_share(),
         ramp_seconds: None,
@@ -258,9 +269,15 @@ async fn one(
     let watched: Vec<usize> = (usize::from(!options.all_send)..members).collect();
     if options.what == What::Eager {
         let load = Load { all_send: options.all_send, ..Load::eager(seconds, size) };
+        let before = testbed.bytes_sent()?;
         let measured = measure::run(processes, load, ramp::BIN, DRAIN_TIME, &watched).await?;
-        let ramp_seconds = Some(ramp::seconds(&measured.receivers, load.time));
-        runs.push(Run { ramp_seconds, ..result(Sender::Eager, &measured) });
+        let sent = testbed.bytes_sent()?.into_iter().zip(before);
+        let most = sent.map(|(now, before)| now.saturating_sub(before)).max();
+        runs.push(Run {
+            ramp_seconds: Some(ramp::seconds(&measured.receivers, load.time)),
+            busiest_bytes_per_message: most.map(|bytes| bytes as f64 / measured.mean_messages()),
+            ..result(Sender::Eager, &measured)
+        });
     } else if options.what == What::Cost {
         let load = Load::for_seconds(seconds, size, options.rate);
         let measured = measure::run(processes, load, BIN, SETTLE_TIME, &watched).await?;

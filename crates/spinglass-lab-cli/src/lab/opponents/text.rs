@@ -70,6 +70,8 @@ fn medians(report: &Report) -> String {
         "p50 ms",
         "p99 ms",
         "ramp s",
+        "busiest us/msg",
+        "busiest B/msg",
     ];
     let row = |medians: &Medians| {
         vec![
@@ -83,6 +85,8 @@ fn medians(report: &Report) -> String {
             format!("{:.1}", medians.p50_ms),
             format!("{:.1}", medians.p99_ms),
             format!("{:.1}", medians.ramp_seconds.unwrap_or_default()),
+            format!("{:.1}", medians.busiest_cpu_us_per_message),
+            medians.busiest_bytes_per_message.map_or_else(|| "-".into(), |it| format!("{it:.0}")),
         ]
     };
     let ours = report.ours.iter().map(|ours| &ours.medians);
