@@ -26,9 +26,7 @@ impl Multicast {
         cx: &mut Cx<'_>,
     ) -> Vec<SocketAddr> {
         let Some(windows) = cx.paths.windows() else { return Vec::new() };
-        // Full links lose answers, which hides a stall. Silence shows it later.
-        let has_stalled = windows.needs_substitute(child, cx.now)
-            || packet.load.is_narrow() && windows.is_silent(child, cx.now);
+        let has_stalled = windows.needs_substitute(child, cx.now);
         // In the narrow trees all links are full, and a detour would only add a copy to two of
         // them.
         if !has_stalled && (packet.load.is_narrow() || !windows.was_narrow(child, cx.now)) {

@@ -108,7 +108,7 @@ impl Node {
                     if matches!(run.way, Way::Substitute | Way::Assistant) {
                         windows.take_over(*to, first.load.plain().bytes_per_second(), now);
                     }
-                    windows.note_lag(*to, now);
+                    windows.note_lag(*to, first.load.is_narrow(), now);
                 }
             }
             // A path's queue joins scattered repairs into one send, and lets new packets go first.

@@ -136,10 +136,10 @@ impl Windows {
     }
 
     /// Records that new packets are to be forwarded to `to`, and checks whether that receiver has
-    /// fallen behind.
-    pub(crate) fn note_lag(&mut self, to: SocketAddr, now: Instant) {
+    /// fallen behind. Packets of a narrow tree are meant to fill the link.
+    pub(crate) fn note_lag(&mut self, to: SocketAddr, fills_link: bool, now: Instant) {
         let socket_delay = self.socket_delay.at_most(now);
-        self.windows.entry(to).and_modify(|window| window.note_lag(socket_delay, now));
+        self.windows.entry(to).and_modify(|window| window.note_lag(fills_link, socket_delay, now));
     }
 
     /// Marks the path to `to` as being on the local network, as measured by other traffic.

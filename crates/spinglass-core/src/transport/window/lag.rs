@@ -20,8 +20,12 @@ const LAG_BYTES: u64 = 256 << 10;
 /// The lower threshold of outstanding bytes for counting a receiver as lagging, used instead of
 /// `LAG_BYTES` if its socket overflowed recently.
 const SMALL_SOCKET_LAG_BYTES: u64 = LAG_BYTES / 4;
-/// Maximum bytes sent on a path between two acknowledgment requests.
-pub(super) const REQUEST_BYTES_MAX: u64 = LAG_BYTES / 2;
+/// On a link that is meant to be full, the threshold is instead what the path sends in this time,
+/// or `FULL_LINK_BYTES_MIN`. A fixed number of bytes would overflow the queue of a slow link.
+const FULL_LINK_TIME: Duration = Duration::from_millis(50);
+const FULL_LINK_BYTES_MIN: u64 = 16 << 10;
+/// How long after the last packet of a narrow tree its link is still meant to be full.
+const FULL_LINK_TTL: Duration = Duration::from_secs(1);
 /// The extra acknowledgment delay beyond which a receiver counts as stalled.
 const STALL_TIME: Duration = Duration::from_millis(100);
 /// A receiver that keeps answering is too slow to forward once it is behind by this many bytes.
@@ -43,6 +47,7 @@ pub(super) struct Record {
     narrow_until: Instant,
     behind_until: Instant,
     overflowed_until: Instant,
+    full_until: Instant,
     last_forwarded: Instant,
     /// The average send rate to the receiver, in bytes per second. `unassisted_rate` is the rate at
     /// which it fell behind.
@@ -80,7 +85,23 @@ impl Window {
     }
 
     fn lag_bytes(&self) -> u64 {
-        if self.last_ack() < self.lag.overflowed_until { SMALL_SOCKET_LAG_BYTES } else { LAG_BYTES }
+        let has_overflowed = self.last_ack() < self.lag.overflowed_until;
+        let most = if has_overflowed { SMALL_SOCKET_LAG_BYTES } else { LAG_BYTES };
+        if !self.fills_link(self.last_sent()) {
+            return most;
+        }
+        bytes_in(FULL_LINK_TIME, self.lag.rate).clamp(FULL_LINK_BYTES_MIN, most)
+    }
+
+    /// Returns the most bytes to send between two acknowledgment requests.
+    pub(super) fn request_bytes_max(&self) -> u64 {
+        let lag = if self.fills_link(self.last_sent()) { self.lag_bytes() } else { LAG_BYTES };
+        (lag / 2).max(FULL_LINK_BYTES_MIN)
+    }
+
+    /// Whether the path carries a narrow tree, which is meant to fill the link.
+    pub(super) fn fills_link(&self, now: Instant) -> bool {
+        now < self.lag.full_until
     }
 
     /// Whether the receiver is behind by more than the round trip explains.
@@ -124,10 +145,18 @@ impl Window {
     }
 
     /// Records that new packets are to be forwarded on this path. A lagging receiver is marked as
-    /// behind, since the publisher has not slowed for it.
-    pub(in crate::transport) fn note_lag(&mut self, socket_delay: Duration, now: Instant) {
+    /// behind, since the publisher has not slowed for it. Not so if the stream `fills_link`: no
+    /// assistant would have room for another copy.
+    pub(in crate::transport) fn note_lag(
+        &mut self,
+        fills_link: bool,
+        socket_delay: Duration,
+        now: Instant,
+    ) {
         self.lag.last_forwarded = now;
-        if self.outstanding() > 2 * self.lag_bytes()
+        if fills_link {
+            self.lag.full_until = now + FULL_LINK_TTL;
+        } else if self.outstanding() > 2 * self.lag_bytes()
             && self.lags(now - socket_delay)
             && !self.bbr.is_limiting(now)
         {
@@ -213,7 +242,7 @@ mod tests {
             let mut window = Window::new(1_000, &CommonLoss::default(), now);
             window.credit.grant_window(&CommonLoss::default());
             window.take_over(rate, now);
-            window.note_lag(Duration::ZERO, now);
+            window.note_lag(false, Duration::ZERO, now);
             window.take_over(u64::MAX, now);
             window.allowance(now) / 1_000
         });

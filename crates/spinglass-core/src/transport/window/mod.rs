@@ -419,7 +419,7 @@ impl Window {
     fn is_request_due(&self, credit: u64, parts: u64, now: Instant) -> bool {
         let (unrequested, window) = (self.flight.unrequested(), self.bbr.window());
         let is_overdue = now.since(self.flight.last_request()) >= REQUEST_INTERVAL;
-        unrequested >= credit.min(lag::REQUEST_BYTES_MAX)
+        unrequested >= credit.min(self.request_bytes_max())
             || unrequested >= (2 * self.datagram).min(window / 2)
                 && (unrequested >= window / parts || is_overdue)
     }
@@ -516,7 +516,7 @@ impl Window {
     }
 
     pub(super) fn is_congested(&self, now: Instant) -> bool {
-        now < self.congested_until
+        now < self.congested_until || self.fills_link(now)
     }
 
     pub(super) fn is_silent(&self, now: Instant) -> bool {

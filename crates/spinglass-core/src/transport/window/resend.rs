@@ -15,9 +15,13 @@ const REORDERING_PARTS: u32 = 8;
 
 impl Window {
     /// Whether queueing on this path may be due to a link. On a local network it is usually due to
-    /// slow hosts, unless BBR finds a bottleneck, or a policer drops what BBR takes for chance.
+    /// slow hosts, unless the stream is meant to fill the link, BBR finds a bottleneck, or a
+    /// policer drops what BBR takes for chance.
     fn may_congest(&self, now: Instant) -> bool {
-        !self.credit.is_local || self.bbr.is_limiting(now) || self.loss.suggests_policer()
+        !self.credit.is_local
+            || self.fills_link(now)
+            || self.bbr.is_limiting(now)
+            || self.loss.suggests_policer()
     }
 
     /// Returns the sent packets that are retained for resending in case of loss, or `None` if there
