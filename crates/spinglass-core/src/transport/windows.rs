@@ -452,10 +452,6 @@ impl Windows {
         self.get(to).is_some_and(Window::is_short)
     }
 
-    pub(crate) fn is_silent(&self, to: SocketAddr, now: Instant) -> bool {
-        self.get(to).is_some_and(|it| it.is_silent(now))
-    }
-
     pub(crate) fn is_saturated(&self, to: SocketAddr, now: Instant) -> bool {
         self.get(to).is_some_and(|it| it.is_saturated(now))
     }
