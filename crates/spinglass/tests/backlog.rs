@@ -1,9 +1,9 @@
-//! A member that is behind.
+//! A member that is behind, as a subscriber or as a publisher.
 
 use spinglass::{Event, Node};
 use spinglass_testbed::patiently;
 
-use crate::common::subscribe_to;
+use crate::common::{members, subscribe_to};
 
 /// The number of datagrams that the test leaves queued in the receiver's socket; they fit the
 /// smallest usual buffer.
@@ -45,4 +45,21 @@ async fn a_subscriber_on_the_nodes_thread_gets_messages_before_the_socket_is_dra
     }
     elsewhere.shutdown_background();
     assert!(most < WAITING / 2, "{most} at once");
+}
+
+#[tokio::test]
+async fn publishers_that_wait_for_the_send_queue_take_turns() {
+    let nodes = members(2, |_, builder| builder.pace(1_000_000, 10_000)).await;
+    let mut subscription = subscribe_to(&nodes[1], "bulk").await;
+    for publisher in 0..3 {
+        let topic = nodes[0].topic("bulk");
+        tokio::spawn(async move { while topic.publish(vec![publisher; 1_000]).await.is_ok() {} });
+    }
+    let mut counts = [0; 3];
+    while counts.iter().sum::<u32>() < 1_500 {
+        if let Event::Message(message) = patiently(subscription.next()).await.unwrap() {
+            counts[usize::from(message.payload[0])] += 1;
+        }
+    }
+    assert!(counts.iter().all(|count| *count > 250), "{counts:?}");
 }

@@ -93,13 +93,7 @@ impl Gateway {
 
     /// Publishes a message like `try_forward`, but waits while a queue is full.
     pub async fn forward(&self, message: &impl Forward) {
-        loop {
-            let space = self.shared.inbox.space();
-            if self.try_forward(message) {
-                return;
-            }
-            space.await;
-        }
+        self.shared.inbox.retry(|| self.try_forward(message).then_some(())).await;
     }
 
     /// Sets the number of gateways that share the fleet's budget of forwarded topics.

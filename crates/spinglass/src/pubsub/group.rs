@@ -7,7 +7,6 @@ use spinglass_core::rules::Action;
 use spinglass_core::{Denied, Draft, Keep, MemberId, Rating, Start, TopicId};
 use tokio::sync::oneshot;
 
-use crate::env::Instant;
 use crate::error::{Closed, PublishError, TryPublishError};
 use crate::node::Shared;
 use crate::pubsub::dispatch::{Outgoing, dispatch};
@@ -15,7 +14,7 @@ use crate::pubsub::names::Name;
 use crate::pubsub::options::Wanted;
 use crate::pubsub::subscription::{Queue, Subscription};
 use crate::pubsub::topics::id_of;
-use crate::runtime::inbox::{Caller, Command, Inbox, Refused};
+use crate::runtime::inbox::{Caller, Command, Refused};
 
 /// The handle that [`Node::topic`](crate::Node::topic) returns. See [`Group`] for its methods.
 pub type TopicHandle = Group;
@@ -123,19 +122,16 @@ impl Group {
     /// The message is larger than 16 MiB, or has headers of more than 1 KiB; the rules deny it; or
     /// the node is gone.
     pub async fn publish(&self, message: impl Into<Draft>) -> Result<(), PublishError> {
-        let mut draft = message.into();
-        let mut waits: Option<WaitTimer<'_>> = None;
-        loop {
-            // Created before the attempt, so that no wakeup is missed.
-            let space = self.shared.inbox.space();
-            match self.offer(draft, Caller::Blocking) {
-                Ok(()) => return Ok(()),
-                Err(TryPublishError::Refused(error)) => return Err(error),
-                Err(TryPublishError::Full(back)) => draft = back,
+        let mut draft = Some(message.into());
+        let offer = || match self.offer(draft.take()?, Caller::Blocking) {
+            Ok(()) => Some(Ok(())),
+            Err(TryPublishError::Refused(error)) => Some(Err(error)),
+            Err(TryPublishError::Full(back)) => {
+                draft = Some(back);
+                None
             }
-            waits.get_or_insert_with(|| WaitTimer::begin(&self.shared.inbox));
-            space.await;
-        }
+        };
+        self.shared.inbox.retry(offer).await
     }
 
     /// Publishes a message without waiting, and fails if the send queue is full. Suits messages
@@ -250,25 +246,6 @@ impl Group {
     #[deprecated(note = "renamed to `set_share`")]
     pub fn set_rating(&self, share: Rating) {
         self.set_share(share);
-    }
-}
-
-/// Records on drop how long a publisher waited for send queue space, even if the wait was
-/// cancelled.
-struct WaitTimer<'a> {
-    inbox: &'a Inbox,
-    since: Instant,
-}
-
-impl<'a> WaitTimer<'a> {
-    fn begin(inbox: &'a Inbox) -> Self {
-        Self { inbox, since: Instant::now() }
-    }
-}
-
-impl Drop for WaitTimer<'_> {
-    fn drop(&mut self) {
-        self.inbox.note_wait(self.since.elapsed());
     }
 }
 

@@ -7,7 +7,7 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::num::NonZeroU32;
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Waker};
 use std::time::Duration;
@@ -17,6 +17,7 @@ use spinglass_core::{Draft, Driver, Keep, Now, Pattern, Rating, Sighting, Start,
 use tokio::sync::futures::{Notified, OwnedNotified};
 use tokio::sync::{Notify, mpsc, oneshot};
 
+use crate::env::Instant;
 use crate::net::socket::BatchedSocket;
 use crate::pubsub::subscription::SharedQueue;
 use crate::runtime::clock::Clock;
@@ -126,6 +127,8 @@ pub(crate) struct Inbox {
     space: Arc<Notify>,
     /// The total time, in microseconds, that publishers have been blocked on a full publish queue.
     waited_us: AtomicU64,
+    /// The number of publishers that are blocked now.
+    blocked: AtomicUsize,
     is_closing: AtomicBool,
 }
 
@@ -274,6 +277,27 @@ impl Capacity {
     }
 }
 
+/// Counts a blocked publisher, and on drop its waiting time, even if the wait was cancelled.
+struct Blocked<'a> {
+    inbox: &'a Inbox,
+    since: Instant,
+}
+
+impl<'a> Blocked<'a> {
+    fn new(inbox: &'a Inbox) -> Self {
+        inbox.blocked.fetch_add(1, Ordering::Relaxed);
+        Self { inbox, since: Instant::now() }
+    }
+}
+
+impl Drop for Blocked<'_> {
+    fn drop(&mut self) {
+        let wait = u64::try_from(self.since.elapsed().as_micros()).unwrap_or(u64::MAX);
+        self.inbox.waited_us.fetch_add(wait, Ordering::Relaxed);
+        self.inbox.blocked.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
 impl Inbox {
     fn lock(&self) -> MutexGuard<'_, State> {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
@@ -364,10 +388,23 @@ impl Inbox {
         Arc::clone(&self.space).notified_owned()
     }
 
-    /// Adds to the total time that publishers have been blocked on a full publish queue.
-    pub(crate) fn note_wait(&self, wait: Duration) {
-        let wait = u64::try_from(wait.as_micros()).unwrap_or(u64::MAX);
-        self.waited_us.fetch_add(wait, Ordering::Relaxed);
+    /// Repeats `offer` whenever there may be space, until it returns a result. Blocked publishers
+    /// take turns: all wake at once, and one that has just had its turn lets the others go first.
+    pub(crate) async fn retry<T>(&self, mut offer: impl FnMut() -> Option<T>) -> T {
+        let mut blocked = None;
+        loop {
+            // Created before the attempt, so that no wakeup is missed.
+            let space = self.space();
+            if let Some(result) = offer() {
+                return result;
+            }
+            let is_new = blocked.is_none();
+            blocked.get_or_insert_with(|| Blocked::new(self));
+            space.await;
+            if is_new && self.blocked.load(Ordering::Relaxed) > 1 {
+                tokio::task::yield_now().await;
+            }
+        }
     }
 
     /// Returns the total time, in microseconds, that publishers have been blocked on a full publish

@@ -148,15 +148,12 @@ impl CausalSender {
     /// As [`Group::publish`]. Its headers may have 200 bytes.
     pub async fn publish(&self, message: impl Into<Draft>) -> Result<(), PublishError> {
         let message = message.into();
-        loop {
-            // Created before the attempt, so that no wakeup is missed.
-            let space = self.group.shared().inbox.space();
-            match self.try_publish(&message) {
-                Ok(()) => return Ok(()),
-                Err(TryPublishError::Refused(error)) => return Err(error),
-                Err(TryPublishError::Full(_)) => space.await,
-            }
-        }
+        let offer = || match self.try_publish(&message) {
+            Ok(()) => Some(Ok(())),
+            Err(TryPublishError::Refused(error)) => Some(Err(error)),
+            Err(TryPublishError::Full(_)) => None,
+        };
+        self.group.shared().inbox.retry(offer).await
     }
 
     pub(crate) fn try_publish(&self, message: &Draft) -> Result<(), TryPublishError> {
