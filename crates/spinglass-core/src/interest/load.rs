@@ -71,9 +71,10 @@ impl Load {
         if self.is_narrow() { Self(self.0 - NARROW_OFFSET) } else { self }
     }
 
-    /// The same rate, with or without the mark of the narrow trees. Rates out of range get none.
-    pub(crate) const fn marked(self, is_narrow: bool) -> Self {
-        let narrow = self.plain().more(NARROW_OFFSET);
+    /// The same rate, with or without the mark of the narrow trees. The mark raises it to 1 KB/s,
+    /// since a long message keeps the low rate of its first packet. Too high a rate gets no mark.
+    pub(crate) fn marked(self, is_narrow: bool) -> Self {
+        let narrow = self.plain().more(NARROW_OFFSET).max(Self(NARROW.start));
         if is_narrow && narrow.is_narrow() { narrow } else { self.plain() }
     }
 
@@ -171,12 +172,13 @@ mod tests {
 
     #[test]
     fn the_mark_of_the_narrow_trees_changes_neither_a_rate_nor_its_receivers() {
-        for load in (0..NARROW.start).map(Load) {
+        for load in (Load::of(1 << 10).0..NARROW.start).map(Load) {
             let narrow = load.marked(true);
-            assert_eq!(narrow.is_narrow(), (1 << 10..13 << 30).contains(&load.bytes_per_second()));
+            assert_eq!(narrow.is_narrow(), load.bytes_per_second() < 13 << 30);
             assert_eq!([narrow.plain(), narrow.marked(false)], [load; 2]);
             assert_eq!(Load(70).leaves(narrow, 1_000), Load(70).leaves(load, 1_000));
         }
+        assert_eq!(Load::NONE.marked(true), Load::of(1 << 10).marked(true));
     }
 
     #[test]
