@@ -5,7 +5,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use spinglass_core::{Config, Event, Instant, Start, TopicId};
+use spinglass_core::{Config, Event, Instant, Rating, Start, TopicId};
 use spinglass_sim::{Network, Observer, Pipe, Setup, Thin, World};
 
 /// Bytes a second that each member can send: 25 Mbit/s.
@@ -185,4 +185,35 @@ fn the_narrow_trees_outlast_a_crash() {
 #[test]
 fn the_narrow_trees_outlast_random_loss() {
     assert_outlasts(1, |group, _| group.world.network.loss_ppm = 20_000);
+}
+
+/// The member's last packet from before ends in the middle of a message, which nobody wants now.
+#[test]
+fn a_member_that_subscribes_again_follows_the_stream_at_once() {
+    for seed in spinglass_testbed::seeds(0..1) {
+        let mut group = Group::new(seed, 8, false);
+        (0..8).for_each(|member| group.limit(member, LINK * 2 / 5));
+        group.flood(6, 1..8);
+        group.world.rate(3, group.topic, Rating::NONE);
+        group.flood(2, 1..2);
+        group.world.subscribe(3, group.topic, Start::Live);
+        group.world.rate(3, group.topic, Rating::ALL);
+        let (sent, before) = (group.sent, group.world.stats(3).messages_delivered);
+        group.flood(4, 1..2);
+        let (sent, stats) = (group.sent - sent, group.world.stats(3));
+        let delivered = stats.messages_delivered - before;
+        assert!(delivered > sent / 2 && stats.gaps == 0, "seed {seed}: {delivered} of {sent}");
+    }
+}
+
+#[test]
+fn a_streams_first_message_takes_the_narrow_trees_if_it_is_long() {
+    const LINK_SECONDS: u32 = 4;
+    for seed in spinglass_testbed::seeds(0..1) {
+        let Group { mut world, topic, mut received, .. } = Group::new(seed, 8, false);
+        let message = vec![0; LINK as usize * LINK_SECONDS as usize];
+        world.publish(0, topic, message, &mut received).unwrap();
+        world.run(3 * LINK_SECONDS * S, &mut received);
+        assert_eq!(received.0[1..], [1; 7], "seed {seed}");
+    }
 }

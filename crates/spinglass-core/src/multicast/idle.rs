@@ -229,7 +229,7 @@ impl Multicast {
                     cx,
                 );
             }
-        } else if let Some(first) = stream.open_since().filter(|it| *it >= stream.deliver_from) {
+        } else if let Some(first) = stream.open_since() {
             emit_gap(consumer, id, first, stream.high() - first, cx);
         }
         if position.next > 0 && !is_over(&id, cx) {

@@ -231,7 +231,7 @@ impl Stream {
     /// The packet in which a partly received message for the application starts, if there is one.
     pub(super) fn open_since(&self) -> Option<u64> {
         let first = self.assembler.as_ref()?.open_since()?;
-        Some(first.0).filter(|first| self.delivered.takes(*first))
+        Some(first.0).filter(|first| *first >= self.deliver_from && self.delivered.takes(*first))
     }
 
     /// Whether all packets were delivered or given up, and only retained packets are still
@@ -624,8 +624,7 @@ impl Stream {
     /// Marks the next packet as missing if sampling skips it but it continues a subscribed message.
     /// Returns whether it did.
     pub(super) fn want_next(&mut self, now: Instant, round: u32) -> bool {
-        let first = self.assembler.as_ref().and_then(Assembler::open_since);
-        if !first.is_some_and(|first| self.delivered.takes(first.0)) {
+        if self.open_since().is_none() {
             return false;
         }
         let is_unseen = match self.slot(self.next) {
