@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
-use futures_util::future::{Fuse, FusedFuture as _, FutureExt as _};
+use futures_util::future::{Fuse, FusedFuture as _, FutureExt as _, maybe_done};
 use serde::{Deserialize, Serialize};
 use spinglass::{Draft, Keep, MESSAGE_BYTES_MAX, Node, Row};
 use spinglass_agent::topics::Publisher;
@@ -267,7 +267,14 @@ pub(crate) async fn accept_messages<F: Future<Output = Result<()>>>(
             _ = connection.fill_buf() => (),
         }
         let Some(payload) = read_message(&mut connection).await? else { return Ok(()) };
-        if let Err(error) = publish(payload).await {
+        let mut publishing = pin!(maybe_done(publish(payload)));
+        if publishing.as_mut().now_or_never().is_none() && acknowledged < taken {
+            // Earlier messages leave during the wait. After a crash, the client would repeat them.
+            reply(connection.get_mut(), &Answer::Taken(taken)).await?;
+            acknowledged = taken;
+        }
+        publishing.as_mut().await;
+        if let Some(Err(error)) = publishing.take_output() {
             if flushing.is_some()
                 && error.downcast_ref().map(Error::kind) == Some(ErrorKind::Closed)
             {
@@ -329,5 +336,30 @@ async fn publish(
             // sends the messages all the same.
             Err(_) => return Ok(()),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn published_messages_are_acknowledged_before_the_next_one_waits() {
+        let (mut client, agent) = UnixStream::pair().unwrap();
+        client.write_all(b"\0\0\0\x01a\0\0\0\x01b\0\0\0\x01c").await.unwrap();
+        agent.readable().await.unwrap();
+        agent.writable().await.unwrap();
+        let publish = |payload: Bytes| async move {
+            if payload == "c" {
+                std::future::pending::<()>().await;
+            }
+            Ok(())
+        };
+        let mut agent = BufReader::new(agent);
+        assert!(accept_messages(&mut agent, None, publish).now_or_never().is_none());
+        drop(agent);
+        let mut answers = String::new();
+        client.read_to_string(&mut answers).await.unwrap();
+        assert_eq!(answers, "{\"taken\":2}\n");
     }
 }
