@@ -285,8 +285,7 @@ impl Task {
             own: readable(&self.host.own, cx),
             multicast: self.host.multicast.as_ref().is_some_and(|socket| readable(socket, cx)),
             relay: self.host.tunnel.as_ref().is_some_and(|it| it.poll_readable(cx).is_ready()),
-            inbox: self.exchange.inbox.poll(self.capacity(), cx)
-                || self.parked.ready(self.driver.node()).is_some(),
+            inbox: self.exchange.inbox.poll(self.capacity(), cx),
             layers: self.layers.poll(cx),
             due: self.poll_due(cx),
             writable: self.driver.is_blocked() && self.host.poll_writable(cx).is_ready(),
@@ -382,6 +381,10 @@ impl Task {
         self.owes_yield |= ready.layers;
         self.prober.turn(&mut self.driver, &mut self.host, &self.exchange.alarms, now);
         self.drain(now);
+        // Only a turn makes room in the send queue, so parked messages need no wake-up.
+        while self.publish_parked(now) {
+            self.drain(now);
+        }
         self.publish_rules();
         if let Some(state_file) = &mut self.state_file {
             state_file.on_turn(self.driver.node(), now.monotonic);
@@ -473,15 +476,25 @@ impl Task {
         Turn::Again
     }
 
-    /// Moves messages into the core's send queue while they fit, first those set aside (parked) for
-    /// stalled topics.
-    fn publish_messages(&mut self, now: Now) {
-        let mut has_parked = self.parked.topics().next().is_some();
+    /// Moves parked messages into the core's send queue while they fit. Returns whether any did.
+    fn publish_parked(&mut self, now: Now) -> bool {
+        let mut has_published = false;
         while let Some((topic, draft)) = self.parked.ready(self.driver.node())
             && self.publish(now, topic, draft)
         {
             self.parked.pop(topic);
+            has_published = true;
         }
+        if has_published {
+            self.exchange.inbox.set_parked(self.parked.topics());
+        }
+        has_published
+    }
+
+    /// Moves messages into the core's send queue while they fit, and parks those of stalled topics.
+    fn publish_messages(&mut self, now: Now) {
+        self.publish_parked(now);
+        let mut has_parked = false;
         while let Some((topic, draft)) = self.messages.pop_front() {
             if !self.parked.contains(topic) && self.publish(now, topic, draft.clone()) {
                 continue;

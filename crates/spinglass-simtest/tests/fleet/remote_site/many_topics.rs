@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use spinglass::Event;
-use spinglass::env::simulated::time;
+use spinglass::env::simulated::{self, time};
 use spinglass::env::{sleep, timeout};
 
 use super::{Link, REMOTE, SEED, builder, simulation_with, spawn};
@@ -109,4 +109,44 @@ fn no_message_is_lost_when_many_topics_together_overload_a_link() {
         }
     }
     assert!(failed.is_empty(), "{failed:?}");
+}
+
+/// A message that follows one on another topic gets a number in a header when it enters the send
+/// queue. So now and then one seems to fit, and does not. The publisher's task must then wait: if
+/// it tried again at once, no time would pass, and this test would never end.
+#[test]
+fn a_stalled_topic_waits_until_its_next_message_fits_with_its_number() {
+    const MESSAGES: usize = 2_000;
+    let link = Link {
+        round_trip: S / 20,
+        byte_time: Duration::from_micros(32),
+        queue: Some(S / 5),
+        ..Link::default()
+    };
+    let received = simulation_with(1, 2, &link).block_on(async {
+        drop(spawn(SEED, async {
+            let node = builder(SEED).start().await.unwrap();
+            let [heavy, light] = ["sensor/0", "sensor/1/local"].map(|name| node.topic(name));
+            sleep(20 * S).await;
+            simulated::spawn(async move {
+                while light.publish("1").await.is_ok() {
+                    sleep(S / 10).await;
+                }
+            });
+            for number in 0..MESSAGES {
+                heavy.publish(vec![0; 4_000 + number]).await.unwrap();
+            }
+            std::future::pending::<()>().await;
+        }));
+        let received = spawn(REMOTE, async {
+            let node = builder(REMOTE).start().await.unwrap();
+            let (mut sensors, mut received) = (node.groups("sensor/+").unwrap().subscribe(), 0);
+            while let Some(Some(event)) = timeout(30 * S, sensors.next()).await {
+                received += usize::from(matches!(event, Event::Message(_)));
+            }
+            received
+        });
+        received.await.unwrap()
+    });
+    assert_eq!(received, MESSAGES);
 }
