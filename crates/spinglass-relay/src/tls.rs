@@ -9,8 +9,8 @@ use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use spinglass_crypto::read_pem;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::crypto::aws_lc_rs;
-use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::server::danger::ClientCertVerifier;
+use tokio_rustls::rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use tokio_rustls::rustls::version::TLS13;
 use tokio_rustls::rustls::{ClientConfig, ConnectionCommon, RootCertStore, ServerConfig};
 
@@ -80,6 +80,13 @@ impl ServerTls {
         clients: Arc<dyn ClientCertVerifier>,
     ) -> Result<Self, RelayError> {
         let chain = certificates(certificate)?;
+        // rustls wraps this error of its parser, whose type it does not export.
+        let error = chain.first().and_then(|it| ParsedCertificate::try_from(it).err());
+        if error.is_some_and(|it| it.to_string().contains("UnsupportedCertVersion")) {
+            let what = "the certificate has X.509 version 1. Issue it again with an extension: add \
+                        `-extfile <(echo subjectAltName=DNS:NAME)` to `openssl x509 -req`";
+            return Err(RelayError::File { path: certificate.into(), what: what.into() });
+        }
         let bad = |what: String| RelayError::File { path: key.into(), what };
         let pem = read_pem(key).map_err(|error| bad(error.to_string()))?;
         let key = PrivateKeyDer::from_pem_slice(&pem);

@@ -6,8 +6,9 @@ use bytes::Bytes;
 use spinglass::gateway::{Malformed, Put as _, Reader};
 
 use super::codec::{Codec, codec};
-use super::records::SessionRecord;
-use super::wire::{ClientKey, RunId, Stamp};
+use super::records::{Head, SessionRecord};
+use super::replica::ReplicaPage;
+use super::wire::{ClientKey, MessageId, RunId, Stamp};
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Call {
@@ -22,6 +23,11 @@ pub(super) enum Call {
     /// connection timestamp. The response lists the sessions that it holds, after they are saved to
     /// its disk.
     HandOver(Vec<(ClientKey, Stamp)>),
+    /// Like `Copy`, for a client that is connecting, with or without a clean start. Version 0.1.3
+    /// knows neither this call nor the next.
+    Connect(ClientKey, Range<Stamp>, bool),
+    /// Asks for a [`ReplicaPage`].
+    Changes(Changes),
 }
 
 impl Codec for Call {
@@ -31,6 +37,10 @@ impl Codec for Call {
             Self::Fetch(fetch) => fetch.encode_as(1, out),
             Self::Copy(client, wanted) => (*client, (wanted.start, wanted.end)).encode_as(2, out),
             Self::HandOver(sessions) => sessions.encode_as(3, out),
+            Self::Connect(client, wanted, is_clean) => {
+                ((*client, *is_clean), (wanted.start, wanted.end)).encode_as(4, out);
+            }
+            Self::Changes(changes) => changes.encode_as(5, out),
         }
     }
 
@@ -40,10 +50,25 @@ impl Codec for Call {
             1 => Codec::read(reader).map(Self::Fetch),
             2 => Ok(Self::Copy(Codec::read(reader)?, Codec::read(reader)?..Codec::read(reader)?)),
             3 => Codec::read(reader).map(Self::HandOver),
+            4 => {
+                let ((client, is_clean), (start, end)) = Codec::read(reader)?;
+                Ok(Self::Connect(client, start..end, is_clean))
+            }
+            5 => Codec::read(reader).map(Self::Changes),
             _ => Err(Malformed),
         }
     }
 }
+
+/// A request for the replicas that a run has announced after its revision `since`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Changes {
+    pub(super) run: Stamp,
+    pub(super) since: u64,
+    /// The revision at which the caller last had all of them.
+    pub(super) completed: Option<u64>,
+}
+codec!(Changes { run, since, completed });
 
 /// How far an agent has delivered the message stream of one broker process (run).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -102,15 +127,32 @@ pub(super) struct SessionCopy {
     pub(super) is_current: bool,
     /// The answering agent's own copy of the session, if it has one.
     pub(super) records: Vec<SessionRecord>,
+    pub(super) context: Context,
 }
-codec!(SessionCopy { latest, ended, is_current, records });
+codec!(SessionCopy { latest, ended, is_current, records; context });
+
+/// What an agent knows of a client, whether it has its session or not.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Context {
+    pub(super) replica: ReplicaPage,
+    /// The client's last message, and its connection.
+    pub(super) last_message: Option<(Stamp, MessageId)>,
+}
+codec!(Context { replica, last_message });
 
 impl SessionCopy {
-    /// Returns the timestamp of the last connection of the session in `records`, if there is one.
-    pub(super) fn connection(&self) -> Option<Stamp> {
+    fn head(&self) -> Option<&Head> {
         match self.records.first()? {
-            SessionRecord::Head(head) => Some(head.connection),
+            SessionRecord::Head(head) => Some(head),
             _ => None,
         }
+    }
+
+    pub(super) fn epoch(&self) -> Option<Stamp> {
+        self.head().map(|it| it.epoch)
+    }
+
+    pub(super) fn created(&self) -> Option<Stamp> {
+        self.head().map(|it| it.lineage.created)
     }
 }

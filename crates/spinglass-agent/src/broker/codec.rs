@@ -33,16 +33,21 @@ pub(super) trait Codec: Sized {
     }
 }
 
-/// Implements [`Codec`] for a struct. The order of the fields here is the format.
+/// Implements [`Codec`] for a struct. The order of the fields here is the format. One behind a
+/// semicolon is missing in version 0.1.3, so nothing may follow such a struct.
 macro_rules! codec {
-    ($name:ident { $($field:ident),* }) => {
+    ($name:ident { $($field:ident),* $(; $added:ident)? }) => {
         impl Codec for $name {
             fn encode(&self, out: &mut Vec<u8>) {
                 $(self.$field.encode(out);)*
+                $(self.$added.encode(out);)?
             }
 
             fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
-                Ok(Self { $($field: Codec::read(reader)?),* })
+                Ok(Self {
+                    $($field: Codec::read(reader)?,)*
+                    $($added: if reader.is_empty() { Default::default() } else { Codec::read(reader)? })?
+                })
             }
         }
     };
@@ -63,6 +68,16 @@ macro_rules! varints {
     )*};
 }
 varints!(u8 u16 u32 u64 usize);
+
+impl Codec for i64 {
+    fn encode(&self, out: &mut Vec<u8>) {
+        out.put_varint(self.cast_unsigned());
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+        reader.varint().map(u64::cast_signed)
+    }
+}
 
 impl Codec for bool {
     fn encode(&self, out: &mut Vec<u8>) {

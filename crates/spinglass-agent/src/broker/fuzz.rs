@@ -3,9 +3,9 @@
 use std::sync::Arc;
 use std::task::Waker;
 
-use super::calls::{Call, Page, SessionCopy};
+use super::calls::{Call, Changes, Page, SessionCopy};
 use super::codec::Codec;
-use super::records::SessionRecord;
+use super::records::{Claim, SessionRecord};
 use super::state::{Answer, Link, Rules, State};
 use super::wire::{Envelope, Heartbeat, Presence};
 use super::{Connect, Limits, Message, Rights, SubscribeOptions, log};
@@ -30,6 +30,7 @@ pub fn exercise(input: &[u8]) {
     let mut state = start(log::parse(input).0);
     let mut links = Vec::new();
     for line in input.split(|byte| *byte == b'\n') {
+        state.check_invariants();
         let &[operation, argument, ref body @ ..] = line else { continue };
         let (text, envelope) = (String::from_utf8_lossy(body), Envelope::parse(body).ok());
         let message = envelope.as_ref().map(|it| Message::clone(&it.message));
@@ -129,14 +130,21 @@ fn exchange(state: &mut State, (operation, agent, client): (u8, u64, u64), body:
                 state.receive_page(holder, fetch, Page::parse(body).ok(), may_publish);
             }
         }
-        2 => state.receive_claim(agent, client, Codec::parse(body).ok()),
+        2 => {
+            Claim::parse(body).into_iter().for_each(|it| state.receive_claim(agent, client, it));
+            let changes = Changes { run: state.run, since: 0, completed: None };
+            let page = state.changes(changes).and_then(|page| patched(&page, body));
+            state.receive_replicas(page.unwrap_or_default());
+        }
         kind @ (3 | 4) => {
-            let own = patched(&state.copy_session(client, 0..u64::MAX), body);
+            let own = patched(&state.on_remote_connect(client, 0..u64::MAX, false), body);
             let Some(copy) = SessionCopy::parse(body).ok().or(own) else { return };
-            if kind == 3 {
-                state.finish_search((client, 1), vec![Answer { copy, may_publish }], true);
-            } else {
-                state.merge_session(client, Answer { copy, may_publish }, true);
+            let login =
+                Connect { id: agent.to_string(), rights: Rights::all(), ..Connect::default() };
+            if kind == 4 {
+                state.import((client, 1), Answer { copy, may_publish }, true);
+            } else if let Some(search) = state.begin_search(&login) {
+                state.finish_search(search, &login, vec![Answer { copy, may_publish }], true);
             }
         }
         _ => {

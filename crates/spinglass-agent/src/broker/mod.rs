@@ -13,10 +13,11 @@ mod limits;
 mod log;
 mod native;
 mod records;
+mod replica;
 mod rights;
-mod served;
 mod state;
 mod topic;
+mod trailer;
 mod types;
 mod wire;
 
@@ -128,11 +129,11 @@ impl Broker {
     /// # Errors
     /// Those of [`admit`](Self::admit).
     pub async fn fetch_session(&self, connect: &mut Connect) -> Result<(), Refusal> {
-        if connect.clean_start || connect.id.is_empty() {
+        if connect.id.is_empty() {
             return Ok(());
         }
-        let (client, _) = self.host.lock().check_connect(connect)?;
-        self.host.fetch_session(client).await
+        let (client, rights) = self.host.lock().check_connect(connect)?;
+        self.host.fetch_session(client, Connect { rights, will: None, ..connect.clone() }).await
     }
 
     /// Connects an MQTT client, starting a new session or resuming one that this agent already
@@ -172,6 +173,12 @@ impl Broker {
     #[must_use]
     pub fn stats(&self) -> BrokerStats {
         self.host.lock().stats()
+    }
+
+    /// Panics if the broker's state is inconsistent. For simulations.
+    #[doc(hidden)]
+    pub fn check_invariants(&self) {
+        self.host.lock().check_invariants();
     }
 
     /// This agent's sessions, sorted by client id.

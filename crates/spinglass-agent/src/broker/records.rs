@@ -9,11 +9,10 @@ use spinglass::gateway::{Malformed, Put as _, Reader};
 use super::calls::Position;
 use super::codec::{Codec, codec};
 use super::log::Format;
+use super::replica::{Filters, ReplicaPage, Stamps};
 use super::wire::{AgentId, ClientKey, Envelope, MessageId, Positions, Stamp};
 use super::{RetainHandling, Rights, SubscribeOptions, UserLimits};
 
-const MERGED_MAX: usize = 8;
-const VECTOR_AGENTS: usize = 4;
 /// The largest subscription identifier that a packet can have.
 const IDENTIFIER_MAX: u32 = (1 << 28) - 1;
 
@@ -70,88 +69,29 @@ impl Codec for SessionRecord {
     }
 }
 
-/// The ancestry of a session copy. It identifies the copies of one session among all the sessions
-/// that a client id has had.
+/// The ancestry of a session in version 0.1.3, which merges copies by it. Only `created` is read.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Lineage {
-    /// The timestamp of the client connection that created the session.
     pub(super) created: Stamp,
-    /// The client's earlier sessions that were created at or before this timestamp have been
-    /// discarded.
-    pub(super) replaces: Stamp,
-    /// The creation timestamp of each session that was merged into this one. Unused slots are 0.
-    merged: [Stamp; MERGED_MAX],
-    /// A version vector (Parker and others, 1983) of this session copy: the timestamp of the
-    /// client's last connection at each of a few agents. It detects the fork that arises when a
-    /// client resumes an outdated copy.
-    connections: [(AgentId, Stamp); VECTOR_AGENTS],
-    /// The latest connection timestamp evicted from the fixed-size version vector. The session copy
-    /// is assumed to include the effects of all connections up to that time.
+    replaces: Stamp,
+    merged: [Stamp; 8],
+    connections: [(AgentId, Stamp); 4],
     forgotten: Stamp,
 }
 codec!(Lineage { created, replaces, merged, connections, forgotten });
 
 impl Lineage {
-    pub(super) fn new(created: Stamp, replaces: Stamp) -> Self {
-        Self { created, replaces, ..Self::default() }
-    }
-
-    /// Whether this session copy reflects the client's connection at `agent` with timestamp
-    /// `stamp`.
-    pub(super) fn has_connection(self, (agent, stamp): (AgentId, Stamp)) -> bool {
-        stamp <= self.forgotten || self.connections.iter().any(|it| it.0 == agent && it.1 >= stamp)
-    }
-
-    pub(super) fn add_connection(&mut self, connection @ (agent, _): (AgentId, Stamp)) {
-        if !self.has_connection(connection) {
-            self.connections.sort_unstable_by_key(|it| (it.0 != agent, it.1));
-            let replaced = std::mem::replace(&mut self.connections[0], connection);
-            if replaced.0 != agent {
-                self.forgotten = self.forgotten.max(replaced.1);
-            }
-        }
-    }
-
-    /// Returns the creation timestamps of this session and of all sessions merged into it.
-    pub(super) fn parts(self) -> impl Iterator<Item = Stamp> {
-        self.merged.into_iter().filter(|it| *it > 0).chain([self.created])
-    }
-
-    fn has(self, part: Stamp) -> bool {
-        part <= self.replaces || self.parts().any(|it| it == part)
-    }
-
-    /// Whether this session supersedes an earlier copy with lineage `other`, so that nothing needs
-    /// merging from that copy.
-    pub(super) fn covers(self, other: Self) -> bool {
-        other.parts().all(|part| self.has(part))
-            && (other.parts().all(|part| part <= self.replaces) && other.created != self.created
-                || other.connections.iter().all(|it| self.has_connection(*it)))
-    }
-
-    /// Adds the ancestry of a merged MQTT session, `other`, to this session's. If the list of
-    /// merged sessions is full, its oldest entry and all earlier sessions count as discarded.
-    pub(super) fn absorb(&mut self, other: Self) {
-        self.replaces = self.replaces.max(other.replaces);
-        self.forgotten = self.forgotten.max(other.forgotten);
-        other.connections.into_iter().for_each(|it| self.add_connection(it));
-        for part in other.parts() {
-            if !self.has(part) {
-                self.merged.sort_unstable();
-                self.replaces = self.replaces.max(std::mem::replace(&mut self.merged[0], part));
-            }
-        }
+    /// Tells version 0.1.3 that a session needs nothing from its copies before `epoch`.
+    pub(super) fn covering(created: Stamp, epoch: Stamp) -> Self {
+        Self { created, replaces: created.saturating_sub(1), forgotten: epoch, ..Self::default() }
     }
 }
 
-/// The replicated record by which an agent announces that it holds a copy of a persistent MQTT
-/// session.
+/// The item by which version 0.1.3 learns who has a session. Without a lineage, it has ended.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Claim {
     pub(super) run: Stamp,
     pub(super) connection: Stamp,
-    /// The ancestry of the announced session copy. `None` is a tombstone: the session has ended,
-    /// and with it all earlier copies.
     pub(super) lineage: Option<Lineage>,
 }
 codec!(Claim { run, connection, lineage });
@@ -163,14 +103,15 @@ pub(super) struct Head {
     pub(super) id: String,
     pub(super) user: Option<String>,
     pub(super) rights: Rights,
-    pub(super) connection: Stamp,
+    pub(super) epoch: Stamp,
     pub(super) lineage: Lineage,
+    /// Only version 0.1.3 uses this and `subscribed_at`.
     pub(super) last_subscribed: (AgentId, Stamp),
     pub(super) expiry: u32,
     /// The wall-clock time in milliseconds at which the session's expiry interval began; `None`
     /// while the client is connected.
     pub(super) closed_ms: Option<u64>,
-    pub(super) filters: BTreeMap<Arc<str>, SubscribeOptions>,
+    pub(super) filters: Filters,
     pub(super) ahead: Positions,
     pub(super) subscribed_at: Option<Positions>,
     pub(super) was_restored: bool,
@@ -179,7 +120,7 @@ codec!(Head {
     id,
     user,
     rights,
-    connection,
+    epoch,
     lineage,
     last_subscribed,
     expiry,
@@ -189,6 +130,16 @@ codec!(Head {
     subscribed_at,
     was_restored
 });
+
+/// The rest of a [`Head`], whose own format cannot grow.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct HeadExtension {
+    pub(super) stamps: Stamps,
+    pub(super) is_copied: bool,
+    /// The age in milliseconds of the oldest message that may be for the session.
+    pub(super) owed_age_ms: u64,
+}
+codec!(HeadExtension { stamps, is_copied, owed_age_ms });
 
 /// A session's delivery queue, as a delta from its previous saved record. Lists of [`Entry`] stay
 /// encoded, since they can be long.
@@ -264,8 +215,17 @@ pub(super) struct Commit {
     /// brokers for which no stream position was saved.
     pub(super) owed_age_ms: u64,
     pub(super) positions: Vec<Position>,
+    pub(super) extension: CommitExtension,
 }
-codec!(Commit { wall_ms, machine_ms, owed_age_ms, positions });
+codec!(Commit { wall_ms, machine_ms, owed_age_ms, positions; extension });
+
+/// What version 0.1.3 neither writes nor reads.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct CommitExtension {
+    pub(super) heads: Vec<(ClientKey, HeadExtension)>,
+    pub(super) replicas: Vec<ReplicaPage>,
+}
+codec!(CommitExtension { heads, replicas });
 
 codec!(UserLimits {
     connections,

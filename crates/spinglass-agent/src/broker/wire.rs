@@ -240,13 +240,6 @@ impl Header {
         out
     }
 
-    /// Decodes a batch into its header and an iterator over its messages, which stops at the first
-    /// malformed one.
-    pub(super) fn parse(bytes: &[u8]) -> Result<(Self, impl Iterator<Item = Envelope>), Malformed> {
-        let (header, mut reader) = Self::split(bytes)?;
-        Ok((header, std::iter::from_fn(move || Envelope::read(&mut reader).ok())))
-    }
-
     /// Decodes a batch's header, and returns it with a reader of the remaining bytes.
     pub(super) fn split(bytes: &[u8]) -> Result<(Self, Reader<'_>), Malformed> {
         let mut reader = Reader::new(bytes.strip_prefix(&[FORMAT]).ok_or(Malformed)?);
@@ -269,6 +262,8 @@ pub(super) struct Heartbeat {
     /// The sender's stream length and other status. `None` from earlier releases, which also answer
     /// no broker-to-broker calls.
     pub(super) status: Option<Status>,
+    /// The revision of the sender's last change to a replica. Released agents have none.
+    pub(super) revision: Option<u64>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -295,6 +290,7 @@ impl Heartbeat {
         let fields = [self.run, self.stamp, self.replicated, self.oldest_pending];
         fields.into_iter().for_each(|it| out.put_u64(it));
         self.status.inspect(|it| it.encode(&mut out));
+        self.revision.inspect(|it| it.encode(&mut out));
         out
     }
 
@@ -306,6 +302,7 @@ impl Heartbeat {
             replicated: reader.u64()?,
             oldest_pending: reader.u64()?,
             status: Status::read(&mut reader).ok(),
+            revision: reader.varint().ok(),
         })
     }
 }

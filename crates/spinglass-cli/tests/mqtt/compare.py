@@ -8,7 +8,7 @@ from itertools import permutations, product
 
 import accounts
 from client import unique
-from comparisons import DIFFERENCES, SCENARIOS, takeover_at_another_agent
+from comparisons import DIFFERENCES, SCENARIOS
 from libraries import Connection, MosquittoClients, MqttJs, Paho, Plan
 from packets import V5, VERSIONS
 from runner import MANUAL, equal, isolate, run_all
@@ -85,9 +85,7 @@ def compare(function, library, version, transport, targets, show):
     if show:
         print(f"{function.__name__}, {VERSIONS[version]}: {results}\n", end="")
     equal(results[:2], DIFFERENCES.get((function.__name__, version), (results[0], results[0])))
-    # The balancer may send both connections of a takeover to one agent.
-    if function is not takeover_at_another_agent or results[2] != results[0]:
-        equal(results[2], results[1])
+    equal(results[2], results[1])
 
 
 def large_payload(stage):

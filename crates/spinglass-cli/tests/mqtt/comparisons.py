@@ -150,7 +150,7 @@ def session_at_another_agent(s):
 
 
 # mosquitto_sub always reconnects, and would take its id back.
-@scenario(without="mosquitto-clients", differs=(["~/a=offline q1"], []))
+@scenario(without="mosquitto-clients")
 def takeover_at_another_agent(s):
     watcher = s.subscribe("~/#")
     old = s.subscribe("~/none", at=s.far, name=s.root, will=f"{s.root}/a")

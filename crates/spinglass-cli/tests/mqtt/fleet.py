@@ -36,12 +36,13 @@ def takeover_moves_the_session_and_a_clean_start_discards_it():
             new = agent.connect("device", version, **options)
             assert new.connack.present
             old.expelled(0x8E)
+            equal(watcher.message().topic, "will")
             old = new
         # The same holds for a session that is offline.
         old.disconnect()
         assert b.connect("device", **options).connack.present
         a.connect("device").disconnect()
-        equal(watcher.drain(b.connect()), [])
+        equal([it.topic for it in watcher.drain(b.connect())], ["will"])
         assert not b.connect("device", **options).connack.present
 
 

@@ -64,6 +64,24 @@ def clients_log_in_by_password_by_certificate_or_anonymously():
         wait(lambda: 'kind="mqtt_limit"' in agent.get("/metrics"))
 
 
+def a_version_1_certificate_is_refused_with_its_cause():
+    run("openssl req -newkey rsa:2048 -nodes -subj /CN=meter -keyout old.key -out old.csr")
+    run("openssl x509 -req -in old.csr -CA root.crt -CAkey root.key -days 2 -out old.crt")
+    with Network() as network:
+        options = f"{accounts.AGENT} --mqtt-tls-clients root.crt"
+        (agent,) = network.fleet(1, options, accounts.ADMIN)
+        assert not try_login(agent, PORT, "old")
+        wait(lambda: "X.509 version 1" in Path(agent.log).read_text())
+
+
+def clients_that_keep_taking_one_id_from_each_other_are_logged():
+    with Network() as network:
+        agents = network.fleet(2, accounts.AGENT, accounts.ADMIN)
+        for agent in agents * 4:
+            agent.connect("twin", clean=False, session_expiry=60)
+        wait(lambda: "keep taking one client id" in Path(agents[0].log).read_text())
+
+
 def a_default_bridge_works_in_both_directions_without_echoes():
     with Network() as network:
         a, b = network.fleet(2, accounts.AGENT, accounts.ADMIN)

@@ -113,6 +113,8 @@ cases! {
     }
     listeners ["mosquitto", "mosquitto_passwd", "openssl"] {
         a_default_bridge_works_in_both_directions_without_echoes
+        a_version_1_certificate_is_refused_with_its_cause
+        clients_that_keep_taking_one_id_from_each_other_are_logged
         clients_log_in_by_password_by_certificate_or_anonymously
         statistics_answer_at_once_and_follow_changes
         the_port_is_closed_until_the_agent_serves
@@ -124,7 +126,9 @@ cases! {
         a_shared_subscription_moves_and_restarts_with_its_session
         a_stopping_agent_without_a_disk_hands_its_sessions_over
         a_stopping_agent_leaves_its_shared_backlog_with_an_absent_member
-        an_unreachable_session_is_merged_after_the_heal
+        an_unreachable_session_is_rebuilt_and_gets_the_rest_after_the_heal
+        a_dead_agent_behind_a_balancer_loses_nothing_without_a_notice
+        a_partition_behind_a_balancer_loses_nothing_without_a_notice
         an_unseen_restart_without_a_disk_is_a_gap
         an_unused_session_returns_to_its_restarted_agent
     }

@@ -16,6 +16,7 @@ from runner import equal, isolate, run_all, scenarios_in, wait
 from testbed import ANONYMOUS, Balancer, Network, wait_for_fleet
 
 PERSISTENT = {"clean": False, "session_expiry": 600}
+GAPS = "$SYS/broker/gaps"
 
 
 def crash_after_saving(agent):
@@ -80,21 +81,30 @@ def a_stopping_agent_without_a_disk_hands_its_sessions_over():
         equal(numbers(resume(b).drain()), list(range(1000)))
 
 
-def an_unreachable_session_is_merged_after_the_heal():
+def wait_for_replica(agent, at):
+    """Waits until another agent has saved what it knows of the sessions at `agent`."""
+    file = Path(at.name, "state.mqtt.sessions")
+    marker = unique()
+    agent.connect(unique(), **PERSISTENT).subscribe(marker).disconnect()
+    wait(lambda: file.exists() and marker.encode() in file.read_bytes())
+
+
+def an_unreachable_session_is_rebuilt_and_gets_the_rest_after_the_heal():
     with Network() as network:
         a, b = network.fleet(2, DURABLE)
         a.connect("device", **PERSISTENT).subscribe("data").disconnect()
         publish_numbers(a, 0, 10)
         b.connect().drain(a.connect())
+        wait_for_replica(a, b)
         a.cut()
         wait_for_fleet(b)
         publish_numbers(b, 10, 20)
-        client = b.connect("device", **PERSISTENT).subscribe("data")
-        assert not client.connack.present
+        client = resume(b)
+        equal(numbers(client.messages(20)), list(range(20)))
         publish_numbers(a, 20, 30)
         publish_numbers(b, 30, 40)
         a.heal()
-        equal(sorted(numbers(client.messages(40) + client.drain())), list(range(40)))
+        equal(sorted(numbers(client.messages(20) + client.drain())), list(range(20, 40)))
 
 
 def a_shared_subscription_moves_and_restarts_with_its_session():
@@ -151,9 +161,9 @@ class Device:
         self.neighbour = f"d{(number + 2) % count}"
         # The packets that it has to repeat at the next connect, by packet id.
         self.open, self.sent = {}, 0
-        self.unreleased, self.received = set(), []
+        self.unreleased, self.received, self.notices = set(), [], 0
         client = balancer.connect(self.name, self.version, **PERSISTENT)
-        client.subscribe(self.name, options=self.qos).disconnect()
+        client.subscribe(self.name, options=self.qos).subscribe(GAPS, options=1).disconnect()
 
     def run(self, is_quiet, is_done):
         while not is_done.is_set():
@@ -183,7 +193,9 @@ class Device:
     def answer(self, packet):
         number = packet.number
         if packet.kind == p.PUBLISH:
-            if number not in self.unreleased:
+            if packet.topic == GAPS:
+                self.notices += 1
+            elif packet.qos < 2 or number not in self.unreleased:
                 self.received.append(int(packet.text))
             self.unreleased |= {number} if packet.qos == 2 else set()
             return p.ack(p.PUBREC if packet.qos == 2 else p.PUBACK, number)
@@ -197,7 +209,8 @@ class Device:
         return b""
 
 
-def a_rolling_restart_behind_a_balancer_loses_nothing():
+def run_devices_through(disturb, is_settled):
+    """Runs 200 devices behind a balancer while `disturb` acts on their three agents."""
     count, is_quiet, is_done = 200, threading.Event(), threading.Event()
     with Network() as network, ThreadPoolExecutor(count) as pool:
         agents = network.fleet(3, f"{accounts.AGENT} --data-dir {{name}}", accounts.ADMIN)
@@ -210,31 +223,74 @@ def a_rolling_restart_behind_a_balancer_loses_nothing():
                 assert not run.done(), run.exception()
             return devices
 
-        def missing():
-            return sum(it.sent - len(set(it.received)) for it in running())
-
         def wait_for_traffic():
             """Waits for as many messages as one visit of each device sends."""
             goal = sum(it.sent for it in devices) + 3 * count
             wait(lambda: sum(it.sent for it in running()) >= goal)
 
+        def unsettled():
+            pairs = zip(running(), devices[2:] + devices[:2])
+            return [it.name for source, it in pairs if source.open or not is_settled(source, it)]
+
         try:
-            for agent in agents:
-                wait_for_traffic()
-                agent.stop()
-                # The length of the outage. After a long one, the others give its sessions up.
-                time.sleep(2)
-                agent.start()
+            survivors = disturb(agents, wait_for_traffic)
             wait_for_traffic()
             is_quiet.set()
-            wait(lambda: (missing(), sum(len(it.open) for it in devices)), (0, 0))
+            wait(unsettled, [])
         finally:
             is_done.set()
         pool.shutdown()
-        twice = [it.name for it in devices[1::2] if len(set(it.received)) < len(it.received)]
-        equal(twice, [])
-        equal([agent.metric("mqtt_gaps_total") for agent in agents], [0] * 3)
-        print(f"{sum(it.sent for it in devices)} messages\n", end="")
+        firsts = {it.name: list(dict.fromkeys(it.received)) for it in devices}
+        equal({name: it for name, it in firsts.items() if it != sorted(it)}, {})
+        sent, received = sum(it.sent for it in devices), sum(map(len, firsts.values()))
+        print(f"{received} of {sent} messages\n", end="")
+        return devices, [agent.metric("mqtt_gaps_total") for agent in survivors]
+
+
+def has_all(source, device):
+    return len(set(device.received)) == source.sent
+
+
+def has_all_or_a_notice(source, device):
+    return has_all(source, device) or device.notices > 0
+
+
+def a_rolling_restart_behind_a_balancer_loses_nothing():
+    def restart(agents, wait_for_traffic):
+        for agent in agents:
+            wait_for_traffic()
+            agent.stop()
+            # The length of the outage.
+            time.sleep(2)
+            agent.start()
+        return agents
+
+    devices, gaps = run_devices_through(restart, has_all)
+    equal([it.name for it in devices[1::2] if len(set(it.received)) < len(it.received)], [])
+    equal(gaps, [0] * 3)
+
+
+def a_dead_agent_behind_a_balancer_loses_nothing_without_a_notice():
+    def kill(agents, wait_for_traffic):
+        wait_for_traffic()
+        agents[0].kill()
+        wait_for_fleet(*agents[1:])
+        return agents[1:]
+
+    run_devices_through(kill, has_all_or_a_notice)
+
+
+def a_partition_behind_a_balancer_loses_nothing_without_a_notice():
+    def partition(agents, wait_for_traffic):
+        wait_for_traffic()
+        agents[0].cut()
+        # The length of the outage.
+        time.sleep(20)
+        agents[0].heal()
+        wait_for_fleet(*agents)
+        return agents
+
+    run_devices_through(partition, has_all_or_a_notice)
 
 
 if __name__ == "__main__":

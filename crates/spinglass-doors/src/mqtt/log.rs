@@ -1,5 +1,6 @@
 //! Log lines about refusals. Clients can neither flood the log nor forge lines in it.
 
+use std::collections::HashMap;
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
@@ -11,6 +12,12 @@ const LINES_MAX: u32 = 10;
 const WINDOW: Duration = Duration::from_secs(10);
 /// Maximum number of characters logged of a client-supplied id, user name or topic.
 const SHOWN_CHARS_MAX: usize = 128;
+
+/// This many takeovers of one client id within `TAKEOVER_WINDOW` are logged. A client that
+/// reconnects causes one now and then.
+const TAKEOVERS_MIN: u32 = 3;
+const TAKEOVER_WINDOW: Duration = Duration::from_secs(60);
+const COUNTED_IDS_MAX: usize = 10_000;
 
 /// The client-supplied id, user name and topic to include in the log line about a refusal.
 #[derive(Clone, Copy, Default)]
@@ -26,6 +33,8 @@ pub(super) struct RefusalLog {
     window_end: Option<Instant>,
     lines: u32,
     suppressed: u64,
+    takeovers: HashMap<String, u32>,
+    takeovers_end: Option<Instant>,
 }
 
 impl RefusalLog {
@@ -40,6 +49,30 @@ impl RefusalLog {
             "MQTT client refused: {}",
             fault.text
         );
+    }
+
+    /// Notes that another connection has taken the id of the client at `address`.
+    pub(super) fn note_takeover(&mut self, address: SocketAddr, client: &str) {
+        let now = Instant::now();
+        if self.is_contested(client, now) && self.admit(now).is_some() {
+            tracing::warn!(
+                %address,
+                client = escaped(client),
+                "MQTT clients keep taking one client id from each other: give each an id of its own"
+            );
+        }
+    }
+
+    /// Counts a takeover. Returns `true` once in a window for an id that has many.
+    fn is_contested(&mut self, client: &str, now: Instant) -> bool {
+        if self.takeovers_end.is_none_or(|end| end <= now)
+            || self.takeovers.len() >= COUNTED_IDS_MAX
+        {
+            (self.takeovers_end, self.takeovers) = (Some(now + TAKEOVER_WINDOW), HashMap::new());
+        }
+        let count = self.takeovers.entry(client.into()).or_default();
+        *count = count.saturating_add(1);
+        *count == TAKEOVERS_MIN
     }
 
     /// Applies the log's rate limit. Returns the number of lines suppressed since the last one, or

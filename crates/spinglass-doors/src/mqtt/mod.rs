@@ -180,6 +180,8 @@ impl Server {
         if !matches!(fault.reason, Reason::TakenOver | Reason::ShuttingDown) {
             self.broker.count_refusal();
             self.log.lock().unwrap_or_else(PoisonError::into_inner).write(address, subject, fault);
+        } else if let Some(client) = subject.client.filter(|_| fault.reason == Reason::TakenOver) {
+            self.log.lock().unwrap_or_else(PoisonError::into_inner).note_takeover(address, client);
         }
     }
 }

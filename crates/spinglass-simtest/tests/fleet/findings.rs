@@ -52,7 +52,8 @@ pub(crate) enum Promise {
     WorkerReady,
     /// An MQTT client's messages arrive in order, and those of QoS 2 once.
     MqttOrder,
-    /// An acknowledged MQTT message reaches each session that was subscribed.
+    /// An acknowledged MQTT message reaches each session that was subscribed. One that its
+    /// publisher's next connection has overtaken is a gap.
     MqttKept,
     /// A persistent MQTT session outlasts a restart, and follows its client.
     MqttSession,

@@ -41,8 +41,10 @@ impl Host {
     /// Sends `call` to the broker of `agent`. Returns `None` if there is no valid response.
     pub(super) async fn call<T: Codec>(&self, agent: AgentId, call: &Call) -> Option<Signed<T>> {
         let member = *self.members.lock().unwrap_or_else(PoisonError::into_inner).get(&agent)?;
-        let is_urgent = matches!(call, Call::Copy(..));
+        let is_urgent = matches!(call, Call::Copy(..) | Call::Connect(..));
         let patience = if is_urgent { PATIENCE } else { LONG_PATIENCE };
+        // Replicas must not wait behind a backlog of messages.
+        let is_urgent = is_urgent || matches!(call, Call::Changes(_));
         let answer = self.gateway.call(member, MESSAGES, call.to_bytes(), is_urgent, patience);
         let answer = T::parse(&answer.await?).ok()?;
         Some((answer, self.gateway.certified_name(member).await))
@@ -68,6 +70,15 @@ impl Host {
                 }
                 Ok(Call::Copy(client, wanted)) => {
                     call.respond(self.with(|it| it.copy_session(client, wanted)).to_bytes(), true);
+                }
+                Ok(Call::Connect(client, wanted, is_clean)) => {
+                    let copy = self.with(|it| it.on_remote_connect(client, wanted, is_clean));
+                    call.respond(copy.to_bytes(), true);
+                }
+                Ok(Call::Changes(changes)) => {
+                    if let Some(page) = self.with(|state| state.changes(changes)) {
+                        call.respond(page.to_bytes(), true);
+                    }
                 }
                 Ok(Call::HandOver(sessions)) if handovers.len() < HANDOVERS_MAX => {
                     handovers.push(Arc::clone(&self).take_over(call, sessions));

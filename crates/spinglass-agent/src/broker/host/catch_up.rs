@@ -1,14 +1,15 @@
-//! Makes the calls for missed messages.
+//! Makes the calls for missed messages, and for changes to sessions.
 
 use std::sync::Arc;
 
 use futures_util::StreamExt as _;
+use futures_util::future::Either;
 use futures_util::stream::FuturesUnordered;
 use spinglass::env::sleep;
 
 use super::receive::Turn;
 use super::{Host, TICK};
-use crate::broker::calls::Call;
+use crate::broker::calls::{Call, Fetch};
 use crate::broker::state::State;
 use crate::broker::wire::AgentId;
 
@@ -22,7 +23,10 @@ impl Host {
         loop {
             self.deliver(&mut turn).await;
             for (agent, call) in self.with(State::take_catch_up_calls) {
-                running.push(self.fetch(agent, call));
+                running.push(Either::Left(self.fetch(agent, call)));
+            }
+            for (agent, fetch) in self.with(State::take_backfills) {
+                running.push(Either::Right(self.backfill(agent, fetch)));
             }
             tokio::select! {
                 biased;
@@ -32,7 +36,18 @@ impl Host {
         }
     }
 
+    async fn backfill(&self, agent: AgentId, fetch: Fetch) {
+        let (page, name) = self.call(agent, &Call::Fetch(fetch)).await.unzip();
+        let name = name.flatten();
+        let may_publish = self.gateway.publish_check(name.as_deref());
+        self.with(|state| state.receive_backfill(fetch, page, &may_publish));
+    }
+
     async fn fetch(&self, agent: AgentId, call: Call) {
+        if let Call::Changes(changes) = call {
+            let page = self.call(agent, &call).await.map(|(page, _)| page);
+            return self.with(|state| state.receive_changes((agent, changes.run), page));
+        }
         let Call::Fetch(fetch) = call else {
             return match self.call::<Vec<_>>(agent, &call).await {
                 Some((positions, _)) => self.with(|state| state.receive_positions(&positions)),

@@ -38,8 +38,7 @@ use crate::{Error, ErrorKind, Result};
 const MESSAGES: &str = "&mqtt/messages";
 const RETAINED: &str = "&mqtt/retained";
 const CLIENTS: &str = "&mqtt/clients";
-/// The key prefix of the replicated records that announce which agent holds an MQTT session. They
-/// share the `CLIENTS` topic, where older agents ignore such keys.
+/// The key prefix of the items by which agents of version 0.1.3 learn who has a session.
 const CLAIM_PREFIX: &str = "session/";
 /// The maximum size of one of the broker's replicated items: the largest MQTT packet plus message
 /// headers.
@@ -72,7 +71,7 @@ pub(super) struct Host {
     /// Wakes the task that multicasts the broker's outgoing message batches.
     has_batches: Notify,
     has_presences: Notify,
-    has_claims: Notify,
+    has_arrivals: Notify,
     has_forwards: Notify,
     /// The byte position up to which the outbox has been passed to the node for multicast.
     sent: watch::Sender<u64>,
@@ -139,7 +138,7 @@ impl Host {
             patterns: Mutex::default(),
             has_batches: Notify::new(),
             has_presences: Notify::new(),
-            has_claims: Notify::new(),
+            has_arrivals: Notify::new(),
             has_forwards: Notify::new(),
             sent: watch::Sender::new(0),
             saves: Default::default(),
@@ -161,11 +160,11 @@ impl Host {
             Scoped::spawn(it().send_presences()),
             Scoped::spawn(it().send_retained()),
             Scoped::spawn(it().forward_wills()),
-            Scoped::spawn(it().send_claims()),
+            Scoped::spawn(it().settle_arrivals()),
             Scoped::spawn(it().answer_calls()),
             Scoped::spawn(it().catch_up()),
             Scoped::spawn(it().save_shared_backlogs()),
-            Scoped::spawn(it().merge_sessions()),
+            Scoped::spawn(it().take_back_sessions()),
             Scoped::spawn(it().save_retained(log, node.disk())),
             Scoped::spawn(it().save_sessions(sessions_log, node.disk())),
         ];
@@ -191,8 +190,8 @@ impl Host {
         if !state.presences.is_empty() {
             self.has_presences.notify_one();
         }
-        if !state.claim_writes.is_empty() {
-            self.has_claims.notify_one();
+        if state.has_arrivals() {
+            self.has_arrivals.notify_one();
         }
         if !state.forwards.is_empty() {
             self.has_forwards.notify_one();
@@ -226,7 +225,6 @@ impl Host {
         self.with(State::stop_shares);
         let is_flushed = |state: &mut State| {
             state.presences.is_empty()
-                && state.claim_writes.is_empty()
                 && state.heartbeat.is_none()
                 && state.forwards.is_empty()
                 && (*self.sent.borrow() == state.outbox.added || state.agent_count() == 1)

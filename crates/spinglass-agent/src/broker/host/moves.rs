@@ -1,4 +1,4 @@
-//! Fetches sessions for clients that connect, and merges those that were out of reach.
+//! Fetches sessions for clients that connect, and takes back those that were handed over.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -6,14 +6,15 @@ use std::time::Duration;
 
 use futures_util::stream::FuturesUnordered;
 use futures_util::{StreamExt as _, stream};
-use spinglass::env::{self, Instant, sleep, timeout};
+use spinglass::env::{self, Instant, sleep, timeout_at};
 use tokio::sync::Mutex as AsyncMutex;
 
 use super::{Host, TICK};
-use crate::broker::Refusal;
 use crate::broker::calls::{Call, SessionCopy};
-use crate::broker::state::{Answer, State};
+use crate::broker::replica::Owner;
+use crate::broker::state::{Answer, Search, State};
 use crate::broker::wire::{AgentId, ClientKey, Stamp};
+use crate::broker::{Connect, Refusal};
 
 /// How long a connecting client waits for its session to be fetched from other agents. The front
 /// end allows a handshake 10 s.
@@ -26,18 +27,18 @@ const SEARCH_TIME_MAX: Duration = Duration::from_secs(40);
 const SEARCH_MEMORY: Duration = Duration::from_secs(600);
 const PAUSE_MIN: Duration = Duration::from_millis(5);
 const PAUSE_MAX: Duration = Duration::from_millis(500);
-/// The maximum number of session copies that are fetched and merged concurrently.
+/// The maximum number of session copies that are taken back concurrently.
 const COPIES_MAX: usize = 64;
 
 /// When the search for a client's session began, and a lock that serializes its attempts.
-type Search = (Instant, Arc<AsyncMutex<()>>);
+type Attempts = (Instant, Arc<AsyncMutex<()>>);
 
 /// The unfinished searches for MQTT sessions at other agents, by client.
 #[derive(Default)]
-pub(super) struct Searches(Mutex<BTreeMap<ClientKey, Search>>);
+pub(super) struct Searches(Mutex<BTreeMap<ClientKey, Attempts>>);
 
 impl Searches {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<ClientKey, Search>> {
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<ClientKey, Attempts>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -51,19 +52,25 @@ impl Searches {
 }
 
 impl Host {
-    /// Returns once this agent has the latest copy of a client's session that it can reach.
-    pub(crate) async fn fetch_session(self: &Arc<Self>, client: ClientKey) -> Result<(), Refusal> {
+    /// Returns once this agent has the latest copy of a client's session that it can reach, and has
+    /// delivered the client's earlier messages.
+    pub(crate) async fn fetch_session(
+        self: &Arc<Self>,
+        client: ClientKey,
+        login: Connect,
+    ) -> Result<(), Refusal> {
+        let (deadline, login) = (Instant::now() + CONNECT_TIMEOUT, Arc::new(login));
         let attempts = async {
             let mut pause = PAUSE_MIN;
             loop {
                 let (is_last_attempt, turn) = self.searches.enter(client);
                 let turn = turn.lock_owned().await;
-                let Some((agents, stamp)) = self.with(|it| it.begin_search(client)) else { break };
+                let Some(search) = self.with(|it| it.begin_search(&login)) else { break };
                 // A task of its own, so that a long transfer outlasts this connection.
-                let host = Arc::clone(self);
+                let (host, login) = (Arc::clone(self), Arc::clone(&login));
                 let attempt = env::spawn_with_result(async move {
                     let _turn = turn;
-                    host.search((client, stamp), agents, is_last_attempt).await
+                    host.search(search, &login, is_last_attempt).await
                 });
                 if attempt.await.unwrap_or(true) {
                     break;
@@ -74,20 +81,22 @@ impl Host {
             self.searches.lock().remove(&client);
             self.update_patterns();
         };
-        timeout(CONNECT_TIMEOUT, attempts).await.ok_or(Refusal::SessionUnavailable)
+        if timeout_at(deadline, attempts).await.is_none() && !login.clean_start {
+            return Err(Refusal::SessionUnavailable);
+        }
+        let mut pause = PAUSE_MIN / 4;
+        while self.with(|it| it.awaits_message_of(client)) && Instant::now() + pause < deadline {
+            sleep(pause).await;
+            pause = TICK.min(pause * 2);
+        }
+        Ok(())
     }
 
-    /// Asks all `agents` for the client's session, since a client can move faster than ownership
-    /// claims spread. Returns whether the search is over.
-    async fn search(
-        &self,
-        (client, stamp): (ClientKey, Stamp),
-        agents: Vec<AgentId>,
-        is_last_attempt: bool,
-    ) -> bool {
-        let call = self.lock().copy_call(client, stamp);
+    /// Makes the calls of one attempt. Returns whether the search is over.
+    async fn search(&self, mut search: Search, login: &Connect, is_last_attempt: bool) -> bool {
+        let calls = std::mem::take(&mut search.calls);
         let mut calls: FuturesUnordered<_> =
-            agents.into_iter().map(|agent| self.call::<SessionCopy>(agent, &call)).collect();
+            calls.iter().map(|(agent, call)| self.call::<SessionCopy>(*agent, call)).collect();
         let (mut copies, mut names) = (Vec::<SessionCopy>::new(), Vec::new());
         while !copies.last().is_some_and(|it| it.is_current)
             && let Some(answer) = calls.next().await
@@ -100,7 +109,7 @@ impl Host {
             names.iter().map(|name| self.gateway.publish_check(name.as_deref())).collect();
         let answers = copies.into_iter().zip(&checks);
         let answers = answers.map(|(copy, may_publish)| Answer { copy, may_publish }).collect();
-        self.with(|state| state.finish_search((client, stamp), answers, is_last_attempt))
+        self.with(|state| state.finish_search(search, login, answers, is_last_attempt))
     }
 
     /// Fetches the copy of a client's session from `agent`, and calls `take` with the broker's
@@ -116,24 +125,20 @@ impl Host {
         self.with(|state| take(state, Answer { copy, may_publish }))
     }
 
-    /// Periodically merges session copies that were unreachable when their clients connected here,
-    /// and takes back sessions handed over before the last restart.
-    pub(super) async fn merge_sessions(self: Arc<Self>) {
+    /// Takes back the sessions that were handed over before the last restart, and not used since.
+    pub(super) async fn take_back_sessions(self: Arc<Self>) {
         let host = &*self;
         loop {
             sleep(5 * TICK).await;
             self.searches.lock().retain(|_, (since, _)| since.elapsed() < SEARCH_MEMORY);
-            let merges: Vec<_> = std::iter::from_fn(|| self.lock().take_merge()).collect();
-            let merge = |(client, agent, before)| async move {
-                let (accepts_gaps, _) = host.searches.enter(client);
-                let merged = host.with_copy(agent, (client, before), |state, answer| {
-                    state.merge_or_take_back(client, answer, accepts_gaps)
-                });
-                if merged.await.is_some() {
-                    host.searches.lock().remove(&client);
-                }
+            let returns = self.lock().take_returns();
+            let take_back = |(client, owner): (ClientKey, Owner)| async move {
+                let session = (client, owner.epoch.saturating_add(1));
+                let import =
+                    |state: &mut State, it: Answer<'_>| Some(state.import(session, it, false));
+                host.with_copy(owner.run.0, session, import).await;
             };
-            stream::iter(merges).for_each_concurrent(COPIES_MAX, merge).await;
+            stream::iter(returns).for_each_concurrent(COPIES_MAX, take_back).await;
         }
     }
 }

@@ -34,9 +34,11 @@ impl Host {
                     && !state.lacks_retained();
                 state.is_fetching = !was_complete && !is_late;
                 state.settle_inherited_wills();
-                let awaits_messages = state.is_catching_up() && state.clock.ms < CATCH_UP_MS;
-                let awaits_claims = !state.claim_writes.is_empty() && state.clock.ms < CATCH_UP_MS;
-                was_complete && !state.awaits_retained() && !awaits_messages && !awaits_claims
+                let is_busy =
+                    state.is_catching_up() || state.has_arrivals() || state.awaits_replicas();
+                was_complete
+                    && !state.awaits_retained()
+                    && !(is_busy && state.clock.ms < CATCH_UP_MS)
             });
             if is_late {
                 self.report(Problem::Incomplete, "");

@@ -132,8 +132,9 @@ impl Host {
         } else if let Some(key) = item.key().strip_prefix(CLAIM_PREFIX)
             && let Ok(client) = ClientKey::from_str_radix(key, 16)
         {
-            let claim = payload.and_then(|it| Claim::parse(it).ok());
-            self.with(|state| state.receive_claim(agent, client, claim));
+            if let Some(claim) = payload.and_then(|it| Claim::parse(it).ok()) {
+                self.with(|state| state.receive_claim(agent, client, claim));
+            }
         } else if let Ok(client) = ClientKey::from_str_radix(item.key(), 16) {
             let presence = payload.and_then(|it| Presence::parse(it).ok());
             let presence =

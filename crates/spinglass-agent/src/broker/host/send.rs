@@ -19,6 +19,8 @@ use crate::broker::topic;
 /// The size of a replicated record above which the publishing task yields after writing it, because
 /// signing a large record is slow.
 const LARGE_ITEM_BYTES: usize = 16 << 10;
+/// A claim only has to reach the agent that the session came from.
+const CLAIM_TTL: Duration = Duration::from_secs(20);
 
 impl Host {
     pub(super) async fn send_batches(self: Arc<Self>) {
@@ -51,20 +53,21 @@ impl Host {
         }
     }
 
-    /// Announces to other agents which MQTT sessions this agent owns. They then drop their copies,
-    /// so each session is first saved and its shared subscriptions are started.
-    pub(super) async fn send_claims(self: Arc<Self>) {
+    /// Saves the sessions that have arrived and starts their shared subscriptions. Only then do
+    /// their previous agents drop them.
+    pub(super) async fn settle_arrivals(self: Arc<Self>) {
         loop {
-            self.has_claims.notified().await;
-            let claims = self.lock().claim_writes.clone();
-            self.start_shares(claims.keys().copied()).await;
-            if self.lock().agent_count() > 1 {
+            self.has_arrivals.notified().await;
+            let arrivals = self.lock().arrivals();
+            self.start_shares(arrivals.iter().map(|it| it.0)).await;
+            if !arrivals.is_empty() && self.lock().agent_count() > 1 {
                 self.save(File::Sessions).await;
             }
-            for (client, claim) in claims {
-                let key = format!("{CLAIM_PREFIX}{client:016x}");
-                self.write_item(CLIENTS, &key, claim.map(|it| it.to_bytes()), TTL_MAX).await;
-                self.with(|state| state.on_claim_written(client, claim));
+            for arrival @ (client, _) in arrivals {
+                if let Some(claim) = self.with(|state| state.settle_arrival(arrival)) {
+                    let key = format!("{CLAIM_PREFIX}{client:016x}");
+                    self.write_item(CLIENTS, &key, Some(claim.to_bytes()), CLAIM_TTL).await;
+                }
             }
         }
     }

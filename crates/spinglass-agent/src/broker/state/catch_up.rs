@@ -29,7 +29,7 @@ const PAGE_BYTES: usize = 256 << 10;
 const PATIENCE_TICKS: u64 = 450;
 /// The number of ticks after which missed messages that only an unreachable agent holds are
 /// reported as possibly lost. The broker still waits for them.
-const NOTICE_TICKS: u64 = 3_000;
+pub(super) const NOTICE_TICKS: u64 = 3_000;
 /// How long, in ticks (one hour), to wait for an unreachable agent's missing messages before
 /// skipping them, when they block later messages that another agent can supply.
 const ORPHANED_TICKS_MAX: u64 = 36_000;
@@ -85,6 +85,12 @@ impl State {
         self.is_fetching || self.streams.values().any(Stream::expects_more)
     }
 
+    /// Whether all agents have been asked in vain for messages that precede the rest of a stream.
+    pub(super) fn is_stuck(&self, run: RunId) -> bool {
+        let mut behind = self.streams.range((run.0, 0)..=run).filter(|(_, it)| it.is_behind());
+        behind.any(|(run, it)| it.attempts.failures >= self.holders(*run).len())
+    }
+
     pub(super) fn watch_streams(&mut self) {
         let behind = self.streams.iter().filter(|(_, it)| it.is_behind() || !it.pending.is_empty());
         for run in behind.map(|(run, _)| *run).collect::<Vec<_>>() {
@@ -105,7 +111,7 @@ impl State {
 
     /// Returns the agents to ask for the missed messages of stream `run`, starting with its
     /// publisher.
-    fn holders(&self, run: RunId) -> Vec<AgentId> {
+    pub(super) fn holders(&self, run: RunId) -> Vec<AgentId> {
         let mut agents = self.callable_agents();
         // The stream's own agent is the most likely to have the messages. Each agent shuffles the
         // others by its own id, which spreads the load when all miss the same messages.
@@ -119,6 +125,7 @@ impl State {
     pub(crate) fn take_catch_up_calls(&mut self) -> Vec<(AgentId, Call)> {
         let lists = std::mem::take(&mut self.wanted_lists).into_iter();
         let mut calls: Vec<_> = lists.map(|agent| (agent, Call::List)).collect();
+        calls.extend(self.take_replication_calls());
         let running = self.streams.values().filter(|it| it.attempts.is_running).count();
         let due = self.streams.keys().filter_map(|run| self.due_fetch(*run));
         for fetch in due.take(FETCHES_MAX.saturating_sub(running)).collect::<Vec<_>>() {
@@ -174,7 +181,7 @@ impl State {
             page.previous_age_ms = previous_ms.map(|it| self.clock.age(it));
         }
         let (mut bytes, mut end) = (0, None);
-        for (_, batch) in self.history.range(run, page.start) {
+        for batch in self.history.range(run, page.start) {
             // Stop at a hole in the history, so that the caller can try another agent for it.
             if batch.first >= until || bytes >= PAGE_BYTES || end.is_some_and(|it| it < batch.first)
             {
@@ -211,8 +218,6 @@ impl State {
     fn begin_stream(&mut self, run: RunId, first: u64, published_ms: i64) {
         self.streams.entry(run).or_default().advance(first, published_ms);
         self.history.missing_ms.insert(run, published_ms);
-        let sessions = self.sessions.values_mut().filter(|it| !it.ahead.contains_key(&run));
-        sessions.for_each(|session| session.on_stream_begun(run, first));
     }
 
     /// Applies a fetched page of missed messages, or schedules a retry if it brings no progress.
@@ -259,9 +264,7 @@ impl State {
         let mut batches: Vec<_> = page.batches.into_iter().map_while(parse).collect();
         let (is_origin, is_running) = (holder == run.0, !self.is_orphaned(run));
         // Another agent may have fewer rights than the one that published a message.
-        batches.retain(|it| {
-            it.batch.run == run && (is_origin || it.messages.iter().all(Option::is_some))
-        });
+        batches.retain(|it| it.batch.run == run && (is_origin || it.is_allowed()));
         let available = batches.first().map_or_else(|| held.min(until), |it| it.batch.first);
         let stream = self.streams.get_mut(&run)?;
         let next =

@@ -14,6 +14,7 @@ const AHEAD_MAX_MS: u64 = 60_000;
 /// The cap (35 years) on message ages reported by other agents, which keeps sums of them from
 /// overflowing.
 const AGE_MAX_MS: u64 = 1 << 40;
+const TRANSIT_MARGIN_MS: u64 = 1_000;
 
 #[derive(Debug, Default)]
 pub(crate) struct Clock {
@@ -45,7 +46,7 @@ impl Clock {
 
     /// The milliseconds that have passed since the monotonic time `ms`.
     pub(super) fn age(&self, ms: i64) -> u64 {
-        (self.ms.cast_signed() - ms).try_into().unwrap_or(0)
+        self.ms.cast_signed().saturating_sub(ms).try_into().unwrap_or(0)
     }
 
     /// Advances the hybrid clock and returns a new timestamp that is also later than `earlier`.
@@ -63,8 +64,19 @@ impl Clock {
         self.after(0).saturating_sub(ms.saturating_mul(1 << SHIFT))
     }
 
+    /// Converts an age that another agent has stated at `wall_ms`. The result errs on the early
+    /// side, unless the statement was slow to arrive and that agent's clock is ahead as well.
+    pub(super) fn no_later_than(&self, age_ms: u64, wall_ms: u64) -> i64 {
+        let transit_ms = self.wall_ms().saturating_sub(wall_ms).saturating_add(TRANSIT_MARGIN_MS);
+        self.before(age_ms.saturating_add(transit_ms))
+    }
+
+    pub(super) const fn is_plausible(&self, stamp: Stamp) -> bool {
+        stamp >> SHIFT <= self.wall_ms() + AHEAD_MAX_MS
+    }
+
     pub(super) fn observe(&mut self, stamp: Stamp) {
-        if stamp >> SHIFT <= self.wall_ms() + AHEAD_MAX_MS {
+        if self.is_plausible(stamp) {
             self.last = self.last.max(stamp);
         }
     }

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
+use super::catch_up::NOTICE_TICKS;
+use super::order::Author;
 use super::publish::Origin;
 use super::sessions::PRESENCE_TTL_MS;
 use super::{State, TICK_MS};
@@ -13,7 +15,7 @@ use crate::broker::wire::{
 
 /// The normal interval between the broker's heartbeats, in ticks. A shorter one applies just after
 /// this agent or a peer has joined.
-const HEARTBEAT_TICKS: u64 = 20;
+pub(super) const HEARTBEAT_TICKS: u64 = 20;
 const FAST_HEARTBEAT_TICKS: u64 = 5;
 const NEW_TICKS: u64 = 50;
 /// The divisor that turns the number of agents into a multiplier for the startup heartbeat
@@ -39,6 +41,8 @@ pub(super) struct Peer {
     listed: u32,
     has_other_orphans: bool,
     replicated: u64,
+    /// Whether subscribers know that messages may be lost with it, since it was last reachable.
+    is_loss_reported: bool,
 }
 
 /// The record of an MQTT client that connected to another agent, or to this agent before it
@@ -83,7 +87,25 @@ impl State {
     /// Whether this incarnation of `agent` is reachable, or the local broker started too recently
     /// to know.
     pub(super) fn is_expected(&self, run: Stamp, agent: AgentId) -> bool {
-        self.is_reachable(run, agent) || self.ticks < REACHABLE_TICKS
+        self.is_reachable(run, agent) || self.is_starting()
+    }
+
+    pub(super) const fn is_starting(&self) -> bool {
+        self.ticks < REACHABLE_TICKS
+    }
+
+    /// Whether a run has fallen silent without announcing a stop, and its agent has not restarted.
+    pub(super) fn is_lost(&self, (agent, run): RunId) -> bool {
+        let status = self.peers.get(&(run, agent)).and_then(|it| it.status);
+        status.is_some_and(|it| !it.is_stopping)
+            && !self.is_reachable(run, agent)
+            && !self.peers.range((run, agent)..).skip(1).any(|(id, _)| id.1 == agent)
+    }
+
+    /// When a run was last seen, or the present if it never was.
+    pub(super) fn last_seen_ms(&self, (agent, run): RunId) -> i64 {
+        let peer = self.peers.get(&(run, agent)).filter(|_| !self.is_reachable(run, agent));
+        self.clock.before(peer.map_or(0, |it| (self.ticks - it.last_seen_tick) * TICK_MS))
     }
 
     /// Whether this peer incarnation runs an earlier release that does not answer broker-to-broker
@@ -155,10 +177,12 @@ impl State {
             is_stopping: self.is_stopping,
         });
         let (run, stamp) = (self.run, self.clock.after(0));
-        let heartbeat = Heartbeat { run, stamp, replicated, oldest_pending, status };
+        self.heartbeat_revision = self.replicas.announced();
+        let revision = Some(self.heartbeat_revision);
+        let heartbeat = Heartbeat { run, stamp, replicated, oldest_pending, status, revision };
         self.heartbeat = Some(heartbeat.to_bytes());
         if self.knows_released_agent() {
-            self.broadcast(None);
+            self.broadcast(None, None);
         }
     }
 
@@ -174,22 +198,51 @@ impl State {
         self.retained.rank = self.reachable().filter(|it| **it < (self.run, self.agent)).count();
         let met_tick = self.peers.values().map(|peer| peer.met_tick).max().unwrap_or(0);
         let fast = FAST_HEARTBEAT_TICKS * (self.stats.agents / FAST_AGENTS).next_power_of_two();
-        let is_fast = self.ticks < met_tick + NEW_TICKS && self.ticks.is_multiple_of(fast);
+        if self.ticks.is_multiple_of(fast) {
+            self.announce_changes();
+        }
+        let has_news = self.heartbeat_revision < self.replicas.announced();
+        let is_fast =
+            (has_news || self.ticks < met_tick + NEW_TICKS) && self.ticks.is_multiple_of(fast);
         if is_fast || self.ticks.is_multiple_of(HEARTBEAT_TICKS) {
             self.send_heartbeat();
         }
+        self.report_lost_runs();
         self.publish_orphaned_wills();
+    }
+
+    /// Reports a gap for the messages that a lost run may have acknowledged and never sent. It may
+    /// only be cut off, so that waits until one of its publishers has reconnected, or for minutes.
+    fn report_lost_runs(&mut self) {
+        let silent = self.peers.iter().filter(|(_, it)| !it.is_loss_reported);
+        let lost = silent.filter(|((run, agent), peer)| {
+            let stream = self.streams.get(&(*agent, *run));
+            let has_left = |((client, at), it): (&(ClientKey, AgentId), &Remote)| {
+                (at, it.presence.run) == (agent, *run)
+                    && self.latest_connection(*client) > it.presence.connection
+                    && self.publishers.last_message(*client).is_some()
+            };
+            self.is_lost((*agent, *run))
+                && (self.ticks >= peer.last_seen_tick + NOTICE_TICKS
+                    && stream.is_some_and(|it| it.end > 0 && !it.is_behind())
+                    || self.remotes.iter().any(has_left))
+        });
+        for id in lost.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.peers.entry(id).and_modify(|it| it.is_loss_reported = true);
+            self.report_gap(id.1, None);
+        }
     }
 
     /// Updates a peer's liveness, status and stream length from its heartbeat, which may overtake
     /// its messages.
     pub(crate) fn receive_heartbeat(&mut self, agent: AgentId, heartbeat: Heartbeat) {
-        let Heartbeat { run, stamp, replicated, oldest_pending, status } = heartbeat;
+        let Heartbeat { run, stamp, replicated, oldest_pending, status, revision } = heartbeat;
         let (was_reachable, orphans) = (self.is_reachable(run, agent), self.orphans_digest());
         self.mark_alive(agent, run, stamp);
         if oldest_pending < self.run {
             self.awaited_until_tick = self.ticks + HEARTBEAT_TICKS + FAST_HEARTBEAT_TICKS;
         }
+        self.on_revision((agent, run), revision);
         let Some(peer) = self.peers.get_mut(&(run, agent)) else { return };
         let last = std::mem::replace(&mut peer.status, status);
         (peer.replicated, peer.is_released) = (replicated, status.is_none());
@@ -251,6 +304,8 @@ impl State {
             let peer = self.peers.entry((run, agent)).or_insert(new);
             (peer.last_seen_tick, peer.last_alive) = (self.ticks, peer.last_alive.max(stamp));
             if !was_reachable {
+                peer.is_loss_reported = false;
+                self.hold_until_fetched((agent, run));
                 let clients = self.remotes.iter().filter(|(id, _)| id.1 == agent);
                 let with_will = clients.filter(|(_, it)| it.presence.will.is_some());
                 self.unsaved_wills.extend(with_will.map(|(id, _)| id.0));
@@ -271,7 +326,12 @@ impl State {
 
     /// Delivers a message from another agent's client to local subscribers. `missed` lists the
     /// shared subscriptions that the publishing agent was unaware of, which get the message too.
-    pub(super) fn receive(&mut self, envelope: &Envelope, origin: Origin, missed: &[Arc<str>]) {
+    pub(super) fn receive(
+        &mut self,
+        envelope: &Envelope,
+        (origin, author): (Origin, Option<Author>),
+        missed: &[Arc<str>],
+    ) {
         let version = envelope.version;
         self.clock.observe(version.stamp);
         if version.cause == Cause::Will {
@@ -279,11 +339,23 @@ impl State {
         }
         if version.cause != Cause::Publish && !self.admit_will(version, origin) {
             return;
-        } else if !self.is_void(envelope) {
+        }
+        let mut is_in_order = true;
+        if let Some((author, id)) = author.zip(origin.id) {
+            is_in_order = self.publishers.admit(author, &envelope.message.topic, id, &self.clock);
+            if !is_in_order {
+                self.report_gap_soon(id.0.0, Some(1));
+            }
+        }
+        let is_void = author.is_none() && self.is_void(envelope);
+        if is_in_order && !is_void {
             self.accept(envelope, origin);
-            missed.iter().for_each(|filter| _ = self.offer_to_member(filter, envelope, origin));
         } else if envelope.message.retain {
             self.merge(envelope);
+        }
+        // Shared subscriptions have no order.
+        for filter in missed.iter().filter(|_| !is_void) {
+            self.offer_to_member(filter, envelope, origin);
         }
         self.bound_queues();
     }
@@ -324,16 +396,12 @@ impl State {
         }
         self.remotes.insert((client, agent), Remote { presence, seen_tick: self.ticks });
         self.cancel_remote_wills(client, self.latest_connection(client));
-        if self
-            .sessions
-            .get(&client)
-            .is_some_and(|it| (it.connection, self.agent) < (connection, agent))
+        if self.sessions.get(&client).is_some_and(|it| (it.epoch, self.agent) < (connection, agent))
         {
             // The will would arrive after the new connection's first messages.
             self.take_will(client);
             self.yield_session(client);
             self.review(client);
-            self.settle_claims(client);
             if !resumes {
                 self.drop_copy(client);
             }

@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
 
-use crate::broker::served::Served;
 use crate::broker::topic;
-use crate::broker::wire::{AgentId, Envelope, Header, MessageId, RunId};
+use crate::broker::trailer::{Author, Served, Trailer};
+use crate::broker::wire::{AgentId, Envelope, Header, MessageId, RunId, Stamp};
 
 /// The estimated memory overhead of a batch in the history, in addition to its encoded bytes.
 const OVERHEAD_BYTES: usize = 256;
@@ -19,6 +19,7 @@ pub(crate) struct Batch {
     /// The sequence number of the batch's first message. `end` is one past its last.
     pub(super) first: u64,
     pub(super) end: u64,
+    pub(super) stamp: Stamp,
     pub(super) bytes: Bytes,
     /// When the batch was published, on this agent's monotonic clock. Negative if that was before
     /// the agent started.
@@ -28,29 +29,40 @@ pub(crate) struct Batch {
     pub(super) served: Option<Served>,
 }
 
+/// A batch's messages with their authors, and the messages of other streams that precede it.
+pub(super) struct Content {
+    pub(super) messages: Vec<(Envelope, Option<Author>)>,
+    pub(super) after: Vec<MessageId>,
+    pub(super) sealed_ms: Option<i64>,
+}
+
 impl Batch {
+    /// Parses a batch up to its first malformed message.
     pub(super) fn parse(
         agent: AgentId,
         bytes: Bytes,
         published_ms: i64,
-    ) -> Option<(Self, Vec<Envelope>)> {
+    ) -> Option<(Self, Content)> {
         let (header, mut reader) = Header::split(&bytes).ok()?;
-        let mut served = None;
+        let mut trailer = None;
         let next = || {
-            served = Served::read(reader);
+            trailer = Trailer::read(reader);
             Envelope::read(&mut reader).ok()
         };
         let envelopes: Vec<_> = std::iter::from_fn(next).collect();
+        let (has_trailer, trailer) = (trailer.is_some(), trailer.unwrap_or_default());
+        let messages: Vec<_> = envelopes.into_iter().zip(trailer.authors()).collect();
         let batch = Self {
             run: (agent, header.run),
             first: header.sequence,
-            end: header.sequence.checked_add(envelopes.len() as u64)?,
+            end: header.sequence.checked_add(messages.len() as u64)?,
+            stamp: header.stamp,
             bytes,
             published_ms,
-            is_acknowledged: envelopes.iter().any(|it| it.message.qos > 0),
-            served,
+            is_acknowledged: messages.iter().any(|(it, _)| it.message.qos > 0),
+            served: has_trailer.then_some(trailer.served),
         };
-        Some((batch, envelopes))
+        Some((batch, Content { messages, after: trailer.after, sealed_ms: trailer.sealed_ms }))
     }
 
     /// Whether a message matches the shared subscription `filter` but was not dispatched to it,
@@ -61,8 +73,10 @@ impl Batch {
     }
 
     /// The batch's messages with their sequence numbers.
-    pub(super) fn messages(&self) -> impl Iterator<Item = (u64, Envelope)> {
-        (self.first..self.end).zip(Header::parse(&self.bytes).into_iter().flat_map(|it| it.1))
+    pub(super) fn messages(&self) -> impl Iterator<Item = (u64, Envelope, Option<Author>)> {
+        let parsed = Self::parse(self.run.0, self.bytes.clone(), 0);
+        let messages = parsed.into_iter().flat_map(|(_, content)| content.messages);
+        (self.first..self.end).zip(messages).map(|(sequence, (it, author))| (sequence, it, author))
     }
 }
 
@@ -77,11 +91,12 @@ struct Budget {
 pub(super) struct History {
     agent: AgentId,
     bytes_max: usize,
-    /// The batches with their arrival numbers, keyed by the id of their last message.
-    batches: BTreeMap<MessageId, (u64, Batch)>,
-    arrivals: u64,
+    /// The batches, keyed by the id of their last message.
+    batches: BTreeMap<MessageId, Batch>,
     own: Budget,
     others: Budget,
+    /// Batches that were fetched again for arriving sessions.
+    older: Budget,
     /// The number of this agent's own batches that were added since the last save to disk.
     unsaved: usize,
     /// For each broker's message stream, the publication time of the last message that is too old
@@ -103,23 +118,33 @@ impl History {
         budget.keys.push_back(key);
         budget.bytes += batch.bytes.len() + OVERHEAD_BYTES;
         self.unsaved += usize::from(is_own);
-        self.arrivals += 1;
-        self.batches.insert(key, (self.arrivals, batch));
+        self.batches.insert(key, batch);
         while budget.bytes > self.bytes_max
-            && let Some((_, old)) = budget.keys.pop_front().and_then(|it| self.batches.remove(&it))
+            && let Some(old) = budget.keys.pop_front().and_then(|it| self.batches.remove(&it))
         {
             budget.bytes -= old.bytes.len() + OVERHEAD_BYTES;
             self.missing_ms.insert(old.run, old.published_ms);
         }
     }
 
-    /// Returns the batches of stream `run` that contain sequence number `from` or later ones, each
-    /// with its arrival number.
-    pub(super) fn range(
-        &self,
-        run: RunId,
-        from: u64,
-    ) -> impl DoubleEndedIterator<Item = &(u64, Batch)> {
+    /// Adds a batch that this agent has passed already. Returns its end if it is new and has room.
+    pub(super) fn add_older(&mut self, batch: Batch) -> Option<u64> {
+        let (key, end) = ((batch.run, batch.end.checked_sub(1)?), batch.end);
+        (batch.first < end && self.older.bytes < self.bytes_max && !self.batches.contains_key(&key))
+            .then(|| {
+                self.older.keys.push_back(key);
+                self.older.bytes += batch.bytes.len() + OVERHEAD_BYTES;
+                self.batches.insert(key, batch);
+                end
+            })
+    }
+
+    pub(super) fn forget_older(&mut self) {
+        std::mem::take(&mut self.older).keys.iter().for_each(|it| drop(self.batches.remove(it)));
+    }
+
+    /// Returns the batches of stream `run` that contain sequence number `from` or later ones.
+    pub(super) fn range(&self, run: RunId, from: u64) -> impl DoubleEndedIterator<Item = &Batch> {
         self.batches.range((run, from)..=(run, u64::MAX)).map(|(_, batch)| batch)
     }
 
@@ -128,7 +153,7 @@ impl History {
     /// history lacks needed messages.
     pub(super) fn start_since(&self, run: RunId, since_ms: i64, next: u64) -> (u64, Option<i64>) {
         let mut start = next;
-        for (_, batch) in self.range(run, 0).rev() {
+        for batch in self.range(run, 0).rev() {
             if batch.published_ms < since_ms {
                 return (start.min(batch.end), Some(batch.published_ms));
             }
@@ -142,6 +167,6 @@ impl History {
     pub(super) fn take_unsaved(&mut self, all: bool) -> impl Iterator<Item = &Batch> {
         let saved = self.own.keys.len().saturating_sub(std::mem::take(&mut self.unsaved));
         let keys = self.own.keys.range(if all { 0 } else { saved }..);
-        keys.filter_map(|key| Some(&self.batches.get(key)?.1)).filter(|it| it.is_acknowledged)
+        keys.filter_map(|key| self.batches.get(key)).filter(|it| it.is_acknowledged)
     }
 }

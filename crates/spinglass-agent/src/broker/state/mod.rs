@@ -3,18 +3,22 @@
 
 mod account;
 mod catch_up;
-mod claims;
 mod clock;
 mod cover;
 mod eviction;
 mod fleet;
 mod history;
 mod index;
+mod invariants;
 mod moves;
+mod order;
 mod orphans;
 mod outbox;
 mod publish;
 mod queue;
+mod rebuild;
+mod replicas;
+mod replication;
 mod retained;
 mod sessions;
 mod shares;
@@ -40,10 +44,14 @@ pub(super) use self::cover::pattern_for;
 use self::fleet::{Peer, Remote};
 use self::history::History;
 use self::index::{Index, Match};
-pub(super) use self::moves::Answer;
+pub(super) use self::moves::{Answer, Search};
+use self::order::{Published, Publishers};
 use self::orphans::Orphans;
 use self::outbox::Outbox;
 use self::queue::{Held, QUEUE_BYTES_MAX};
+use self::rebuild::Backfill;
+use self::replicas::Replicas;
+use self::replication::Replication;
 use self::retained::Retained;
 pub(super) use self::sessions::Link;
 use self::sessions::Session;
@@ -51,7 +59,7 @@ use self::snapshot::Saved;
 use self::streams::Stream;
 use super::alarms::Problem;
 use super::log::Record;
-use super::records::Claim;
+use super::replica::Owner;
 use super::wire::{AgentId, ClientKey, Envelope, MessageId, Presence, RunId, Stamp};
 use super::{BrokerStats, ClientInfo, Limits, Message};
 
@@ -60,9 +68,8 @@ pub(super) const TICK_MS: u64 = 100;
 /// The interval in ticks at which unused state is freed and the node's subscription patterns are
 /// narrowed to the remaining filters.
 const SWEEP_TICKS: u64 = 300;
-/// The interval in ticks for rechecking the local MQTT sessions that also have a copy at another
-/// agent.
-const CONTESTED_TICKS: u64 = 10;
+/// The interval in ticks for rechecking the sessions that have a later owner.
+const SUPERSEDED_TICKS: u64 = 10;
 
 /// The broker's view of its node: which topics the fleet's access rules allow, and which shared
 /// subscriptions are known.
@@ -82,7 +89,7 @@ pub(super) struct State {
     /// and so could receive from others.
     ticks: u64,
     agent: AgentId,
-    run: Stamp,
+    pub(super) run: Stamp,
     rules: Box<dyn Rules>,
     limits: Limits,
     /// The hashes of this agent's address and region.
@@ -125,14 +132,20 @@ pub(super) struct State {
     /// Weak references to the messages of recently loaded sessions, so that their queues share one
     /// copy of each.
     loaded: BTreeMap<MessageId, Weak<Held>>,
-    claims: BTreeMap<(ClientKey, AgentId), Claim>,
-    /// The clients whose local session also has an announced copy at another agent.
-    contested: BTreeSet<ClientKey>,
-    /// The MQTT session copies still to be fetched from other agents and merged or reclaimed: for
-    /// each client, the holding agent and the copy's last connection timestamp.
-    merges: BTreeMap<ClientKey, (AgentId, Stamp)>,
-    /// A lower bound for each client's next connection timestamp, learned from session searches
-    /// before the matching claims have arrived.
+    replicas: Replicas,
+    replication: Replication,
+    /// The revision in the last heartbeat.
+    heartbeat_revision: u64,
+    /// The sessions that are yet to be saved here, each with a number for its arrival.
+    arrivals: BTreeMap<ClientKey, u64>,
+    /// The sessions to fetch back from the agents that they were handed to.
+    returns: BTreeMap<ClientKey, Owner>,
+    backfills: BTreeMap<RunId, Backfill>,
+    publishers: Publishers,
+    /// The message that each connecting client has last published at another agent.
+    awaited: BTreeMap<ClientKey, Published>,
+    unreported_gaps: BTreeMap<AgentId, Option<u64>>,
+    /// A lower bound for each client's next connection timestamp, from its session's search.
     stamp_floors: BTreeMap<ClientKey, Stamp>,
 
     retained: Retained,
@@ -150,8 +163,6 @@ pub(super) struct State {
     /// Client connection records that wait to be published as replicated items, with their TTLs in
     /// milliseconds.
     pub(super) presences: BTreeMap<ClientKey, (Presence, u64)>,
-    /// Session ownership claims to publish, or to delete if `None`, once their sessions are saved.
-    pub(super) claim_writes: BTreeMap<ClientKey, Option<Claim>>,
     /// Will messages that wait to be forwarded to non-MQTT subscribers and queue groups.
     pub(super) forwards: VecDeque<Envelope>,
     forward_bytes: usize,
@@ -206,11 +217,16 @@ impl State {
             wanted_lists: BTreeSet::new(),
             saved: Saved::default(),
             loaded: BTreeMap::new(),
-            claims: BTreeMap::new(),
-            contested: BTreeSet::new(),
-            merges: BTreeMap::new(),
+            replicas: Replicas::default(),
+            replication: Replication::default(),
+            heartbeat_revision: 0,
+            arrivals: BTreeMap::new(),
+            returns: BTreeMap::new(),
+            backfills: BTreeMap::new(),
+            publishers: Publishers::default(),
+            awaited: BTreeMap::new(),
+            unreported_gaps: BTreeMap::new(),
             stamp_floors: BTreeMap::new(),
-            claim_writes: BTreeMap::new(),
             retained: Retained::new(agent),
             corrections: BTreeMap::new(),
             orphans: Orphans::default(),
@@ -243,13 +259,17 @@ impl State {
         self.bound_sessions();
         self.seal_batch();
         self.watch_peers();
+        self.release_hold();
         self.watch_streams();
+        while let Some((agent, messages)) = self.unreported_gaps.pop_first() {
+            self.report_gap(agent, messages);
+        }
         self.update_statistics();
         self.retained.expire(&self.clock);
         self.send_corrections();
         self.bound_queues();
-        if self.ticks.is_multiple_of(CONTESTED_TICKS) {
-            std::mem::take(&mut self.contested).into_iter().for_each(|it| self.settle_claims(it));
+        if self.ticks.is_multiple_of(SUPERSEDED_TICKS) {
+            self.review_superseded();
         }
         if self.ticks.is_multiple_of(SWEEP_TICKS) {
             self.sweep();
@@ -261,6 +281,14 @@ impl State {
         self.forget_old_wills();
         self.loaded.clear();
         self.stamp_floors.clear();
+        self.expire_replicas();
+        self.forget_backfills();
+        self.awaited
+            .keys()
+            .copied()
+            .collect::<Vec<_>>()
+            .into_iter()
+            .for_each(|it| _ = self.awaits_message_of(it));
         self.users.retain(|_, usage| usage.sessions.total() > 0);
         for session in self.sessions.values_mut() {
             let position = |run: &RunId| self.streams.get(run).map(|it| it.next);

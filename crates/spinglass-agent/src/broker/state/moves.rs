@@ -1,20 +1,20 @@
-//! Copies a persistent session from one agent to another.
+//! Finds the session of a client that connects, and moves it here.
 //!
-//! The two agents are at different positions in each stream. The new one gives the session the
-//! messages in between from its history, or skips them for it, so each is queued exactly once.
+//! A reachable agent hands over a copy with the whole queue. Otherwise the session is rebuilt from
+//! its replica. Either way `rebuild.rs` then brings it to this agent's position in each stream.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use super::State;
-use super::index::Index;
-use super::queue::{Held, Queued};
-use super::sessions::Session;
-use super::snapshot::pop_commit;
-use crate::broker::calls::{Call, SessionCopy};
-use crate::broker::records::Commit;
-use crate::broker::wire::{AgentId, ClientKey, MessageId, Positions, RunId, Stamp};
-use crate::broker::{Refusal, topic};
+use super::fleet::at_any_agent;
+use super::order::Author;
+use super::sessions::{Session, Standing};
+use crate::broker::calls::{Call, Context, SessionCopy};
+use crate::broker::records::{Claim, Lineage};
+use crate::broker::replica::{Owner, Phase};
+use crate::broker::wire::{AgentId, ClientKey, Stamp, client_key};
+use crate::broker::{Connect, Refusal};
 
 /// The minimum will delay in seconds for a connection closed because its session is moving, so that
 /// the client has time to connect at the new agent.
@@ -27,48 +27,88 @@ pub(crate) struct Answer<'a> {
     pub(crate) may_publish: &'a dyn Fn(&str) -> bool,
 }
 
-impl Session {
-    /// Returns, for each broker's message stream, the sequence number from which this session
-    /// misses no messages.
-    fn start_positions(&self) -> Positions {
-        self.subscribed_at.as_ref().unwrap_or(&self.ahead).clone()
-    }
-
-    /// Records `first` as the session's starting sequence number in a stream that its agent has
-    /// just discovered.
-    pub(super) fn on_stream_begun(&mut self, run: RunId, first: u64) {
-        if let Some(positions) = self.subscribed_at.as_mut().filter(|_| first > 0) {
-            positions.entry(run).or_insert(first);
-            self.is_changed = true;
-        }
-    }
+/// One attempt to find a client's session.
+pub(crate) struct Search {
+    pub(crate) calls: Vec<(AgentId, Call)>,
+    client: ClientKey,
+    epoch: Stamp,
 }
 
 impl State {
-    /// Begins the search for a reconnecting client's session: returns the agents to query, and the
-    /// timestamp for the new local copy. Returns `None` if no other agent can have a newer copy.
-    pub(crate) fn begin_search(&mut self, client: ClientKey) -> Option<(Vec<AgentId>, Stamp)> {
-        // Ask all agents, not only those with a claim: a client can move faster than claims spread.
-        let agents = self.callable_agents();
-        let is_here = self.sessions.get(&client).is_some_and(|it| it.is_current);
-        let is_alone = agents.is_empty() && self.other_copies(client).next().is_none();
-        (!is_here && !is_alone && !self.is_stopping).then(|| (agents, self.next_connection(client)))
+    /// Returns `None` if no other agent can have a later session or connection of the client.
+    pub(crate) fn begin_search(&mut self, login: &Connect) -> Option<Search> {
+        let (client, is_clean) = (client_key(login.user.as_deref(), &login.id), login.clean_start);
+        let standing = self.sessions.get(&client).map(|it| it.standing);
+        // All agents are asked, since a client can move faster than replicas spread. A clean start
+        // needs nothing but the order of its messages, and asks only where it is known to have been.
+        let mut agents = self.callable_agents();
+        agents.retain(|it| {
+            !is_clean || self.remotes.contains_key(&(client, *it)) && self.replicates(*it)
+        });
+        let has_elsewhere = !is_clean
+            && (standing == Some(Standing::Lent)
+                || self
+                    .replica(client)
+                    .is_some_and(|it| it.summary.owner.run != (self.agent, self.run)));
+        if standing == Some(Standing::Current)
+            || self.is_stopping
+            || agents.is_empty() && !has_elsewhere
+        {
+            return None;
+        }
+        let epoch = self.next_connection(client);
+        let later = self.sessions.get(&client).map_or(0, |it| it.epoch.saturating_add(1));
+        let call = |agent| match self.replicates(agent) {
+            true => (agent, Call::Connect(client, later..epoch, is_clean)),
+            false => (agent, Call::Copy(client, later..epoch)),
+        };
+        Some(Search { calls: agents.into_iter().map(call).collect(), client, epoch })
     }
 
-    /// Builds the request for a client's session at other agents. It asks only for copies newer
-    /// than the local one and older than `before`.
-    pub(crate) fn copy_call(&self, client: ClientKey, before: Stamp) -> Call {
-        let own = self.sessions.get(&client).map_or(0, |it| it.connection.saturating_add(1));
-        Call::Copy(client, own..before)
-    }
-
-    /// Returns the newest connection timestamp among the copies of a client's session, here and at
-    /// agents presumed reachable; 0 if there are none.
+    /// Returns the epoch of the latest copy of a session that is here, or should be reachable.
     fn latest_copy(&self, client: ClientKey) -> Stamp {
-        let others =
-            self.other_copies(client).filter(|(agent, it)| self.is_expected(it.run, *agent));
-        let own = self.sessions.get(&client).filter(|it| it.expiry > 0).map(|it| it.connection);
-        others.map(|(_, it)| it.connection).chain(own).max().unwrap_or(0)
+        let summary = self.replicas.peek(client).map(|it| &it.summary);
+        let owner = summary.filter(|it| it.phase != Phase::Ended).map(|it| it.owner);
+        let other =
+            owner.filter(|it| it.run.0 != self.agent && self.is_expected(it.run.1, it.run.0));
+        let own = self.sessions.get(&client).filter(|it| it.expiry > 0).map(|it| it.epoch);
+        other.map(|it| it.epoch).max(own).unwrap_or(0)
+    }
+
+    /// Returns the epoch before which all of a client's sessions have ended.
+    fn ended_before(&self, client: ClientKey) -> Stamp {
+        let ended = self.replicas.peek(client).filter(|it| it.summary.phase == Phase::Ended);
+        let presences = self.remotes.range(at_any_agent(client)).map(|(_, it)| &it.presence);
+        let clean_starts = presences.filter(|it| !it.resumes).map(|it| it.connection);
+        let transient = self.sessions.get(&client).filter(|it| it.expiry == 0).map(|it| it.epoch);
+        clean_starts
+            .chain(transient)
+            .chain(ended.map(|it| it.summary.owner.epoch))
+            .max()
+            .unwrap_or(0)
+    }
+
+    /// Ends the connection of a client that connects at another agent, and answers that agent.
+    ///
+    /// The will is treated as in a local takeover. It counts as the connection's last message, so
+    /// the new connection's messages wait for it.
+    pub(crate) fn on_remote_connect(
+        &mut self,
+        client: ClientKey,
+        wanted: Range<Stamp>,
+        is_clean: bool,
+    ) -> SessionCopy {
+        if let Some(session) = self.sessions.get_mut(&client).filter(|it| it.epoch < wanted.end) {
+            if is_clean || session.will_delay.min(session.expiry) == 0 {
+                if session.link.is_some() {
+                    session.last_alive = self.clock.ago(0);
+                }
+                let author = Author { client, connection: session.connected };
+                self.publish_will(client, Some(author));
+            }
+            self.yield_session(client);
+        }
+        self.copy_session(client, if is_clean { wanted.end } else { wanted.start }..wanted.end)
     }
 
     /// Answers another agent's request for a client's session. If a copy is returned, the client is
@@ -78,320 +118,179 @@ impl State {
         let mut copy = SessionCopy { latest, ended, ..SessionCopy::default() };
         self.clock.observe(wanted.end);
         let session = self.sessions.get(&client);
-        if let Some(session) = session.filter(|it| it.expiry > 0 && wanted.contains(&it.connection))
-        {
-            copy.is_current = session.is_current;
+        if let Some(session) = session.filter(|it| it.expiry > 0 && wanted.contains(&it.epoch)) {
+            copy.is_current = session.standing == Standing::Current;
             self.absorb_shared_messages(client);
             self.yield_session(client);
+            let checkpoint = self.checkpoint();
+            self.announce(client, &checkpoint);
+            self.sessions.entry(client).and_modify(|it| it.set_standing(Standing::Copied));
             copy.records = self.export(client);
         }
+        let replica = self.replicas.page_of(client, &self.clock);
+        copy.context = Context { replica, last_message: self.publishers.last_message(client) };
         copy
     }
 
-    /// Marks an MQTT session as possibly moving to another agent, and disconnects its client from
-    /// this one.
+    /// Disconnects a client that is connecting at another agent, or has done so.
     pub(super) fn yield_session(&mut self, client: ClientKey) {
         let Some(session) = self.sessions.get_mut(&client) else { return };
-        (session.is_current, session.is_copied) = (false, true);
+        if session.standing == Standing::Current {
+            session.standing = Standing::Unverified;
+        }
         if session.expiry == 0 {
             self.drop_copy(client);
         } else if session.link.is_some() {
-            // The client is reconnecting elsewhere, so it must not be reported as dead. The will is
-            // delayed rather than dropped, because the new connection may still fail.
+            // The will is delayed rather than dropped, because the new connection may still fail.
             session.will_delay = session.will_delay.max(WILL_DELAY);
             self.close(client, Refusal::TakenOver, 0);
         }
     }
 
-    /// Completes the search for a client's session by adopting the newest copy, local or from
-    /// `answers`, under the new timestamp `stamp`. Returns `false` if a retry is needed and this is
-    /// not the last attempt.
+    /// Takes the latest session that is here, in the `answers` or in a replica. Returns `false` if
+    /// another attempt may find more of it. `login` must have the client's own rights.
     pub(crate) fn finish_search(
         &mut self,
-        (client, stamp): (ClientKey, Stamp),
-        answers: Vec<Answer<'_>>,
+        Search { client, mut epoch, .. }: Search,
+        login: &Connect,
+        mut answers: Vec<Answer<'_>>,
         is_last_attempt: bool,
     ) -> bool {
+        for Answer { copy, .. } in &mut answers {
+            let Context { replica, last_message } = std::mem::take(&mut copy.context);
+            self.receive_replicas(replica);
+            last_message.into_iter().for_each(|it| self.await_message(client, it));
+        }
         let ended =
-            answers.iter().fold(self.ended_before(client), |max, it| max.max(it.copy.ended));
+            answers.iter().map(|it| it.copy.ended).fold(self.ended_before(client), Stamp::max);
         let latest =
-            answers.iter().fold(self.latest_copy(client), |max, it| max.max(it.copy.latest));
-        // Answers can arrive before the claims that they reflect. The next connection must outrank
-        // them anyway, or a late claim would end it.
+            answers.iter().map(|it| it.copy.latest).fold(self.latest_copy(client), Stamp::max);
+        // The next connection must outrank what the answers have shown.
         self.stamp_floors.insert(client, latest.max(ended));
-        if self.sessions.get(&client).is_some_and(|it| it.connection < ended) {
+        if login.clean_start {
+            return true;
+        } else if self.sessions.get(&client).is_some_and(|it| it.epoch < ended) {
             self.drop_copy(client);
         }
-        let own = self.sessions.get(&client).map(|it| it.connection);
-        let best = answers.into_iter().max_by_key(|it| it.copy.connection());
-        let best =
-            best.filter(|it| it.copy.connection() > own && it.copy.connection() >= Some(ended));
-        let found = best.as_ref().and_then(|it| it.copy.connection()).or(own);
-        // A later copy exists but was not among the answers. Retry, since continuing an older copy
-        // forks the session. The last attempt serves the client anyway, and leaves the fork to be
-        // merged when the other copy is reachable.
-        if found.unwrap_or(0) < latest && latest >= ended && !is_last_attempt {
+        let own = self.sessions.get(&client).map(|it| (it.epoch, it.standing));
+        let replica = self.replica(client).filter(|it| it.summary.owner.epoch >= ended);
+        let is_replaced = |copy: &SessionCopy| {
+            let mut later = replica.iter().filter(|it| copy.epoch() < Some(it.summary.owner.epoch));
+            later.any(|it| copy.created() != Some(it.summary.stamps.created))
+        };
+        let best = answers.into_iter().max_by_key(|it| it.copy.epoch()).filter(
+            |Answer { copy, .. }| {
+                copy.epoch() > own.map(|it| it.0)
+                    && copy.epoch() >= Some(ended)
+                    && !is_replaced(copy)
+            },
+        );
+        let found = best.as_ref().and_then(|it| it.copy.epoch()).or_else(|| Some(own?.0));
+        let owner = replica.as_ref().map(|it| it.summary.owner);
+        let is_lent = best.is_none() && own.is_some_and(|it| it.1 == Standing::Lent);
+        let is_stale = is_lent || found < owner.map(|it| it.epoch);
+        // Going on without the latest copy repeats messages, so it is awaited while it may come.
+        let may_come = found.unwrap_or(0) < latest && latest >= ended
+            || best.is_none() && (is_stale || own.is_none()) && self.awaits_replicas()
+            || is_lent && self.is_starting();
+        if may_come && !is_last_attempt {
             return false;
         }
-        if let Some(best) = best {
-            return self.import((client, stamp), best, is_last_attempt) || is_last_attempt;
-        } else if let Some(session) = self.sessions.get_mut(&client).filter(|it| it.link.is_none())
-        {
-            session.connection = session.connection.max(stamp);
+        epoch = epoch.max(owner.map_or(0, |it| it.epoch.saturating_add(1)));
+        let has_arrived = match (best, replica) {
+            (Some(best), _) => self.import((client, epoch), best, is_last_attempt),
+            (None, Some(replica)) if own.is_none() && replica.is_rebuildable() => {
+                self.rebuild((client, epoch), login, replica, is_last_attempt)
+            }
+            _ => {
+                let session = self.sessions.get_mut(&client).filter(|it| it.link.is_none());
+                session.into_iter().for_each(|it| it.epoch = it.epoch.max(epoch));
+                self.reconcile([client]);
+                true
+            }
+        };
+        if has_arrived && is_stale {
+            self.recover(client, owner.map_or(self.agent, |it| it.run.0));
         }
-        true
+        has_arrived || is_last_attempt
     }
 
     /// Replaces the local copy of a client's session with the one in `answer`, unless the local one
     /// is later. Returns whether an up-to-date copy is now here.
     pub(crate) fn import(
         &mut self,
-        (client, stamp): (ClientKey, Stamp),
-        answer: Answer<'_>,
+        (client, epoch): (ClientKey, Stamp),
+        Answer { copy, may_publish }: Answer<'_>,
         accepts_gaps: bool,
     ) -> bool {
-        if self.sessions.get(&client).map(|it| it.connection) >= answer.copy.connection() {
-            return self.sessions.contains_key(&client);
+        let own = self.sessions.get(&client).map(|it| (it.epoch, it.stamps.connected));
+        if own.map(|it| it.0) >= copy.epoch() {
+            return own.is_some();
         }
-        let Some((mut session, gaps)) = self.load_copy(client, answer) else { return false };
-        // A later stamp does not imply that the copy has everything: the client may have continued
-        // each copy separately. The local one is then merged in, instead of being discarded.
-        let has_other =
-            self.sessions.get(&client).is_some_and(|it| !session.lineage.covers(it.lineage));
-        let is_early = has_other && !self.lags_behind(session.start_positions()).is_empty();
-        // Give up before the local copy is touched, so that the caller can retry.
-        if (is_early || !gaps.is_empty()) && !accepts_gaps {
+        let Some((mut session, since_ms)) = self.load_copy(client, copy.records) else {
+            return false;
+        };
+        let mut gaps = self.verify_queue(&mut session, may_publish);
+        if !self.replay_history((client, since_ms), &mut session, accepts_gaps, &mut gaps) {
             return false;
         }
-        let other = has_other.then(|| self.copy_session(client, 0..Stamp::MAX));
-        self.drop_copy(client);
-        session.connection = stamp;
-        self.install(client, session);
-        if let Some(copy) = other {
-            self.merge_session(client, Answer { copy, may_publish: &|_| true }, true);
-        }
-        gaps.into_iter().for_each(|agent| self.report_gap(agent, None));
-        self.bound_queues();
+        let checkpoint = self.checkpoint();
+        self.announce(client, &checkpoint);
+        self.discard_copy(client, own.is_some_and(|it| it.1 < session.stamps.connected));
+        self.arrive((client, epoch), session, gaps);
         true
     }
 
-    /// Rebuilds a session from another agent's copy and catches it up to the local stream
-    /// positions. Also returns the agents whose messages it lacks.
-    fn load_copy(
+    pub(super) fn arrive(
         &mut self,
-        client: ClientKey,
-        Answer { mut copy, may_publish }: Answer<'_>,
-    ) -> Option<(Box<Session>, BTreeSet<AgentId>)> {
-        let Commit { wall_ms, owed_age_ms, positions, .. } = pop_commit(&mut copy.records)?;
-        let mut session = self.load(copy.records, wall_ms).remove(&client)?;
-        // The session may itself be ahead of its previous agent, after an earlier move. The greater
-        // position keeps it from being offered those messages twice.
-        for position in &positions {
-            let next = session.ahead.entry(position.run).or_default();
-            *next = position.next.max(*next);
-        }
-        // The replay reads the history, which lacks this agent's latest messages until their batch
-        // is sealed. They have been routed already, so the session would never get them.
-        self.seal_batch();
-        self.excuse_failed_fetches();
-        let mut gaps = self.verify_queue(&mut session, may_publish);
-        // The session also needs the messages of streams that neither agent has discovered yet.
-        let since_ms = self.clock.before(owed_age_ms);
-        self.owed_since_ms = self.owed_since_ms.min(since_ms);
-        self.replay_history(&mut session, since_ms, &mut gaps);
-        Some((session, gaps))
-    }
-
-    /// Enforces access rules on an imported session's queue: drops messages that the sending agent
-    /// may not publish, unless the local history confirms them. Returns the agents whose messages
-    /// must be reported as lost.
-    fn verify_queue(
-        &self,
-        session: &mut Session,
-        may_publish: &dyn Fn(&str) -> bool,
-    ) -> BTreeSet<AgentId> {
-        let (mut gaps, mut batch) = (BTreeSet::new(), BTreeMap::new());
-        let mut find = |id: MessageId| {
-            if !batch.contains_key(&id) {
-                let messages = self.history.range(id.0, id.1).next()?.1.messages();
-                batch = messages.map(|(sequence, it)| ((id.0, sequence), it.message)).collect();
-            }
-            batch.get(&id).cloned()
-        };
-        session.queue.retain(|Held { message, id, .. }| {
-            let is_genuine = may_publish(&message.topic)
-                || topic::is_reserved(&message.topic)
-                || self.retained.get(&message.topic).is_some_and(|it| it.message == *message)
-                || id.and_then(&mut find).as_ref() == Some(message);
-            gaps.extend((!is_genuine).then(|| id.map_or(self.agent, |(run, _)| run.0)));
-            is_genuine && self.rules.may_subscribe(&message.topic)
-        });
-        gaps
-    }
-
-    /// Catches up an imported session from the local history, by queueing the messages that this
-    /// agent has already delivered but the session's previous agent had not.
-    fn replay_history(
-        &mut self,
-        session: &mut Session,
-        since_ms: i64,
-        gaps: &mut BTreeSet<AgentId>,
+        (client, epoch): (ClientKey, Stamp),
+        mut session: Box<Session>,
+        gaps: BTreeSet<AgentId>,
     ) {
-        // Keyed by arrival, so that the streams are interleaved as they were at this agent.
-        let mut batches = BTreeMap::new();
-        let is_subscribed = !session.filters.is_empty();
-        for &run in self.streams.keys().filter(|_| is_subscribed) {
-            let until = self.position(run);
-            let (start, previous_ms) = match session.ahead.get(&run) {
-                Some(next) => (*next, None),
-                None => self.history.start_since(run, since_ms, until),
-            };
-            if !session.ahead.contains_key(&run) {
-                session.on_stream_begun(run, start);
-            }
-            let (mut next, mut has_gap) = (start, previous_ms >= Some(since_ms));
-            for (arrival, batch) in self.history.range(run, start).take_while(|_| start < until) {
-                has_gap |= batch.first > std::mem::replace(&mut next, batch.end);
-                batches.insert(*arrival, (batch.clone(), start..until));
-            }
-            gaps.extend((has_gap || next < until).then_some(run.0));
-        }
-        if batches.is_empty() {
-            return;
-        }
-        let (index, mut matches) = (index_of(session), Vec::new());
-        let mut shares = session.filters.clone();
-        shares.retain(|filter, _| topic::split_share(filter).0.is_some());
-        for (batch, range) in batches.into_values() {
-            for (sequence, envelope) in batch.messages().filter(|it| range.contains(&it.0)) {
-                let topic = &envelope.message.topic;
-                index.find(topic, &mut matches);
-                let id = (batch.run, sequence);
-                if !self.rules.may_subscribe(topic)
-                    || self.is_void(&envelope)
-                    || self.orphans.skipped.contains_key(&id)
-                {
-                    continue;
-                }
-                let plain = (!matches.is_empty()).then(|| {
-                    Queued::new(self.hold_once(&envelope, Some(id)), matches.iter().map(|it| it.1))
-                });
-                // Shared subscriptions normally get their messages as jobs. Replay only those for
-                // which the publisher's agent made no job, since it did not know the group.
-                let missed = shares.iter().filter(|it| batch.has_missed(it.0, sequence, topic));
-                let missed = missed.map(|(_, options)| {
-                    Queued::new(Held::new(&envelope, None, &self.account), [*options].into_iter())
-                });
-                for queued in missed.chain(plain) {
-                    session.offer(
-                        queued,
-                        self.clock.wall_ms(),
-                        &mut self.stats,
-                        &mut self.problems,
-                    );
-                }
-            }
-        }
-    }
-
-    /// Returns the agents whose messages this broker has not yet delivered up to `positions`.
-    /// Merging two sessions must wait for those messages, since the older session lacks them and
-    /// the newer one would skip them.
-    fn lags_behind(&mut self, positions: Positions) -> BTreeSet<AgentId> {
-        self.seal_batch();
-        let is_behind = |(run, next): &(RunId, u64)| {
-            self.extend_stream(*run, *next).is_some_and(|stream| stream.next < Some(*next))
-        };
-        positions.into_iter().filter(is_behind).map(|(run, _)| run.0).collect()
-    }
-
-    /// Pops the next session to merge or take back. Returns its client, the agent that holds the
-    /// copy, and the timestamp bound for requesting it.
-    pub(crate) fn take_merge(&mut self) -> Option<(ClientKey, AgentId, Stamp)> {
-        let (client, (agent, connection)) = self.merges.pop_first()?;
-        Some((client, agent, connection.saturating_add(1)))
-    }
-
-    pub(crate) fn merge_or_take_back(
-        &mut self,
-        client: ClientKey,
-        answer: Answer<'_>,
-        accepts_gaps: bool,
-    ) -> Option<()> {
-        let connection = answer.copy.connection()?;
-        let own = self.sessions.get_mut(&client)?;
-        if !own.is_from_disk || connection < own.connection {
-            return self.merge_session(client, answer, accepts_gaps);
-        }
-        // Of two copies with one stamp, the other one is taken.
-        own.connection = own.connection.min(connection.saturating_sub(1));
-        self.import((client, connection.saturating_add(1)), answer, accepts_gaps).then_some(())
-    }
-
-    /// Merges an MQTT session copy that was unreachable when its client reconnected into the
-    /// client's current session, which began empty or from an older copy.
-    pub(crate) fn merge_session(
-        &mut self,
-        client: ClientKey,
-        answer: Answer<'_>,
-        accepts_gaps: bool,
-    ) -> Option<()> {
-        let (other, mut gaps) = self.load_copy(client, answer)?;
-        gaps.extend(self.lags_behind(self.sessions.get(&client)?.start_positions()));
-        (gaps.is_empty() || accepts_gaps).then_some(())?;
-        let Session { queue, filters, lineage, .. } = *other;
-        let session = self.sessions.get_mut(&client).filter(|it| !it.lineage.covers(lineage))?;
-        let (index, mut matches) = (index_of(session), Vec::new());
-        // A branch that has subscribed since the fork, or has had a gap, may lack any message.
-        let is_fork = lineage.created == session.lineage.created;
-        let has_gap = session.was_restored && self.stats.gaps > 0;
-        let may_lack_any = is_fork && (has_gap || !lineage.has_connection(session.last_subscribed));
-        let mut queued = BTreeSet::new();
-        session.queue.retain(|held| {
-            queued.extend(held.id);
-            true
-        });
-        // The position from which the local session has been offered the messages that match its
-        // filters. `u64::MAX` assumes none were: a duplicate is better than a loss.
-        let subscribed_at = |run: RunId| match &session.subscribed_at {
-            _ if may_lack_any => u64::MAX,
-            Some(positions) => positions.get(&run).copied().unwrap_or(0),
-            None if lineage.parts().all(|it| session.lineage.created <= it) => 0,
-            None => u64::MAX,
-        };
-        session.queue.prepend(queue, |held| {
-            index.find(&held.message.topic, &mut matches);
-            // Skip a message if the stream is yet to deliver it here, if it is queued already, or
-            // if the local session was subscribed when it was delivered.
-            let is_offered = held.id.is_some_and(|(run, sequence)| {
-                self.streams.get(&run).and_then(|it| it.next) <= Some(sequence)
-                    || queued.contains(&(run, sequence))
-                    || !matches.is_empty() && sequence >= subscribed_at(run)
-            });
-            !is_offered && session.rights.may_receive(&held.message.topic)
-        });
-        session.lineage.absorb(lineage);
-        session.wake();
-        self.restore_subscriptions(client, filters);
-        self.review(client);
-        gaps.into_iter().for_each(|agent| self.report_gap(agent, None));
+        session.epoch = epoch;
+        session.set_standing(Standing::Unverified);
+        self.install(client, session);
+        self.reconcile([client]);
+        gaps.into_iter().for_each(|agent| self.report_gap_soon(agent, None));
         self.bound_queues();
-        Some(())
+    }
+
+    /// Returns the sessions that have arrived, with their epochs. The host starts their shared
+    /// subscriptions, saves them, and then calls [`Self::settle_arrival`].
+    pub(crate) fn arrivals(&self) -> Vec<(ClientKey, u64)> {
+        self.arrivals.iter().map(|(client, number)| (*client, *number)).collect()
+    }
+
+    pub(crate) fn has_arrivals(&self) -> bool {
+        !self.arrivals.is_empty()
+    }
+
+    /// Lets the previous owner drop its copy. Returns the claim that tells it so, if it may be an
+    /// agent of version 0.1.3.
+    pub(crate) fn settle_arrival(&mut self, (client, number): (ClientKey, u64)) -> Option<Claim> {
+        (self.arrivals.get(&client) == Some(&number)).then(|| self.arrivals.remove(&client))?;
+        let has_released = self.callable_agents().iter().any(|it| !self.replicates(*it));
+        let session = self.sessions.get_mut(&client)?;
+        session.changed.mark();
+        let lineage = Some(Lineage::covering(session.stamps.created, session.epoch));
+        has_released.then_some(Claim { run: self.run, connection: session.epoch, lineage })
+    }
+
+    /// Takes the sessions to fetch back from the agents that they were handed to.
+    pub(crate) fn take_returns(&mut self) -> Vec<(ClientKey, Owner)> {
+        std::mem::take(&mut self.returns).into_iter().collect()
     }
 
     /// Lists the persistent MQTT sessions to hand over at shutdown: those with no newer copy at
     /// another agent, most recently connected first.
     pub(crate) fn sessions_to_hand_over(&self) -> Vec<(ClientKey, Stamp)> {
+        let is_taken = |client: ClientKey, it: &Session| {
+            self.latest_copy(client) > it.epoch
+                && self.replicas.peek(client).is_some_and(|it| it.summary.phase != Phase::Arriving)
+        };
         let mut sessions: Vec<_> = self.sessions.iter().collect();
-        sessions
-            .retain(|(client, it)| it.expiry > 0 && self.latest_copy(**client) == it.connection);
+        sessions.retain(|(client, it)| it.expiry > 0 && !is_taken(**client, it));
         sessions.sort_by_key(|(_, it)| std::cmp::Reverse(it.closed_ms));
-        sessions.into_iter().map(|(client, it)| (*client, it.connection)).collect()
+        sessions.into_iter().map(|(client, it)| (*client, it.epoch)).collect()
     }
-}
-
-fn index_of(session: &Session) -> Index {
-    let mut index = Index::new();
-    session.filters.iter().for_each(|(filter, options)| index.insert(filter, 0, *options));
-    index
 }

@@ -213,8 +213,10 @@ impl State {
             self.has_retained(&will) && current.cause != Cause::Publish
                 || cause == Cause::Will && current.stamp > stamp
         } else {
-            // A claim outlasts the item of a connection, and a handover takes no whole step.
-            self.claims_of(client).any(|(_, it)| it.connection >= connection.saturating_add(STEP))
+            // A replica outlasts the item of a connection. For version 0.1.3, a handover counts as
+            // a connection, but takes no whole step.
+            let replica = self.replicas.peek(client);
+            replica.is_some_and(|it| it.summary.stamps.connected >= connection.saturating_add(STEP))
         };
         let item = self.remotes.get(&(client, agent)).map(|it| &it.presence);
         match cause {
@@ -267,7 +269,7 @@ impl State {
     fn publish_orphan(&mut self, will: Envelope) {
         self.mark_delivered(will.version);
         if self.rules.may_publish(&will.message.topic) && !self.reaches_released_agent() {
-            self.broadcast_will(will, None);
+            self.broadcast_will(will, None, None);
         } else {
             self.accept(&will, Origin::local(None, None));
             self.forward_if_first(will);

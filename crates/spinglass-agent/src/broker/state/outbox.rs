@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::State;
 use super::history::Batch;
-use crate::broker::served::Served;
+use crate::broker::trailer::{Author, Trailer};
 use crate::broker::wire::{Envelope, Header, MessageId};
 
 /// The size at which an outgoing batch of messages is closed and a new one is started.
@@ -22,7 +22,7 @@ struct Open {
     first: u64,
     is_multicast: bool,
     is_acknowledged: bool,
-    served: Served,
+    trailer: Trailer,
 }
 
 #[derive(Debug, Default)]
@@ -51,7 +51,11 @@ impl Outbox {
 impl State {
     /// Queues a message for multicast to the other brokers, and returns its id. Passing `None` only
     /// opens a batch, whose header shows older agents how many messages have been sent.
-    pub(super) fn broadcast(&mut self, envelope: Option<&Envelope>) -> MessageId {
+    pub(super) fn broadcast(
+        &mut self,
+        envelope: Option<&Envelope>,
+        author: Option<Author>,
+    ) -> MessageId {
         let is_isolated = self.agent_count() == 1 && self.outbox.bytes() > ISOLATED_BYTES_MAX;
         let is_multicast = !is_isolated && !self.peers.is_empty();
         let is_unfit = |it: &Open| it.bytes.len() >= BATCH_BYTES || it.is_multicast != is_multicast;
@@ -61,22 +65,30 @@ impl State {
         let outbox = &mut self.outbox;
         let (sequence, before) = (outbox.sequence, outbox.open.as_ref().map(|it| it.bytes.len()));
         let open = outbox.open.get_or_insert_with(|| Open {
-            bytes: Header { run: self.run, stamp: self.clock.latest(), sequence }.to_bytes(),
+            bytes: Header { run: self.run, stamp: 0, sequence }.to_bytes(),
             first: sequence,
             is_multicast,
             is_acknowledged: false,
-            served: Served::default(),
+            trailer: Trailer::default(),
         });
+        let id = ((self.agent, self.run), sequence);
         if let Some(envelope) = envelope {
             envelope.encode(&mut open.bytes);
             open.is_acknowledged |= envelope.message.qos > 0;
-            open.served.add(sequence, self.rules.queue_groups(&envelope.message.topic).as_deref());
+            let (topic, trailer) = (&envelope.message.topic, &mut open.trailer);
+            trailer.served.add(sequence, self.rules.queue_groups(topic).as_deref());
+            trailer.add_author(author);
+            if let Some(author) = author {
+                let last = self.publishers.last_message(author.client);
+                trailer.after.extend(last.map(|it| it.1).filter(|(run, _)| *run != id.0));
+                self.publishers.admit(author, topic, id, &self.clock);
+            }
             outbox.sequence += 1;
         }
         if is_multicast {
             outbox.added += (open.bytes.len() - before.unwrap_or(0)) as u64;
         }
-        ((self.agent, self.run), sequence)
+        id
     }
 
     /// Seals the outgoing message batch that is being filled. Only then do its messages enter the
@@ -84,7 +96,12 @@ impl State {
     pub(super) fn seal_batch(&mut self) {
         let Some(mut open) = self.outbox.open.take() else { return };
         let before = open.bytes.len();
-        open.served.encode(&mut open.bytes);
+        // The stamp is later than those of all messages that this batch may depend on.
+        let stamp = self.clock.after(0);
+        let header = Header { run: self.run, stamp, sequence: open.first }.to_bytes();
+        open.bytes[..header.len()].copy_from_slice(&header);
+        open.trailer.sealed_ms = Some(self.clock.before(0));
+        open.trailer.encode(&mut open.bytes);
         if open.is_multicast {
             self.outbox.added += (open.bytes.len() - before) as u64;
         }
@@ -92,11 +109,12 @@ impl State {
             run: (self.agent, self.run),
             first: open.first,
             end: self.outbox.sequence,
+            stamp,
             // A copy has no spare capacity.
             bytes: Bytes::copy_from_slice(&open.bytes),
             published_ms: self.clock.before(0),
             is_acknowledged: open.is_acknowledged,
-            served: Some(open.served),
+            served: Some(open.trailer.served),
         };
         if batch.first < batch.end {
             self.streams.entry(batch.run).or_default().advance(batch.end, batch.published_ms);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use super::order::Author;
 use super::queue::{Held, Queued};
 use super::sessions::{self, Link, Session};
 use super::{Rules, State};
@@ -57,10 +58,9 @@ impl Origin {
 
 impl Session {
     /// Whether this session should get the message. It should not if it already passed the message
-    /// at its previous agent, or if it is a non-persistent session created after the message was
-    /// published.
+    /// at its previous agent, or if it has subscribed after the message was published.
     pub(super) fn is_owed(&self, origin: Origin) -> bool {
-        (self.expiry > 0 || self.created_ms <= origin.published_ms)
+        self.owed_since_ms <= origin.published_ms
             && origin.id.is_none_or(|(run, sequence)| self.ahead.get(&run) <= Some(&sequence))
     }
 
@@ -114,9 +114,17 @@ impl State {
         if self.outbox.bytes() > OUTBOX_BYTES_MAX {
             return Err(Refusal::Quota("messages that wait for the network (128 MiB)"));
         }
+        let author = Author { client: link.client, connection: session.connected };
+        let author = Some(author).filter(|_| link.has_own_id);
+        if author.is_some_and(|it| self.publishers.has_reconnected(it, &self.clock)) {
+            // This is old input, which would arrive after the later connection's messages.
+            self.take_will(link.client);
+            self.yield_session(link.client);
+            return Err(Refusal::TakenOver);
+        }
         let mut version = Version::default();
         if message.retain {
-            let (connection, mut client, agent) = (session.connection, link.client, self.agent);
+            let (connection, mut client, agent) = (session.connected, link.client, self.agent);
             self.check_room_to_retain(client, &message)?;
             let current = self.retained.version(&message.topic);
             // The greatest version wins, so the write must outrank the value that it replaces, even
@@ -143,7 +151,7 @@ impl State {
         }
         let envelope = Envelope { version, ..Envelope::new(message, self.clock.wall_ms()) };
         self.stats.received += 1;
-        let id = self.broadcast(Some(&envelope));
+        let id = self.broadcast(Some(&envelope), author);
         self.accept(&envelope, Origin::local(Some(link.client), Some(id)));
         self.bound_queues();
         Ok(Some(envelope))
@@ -199,7 +207,7 @@ impl State {
         was_pending
     }
 
-    /// Frees a `QoS` 2 packet id that the client is reusing, if the session was restored from disk
+    /// Frees a `QoS` 2 packet id that the client is reusing, if the session was restored or rebuilt,
     /// and may have lost the PUBREL in a crash. Otherwise the new message would be dropped as a
     /// duplicate.
     pub(crate) fn reuse_packet_id(&mut self, link: &Link, packet_id: u16) {

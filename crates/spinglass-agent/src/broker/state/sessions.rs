@@ -11,12 +11,11 @@ use super::State;
 use super::account::{Charges, Usage};
 use super::queue::Queue;
 use super::shares::Share;
-use crate::broker::records::{Claim, Lineage};
+use super::snapshot::Changed;
+use crate::broker::replica::{Filters, Stamps};
 use crate::broker::topic::{self, NAME_BYTES_MAX};
-use crate::broker::wire::{
-    self, AgentId, Cause, ClientKey, Envelope, Positions, Presence, Stamp, Version,
-};
-use crate::broker::{ClientInfo, Connect, Refusal, Rights, SubscribeOptions};
+use crate::broker::wire::{self, Cause, ClientKey, Envelope, Positions, Presence, Stamp, Version};
+use crate::broker::{ClientInfo, Connect, Refusal, Rights};
 
 /// The maximum MQTT session expiry interval, in seconds: seven days.
 pub(super) const EXPIRY_MAX: u32 = 7 * 24 * 3600;
@@ -35,10 +34,31 @@ const REFRESH_MS: u64 = PRESENCE_TTL_MS / 3;
 pub(crate) struct Link {
     pub(crate) client: ClientKey,
     pub(crate) id: String,
+    /// Whether the client has chosen its id, and so can reconnect with it.
+    pub(crate) has_own_id: bool,
     pub(crate) session_present: bool,
     pub(crate) session_expiry: u32,
     /// Set when the broker ends the connection.
     pub(crate) ended: OnceLock<Refusal>,
+}
+
+/// Whether another agent may have a later copy of a session.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Standing {
+    /// The client was last connected here, so it reconnects without a search.
+    Current,
+    /// The session comes from a disk or another agent, or its client has been seen elsewhere.
+    Unverified,
+    /// Another agent has taken a copy.
+    Copied,
+    /// It was copied before this agent's restart, and returns here unless it has been used.
+    Lent,
+}
+
+impl Standing {
+    pub(super) const fn is_copied(self) -> bool {
+        matches!(self, Self::Copied | Self::Lent)
+    }
 }
 
 #[derive(Debug)]
@@ -48,12 +68,12 @@ pub(super) struct Session {
     pub(super) charges: Charges,
     /// The hybrid timestamp at which the client last connected or the session moved between agents.
     /// It decides which copy of a session is newest.
-    pub(super) connection: Stamp,
+    pub(super) epoch: Stamp,
     /// The hybrid timestamp at which the client last connected to this agent; 0 if it never has.
     pub(super) connected: Stamp,
     pub(super) link: Option<Arc<Link>>,
     pub(super) waker: Option<Waker>,
-    pub(super) filters: BTreeMap<Arc<str>, SubscribeOptions>,
+    pub(super) filters: Filters,
     pub(super) shares: Vec<Share>,
     pub(super) queue: Queue,
     pub(super) will: Option<Envelope>,
@@ -61,7 +81,8 @@ pub(super) struct Session {
     /// When the client was last known to be alive, once it is disconnected.
     pub(super) last_alive: Stamp,
     pub(super) expiry: u32,
-    pub(super) created_ms: i64,
+    /// Messages that were published earlier are not for this session.
+    pub(super) owed_since_ms: i64,
     pub(super) closed_ms: u64,
     timer_ms: u64,
     /// Whether the client's connection state and will must be replicated to the other agents.
@@ -69,41 +90,27 @@ pub(super) struct Session {
     /// Whether the session's last connection was made without a clean start.
     resumes: bool,
 
-    pub(super) lineage: Lineage,
-    /// The agent and timestamp of the last connection in which the client added a subscription.
-    pub(super) last_subscribed: (AgentId, Stamp),
+    pub(super) standing: Standing,
+    pub(super) stamps: Stamps,
     /// The stream positions that the session reached at its previous agent, where they are ahead of
     /// this agent's. Earlier messages are skipped.
     pub(super) ahead: Positions,
-    /// The position in each message stream when this session first subscribed. Kept if an
-    /// unreachable agent may hold an older session of the client, so that a later merge takes only
-    /// the messages from before that point.
-    pub(super) subscribed_at: Option<Positions>,
-    /// Whether the session's client was last connected here, and no other agent has copied it
-    /// since.
-    pub(super) is_current: bool,
-    /// Whether the session was yielded to another agent, which may therefore have a later copy.
-    pub(super) is_copied: bool,
-    /// Whether this session copy was restored from disk at startup, and its client has not
-    /// connected here since.
-    pub(super) is_from_disk: bool,
-    pub(super) may_have_copies: bool,
-    /// Whether the session continues at another agent, so that removing this copy must not end it
-    /// there.
-    pub(super) has_moved: bool,
-    pub(super) claim: Option<Box<Claim>>,
-    /// Whether the session has been read from a disk, and so may lack its last changes before a
-    /// crash.
+    /// Whether the session comes from a disk or a replica, and so may lack its last changes.
     pub(super) was_restored: bool,
-    /// Whether the session has been written to the sessions file. `is_changed` tracks later changes
-    /// other than to its queue.
+    /// Whether the session has been written to the sessions file.
     pub(super) is_saved: bool,
-    pub(super) is_changed: bool,
+    /// Changes other than to its queue.
+    pub(super) changed: Changed,
 }
 
 impl Session {
     pub(super) fn subscriptions(&self) -> usize {
         self.filters.len() + self.shares.len()
+    }
+
+    pub(super) const fn set_standing(&mut self, standing: Standing) {
+        self.standing = standing;
+        self.changed.mark();
     }
 
     pub(super) fn wake(&mut self) {
@@ -128,8 +135,9 @@ pub(super) fn of<'a>(
 
 impl State {
     pub(crate) fn connect(&mut self, mut connect: Connect) -> Result<Arc<Link>, Refusal> {
-        let is_announced = !connect.id.is_empty() || connect.will.is_some();
-        if connect.id.is_empty() {
+        let has_own_id = !connect.id.is_empty();
+        let is_announced = has_own_id || connect.will.is_some();
+        if !has_own_id {
             connect.id = format!("auto{:016x}", RandomState::new().hash_one(self.clock.after(0)));
         }
         let (client, rights) = self.check_connect(&mut connect)?;
@@ -143,12 +151,17 @@ impl State {
         let link = Arc::new(Link {
             client,
             id: connect.id.clone(),
+            has_own_id,
             session_present: self.sessions.contains_key(&client),
             session_expiry: connect.session_expiry.min(EXPIRY_MAX),
             ended: OnceLock::new(),
         });
         if !link.session_present {
-            self.create_session(client, &connect, connection);
+            let mut session = self.new_session(connect.user.as_deref());
+            session.stamps.created = connection;
+            // A clean start ends all earlier subscriptions on purpose.
+            session.stamps.unsubscribed = if connect.clean_start { connection } else { 0 };
+            self.sessions.insert(client, session);
         }
         self.apply_rights(client, rights);
         let session = of(&mut self.sessions, &link)?;
@@ -161,11 +174,10 @@ impl State {
             since: self.clock.wall_ms() as f64 / 1000.0,
             ..session.info
         };
-        (session.link, session.connection) = (Some(Arc::clone(&link)), connection);
+        (session.link, session.epoch) = (Some(Arc::clone(&link)), connection);
         (session.is_announced, session.resumes) = (is_announced, !connect.clean_start);
-        (session.connected, session.is_current, session.is_copied) = (connection, true, false);
-        session.is_from_disk = false;
-        session.lineage.add_connection((self.agent, connection));
+        (session.connected, session.stamps.connected) = (connection, connection);
+        session.standing = Standing::Current;
         session.charges.connection.set(1);
         (session.expiry, session.will_delay) = (link.session_expiry, connect.will_delay);
         session.queue.rewind(connect.receive_maximum);
@@ -176,10 +188,13 @@ impl State {
                 Version { stamp: 0, cause: Cause::Will, connection, client, agent: self.agent };
             session.will = Some(Envelope { version, ..Envelope::new(will, 0) });
         }
+        if link.session_expiry > 0 {
+            self.arrivals.insert(client, self.replicas.next_revision());
+        }
         self.stats.connections += 1;
         self.stats.clients += 1;
         self.review(client);
-        self.settle_claims(client);
+        self.reconcile([client]);
         Ok(link)
     }
 
@@ -187,9 +202,11 @@ impl State {
     /// connections at any agent.
     pub(super) fn next_connection(&mut self, client: ClientKey) -> Stamp {
         let floor = self.stamp_floors.remove(&client);
-        let own = self.sessions.get(&client).map(|session| session.connection);
-        let claims = self.claims_of(client).map(|(_, it)| it.connection).chain(floor).chain(own);
-        let latest = claims.fold(self.latest_connection(client), Stamp::max);
+        let own = self.sessions.get(&client).map(|it| it.epoch);
+        let replica = self.replicas.peek(client).map(|it| it.summary.owner.epoch);
+        let published = self.publishers.last_message(client).map(|it| it.0);
+        let known = [floor, own, replica, published].into_iter().flatten();
+        let latest = known.fold(self.latest_connection(client), Stamp::max);
         self.clock.after(latest)
     }
 
@@ -199,7 +216,7 @@ impl State {
             info: ClientInfo::default(),
             rights: Rights::default(),
             charges: usage.add_session(),
-            connection: 0,
+            epoch: 0,
             connected: 0,
             link: None,
             waker: None,
@@ -210,34 +227,18 @@ impl State {
             will_delay: 0,
             last_alive: 0,
             expiry: 0,
-            created_ms: self.clock.before(0),
+            owed_since_ms: i64::MIN,
             closed_ms: 0,
             timer_ms: 0,
             is_announced: false,
             resumes: false,
-            lineage: Lineage::default(),
-            last_subscribed: (0, 0),
+            standing: Standing::Unverified,
+            stamps: Stamps::default(),
             ahead: Positions::new(),
-            subscribed_at: None,
-            is_current: false,
-            is_copied: false,
-            is_from_disk: false,
-            may_have_copies: false,
-            has_moved: false,
-            claim: None,
             was_restored: false,
             is_saved: false,
-            is_changed: true,
+            changed: Changed::ALL,
         })
-    }
-
-    fn create_session(&mut self, client: ClientKey, connect: &Connect, created: Stamp) {
-        let mut session = self.new_session(connect.user.as_deref());
-        let replaces = if connect.clean_start { created } else { self.ended_before(client) };
-        session.lineage = Lineage::new(created, replaces);
-        let may_have_other = self.other_copies(client).next().is_some() || self.agent_count() == 1;
-        session.subscribed_at = (may_have_other && !connect.clean_start).then(Positions::new);
-        self.sessions.insert(client, session);
     }
 
     /// Checks a connect request's client id, will and user limits, and returns the client's key and
@@ -292,6 +293,7 @@ impl State {
     pub(crate) fn set_session_expiry(&mut self, link: &Link, seconds: u32) {
         if let Ok(session) = of(&mut self.sessions, link) {
             session.expiry = seconds.min(EXPIRY_MAX);
+            session.changed.mark();
         }
     }
 
@@ -301,8 +303,8 @@ impl State {
         self.is_stopping = true;
         for client in self.sessions.keys().copied().collect::<Vec<_>>() {
             self.close(client, Refusal::ShuttingDown, 0);
-            self.mark_as_only_copy(client);
         }
+        self.announce_changes();
         self.send_heartbeat();
     }
 
@@ -325,8 +327,8 @@ impl State {
         self.review(client);
     }
 
-    /// Publishes a session's will or expires the session if due, updates its replicated presence
-    /// and claim, and sets its next timer.
+    /// Publishes a session's will or expires the session if due, updates its replicated presence,
+    /// and sets its next timer.
     pub(super) fn review(&mut self, client: ClientKey) {
         let now = self.clock.ms;
         let Some(session) = self.sessions.get(&client) else { return };
@@ -335,11 +337,15 @@ impl State {
         let (will_ms, end_ms) =
             (session.after_close(will_delay), session.after_close(session.expiry));
         if is_closed && will_ms <= now {
-            self.publish_will(client);
+            self.publish_will(client, None);
         }
-        self.update_claim(client, is_closed && end_ms <= now);
+        if is_closed && end_ms <= now {
+            // The replica stays, so that no earlier copy brings the session back.
+            self.sessions.entry(client).and_modify(|session| session.expiry = 0);
+            self.announce(client, &Arc::default());
+        }
         let Some(session) = self.sessions.get_mut(&client) else { return };
-        session.is_changed = true;
+        session.changed.mark();
         let (timer_ms, ttl_ms) = match (is_closed, &session.will) {
             (false, _) => (now + REFRESH_MS, PRESENCE_TTL_MS),
             (true, Some(_)) => (will_ms.min(now + REFRESH_MS), PRESENCE_TTL_MS),
@@ -357,7 +363,7 @@ impl State {
             self.timers.insert((timer_ms, client));
         } else if let Some(mut session) = self.sessions.remove(&client) {
             self.unsubscribe_all(client, &mut session);
-            session.queue.take_jobs().for_each(Job::abandon);
+            session.queue.take_jobs().into_iter().for_each(Job::abandon);
             self.saved.ended.extend(session.is_saved.then_some(client));
         }
     }

@@ -82,7 +82,7 @@ impl State {
         let members = self.shares.get(filter)?.iter().filter_map(|client| {
             let session = self.sessions.get(client).filter(|it| it.is_owed(origin))?;
             let share = session.shares.iter().find(|it| *it.filter == *filter)?;
-            let rank = (session.is_copied, session.link.is_none(), session.queue.len());
+            let rank = (session.standing.is_copied(), session.link.is_none(), session.queue.len());
             (share.owed_since_ms <= origin.published_ms).then_some((rank, *client, share.options))
         });
         let (_, client, options) = members.min_by_key(|(rank, ..)| *rank)?;
@@ -121,11 +121,12 @@ impl State {
     /// that they are saved and moved with the session, independently of their publishers. Returns
     /// whether new ones arrived.
     pub(crate) fn absorb_shared_messages(&mut self, client: ClientKey) -> bool {
-        let Some(session) = self.sessions.get_mut(&client).filter(|it| !it.is_copied) else {
+        let Some(session) = self.sessions.get_mut(&client).filter(|it| !it.standing.is_copied())
+        else {
             return false;
         };
         let has_jobs = session.poll_shares(Waker::noop(), &self.account, self.clock.wall_ms());
-        session.queue.take_jobs().for_each(drop);
+        drop(session.queue.take_jobs());
         // A client that has connected meanwhile has to register its waker again.
         session.wake();
         has_jobs
@@ -136,7 +137,7 @@ impl State {
     pub(crate) fn stop_shares(&mut self) {
         for session in self.sessions.values_mut() {
             session.shares.iter_mut().for_each(|share| share.worker = None);
-            session.queue.take_jobs().for_each(drop);
+            drop(session.queue.take_jobs());
         }
     }
 }

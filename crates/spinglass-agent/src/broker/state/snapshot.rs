@@ -5,11 +5,13 @@ use std::ops::Range;
 use std::sync::{Arc, Weak};
 
 use super::State;
+use super::clock::Clock;
 use super::history::Batch;
 use super::queue::{Held, Numbering};
-use super::sessions::{EXPIRY_MAX, Session};
+use super::sessions::{EXPIRY_MAX, Session, Standing};
 use crate::broker::calls::Position;
-use crate::broker::records::{Commit, Head, SessionRecord};
+use crate::broker::records::{Commit, Head, HeadExtension, Lineage, SessionRecord};
+use crate::broker::replica::Stamps;
 use crate::broker::wire::{self, ClientKey, Envelope, MessageId};
 
 /// Tracks what the sessions file already contains, beyond each session's own flags, so that a save
@@ -24,21 +26,52 @@ pub(super) struct Saved {
     pub(super) ended: Vec<ClientKey>,
 }
 
+/// Whether the file and the replica have yet to get a change.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Changed {
+    for_file: bool,
+    for_replica: bool,
+}
+
+impl Changed {
+    pub(super) const ALL: Self = Self { for_file: true, for_replica: true };
+
+    pub(super) const fn mark(&mut self) {
+        *self = Self::ALL;
+    }
+
+    pub(super) const fn mark_for_file(&mut self) {
+        self.for_file = true;
+    }
+
+    pub(super) const fn take_for_file(&mut self) -> bool {
+        std::mem::replace(&mut self.for_file, false)
+    }
+
+    pub(super) const fn take_for_replica(&mut self) -> bool {
+        std::mem::replace(&mut self.for_replica, false)
+    }
+}
+
 impl Session {
+    fn head_extension(&self, clock: &Clock) -> HeadExtension {
+        let (stamps, is_copied) = (self.stamps, self.standing.is_copied());
+        HeadExtension { stamps, is_copied, owed_age_ms: clock.age(self.owed_since_ms) }
+    }
+
     fn head(&self, epoch_ms: u64) -> SessionRecord {
-        let shares = self.shares.iter().map(|it| (Arc::clone(&it.filter), it.options));
         SessionRecord::Head(Box::new(Head {
             id: self.info.id.clone(),
             user: self.info.user.clone(),
             rights: self.rights.clone(),
-            connection: self.connection,
-            lineage: self.lineage,
-            last_subscribed: self.last_subscribed,
+            epoch: self.epoch,
+            lineage: Lineage::covering(self.stamps.created, self.epoch),
+            last_subscribed: (0, 0),
             expiry: self.expiry,
             closed_ms: self.link.is_none().then_some(epoch_ms + self.closed_ms),
-            filters: self.filters.clone().into_iter().chain(shares).collect(),
+            filters: self.all_filters(),
             ahead: self.ahead.clone(),
-            subscribed_at: self.subscribed_at.clone(),
+            subscribed_at: None,
             was_restored: self.was_restored,
         }))
     }
@@ -51,10 +84,12 @@ impl Session {
         self.expiry = head.expiry.min(EXPIRY_MAX).saturating_sub(elapsed);
         self.info.since = closed_ms as f64 / 1000.0;
         (self.info.id, self.info.user, self.rights) = (head.id, head.user, head.rights);
-        (self.connection, self.lineage, self.filters) =
-            (head.connection, head.lineage, head.filters);
-        (self.ahead, self.subscribed_at) = (head.ahead, head.subscribed_at);
-        (self.was_restored, self.last_subscribed) = (head.was_restored, head.last_subscribed);
+        (self.epoch, self.filters, self.ahead) = (head.epoch, head.filters, head.ahead);
+        (self.was_restored, self.info.connected) = (head.was_restored, head.closed_ms.is_none());
+        // An extension follows, except from version 0.1.3.
+        let (created, connected, subscribed) = (head.lineage.created, head.epoch, head.epoch);
+        self.stamps = Stamps { created, connected, subscribed, unsubscribed: 0 };
+        self.standing = Standing::Unverified;
     }
 }
 
@@ -66,6 +101,7 @@ impl State {
             machine_ms: self.clock.machine_ms(),
             owed_age_ms,
             positions: self.positions(),
+            ..Commit::default()
         }
     }
 
@@ -73,8 +109,12 @@ impl State {
     /// since the last call, or a full snapshot if `all` is set.
     pub(crate) fn take_unsaved_sessions(&mut self, all: bool) -> Vec<SessionRecord> {
         let mut needs_positions = self.has_unretained_wills();
-        let (commit, saved) = (self.commit(), &mut self.saved);
+        let (mut commit, saved) = (self.commit(), &mut self.saved);
+        commit.extension.replicas = std::mem::take(&mut self.replication.unsaved);
         if all {
+            let replicas = self.replicas.snapshot((self.agent, self.run), &self.clock);
+            commit.extension.replicas =
+                Vec::from_iter((!replicas.rows.is_empty()).then_some(replicas));
             saved.numbers = saved.numbers.end + 1..saved.numbers.end + 1;
         }
         let mut records: Vec<_> = saved.ended.drain(..).map(SessionRecord::Ended).collect();
@@ -84,14 +124,15 @@ impl State {
                 records.extend(was_saved.then_some(SessionRecord::Ended(*client)));
                 continue;
             } else if all || !was_saved {
-                session.is_changed = true;
+                session.changed.mark_for_file();
                 session.queue.mark_unsaved();
             }
             needs_positions = true;
-            if std::mem::take(&mut session.is_changed) {
+            if session.changed.take_for_file() {
                 records.push(session.head(self.clock.epoch_ms));
+                commit.extension.heads.push((*client, session.head_extension(&self.clock)));
             }
-            if session.queue.is_changed {
+            if session.queue.changed.take_for_file() {
                 session.queue.write(*client, Numbering::File(&mut saved.numbers), &mut records);
             }
         }
@@ -101,7 +142,7 @@ impl State {
         }));
         let positions = commit.positions.iter().fold(1, |sum, it| it.next.wrapping_add(sum));
         let has_advanced = (needs_positions || self.is_stopping) && positions != saved.positions;
-        if has_advanced || !records.is_empty() {
+        if has_advanced || !records.is_empty() || !commit.extension.replicas.is_empty() {
             saved.positions = positions;
             records.push(SessionRecord::Commit(commit));
         }
@@ -115,8 +156,9 @@ impl State {
 
     /// Serializes a client's session into records for transfer to another agent.
     pub(super) fn export(&mut self, client: ClientKey) -> Vec<SessionRecord> {
-        let commit = self.commit();
+        let mut commit = self.commit();
         let Some(session) = self.sessions.get_mut(&client) else { return Vec::new() };
+        commit.extension.heads.push((client, session.head_extension(&self.clock)));
         let mut records = vec![session.head(self.clock.epoch_ms)];
         session.queue.write(client, Numbering::Copy, &mut records);
         records.push(SessionRecord::Commit(commit));
@@ -126,7 +168,7 @@ impl State {
     /// Restores the sessions, stream positions and message history that were saved before the
     /// restart.
     pub(crate) fn restore_sessions(&mut self, mut records: Vec<SessionRecord>) {
-        let Some(commit) = pop_commit(&mut records) else { return };
+        let Some(commit) = last_commit(&mut records) else { return };
         // The fleet has not corrected this machine's clock yet, which may still be wrong or may
         // have been set. In doubt, messages and sessions are young, and much is owed.
         let mut downtimes = [
@@ -136,7 +178,13 @@ impl State {
         downtimes.sort_unstable();
         let [downtime_ms, longest_ms] = downtimes;
         let wall_ms = commit.wall_ms.saturating_add(downtime_ms);
-        for record in &records {
+        for record in &mut records {
+            if let SessionRecord::Commit(it) = record {
+                for mut page in std::mem::take(&mut it.extension.replicas) {
+                    page.rows.iter_mut().for_each(|row| row.summary.owed_since_ms = i64::MIN);
+                    self.replicas.read(page, wall_ms.saturating_sub(it.wall_ms), &self.clock);
+                }
+            }
             let SessionRecord::Batch(agent, at, bytes) = record else { continue };
             let published_ms = self.clock.before(wall_ms.saturating_sub(*at));
             if let Some((batch, _)) = Batch::parse(*agent, bytes.clone(), published_ms) {
@@ -162,14 +210,36 @@ impl State {
             self.history.missing_ms.entry(run).or_insert(published_ms);
         }
         for (client, mut session) in sessions {
-            (session.was_restored, session.is_from_disk) = (true, true);
+            (session.was_restored, session.owed_since_ms) = (true, i64::MIN);
+            if session.info.connected {
+                session.queue.abandon_packet_ids();
+            }
             self.install(client, session);
+            self.reconcile([client]);
         }
+    }
+
+    /// Loads the copy of a session from another agent. Also returns from when on that agent wanted
+    /// the messages of streams in which it has no position.
+    pub(super) fn load_copy(
+        &mut self,
+        client: ClientKey,
+        mut records: Vec<SessionRecord>,
+    ) -> Option<(Box<Session>, i64)> {
+        let Commit { wall_ms, owed_age_ms, positions, .. } = last_commit(&mut records)?;
+        let mut session = self.load(records, wall_ms).remove(&client)?;
+        // The session may itself be ahead of its previous agent, after an earlier move. The greater
+        // position keeps it from being offered those messages twice.
+        for position in &positions {
+            let next = session.ahead.entry(position.run).or_default();
+            *next = position.next.max(*next);
+        }
+        Some((session, self.clock.before(owed_age_ms)))
     }
 
     /// Rebuilds sessions from saved or transferred records. Their expiry is computed as of
     /// `wall_ms`, on the clock of the records' writer.
-    pub(super) fn load(
+    fn load(
         &mut self,
         records: Vec<SessionRecord>,
         wall_ms: u64,
@@ -191,7 +261,17 @@ impl State {
                     }
                 }
                 SessionRecord::Ended(client) => drop(sessions.remove(&client)),
-                SessionRecord::Batch(..) | SessionRecord::Commit(_) => (),
+                SessionRecord::Commit(commit) => {
+                    for (client, it) in commit.extension.heads {
+                        let Some(session) = sessions.get_mut(&client) else { continue };
+                        session.stamps = it.stamps;
+                        session.standing =
+                            if it.is_copied { Standing::Lent } else { Standing::Unverified };
+                        session.owed_since_ms =
+                            self.clock.no_later_than(it.owed_age_ms, commit.wall_ms);
+                    }
+                }
+                SessionRecord::Batch(..) => (),
             }
         }
         sessions
@@ -211,27 +291,39 @@ impl State {
     /// Adds a session loaded from disk or another agent to the broker as disconnected, and restores
     /// its subscriptions.
     pub(super) fn install(&mut self, client: ClientKey, mut session: Box<Session>) {
-        session.ahead.retain(|run, next| self.position(*run) < *next);
-        for (run, next) in &session.ahead {
-            if let Some(stream) = self.extend_stream(*run, *next) {
-                stream.owed_from = Some(stream.owed_from.map_or(*next, |it| it.min(*next)));
-            }
-        }
-        (session.closed_ms, session.created_ms) = (self.clock.ms, i64::MIN);
-        session.may_have_copies = true;
+        session.closed_ms = self.clock.ms;
         let filters = std::mem::take(&mut session.filters);
         self.sessions.insert(client, session);
+        self.arrivals.insert(client, self.replicas.next_revision());
+        self.expect_positions(client);
         self.restore_subscriptions(client, filters);
         self.review(client);
-        self.settle_claims(client);
+    }
+
+    /// Makes sure that the streams in which a session is ahead begin no later than its positions.
+    pub(super) fn expect_positions(&mut self, client: ClientKey) {
+        let Some(session) = self.sessions.get_mut(&client) else { return };
+        session
+            .ahead
+            .retain(|run, next| self.streams.get(run).and_then(|it| it.next).unwrap_or(0) < *next);
+        for (run, next) in session.ahead.clone() {
+            if let Some(stream) = self.extend_stream(run, next) {
+                stream.owed_from = Some(stream.owed_from.map_or(next, |it| it.min(next)));
+            }
+        }
     }
 }
 
-/// Pops and returns the last `Commit` record, discarding any records of an interrupted write that
-/// follow it.
-pub(super) fn pop_commit(records: &mut Vec<SessionRecord>) -> Option<Commit> {
-    std::iter::from_fn(|| records.pop()).find_map(|record| match record {
-        SessionRecord::Commit(commit) => Some(commit),
-        _ => None,
+/// Drops the records of an interrupted write, and returns the commit before them.
+fn last_commit(records: &mut Vec<SessionRecord>) -> Option<Commit> {
+    while records.pop_if(|it| !matches!(it, SessionRecord::Commit(_))).is_some() {}
+    let SessionRecord::Commit(commit) = records.last()? else { return None };
+    let Commit { wall_ms, machine_ms, owed_age_ms, ref positions, .. } = *commit;
+    Some(Commit {
+        wall_ms,
+        machine_ms,
+        owed_age_ms,
+        positions: positions.clone(),
+        ..Commit::default()
     })
 }

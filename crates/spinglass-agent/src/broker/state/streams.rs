@@ -12,12 +12,15 @@ use bytes::Bytes;
 use super::State;
 use super::account::Charge;
 use super::catch_up::Attempts;
-use super::history::Batch;
+use super::history::{Batch, Content};
+use super::order::Author;
 use super::publish::Origin;
+use super::queue::{Held, Queued};
 use crate::broker::Message;
 use crate::broker::alarms::Problem;
 use crate::broker::calls::Position;
-use crate::broker::wire::{AgentId, Envelope, Header, RunId};
+use crate::broker::topic;
+use crate::broker::wire::{AgentId, ClientKey, Envelope, MessageId, RunId};
 
 /// The memory limit for buffered out-of-order batches. Batches beyond it are dropped and fetched
 /// later.
@@ -36,9 +39,28 @@ pub(super) struct Pending {
     pub(super) batch: Batch,
     /// The batch's undelivered messages, with `None` in place of those that the fleet's access
     /// rules deny.
-    pub(super) messages: VecDeque<Option<Envelope>>,
+    pub(super) messages: VecDeque<Option<(Envelope, Option<Author>)>>,
+    /// The messages of other streams that it still waits for.
+    after: Vec<MessageId>,
+    sealed_ms: Option<i64>,
     is_begun: bool,
     _charge: Charge,
+}
+
+impl Pending {
+    pub(super) fn is_allowed(&self) -> bool {
+        self.messages.iter().all(Option::is_some)
+    }
+}
+
+fn gap_notice(agent: AgentId, messages: Option<u64>) -> Message {
+    let json = serde_json::json!({ "member": format!("{agent:016x}"), "messages": messages });
+    Message {
+        topic: GAPS_TOPIC.into(),
+        payload: json.to_string().into(),
+        qos: 1,
+        ..Message::default()
+    }
 }
 
 #[derive(Debug, Default)]
@@ -96,8 +118,8 @@ impl State {
     ) -> Option<()> {
         // A copy, so that the history does not hold on to the node's buffers.
         let pending = self.parse_batch(agent, Bytes::copy_from_slice(bytes), 0, may_publish)?;
-        let Batch { run, first, end, .. } = pending.batch;
-        self.mark_alive(agent, run.1, Header::parse(bytes).ok()?.0.stamp);
+        let Batch { run, first, end, stamp, .. } = pending.batch;
+        self.mark_alive(agent, run.1, stamp);
         // After a restart, a fetch must show first where the earlier runs have ended.
         let is_first_run = self.streams.range((agent, 0)..run).next().is_none();
         let (ticks, has_room) = (self.ticks, self.pending_bytes.total() <= PENDING_BYTES_MAX);
@@ -121,13 +143,17 @@ impl State {
         age_ms: u64,
         may_publish: &dyn Fn(&str) -> bool,
     ) -> Option<Pending> {
-        let (batch, envelopes) = Batch::parse(agent, bytes, self.clock.before(age_ms))?;
-        let bytes = envelopes.iter().map(|it| it.message.bytes()).sum::<usize>();
-        let messages = envelopes.into_iter().map(|it| may_publish(&it.message.topic).then_some(it));
+        let (batch, Content { messages, after, sealed_ms }) =
+            Batch::parse(agent, bytes, self.clock.before(age_ms))?;
+        let bytes = messages.iter().map(|(it, _)| it.message.bytes()).sum::<usize>();
+        let messages =
+            messages.into_iter().map(|it| may_publish(&it.0.message.topic).then_some(it));
         Some(Pending {
             _charge: self.pending_bytes.charge(size_of::<Pending>() + batch.bytes.len() + bytes),
             batch,
             messages: messages.collect(),
+            after,
+            sealed_ms,
             is_begun: false,
         })
     }
@@ -144,9 +170,21 @@ impl State {
     }
 
     /// Whether this stream must wait, because messages that its agent published before restarting
-    /// are still missing.
+    /// are still missing, or the changes to its sessions are.
     pub(super) fn is_blocked(&self, run: RunId) -> bool {
-        self.streams.range((run.0, 0)..run).any(|(_, it)| it.is_behind()) && !self.is_released(run)
+        let has_earlier = self.streams.range((run.0, 0)..run).any(|(_, it)| it.is_behind());
+        (has_earlier || self.is_held(run.0)) && !self.is_released(run)
+    }
+
+    /// Whether the first batch of a stream waits for a message of another stream.
+    fn awaits_predecessor(&mut self, run: RunId) -> Option<()> {
+        loop {
+            let id = self.streams.get_mut(&run)?.pending.first_entry()?.get_mut().after.pop()?;
+            if id.0 != run && self.is_coming(id) {
+                self.streams.get_mut(&run)?.pending.first_entry()?.get_mut().after.push(id);
+                return Some(());
+            }
+        }
     }
 
     /// Delivers the next in-order message from another agent's stream, if one is ready. Returns its
@@ -170,10 +208,16 @@ impl State {
             // A released agent answers no fetch.
             self.is_released(run).then_some(())?;
             self.skip_to(run, first);
+        } else if self.awaits_predecessor(run).is_some() {
+            return None;
         }
         let stream = self.streams.get_mut(&run)?;
         let mut entry = stream.pending.first_entry()?;
-        let Pending { batch, messages, is_begun, .. } = entry.get_mut();
+        let Pending { batch, messages, is_begun, sealed_ms, .. } = entry.get_mut();
+        // After an outage, the multicast brings batches that are much older than their arrival.
+        let sealed_by_ms =
+            sealed_ms.take().and_then(|it| self.replication.latest_local_ms(run, it));
+        batch.published_ms = batch.published_ms.min(sealed_by_ms.unwrap_or(i64::MAX));
         // Other agents trust this one, so it must not pass a denied message on.
         if !std::mem::replace(is_begun, true) && messages.iter().all(Option::is_some) {
             self.history.add(batch.clone());
@@ -181,7 +225,10 @@ impl State {
         let (sequence, published_ms) = (batch.end - messages.len() as u64, batch.published_ms);
         let message = messages.pop_front();
         let is_missed = |filter: &&Arc<str>| {
-            message.iter().flatten().any(|it| batch.has_missed(filter, sequence, &it.message.topic))
+            message
+                .iter()
+                .flatten()
+                .any(|(it, _)| batch.has_missed(filter, sequence, &it.message.topic))
         };
         let missed: Vec<_> = self.shares.keys().filter(is_missed).cloned().collect();
         if messages.is_empty() {
@@ -192,12 +239,10 @@ impl State {
             return Some(0);
         };
         stream.advance(sequence + 1, published_ms);
+        let Some((envelope, author)) = message else { return Some(0) };
         let origin = Origin { client: None, id: Some((run, sequence)), published_ms };
-        Some(
-            message
-                .inspect(|it| self.receive(it, origin, &missed))
-                .map_or(0, |it| it.message.bytes()),
-        )
+        self.receive(&envelope, (origin, author), &missed);
+        Some(envelope.message.bytes())
     }
 
     /// Skips stream `run` forward to sequence number `next`, and reports a gap if local sessions
@@ -216,13 +261,30 @@ impl State {
     }
 
     pub(crate) fn report_gap(&mut self, agent: AgentId, messages: Option<u64>) {
-        let member = format!("{agent:016x}");
-        let payload =
-            serde_json::json!({ "member": member, "messages": messages }).to_string().into();
         self.stats.gaps += 1;
-        self.problems.insert(Problem::Gap, member);
-        let topic = GAPS_TOPIC.into();
-        self.receive_native(Message { topic, payload, qos: 1, ..Message::default() });
+        self.problems.insert(Problem::Gap, format!("{agent:016x}"));
+        self.receive_native(gap_notice(agent, messages));
+    }
+
+    /// Reports a gap at the next tick, in one notice with all others of that agent.
+    pub(super) fn report_gap_soon(&mut self, agent: AgentId, messages: Option<u64>) {
+        let sum = self.unreported_gaps.entry(agent).or_insert(Some(0));
+        *sum = sum.zip(messages).map(|(sum, more)| sum + more);
+    }
+
+    /// Tells one session alone that it may have missed messages, if it subscribes to such notices.
+    pub(super) fn report_gap_to(&mut self, client: ClientKey, agent: AgentId) {
+        let Some(session) = self.sessions.get_mut(&client) else { return };
+        let mut filters = session.filters.iter().filter(|it| topic::covers(it.0, GAPS_TOPIC));
+        if let Some((_, options)) =
+            filters.next().filter(|_| !self.unreported_gaps.contains_key(&agent))
+        {
+            let wall_ms = self.clock.wall_ms();
+            let held =
+                Held::new(&Envelope::new(gap_notice(agent, None), wall_ms), None, &self.account);
+            let queued = Queued::new(held, [*options].into_iter());
+            session.offer(queued, wall_ms, &mut self.stats, &mut self.problems);
+        }
     }
 
     /// Returns this agent's delivery position in each stream that has delivered a message, after

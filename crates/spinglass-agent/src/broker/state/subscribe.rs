@@ -1,6 +1,5 @@
 //! Subscriptions, and the delivery of a session's messages to its connection.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::task::{Poll, Waker};
 
@@ -11,6 +10,7 @@ use super::queue::Source;
 use super::sessions::{self, Link, Session};
 use super::shares::{SPREAD_MS, Share};
 use super::{Rules, State, cover};
+use crate::broker::replica::Filters;
 use crate::broker::topic::{self, NAME_BYTES_MAX};
 use crate::broker::wire::ClientKey;
 use crate::broker::{Delivery, Refusal, RetainHandling, Rights, SubscribeOptions};
@@ -34,13 +34,24 @@ fn check(filter: &str, rights: &Rights, rules: &dyn Rules) -> Result<(), Refusal
 
 impl Session {
     fn has_subscription(&self, filter: &str) -> bool {
-        self.filters.contains_key(filter) || self.shares.iter().any(|it| *it.filter == *filter)
+        self.options_of(filter).is_some()
+    }
+
+    fn options_of(&self, filter: &str) -> Option<SubscribeOptions> {
+        let share = || self.shares.iter().find(|it| *it.filter == *filter).map(|it| it.options);
+        self.filters.get(filter).copied().or_else(share)
+    }
+
+    /// Returns the plain and the shared subscriptions.
+    pub(super) fn all_filters(&self) -> Filters {
+        let shares = self.shares.iter().map(|it| (Arc::clone(&it.filter), it.options));
+        self.filters.clone().into_iter().chain(shares).collect()
     }
 
     fn on_subscriptions_changed(&mut self) {
         self.charges.subscriptions.set(self.subscriptions());
         self.charges.shared_subscriptions.set(self.shares.len());
-        self.is_changed = true;
+        self.changed.mark();
         self.wake();
     }
 }
@@ -62,22 +73,22 @@ impl State {
         }
         let (is_new, is_shared) =
             (!session.has_subscription(filter), topic::split_share(filter).0.is_some());
-        let marks_start = session.subscriptions() == 0 && session.subscribed_at.is_some();
+        let (is_first, former) = (session.subscriptions() == 0, session.options_of(filter));
         if is_new {
             self.check_room_for_subscription(&self.sessions[&link.client], filter)?;
         }
         if is_new && is_shared && worker.is_none() {
             return Ok(false);
         }
-        let positions = marks_start.then(|| self.positions());
         let filter = Arc::<str>::from(filter);
         self.add_subscription(link.client, Arc::clone(&filter), options, worker);
         let session = sessions::of(&mut self.sessions, link)?;
-        if is_new {
-            session.last_subscribed = (self.agent, session.connected);
+        if former != session.options_of(&filter) {
+            session.stamps.subscribed =
+                self.clock.after(session.stamps.subscribed.max(session.epoch));
         }
-        if let Some(positions) = positions {
-            session.subscribed_at = Some(positions.iter().map(|it| (it.run, it.next)).collect());
+        if is_first {
+            session.owed_since_ms = self.clock.before(0);
         }
         if let (RetainHandling::Always, _, false) | (RetainHandling::IfNew, true, false) =
             (options.retain_handling, is_new, is_shared)
@@ -113,6 +124,8 @@ impl State {
         worker: Option<Worker>,
     ) {
         let Some(session) = self.sessions.get_mut(&client) else { return };
+        // Saved and replicated options lack this one, and are compared with these.
+        let options = SubscribeOptions { retain_handling: RetainHandling::default(), ..options };
         if let Some(share) = session.shares.iter_mut().find(|it| it.filter == filter) {
             share.options = options;
         } else if topic::split_share(&filter).0.is_some() {
@@ -120,6 +133,7 @@ impl State {
             let is_restored = worker.is_none();
             let owed_since_ms =
                 if is_restored { i64::MIN } else { self.clock.before(0) + SPREAD_MS };
+            self.arrivals.extend(is_restored.then(|| (client, self.replicas.next_revision())));
             session.shares.push(Share { filter, options, owed_since_ms, worker });
         } else {
             self.index.insert(&filter, client, options);
@@ -131,11 +145,7 @@ impl State {
 
     /// Restores the subscriptions that a session had before a restart or at another agent, without
     /// applying this agent's subscription limits.
-    pub(super) fn restore_subscriptions(
-        &mut self,
-        client: ClientKey,
-        mut filters: BTreeMap<Arc<str>, SubscribeOptions>,
-    ) {
+    pub(super) fn restore_subscriptions(&mut self, client: ClientKey, mut filters: Filters) {
         let Some(session) = self.sessions.get(&client) else { return };
         filters.retain(|it, _| {
             !session.has_subscription(it) && check(it, &session.rights, &*self.rules).is_ok()
@@ -175,6 +185,7 @@ impl State {
         for client in removed.map(|(client, _)| *client).collect::<Vec<_>>() {
             self.end_session(client, Refusal::NotAuthorized);
         }
+        self.end_replicas_of(is_removed);
     }
 
     /// Ends the subscriptions, the queued messages and the will that new rights do not allow.
@@ -205,6 +216,8 @@ impl State {
         let Some(session) = session else { return false };
         session.shares.retain(|it| *it.filter != *filter);
         session.filters.remove(filter);
+        session.stamps.unsubscribed =
+            self.clock.after(session.stamps.subscribed.max(session.epoch));
         session.on_subscriptions_changed();
         self.forget_subscription(client, filter);
         true

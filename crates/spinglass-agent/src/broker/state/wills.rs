@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use super::State;
 use super::clock::STEP;
+use super::order::Author;
 use super::publish::{OUTBOX_BYTES_MAX, Origin};
 use crate::broker::alarms::Problem;
 use crate::broker::wire::{Cause, ClientKey, Envelope, Stamp, Version};
@@ -22,8 +23,9 @@ impl State {
         Some(will)
     }
 
-    /// Publishes the will of one of this agent's clients.
-    pub(super) fn publish_will(&mut self, client: ClientKey) {
+    /// Publishes the will of one of this agent's clients. With an `author`, it is ordered before
+    /// the messages of the client's next connection.
+    pub(super) fn publish_will(&mut self, client: ClientKey, author: Option<Author>) {
         let last_alive = self.sessions.get(&client).map_or(0, |session| session.last_alive);
         let will = self.take_will(client).filter(|it| self.rules.may_publish(&it.message.topic));
         let Some(mut will) = will.and_then(|will| self.stamp_will(will, last_alive)) else {
@@ -35,13 +37,19 @@ impl State {
             self.problems.insert(Problem::Limit, refusal.to_string());
             Arc::make_mut(&mut will.message).retain = false;
         }
-        self.broadcast_will(will, Some(client));
+        self.broadcast_will(will, Some(client), author);
     }
 
     /// Publishes an already timestamped MQTT will to the other agents, to local sessions and to
     /// non-MQTT subscribers.
-    pub(super) fn broadcast_will(&mut self, will: Envelope, client: Option<ClientKey>) {
-        let id = (self.outbox.bytes() < 2 * OUTBOX_BYTES_MAX).then(|| self.broadcast(Some(&will)));
+    pub(super) fn broadcast_will(
+        &mut self,
+        will: Envelope,
+        client: Option<ClientKey>,
+        author: Option<Author>,
+    ) {
+        let id = (self.outbox.bytes() < 2 * OUTBOX_BYTES_MAX)
+            .then(|| self.broadcast(Some(&will), author));
         if id.is_none() {
             self.problems.insert(Problem::WillLost, will.message.topic.to_string());
         }

@@ -228,7 +228,17 @@ async fn accept_tls(
     config: Arc<ServerConfig>,
     workers: &Workers,
 ) -> Result<TlsStream<TcpStream>, End> {
-    let failed = |error| Reason::ProtocolError.because(format!("TLS handshake failed: {error}"));
+    let failed = |error: io::Error| {
+        let mut text = format!("TLS handshake failed: {error}");
+        // rustls wraps this error of its verifier, whose type it does not export.
+        if text.contains("UnsupportedCertVersion") {
+            text = "TLS handshake failed: the client's certificate has X.509 version 1. Issue it \
+                    again with an extension: add `-extfile <(echo extendedKeyUsage=clientAuth)` to \
+                    `openssl x509 -req`"
+                .into();
+        }
+        Reason::ProtocolError.because(text)
+    };
     let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await.map_err(failed)?;
     // This step computes the signature, the expensive part of the handshake.
     let handshake = workers.run(move || hello.into_stream(config)).await?;

@@ -1,4 +1,5 @@
 //! MQTT clients publish with QoS 2 at each agent, and two subscribers have persistent sessions.
+//! Where clients roam, one more publisher goes from agent to agent.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +21,9 @@ use crate::plan::{Duty, MQTT_BURST, Plan};
 use crate::world::{Phase, World};
 
 const SUBSCRIBERS: usize = 2;
+/// Stands for the publisher that roams, in place of a member's number.
+const ROAMER: usize = usize::MAX;
+const GAPS: &str = "$SYS/broker/gaps";
 
 /// A message's publisher, and its number among all messages.
 type Id = (usize, usize);
@@ -29,9 +33,7 @@ struct Session {
     /// Each time at which this session's subscription was acknowledged, with the acknowledging
     /// agent.
     subscribed: Vec<(Duration, usize)>,
-    /// Whether a broker has ever given this client a fresh MQTT session instead of resuming its
-    /// existing one.
-    has_substitute: bool,
+    has_gap_notice: bool,
     received: BTreeSet<Id>,
 }
 
@@ -39,6 +41,8 @@ pub(super) struct Mqtt {
     world: Rc<World>,
     /// When each message was published, and whether it was acknowledged.
     published: RefCell<BTreeMap<Id, (Duration, bool)>>,
+    /// The roaming publisher's acknowledged messages, each with its time and its agent.
+    roamed: RefCell<BTreeMap<Id, (Duration, usize)>>,
     /// The number of each machine's last acknowledged retained message, and its publisher.
     retained: RefCell<BTreeMap<usize, Id>>,
     sessions: RefCell<[Session; SUBSCRIBERS]>,
@@ -74,12 +78,13 @@ async fn publish(client: &mut Client, topic: &str, payload: Vec<u8>, retain: boo
     Some(())
 }
 
-/// Receives and acknowledges the next messages.
-async fn receive(client: &mut Client) -> Result<Vec<Id>, Refusal> {
+/// Receives and acknowledges the next messages. A gap notice is `None`.
+async fn receive(client: &mut Client) -> Result<Vec<Option<Id>>, Refusal> {
     let mut deliveries: Vec<Delivery> = Vec::new();
     poll_fn(|cx| client.poll_deliveries(cx, &mut deliveries)).await?;
     deliveries.iter().filter_map(|it| it.packet_id).for_each(|id| client.acknowledge(id));
-    Ok(deliveries.iter().map(|delivery| decode(&delivery.message.payload)).collect())
+    let messages = deliveries.iter().filter(|it| !it.is_release).map(|it| &it.message);
+    Ok(messages.map(|it| (*it.topic != *GAPS).then(|| decode(&it.payload))).collect())
 }
 
 fn encode((publisher, number): Id) -> Vec<u8> {
@@ -93,10 +98,34 @@ fn decode(payload: &[u8]) -> Id {
 
 impl Mqtt {
     pub(super) fn start(world: Rc<World>) -> Rc<Self> {
-        let (published, retained, sessions, saved_until) = Default::default();
-        let mqtt = Rc::new(Self { world, published, retained, sessions, saved_until });
+        let (published, roamed, retained, sessions, saved_until) = Default::default();
+        let mqtt = Rc::new(Self { world, published, roamed, retained, sessions, saved_until });
         (0..SUBSCRIBERS).for_each(|it| dice::spawn(Rc::clone(&mqtt).keep_connecting(it)));
+        if mqtt.world.plan.features.mqtt_roaming {
+            dice::spawn(Rc::clone(&mqtt).keep_roaming());
+        }
         mqtt
+    }
+
+    /// Runs a publisher that sends a few messages at one agent, and goes on at another one at once.
+    async fn keep_roaming(self: Rc<Self>) {
+        let (world, mut number) = (&self.world, 0);
+        while world.pause_in_load(seconds(0.5, 5.0)).await {
+            for _ in 0..2 {
+                let machine = dice::index(world.plan.machines);
+                let agent = world.agents().into_iter().find(|it| it.machine == machine);
+                let Some(agent) = agent else { continue };
+                let (mqtt, member, id) = (Rc::clone(&self), Rc::clone(&agent), (ROAMER, number));
+                number += 1;
+                let visit = async move {
+                    let mut client = connect(&member, "roamer".into(), true).await.ok()?;
+                    let at = time();
+                    publish(&mut client, "readings", encode(id), false).await?;
+                    mqtt.roamed.borrow_mut().insert(id, (at, member.number))
+                };
+                agent.call(visit).await;
+            }
+        }
     }
 
     async fn keep_publishing(self: Rc<Self>, member: Rc<Member>) -> Option<()> {
@@ -153,6 +182,7 @@ impl Mqtt {
         if !client.session_present() {
             self.on_new_session(subscriber, &member);
         }
+        subscribe(&mut client, GAPS).await.ok()?;
         subscribe(&mut client, "readings").await.ok()?;
         let now = time();
         self.sessions.borrow_mut()[subscriber].subscribed.push((now, member.number));
@@ -191,13 +221,12 @@ impl Mqtt {
 
     fn on_new_session(&self, subscriber: usize, member: &Member) {
         let session = &mut self.sessions.borrow_mut()[subscriber];
-        session.has_substitute |= !session.subscribed.is_empty();
-        if self.may_lose_disk_writes() {
-            session.subscribed.clear();
-        } else if self.owed_since(session).is_some() && !self.may_miss_latest_copy() {
+        if self.owed_since(session).is_some() && !self.may_miss_latest_copy() {
             let detail = format!("{member} has no session of subscriber {subscriber}");
             self.world.report(Promise::MqttSession, detail);
         }
+        // CONNACK has told the client that it begins anew.
+        session.subscribed.clear();
     }
 
     /// Returns the time from which the session must receive all messages: that of its first
@@ -223,17 +252,18 @@ impl Mqtt {
             // In steps, so that a pause does not count.
             for _ in 0..10 {
                 env::sleep(Duration::from_millis(100) + self.world.plan.disk_sync).await;
+                member.agent().broker().expect("each agent has a broker").check_invariants();
             }
             self.saved_until.borrow_mut().insert(member.number, start);
         }
     }
 
-    fn on_message(&self, subscriber: usize, id: Id) {
+    fn on_message(&self, subscriber: usize, id: Option<Id>) {
         let session = &mut self.sessions.borrow_mut()[subscriber];
-        let later = session.received.range(id..(id.0 + 1, 0)).next().copied();
+        let Some(id) = id else { return session.has_gap_notice = true };
+        let later = session.received.range(id..=(id.0, usize::MAX)).next().copied();
         let is_fault = match session.received.insert(id) {
-            // The messages of a session that was out of reach come late.
-            true => later.is_some() && !session.has_substitute,
+            true => later.is_some(),
             false => !self.may_miss_latest_copy() && !self.world.plan.faults.crashes,
         };
         if is_fault {
@@ -260,6 +290,15 @@ impl Mqtt {
                     format!("subscriber {subscriber} lacks {count} messages, from {at:.1?} on");
                 return Err(Failure::new(Promise::MqttKept, detail));
             }
+            // A fault can make a newer message overtake these, which is a gap.
+            let is_excused = session.has_gap_notice && self.may_miss_latest_copy();
+            for (id, (at, agent)) in self.roamed.borrow().iter().filter(|_| !is_excused) {
+                let is_owed = self.owed_since(session).is_some_and(|since| since < *at);
+                if is_owed && self.has_outlasted(*agent, *at) && !session.received.contains(id) {
+                    let detail = format!("subscriber {subscriber} lacks {id:?}, from {at:.1?}");
+                    return Err(Failure::new(Promise::MqttKept, detail));
+                }
+            }
         }
         Ok(())
     }
@@ -272,7 +311,10 @@ impl Mqtt {
         let mut found = BTreeMap::new();
         while let Some(ids) = env::timeout(Duration::from_millis(10), receive(&mut client)).await {
             found.extend(
-                ids.map_err(failure)?.into_iter().map(|id| (self.world.member(id.0).machine, id)),
+                ids.map_err(failure)?
+                    .into_iter()
+                    .flatten()
+                    .map(|id| (self.world.member(id.0).machine, id)),
             );
         }
         // An agent acknowledges even if its disk fails.

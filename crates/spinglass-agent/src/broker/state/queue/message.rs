@@ -7,7 +7,7 @@ use spinglass::rpc::Job;
 
 use crate::broker::state::account::{Account, Charge};
 use crate::broker::wire::{Envelope, MessageId};
-use crate::broker::{Delivery, Message, SubscribeOptions};
+use crate::broker::{Delivery, Message, SubscribeOptions, topic};
 
 /// A message shared by session queues. Its memory is accounted once, however many queues hold it.
 #[derive(Debug)]
@@ -88,6 +88,15 @@ impl Queued {
 
     pub(crate) fn take_job(&mut self) -> Option<Box<Job>> {
         self.extra.as_mut()?.job.take()
+    }
+
+    /// Whether only this queue has the message: it is in no stream, and no publisher holds its job.
+    pub(super) fn is_local(&self) -> bool {
+        self.held.id.is_none()
+            && self.qos > 0
+            && !self.retain
+            && !topic::is_reserved(&self.held.message.topic)
+            && self.extra.as_ref().is_none_or(|it| it.job.is_none())
     }
 
     pub(super) fn identifiers(&self) -> Vec<u32> {

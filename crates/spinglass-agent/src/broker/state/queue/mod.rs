@@ -1,6 +1,7 @@
 //! A session's messages, until they are sent and acknowledged.
 
 mod message;
+mod progress;
 mod saving;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -10,9 +11,11 @@ use std::sync::Arc;
 use spinglass::rpc::Job;
 
 pub(super) use self::message::{Held, Queued};
+use self::progress::Backlog;
 pub(super) use self::saving::Numbering;
 use super::account::{Account, Charge};
 use super::retained::Retained;
+use super::snapshot::Changed;
 use crate::broker::{Delivery, SubscribeOptions, topic};
 
 /// The maximum bytes of messages queued for one session. An empty queue accepts a message of any
@@ -22,6 +25,8 @@ pub(super) const QUEUE_BYTES_MAX: usize = 16 << 20;
 /// `WINDOW_BYTES_MAX` limits their size.
 const WINDOW_MAX: u16 = 1024;
 const WINDOW_BYTES_MAX: usize = 1 << 20;
+/// Packet ids wrap around within a block of this many, which exceeds any window.
+const ID_BLOCK: u16 = 2048;
 /// The limit on in-flight `QoS` 2 deliveries to a client that sets no Receive Maximum, as in MQTT
 /// 3.1.1. It is below 20, at which a mosquitto bridge acknowledges but drops further messages.
 const UNSTATED_QOS_2_MAX: usize = 16;
@@ -97,7 +102,8 @@ pub(super) struct Queue {
     /// `saved` counts the entries after them that are on disk.
     unsaved_front: usize,
     saved: usize,
-    pub(super) is_changed: bool,
+    backlog: Backlog,
+    pub(super) changed: Changed,
     memory: Charge,
     pub(super) user_bytes: Charge,
 }
@@ -119,7 +125,8 @@ impl Queue {
             unreleased: BTreeMap::new(),
             unsaved_front: 0,
             saved: 0,
-            is_changed: true,
+            backlog: Backlog::default(),
+            changed: Changed::ALL,
             memory: memory.charge(0),
             user_bytes: user_bytes.charge(0),
         }
@@ -156,7 +163,7 @@ impl Queue {
     /// Trims the buffers and updates the broker's and the user's memory accounting after a change.
     /// An empty queue's small buffers do not count.
     fn settle(&mut self) {
-        let buffers = trim(&mut self.waiting) + trim(&mut self.unacked);
+        let buffers = trim(&mut self.waiting) + trim(&mut self.unacked) + self.backlog.bytes();
         self.memory.set(if self.len() == 0 { 0 } else { buffers + self.extra_bytes });
         self.user_bytes.set(self.waiting_bytes + self.unacked_bytes);
     }
@@ -165,7 +172,8 @@ impl Queue {
         let (bytes, extra) = entry.sizes();
         self.waiting_bytes += bytes;
         self.extra_bytes += extra;
-        self.is_changed = true;
+        self.backlog.add(entry);
+        self.changed.mark();
     }
 
     fn push_back(&mut self, entry: Waiting) {
@@ -184,7 +192,8 @@ impl Queue {
         let (bytes, extra) = entry.sizes();
         self.waiting_bytes -= bytes;
         self.extra_bytes -= extra;
-        self.is_changed = true;
+        self.backlog.remove(&entry);
+        self.changed.mark();
         match self.unsaved_front {
             0 => self.saved = self.saved.saturating_sub(1),
             _ => self.unsaved_front -= 1,
@@ -213,18 +222,6 @@ impl Queue {
         self.settle();
     }
 
-    /// Moves the messages that `is_chosen` selects from an older session's queue to the front of
-    /// this queue.
-    pub(super) fn prepend(&mut self, older: Self, mut is_chosen: impl FnMut(&Held) -> bool) {
-        let unacked = older.unacked.into_iter().map(|it| Waiting::Message(it.1));
-        for entry in unacked.chain(older.waiting).rev() {
-            if matches!(&entry, Waiting::Message(it) if !it.is_received && is_chosen(&it.held)) {
-                self.push_front(entry);
-            }
-        }
-        self.settle();
-    }
-
     /// Removes the queued messages that `is_allowed` rejects, and returns how many were removed.
     pub(super) fn retain(&mut self, mut is_allowed: impl FnMut(&Held) -> bool) -> usize {
         let before = self.len();
@@ -244,12 +241,13 @@ impl Queue {
             }
             self.push_back(entry);
         }
+        self.backlog = Backlog::of(&self.waiting);
         let mut denied = Vec::new();
         for (id, queued) in &mut self.unacked {
             match (keeps(queued), queued.qos) {
                 (true, _) => (),
                 // The client may have it, and then needs a release to free the packet id.
-                (false, 2) => (queued.is_received, self.is_changed) = (true, true),
+                (false, 2) => (queued.is_received, self.changed) = (true, Changed::ALL),
                 (false, _) => denied.push(*id),
             }
         }
@@ -278,7 +276,7 @@ impl Queue {
     /// Marks the `QoS` 2 delivery with this packet id as received by the client (PUBREC). Returns
     /// whether there is such a delivery.
     pub(super) fn mark_received(&mut self, id: u16) -> bool {
-        self.is_changed = true;
+        self.changed.mark();
         let found = self.unacked.iter_mut().find(|it| it.0 == id && it.1.qos == 2);
         found.map(|(_, queued)| queued.is_received = true).is_some()
     }
@@ -289,7 +287,7 @@ impl Queue {
         self.sent -= usize::from(at < self.sent);
         self.open_qos_2 -= usize::from(queued.qos == 2);
         self.unacked_bytes -= queued.held.bytes;
-        self.is_changed = true;
+        self.changed.mark();
         self.settle();
         Some(queued)
     }
@@ -306,7 +304,7 @@ impl Queue {
         if *bits == 0 {
             self.unreleased.remove(&(id / 64));
         }
-        self.is_changed = true;
+        self.changed.mark();
     }
 
     /// Appends the deliveries that may be sent now to `out`. Returns whether it stopped at
@@ -371,13 +369,21 @@ impl Queue {
             return None;
         }
         loop {
-            let id = self.last_id.wrapping_add(1).max(1);
-            if self.unacked.front().is_none_or(|oldest| oldest.0 != id) {
-                return Some(id);
-            }
-            self.unacked.rotate_left(1);
+            let block = self.last_id / ID_BLOCK;
+            let id = (block * ID_BLOCK + self.last_id.wrapping_add(1) % ID_BLOCK).max(1);
+            let oldest = self.unacked.iter().position(|it| it.0 / ID_BLOCK == block);
+            let Some(at) = oldest.filter(|at| self.unacked[*at].0 == id) else { return Some(id) };
+            let stuck = self.unacked.remove(at)?;
+            self.unacked.push_back(stuck);
             self.last_id = id;
         }
+    }
+
+    /// Continues in the next block of packet ids. The client may have got messages of which this
+    /// queue knows nothing, and would take others with their ids for repeats.
+    pub(super) const fn abandon_packet_ids(&mut self) {
+        self.last_id = self.last_id.wrapping_add(ID_BLOCK);
+        self.changed.mark();
     }
 
     /// Advances a replay of retained messages by one topic, and puts that topic's message at the
@@ -411,8 +417,13 @@ impl Queue {
 
     /// Detaches and returns the pending queue-group jobs that back this queue's shared-subscription
     /// messages. The messages stay queued.
-    pub(super) fn take_jobs(&mut self) -> impl Iterator<Item = Job> {
-        self.messages().filter_map(Queued::take_job).map(|job| *job)
+    pub(super) fn take_jobs(&mut self) -> Vec<Job> {
+        let jobs: Vec<_> = self.messages().filter_map(Queued::take_job).map(|job| *job).collect();
+        if !jobs.is_empty() {
+            self.backlog = Backlog::of(&self.waiting);
+            self.changed.mark();
+        }
+        jobs
     }
 }
 

@@ -49,7 +49,8 @@ impl Numbering<'_> {
 impl Queue {
     /// Makes the next save write the whole queue.
     pub(crate) const fn mark_unsaved(&mut self) {
-        (self.unsaved_front, self.saved, self.is_changed) = (0, 0, true);
+        (self.unsaved_front, self.saved) = (0, 0);
+        self.changed.mark_for_file();
     }
 
     /// Serializes the queue into `records`: the changes since the last save for `Numbering::File`,
@@ -63,7 +64,7 @@ impl Queue {
         let (mut front, mut kept) = (0, 0);
         if matches!(numbering, Numbering::File(_)) {
             (front, kept) = (self.unsaved_front, self.saved);
-            (self.unsaved_front, self.saved, self.is_changed) = (0, self.waiting.len(), false);
+            (self.unsaved_front, self.saved) = (0, self.waiting.len());
         }
         let unacked = self.unacked.iter().map(|(id, it)| (*id, numbering.entry(it, records)));
         let unacked = unacked.collect();
@@ -121,8 +122,7 @@ impl Queue {
             _ => None,
         });
         self.unacked = unacked.take(WINDOW_MAX.into()).collect();
-        self.open_qos_2 = self.unacked.iter().filter(|it| it.1.qos == 2).count();
-        self.unacked_bytes = self.unacked.iter().map(|it| it.1.held.bytes).sum();
+        self.count_unacked();
         (self.last_id, self.unreleased) = (change.last_id, change.unreleased);
         self.mark_unsaved();
         self.settle();

@@ -1,6 +1,7 @@
 //! The production state under seeds, with kills, restarts, partitions and wrong clocks.
 //! `SEEDS=0..10000` chooses the seeds.
 
+mod failover;
 mod roaming;
 mod sessions;
 mod wills;

@@ -8,18 +8,34 @@ use crate::broker::state::{Answer, Link};
 use crate::broker::wire::client_key;
 use crate::broker::{Connect, Message};
 
+pub(super) const GAPS: &str = "$SYS/broker/gaps";
+
 impl World {
+    /// Returns the payloads that a client gets now, and the number of its gap notices.
+    pub(super) fn receive_all(&mut self, at: usize, link: &Link) -> (Vec<String>, usize) {
+        let received = drain(&mut self.process(at).state, link).into_iter();
+        let (notices, messages): (Vec<_>, Vec<_>) = received.partition(|(topic, _)| topic == GAPS);
+        (messages.into_iter().map(|(_, payload)| payload).collect(), notices.len())
+    }
+
     /// Makes one attempt to resume client `id` at agent `at`, first searching other agents for its
     /// session as the real host does.
     pub(super) fn try_resume(&mut self, at: usize, id: &str) -> Option<Arc<Link>> {
-        let (client, process) = (client_key(None, id), self.machines[at].process.as_mut()?);
+        self.try_connect(at, persistent(id))
+    }
+
+    pub(super) fn try_connect(&mut self, at: usize, login: Connect) -> Option<Arc<Link>> {
+        let process = self.machines[at].process.as_mut()?;
         (process.state.ticks > 20).then_some(())?;
-        if let Some((agents, stamp)) = process.state.begin_search(client) {
-            let answers = agents.into_iter().filter_map(|it| self.copy(at, it, (client, stamp)));
+        if let Some(search) = process.state.begin_search(&login) {
+            let answers = search.calls.iter().filter_map(|(it, call)| self.ask(at, *it, call));
             let answers = answers.collect();
-            self.process(at).state.finish_search((client, stamp), answers, false).then_some(())?;
+            self.process(at).state.finish_search(search, &login, answers, false).then_some(())?;
         }
-        self.process(at).state.connect(persistent(id)).ok()
+        while self.process(at).state.awaits_message_of(client_key(None, &login.id)) {
+            self.run(100);
+        }
+        self.process(at).state.connect(login).ok()
     }
 
     pub(super) fn resume(&mut self, at: usize, id: &str) -> Arc<Link> {
@@ -121,7 +137,7 @@ fn mqtt_session_import_drops_unverifiable_messages_from_an_unauthorized_agent() 
 }
 
 #[test]
-fn a_resumed_stale_session_copy_gains_the_subscriptions_and_queue_of_the_newer_copy() {
+fn a_resumed_stale_session_copy_gains_the_subscriptions_of_the_newer_copy_with_a_notice() {
     for subscribes_again in [false, true] {
         let mut world = World::new(1, 2);
         let publish = |world: &mut World, at, topic, payload| {
@@ -130,6 +146,7 @@ fn a_resumed_stale_session_copy_gains_the_subscriptions_and_queue_of_the_newer_c
         for (at, filter) in [(0, "old"), (1, "new")] {
             let link = world.resume(at, "device");
             subscribe(&mut world.process(at).state, &link, filter).unwrap();
+            subscribe(&mut world.process(at).state, &link, GAPS).unwrap();
             publish(&mut world, at, filter, filter);
             world.stop(at);
         }
@@ -142,26 +159,37 @@ fn a_resumed_stale_session_copy_gains_the_subscriptions_and_queue_of_the_newer_c
         }
         world.heal();
         publish(&mut world, 0, "new", "later");
-        let received = drain(&mut world.process(0).state, &link).into_iter();
-        let mut payloads: Vec<_> = received.map(|(_, payload)| payload).collect();
+        let (mut payloads, notices) = world.receive_all(0, &link);
         payloads.sort();
-        assert_eq!(payloads, ["later", "meanwhile", "new", "old"], "{subscribes_again}");
+        // When "meanwhile" was published, no running agent knew of the subscription.
+        assert_eq!(payloads, ["later", "new", "old"], "{subscribes_again}");
+        assert!(notices > 0);
         assert_eq!(world.process(1).state.stats().sessions, 1, "only the observer's is left");
     }
 }
 
 #[test]
 fn mqtt_session_handover_preserves_queued_messages_from_non_mqtt_publishers() {
-    let mut world = World::new(1, 2);
-    let link = world.resume(0, "device");
-    subscribe(&mut world.process(0).state, &link, "t").unwrap();
-    world.stop(0);
-    world.process(1).state.receive_native(Message { qos: 1, ..message("t", "native") });
-    world.stop(1);
-    world.start(0);
-    let link = world.resume(0, "device");
-    world.heal();
-    assert_eq!(drain(&mut world.process(0).state, &link), [("t".into(), "native".into())]);
+    for waits_for_holder in [true, false] {
+        let mut world = World::new(1, 2);
+        let link = world.resume(0, "device");
+        for filter in ["t", GAPS] {
+            subscribe(&mut world.process(0).state, &link, filter).unwrap();
+        }
+        world.stop(0);
+        world.process(1).state.receive_native(Message { qos: 1, ..message("t", "native") });
+        world.stop(1);
+        world.start(0);
+        if waits_for_holder {
+            world.run(3_000);
+            world.start(1);
+        }
+        let link = world.resume(0, "device");
+        world.heal();
+        // After newer messages it would be out of order, so it is a gap.
+        let (payloads, notices) = world.receive_all(0, &link);
+        assert_eq!((payloads == ["native"], notices > 0), (waits_for_holder, !waits_for_holder));
+    }
 }
 
 #[test]

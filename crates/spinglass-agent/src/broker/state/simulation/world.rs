@@ -21,7 +21,6 @@ use crate::broker::wire::{AgentId, ClientKey, Envelope, Heartbeat, Presence, Sta
 enum Key {
     Retained(Arc<str>),
     Client(ClientKey),
-    Claim(ClientKey),
 }
 
 #[derive(Clone)]
@@ -47,9 +46,6 @@ impl Process {
             Key::Retained(topic) => {
                 let envelope = value.map(|it| Envelope::parse(it).unwrap());
                 self.state.receive_retained(id.0, topic, envelope.as_ref());
-            }
-            Key::Claim(client) => {
-                self.state.receive_claim(id.0, *client, value.map(|it| Codec::parse(it).unwrap()));
             }
             Key::Client(client) => {
                 self.state.receive_presence(
@@ -161,6 +157,7 @@ impl World {
                 self.make_calls(at, &mut process.state);
                 self.send(at, &mut process);
                 process.received.extend(drain(&mut process.state, &process.observer));
+                process.state.check_invariants();
                 self.machines[at].process = Some(process);
             }
         }
@@ -213,6 +210,22 @@ impl World {
         Some(Answer { copy: transmitted(&copy), may_publish: &|_| true })
     }
 
+    /// Makes a call of a search.
+    pub(super) fn ask(
+        &mut self,
+        from: usize,
+        agent: AgentId,
+        call: &Call,
+    ) -> Option<Answer<'static>> {
+        let copy = match transmitted(call) {
+            Call::Connect(client, wanted, is_clean) => {
+                self.callee(from, agent)?.on_remote_connect(client, wanted, is_clean)
+            }
+            other => panic!("{other:?}"),
+        };
+        Some(Answer { copy: transmitted(&copy), may_publish: &|_| true })
+    }
+
     fn make_calls(&mut self, at: usize, state: &mut State) {
         for (agent, call) in state.take_catch_up_calls() {
             match (transmitted(&call), self.callee(at, agent)) {
@@ -220,14 +233,22 @@ impl World {
                     let page = callee.map(|it| transmitted(&it.page(fetch)));
                     state.receive_page(agent, fetch, page, &|_| true);
                 }
+                (Call::Changes(changes), callee) => {
+                    let page = callee.and_then(|it| it.changes(changes));
+                    state.receive_changes((agent, changes.run), page.as_ref().map(transmitted));
+                }
                 (_, Some(callee)) => state.receive_positions(&callee.positions()),
                 (_, None) => state.on_list_failed(agent),
             }
         }
         while state.deliver_next().is_some() {}
-        while let Some((client, agent, before)) = state.take_merge() {
-            let answer = self.copy(at, agent, (client, before));
-            _ = answer.map(|it| state.merge_or_take_back(client, it, false));
+        for (agent, fetch) in state.take_backfills() {
+            let page = self.callee(at, agent).map(|it| transmitted(&it.page(fetch)));
+            state.receive_backfill(fetch, page, &|_| true);
+        }
+        for (client, owner) in state.take_returns() {
+            let session = (client, owner.epoch + 1);
+            _ = self.copy(at, owner.run.0, session).map(|it| state.import(session, it, false));
         }
     }
 
@@ -253,10 +274,8 @@ impl World {
         let clients = std::mem::take(&mut state.presences).into_iter();
         let clients = clients
             .map(|(client, (it, ttl_ms))| (Key::Client(client), Some(it.to_bytes()), ttl_ms));
-        let claims = std::mem::take(&mut state.claim_writes).into_iter();
-        let claims =
-            claims.map(|(client, it)| (Key::Claim(client), it.map(|it| it.to_bytes()), HORIZON_MS));
-        for (key, value, ttl_ms) in retained.chain(clients).chain(claims) {
+        state.arrivals().into_iter().for_each(|it| _ = state.settle_arrival(it));
+        for (key, value, ttl_ms) in retained.chain(clients) {
             self.version += 1;
             let item = Item {
                 version: self.version,

@@ -1,0 +1,122 @@
+//! Keeps a publisher's order when it reconnects at another agent (MQTT-4.6.0-5).
+//!
+//! Its new agent first delivers its last known message, and names that in the next batch, so that
+//! all others do the same. A message that still arrives after a later one of its client and topic
+//! is a gap.
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
+use super::State;
+use super::clock::Clock;
+pub(super) use crate::broker::trailer::Author;
+use crate::broker::wire::{ClientKey, MessageId, Stamp};
+
+/// The number of publishers, and of pairs of a publisher and a topic, that are always remembered.
+const REMEMBERED: usize = 65_536;
+
+/// A connection of a publisher, and one of its messages.
+pub(super) type Published = (Stamp, MessageId);
+
+/// A map that forgets the entries that were not used for two generations.
+#[derive(Debug, Default)]
+struct Recent([BTreeMap<u64, Published>; 2]);
+
+impl Recent {
+    fn get(&self, key: u64) -> Option<Published> {
+        self.0.iter().find_map(|it| it.get(&key)).copied()
+    }
+
+    fn entry(&mut self, key: u64) -> &mut Published {
+        let [young, old] = &mut self.0;
+        if young.len() >= REMEMBERED {
+            *old = std::mem::take(young);
+        }
+        young.entry(key).or_insert_with(|| old.remove(&key).unwrap_or_default())
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Publishers {
+    /// The last message of each client's latest connection.
+    last: Recent,
+    /// For each client and topic, the first message of the latest connection.
+    first: Recent,
+}
+
+fn key(client: ClientKey, topic: &str) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    (client, topic).hash(&mut hasher);
+    hasher.finish()
+}
+
+/// A connection that a wrong clock has put far into the future must not silence its client.
+fn is_later((connection, _): Published, author: Author, clock: &Clock) -> bool {
+    connection > author.connection && clock.is_plausible(connection)
+}
+
+impl Publishers {
+    pub(super) fn last_message(&self, client: ClientKey) -> Option<Published> {
+        self.last.get(client)
+    }
+
+    /// Whether the client has published on a later connection.
+    pub(super) fn has_reconnected(&self, author: Author, clock: &Clock) -> bool {
+        self.last.get(author.client).is_some_and(|it| is_later(it, author, clock))
+    }
+
+    /// Returns a message that the client has published on this topic on a later connection.
+    pub(super) fn overtaker(
+        &self,
+        author: Author,
+        topic: &str,
+        clock: &Clock,
+    ) -> Option<MessageId> {
+        self.first
+            .get(key(author.client, topic))
+            .filter(|it| is_later(*it, author, clock))
+            .map(|it| it.1)
+    }
+
+    /// Records a message, and returns whether it is in order.
+    pub(super) fn admit(
+        &mut self,
+        author: Author,
+        topic: &str,
+        id: MessageId,
+        clock: &Clock,
+    ) -> bool {
+        let last = self.last.entry(author.client);
+        if !is_later(*last, author, clock) {
+            *last = (author.connection, id);
+        }
+        let first = self.first.entry(key(author.client, topic));
+        let is_in_order = !is_later(*first, author, clock);
+        if is_in_order && first.0 != author.connection {
+            *first = (author.connection, id);
+        }
+        is_in_order
+    }
+}
+
+impl State {
+    /// Notes a message that a connecting client has published at another agent.
+    pub(super) fn await_message(&mut self, client: ClientKey, message @ (_, id): Published) {
+        if self.is_coming(id) {
+            self.awaited.entry(client).and_modify(|it| *it = message.max(*it)).or_insert(message);
+        }
+    }
+
+    /// Whether a connecting client's earlier messages are still on their way to this agent.
+    pub(crate) fn awaits_message_of(&mut self, client: ClientKey) -> bool {
+        let awaited = self.awaited.remove(&client).filter(|(_, id)| self.is_coming(*id));
+        self.awaited.extend(awaited.map(|it| (client, it)));
+        awaited.is_some()
+    }
+
+    /// Whether a message is not delivered yet, and some agent may still supply it.
+    pub(super) fn is_coming(&mut self, (run, sequence): MessageId) -> bool {
+        let stream = self.extend_stream(run, sequence.saturating_add(1));
+        stream.is_some_and(|it| it.next <= Some(sequence)) && !self.is_stuck(run)
+    }
+}
