@@ -222,6 +222,8 @@ export class SimulatedAgent {
         return json(ITEM_STATUS);
       case "GET /v1/mqtt/clients":
         return json(listMqttClients(query.get("prefix") ?? ""));
+      case "GET /v1/queues":
+        return json({ complete: true, queues: [] });
       case "GET /v1/bans":
         return json(listBans(query.get("prefix") ?? ""));
       case "GET /v1/store":

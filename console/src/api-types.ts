@@ -365,3 +365,16 @@ export interface MqttClientList {
   total: number;
   clients: MqttClient[];
 }
+
+export interface Queue {
+  group: string;
+  topic: string;
+  workers: number;
+  backlog: number;
+  oldest: number | null;
+}
+
+export interface QueueList {
+  complete: boolean;
+  queues: Queue[];
+}

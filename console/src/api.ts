@@ -21,6 +21,7 @@ import type {
   Lock,
   Member,
   MqttClientList,
+  QueueList,
   OrderedGroup,
   Path,
   Service,
@@ -179,6 +180,7 @@ export const api = {
   ) => request<ItemList>(`v1/items${queryString({ ...filter, timeout: "1s" })}`, { signal }),
   bans: (filter: { prefix: string; limit: number }, signal?: AbortSignal) =>
     request<BanList>(`v1/bans${queryString(filter)}`, { signal }),
+  queues: (signal?: AbortSignal) => request<QueueList>("v1/queues", { signal }),
   mqttClients: (filter: { prefix: string; limit: number }, signal?: AbortSignal) =>
     request<MqttClientList>(`v1/mqtt/clients${queryString(filter)}`, { signal }),
 

@@ -17,6 +17,7 @@ import { setParameters, navigate, pageUrl, type Route } from "../router";
 import { formatCount, formatPercent, pluralise } from "../units";
 import { TopicDetail } from "./topics/detail";
 import { Publish } from "./topics/publish";
+import { Queues } from "./topics/queues";
 import { RateTracker, spanOf } from "./topics/rates";
 import type { Page } from "./page";
 import "./topics.css";
@@ -174,6 +175,7 @@ function View({
             the internal ones.
           </p>
         )}
+        <Queues />
       </div>
       {name === undefined ? (
         <Panel title="Publish" class="one">

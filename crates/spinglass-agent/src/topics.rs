@@ -80,7 +80,7 @@ impl Agent {
 /// An authorized caller's handle for publishing on one topic.
 #[derive(Debug)]
 pub struct Publisher {
-    topic: Group,
+    pub(crate) topic: Group,
     echoes: Weak<Echoes>,
 }
 

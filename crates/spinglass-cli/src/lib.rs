@@ -32,7 +32,7 @@ use spinglass_demo::internal as demo;
 
 use commands::{
     adhoc, ca, doctor, keygen, keys, kv, leave, lock, members, on, ordered, pipe, policy, query,
-    relay, requests, respond, service, status, summary, table, version,
+    queues, relay, requests, respond, service, status, summary, table, version,
 };
 use daemon::settings;
 use error::Code;
@@ -105,6 +105,8 @@ enum Command {
     Adhoc(Box<adhoc::Adhoc>),
     /// List the totally ordered groups, with their leaders and replicas
     Ordered(Client),
+    /// List the fleet's queue groups, with their workers, backlog and oldest job
+    Queues(Client),
     /// Manage the SQL functions that aggregate each zone's rows
     #[command(subcommand)]
     Summary(summary::SummaryCommand),
@@ -260,6 +262,7 @@ async fn perform(command: &Command, format: Format) -> Result<Verdict> {
         Command::Service(command) => service::service(command, format).await,
         Command::Adhoc(options) => adhoc::adhoc(options, format).await,
         Command::On(options) => on::on(options, format).await,
+        Command::Queues(options) => queues::queues(options, format).await,
         Command::Ordered(options) => ordered::groups(options, format).await,
         Command::Summary(command) => summary::summary(command, format).await,
         Command::Members(options) => members::members(options, format).await,

@@ -288,6 +288,26 @@ fn the_send_command_with_the_wait_flag_fails_unless_all_jobs_complete() {
 }
 
 #[test]
+fn send_waits_for_its_own_jobs_only_and_queues_shows_the_others() {
+    let (folder, agent) = first("own-jobs");
+    let script =
+        format!("job=$(cat); [ $job != fails ] || exit 1; [ $job != held ] || {{ {HOLD}; }}");
+    let _worker = serve(&folder, via(&agent, "serve t --queue q --concurrency 3"), &script);
+    let mut own = via(&agent, "send t --wait").stdin(Stdio::piped()).spawn().unwrap();
+    own.stdin.as_mut().unwrap().write_all(b"held\n").unwrap();
+    let _ = held(&folder);
+    assert!(!run(via(&agent, "send t --wait"), b"fails\n").status.success());
+    assert!(run(via(&agent, "send t --wait"), b"works\n").status.success());
+    let list: Value = serde_json::from_str(&ask(&agent, "queues --json")).unwrap();
+    let fields =
+        ["group", "topic", "workers", "backlog"].map(|it| list["queues"][0][it].to_string());
+    assert_eq!(fields, [r#""q""#, r#""t""#, "1", "1"]);
+    release(&folder);
+    drop(own.stdin.take());
+    assert!(own.wait().unwrap().success());
+}
+
+#[test]
 fn with_redelivery_100_000_jobs_complete_while_workers_are_killed_paused_and_added() {
     const JOBS: usize = 100_000;
     let (folder, agent) = first("repeats");

@@ -8,9 +8,17 @@ pub use crate::member_names::MemberNames;
 pub use crate::ordered::{Histogram, Measurements};
 pub use crate::pubsub::past::{StreamPosition, stream_key};
 pub use crate::pubsub::topics::id_of as topic_id;
+pub use crate::rpc::overview::{QueueGroup, QueueOverview, own_queue_groups, queue_groups};
 pub use crate::security::directives::unsaved_directives;
 pub use crate::store::{KeeperState, LockSession, StoreDetails, is_stopping, store_details};
-use crate::{Node, Table};
+use crate::{Group, Node, Table};
+
+/// Returns a handle whose `job_counts` and `wait_for_jobs` cover only the messages that are
+/// published through it and its clones.
+#[must_use]
+pub fn with_own_jobs(topic: &Group) -> Group {
+    topic.with_tracker()
+}
 
 /// Returns the names of the members that `node` has met.
 #[must_use]

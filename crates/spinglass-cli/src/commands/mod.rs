@@ -16,6 +16,7 @@ pub(crate) mod ordered;
 pub(crate) mod pipe;
 pub(crate) mod policy;
 pub(crate) mod query;
+pub(crate) mod queues;
 pub(crate) mod relay;
 pub(crate) mod requests;
 pub(crate) mod respond;

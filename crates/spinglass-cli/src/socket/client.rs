@@ -2,6 +2,7 @@
 //! go through this machine's agent.
 
 use super::protocol::Envelope;
+use super::requests::Jobs;
 use std::collections::VecDeque;
 use std::io::{self, Cursor, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -339,6 +340,23 @@ impl Publisher {
             // The answer was cut off.
             Err(_) => Ok(Ack::Gone),
         }
+    }
+
+    /// Waits for the outcomes of this stream's jobs, after [`Ack::Done`]. `None` from an agent that
+    /// counts jobs only by topic.
+    ///
+    /// # Errors
+    /// The agent stops first.
+    pub(crate) async fn outcomes(&mut self) -> Result<Option<Jobs>> {
+        let mut has_begun = false;
+        while matches!(self.answers.read_until(b'\n', &mut self.line).await, Ok(1..)) {
+            match serde_json::from_slice(&std::mem::take(&mut self.line)) {
+                Ok(Answer::Jobs(jobs)) => return Ok(Some(jobs)),
+                _ => has_begun = true,
+            }
+        }
+        ensure!(!has_begun, Code::Unavailable.with("the agent stopped before all jobs were done"));
+        Ok(None)
     }
 
     /// The number of accepted messages that the agent may not have sent yet.

@@ -123,6 +123,8 @@ pub(crate) enum Request {
     Write { ordered: String },
     /// List the totally ordered groups of which the agent is a member.
     Groups,
+    /// List the fleet's queue groups.
+    Queues,
     /// Query or change service registrations, load-balancing policies or partitions.
     Services(ServiceRequest),
     /// Stream membership events and topic messages of the given kinds on this connection, for an
@@ -414,6 +416,7 @@ pub(crate) enum Answer {
     Locks(Vec<LockInfo>),
     Survivors(SurvivorsInfo),
     Groups(Vec<GroupInfo>),
+    Queues(spinglass_agent::internal::QueueList),
     Services(Vec<ServiceInfo>),
     Instances(Vec<InstanceInfo>),
     Policies(Vec<PolicyInfo>),

@@ -11,6 +11,7 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
+use spinglass::internal::QueueGroup;
 use spinglass::{Alarm, Catalogue, LimitStats, Reject, Stats};
 use spinglass_agent::Agent;
 use spinglass_agent::ordered::GroupInfo;
@@ -191,6 +192,7 @@ pub(super) struct Seen<'a> {
     pub(super) paths: &'a [PathInfo],
     pub(super) alarms: &'a [Alarm],
     pub(super) groups: &'a [GroupInfo],
+    pub(super) queues: &'a [QueueGroup],
     pub(super) services: &'a Catalogue,
     pub(super) dns: &'a Counts,
     pub(super) agent: &'a Agent,
@@ -198,7 +200,8 @@ pub(super) struct Seen<'a> {
 
 /// Renders the agent's metrics in the `OpenMetrics` text format.
 pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
-    let Seen { stats, limits, members, paths, alarms, groups, services, dns, agent } = *seen;
+    let Seen { stats, limits, members, paths, alarms, groups, queues, services, dns, agent } =
+        *seen;
     let mut registry = Registry::with_prefix("spinglass");
     for (name, help, value) in COUNTERS {
         let counter: Counter = Counter::default();
@@ -269,6 +272,7 @@ pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
     registry.register("dns_answers", "Answers by DNS, by response code", answers);
     register_items_and_guard(&mut registry, agent);
     register_requests(&mut registry, agent);
+    register_queues(&mut registry, queues);
     super::store_metrics::register(&mut registry, agent);
     register_limits(&mut registry, limits);
     register_paths(&mut registry, paths);
@@ -349,6 +353,29 @@ fn register_requests(registry: &mut Registry, agent: &Agent) {
         counter.inc_by(value);
         registry.register(name, help, counter);
     }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+struct Queue {
+    group: String,
+    topic: String,
+}
+
+fn register_queues(registry: &mut Registry, queues: &[QueueGroup]) {
+    let [workers, backlog, oldest] = <[Family<Queue, Gauge<f64, AtomicU64>>; 3]>::default();
+    for it in queues {
+        let queue = Queue { group: it.name.clone(), topic: it.topic.clone() };
+        workers.get_or_create(&queue).set(it.workers as f64);
+        backlog.get_or_create(&queue).set(it.backlog as f64);
+        oldest.get_or_create(&queue).set(it.oldest.as_secs_f64());
+    }
+    registry.register("queue_workers", "This agent's workers of a queue group", workers);
+    registry.register(
+        "queue_backlog",
+        "Unfinished jobs that were published at this agent",
+        backlog,
+    );
+    registry.register("queue_oldest_job_seconds", "The age of the oldest of those jobs", oldest);
 }
 
 fn register_items_and_guard(registry: &mut Registry, agent: &Agent) {
@@ -466,6 +493,11 @@ mod tests {
             members,
             alarms,
             groups,
+            queues: &[QueueGroup {
+                name: "mail".into(),
+                topic: "jobs".into(),
+                ..QueueGroup::default()
+            }],
             services,
             dns,
             agent,

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use spinglass::Time;
 use spinglass_agent::history::{ChartsInfo, FailedMachineInfo, HistoryInfo};
+use spinglass_agent::internal::{self, QueueList};
 use spinglass_agent::table::QueryInfo;
 use spinglass_agent::types::{
     AlarmInfo, Explained, MemberInfo, PathInfo, SummaryInfo, TopicInfo, ZoneInfo,
@@ -90,6 +91,10 @@ pub(super) async fn readiness(State(api): State<Api>) -> Result<Json<Health>, Pr
     Ok(Json(Health { status: "ready", ..health }))
 }
 
+pub(super) async fn queues(State(api): State<Api>) -> Result<Json<QueueList>, Problem> {
+    Ok(Json(internal::queues(&api.agent).await?))
+}
+
 /// Answers in OpenMetrics if the client prefers it or has no `Accept` header, and otherwise in the
 /// older text format.
 pub(super) async fn metrics(
@@ -106,6 +111,7 @@ pub(super) async fn metrics(
         paths: &api.agent.paths(Duration::ZERO).await?,
         alarms: &alarms,
         groups: &groups,
+        queues: &spinglass::internal::own_queue_groups(&node).await,
         services: &near,
         dns: &api.options.dns,
         agent: &api.agent,

@@ -6,6 +6,7 @@ use rusqlite::types::Value as Cell;
 use spinglass::{Instance, Instances, Node, PartitionError, Partitions, Store, Time, Value};
 use spinglass_agent::bans::BanInfo;
 use spinglass_agent::broker::{Broker, ClientInfo};
+use spinglass_agent::internal::{self, QueueInfo};
 use spinglass_agent::ordered::GroupInfo;
 use spinglass_agent::types::{EntryInfo, LockInfo, ValueInfo};
 use spinglass_agent::{Agent, Result, machines};
@@ -35,6 +36,7 @@ pub(super) enum FleetTable {
     Partitions,
     Bans,
     MqttClients,
+    Queues,
     /// The `items` table of published, expiring keyed records. Its columns are defined in
     /// `live::items`, and its scans in `vtab::items`.
     Items,
@@ -113,6 +115,13 @@ pub(super) fn shapes() -> Vec<Shape> {
         ("queued", Holds::Int),
         ("dropped", Holds::Int),
     ];
+    let queues = [
+        ("name", Holds::Text),
+        ("topic", Holds::Text),
+        ("workers", Holds::Int),
+        ("backlog", Holds::Int),
+        ("oldest", Holds::Float),
+    ];
     vec![
         shape("partitions", FleetTable::Partitions, &partitions),
         shape("services", FleetTable::Services, &services),
@@ -122,6 +131,7 @@ pub(super) fn shapes() -> Vec<Shape> {
         shape("ordered", FleetTable::Groups, &groups),
         shape("bans", FleetTable::Bans, &bans),
         shape("mqtt_clients", FleetTable::MqttClients, &mqtt_clients),
+        shape("queues", FleetTable::Queues, &queues),
     ]
 }
 
@@ -140,6 +150,9 @@ pub(super) async fn rows(
     }
     if table == FleetTable::MqttClients {
         return Ok(agent.broker().into_iter().flat_map(Broker::clients).map(client_row).collect());
+    }
+    if table == FleetTable::Queues {
+        return Ok(internal::queues(agent).await?.queues.into_iter().map(queue_row).collect());
     }
     if table == FleetTable::Groups {
         let names = names_if(used.contains(&SEQUENCER_NAME), node).await;
@@ -270,6 +283,17 @@ fn client_row(client: ClientInfo) -> Vec<Cell> {
         count(client.subscriptions),
         count(client.queued),
         count(client.dropped),
+    ]
+}
+
+fn queue_row(queue: QueueInfo) -> Vec<Cell> {
+    let oldest = queue.oldest.map_or(Cell::Null, Cell::Real);
+    vec![
+        Cell::Text(queue.group),
+        Cell::Text(queue.topic),
+        count(queue.workers),
+        count(queue.backlog),
+        oldest,
     ]
 }
 

@@ -582,7 +582,11 @@ impl Builder {
             seeds: other_seeds,
             rejoin_users: Arc::default(),
             path_question: Default::default(),
-            rpc: rpc::Service::new(clock, env::random()),
+            rpc: rpc::Service::new(
+                clock,
+                env::random(),
+                self.state.as_deref().map(rpc::saved::SavedJobs::beside),
+            ),
             connections: Connections::new(clock, env::random()),
             state_lock: state_lock.as_ref().map(Arc::downgrade).unwrap_or_default(),
         };
@@ -592,6 +596,8 @@ impl Builder {
         let (reads, wanted_reads) = tokio::sync::mpsc::unbounded_channel();
         host.hub = Hub::new(exchange.names.clone()).with_history(reads, &exchange);
         let mut background = vec![Scoped::spawn(past::run(Arc::clone(&shared), wanted_reads))];
+        background.push(Scoped::spawn(rpc::saved::resume(Arc::clone(&shared))));
+        background.push(Scoped::spawn(rpc::overview::answer_calls(Arc::clone(&shared))));
         host.by_relay = relays.is_some();
         host.tunnel = relay.map(|relay| relay.keep(&mut background));
         host.wants_relay = host.tunnel.is_some();

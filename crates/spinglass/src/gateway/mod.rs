@@ -87,7 +87,7 @@ impl Gateway {
             return true;
         }
         let (draft, for_transient) = (message.plain(), is_queued.then(|| message.encoded()));
-        let outgoing = Outgoing { topic, stream, draft, for_transient };
+        let outgoing = Outgoing { topic, stream, draft, for_transient, tracker: None };
         !matches!(dispatch(&self.shared, outgoing, Caller::Blocking), Err(Refused::Full(_)))
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use spinglass_core::{Draft, TopicId};
 
 use crate::node::Shared;
+use crate::rpc::Tracker;
 use crate::runtime::inbox::{Caller, Refused};
 
 /// A validated and authorized message, ready to be queued for multicast and for its topic's queue
@@ -18,6 +19,7 @@ pub(crate) struct Outgoing<'a> {
     /// [transient](crate::rpc::QueuePolicy::Transient) queue groups of protocol gateways. If
     /// `None`, they receive the normal encoding.
     pub(crate) for_transient: Option<Draft>,
+    pub(crate) tracker: Option<&'a Tracker>,
 }
 
 /// Queues a message for multicast and for its topic's queue groups. If any destination is full, it
@@ -27,13 +29,13 @@ pub(crate) fn dispatch(
     message: Outgoing<'_>,
     caller: Caller,
 ) -> Result<(), Refused> {
-    let Outgoing { topic, stream, draft, for_transient } = message;
+    let Outgoing { topic, stream, draft, for_transient, tracker } = message;
     let multicast = |draft| stream.map_or(Ok(()), |id| shared.inbox.publish(id, draft, caller));
     if !shared.rpc.may_have_queue_groups(topic) {
         return multicast(draft);
     }
     let Some(permit) = shared.rpc.reserve(topic) else { return Err(Refused::Full(draft)) };
     multicast(draft.clone())?;
-    permit.send(draft, for_transient);
+    permit.send(draft, for_transient, tracker.cloned());
     Ok(())
 }

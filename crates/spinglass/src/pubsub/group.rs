@@ -14,6 +14,7 @@ use crate::pubsub::names::Name;
 use crate::pubsub::options::Wanted;
 use crate::pubsub::subscription::{Queue, Subscription};
 use crate::pubsub::topics::id_of;
+use crate::rpc::Tracker;
 use crate::runtime::inbox::{Caller, Command, Refused};
 
 /// The handle that [`Node::topic`](crate::Node::topic) returns. See [`Group`] for its methods.
@@ -29,6 +30,7 @@ pub struct Group {
     /// The cached permission to publish on this topic, with the revision of the access rules that
     /// decided it. It saves a check per message.
     publish: Arc<Mutex<(u64, Result<(), Denied>)>>,
+    tracker: Option<Tracker>,
 }
 
 impl Group {
@@ -46,7 +48,15 @@ impl Group {
 
     fn of(shared: Arc<Shared>, name: Name) -> Self {
         let publish = Arc::new(Mutex::new((0, Ok(()))));
-        Self { shared, topic: name.topic(), name, publish }
+        Self { shared, topic: name.topic(), name, publish, tracker: None }
+    }
+
+    pub(crate) fn with_tracker(&self) -> Self {
+        Self { tracker: Some(Tracker::default()), ..self.clone() }
+    }
+
+    pub(crate) const fn tracker(&self) -> Option<&Tracker> {
+        self.tracker.as_ref()
     }
 
     /// Returns a handle to the topic `name` on the same node.
@@ -151,7 +161,8 @@ impl Group {
             return Err(PublishError::Closed.into());
         }
         let (topic, stream) = (self.name.text(), Some(self.topic));
-        let message = Outgoing { topic, stream, draft, for_transient: None };
+        let message =
+            Outgoing { topic, stream, draft, for_transient: None, tracker: self.tracker() };
         dispatch(&self.shared, message, caller).map_err(|refused| match refused {
             Refused::Full(draft) => TryPublishError::Full(draft),
             Refused::Closed => PublishError::Closed.into(),

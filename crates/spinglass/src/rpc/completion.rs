@@ -1,7 +1,7 @@
 //! Lets a publisher wait until queue groups have finished its messages.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::directory::GroupId;
 use super::service::POLL_INTERVAL;
@@ -26,6 +26,22 @@ pub struct JobCounts {
     pub lost: u64,
 }
 
+/// Counts the outcomes of one publisher's jobs. It equals only its clones.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Tracker(Arc<Mutex<JobCounts>>);
+
+impl Tracker {
+    fn lock(&self) -> MutexGuard<'_, JobCounts> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl PartialEq for Tracker {
+    fn eq(&self, other: &Self) -> bool {
+        Arc::ptr_eq(&self.0, &other.0)
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Tally {
     topics: BTreeMap<Arc<str>, JobCounts>,
@@ -35,8 +51,8 @@ pub(super) struct Tally {
 impl Tally {
     pub(super) fn count(
         &mut self,
-        topic: &Arc<str>,
-        group: GroupId,
+        (topic, group): (&Arc<str>, GroupId),
+        tracker: Option<&Tracker>,
         end: Result<&Reply, &RpcError>,
     ) {
         if !group.needs_claims() {
@@ -46,10 +62,13 @@ impl Tally {
             true => self.topics.entry(Arc::clone(topic)).or_default(),
             false => self.topics.get_mut(topic).unwrap_or(&mut self.others),
         };
-        match end {
-            Ok(_) => counts.done += 1,
-            Err(RpcError::Failed { .. }) => counts.failed += 1,
-            Err(_) => counts.lost += 1,
+        let mut tracked = tracker.map(Tracker::lock);
+        for counts in tracked.as_deref_mut().into_iter().chain([counts]) {
+            match end {
+                Ok(_) => counts.done += 1,
+                Err(RpcError::Failed { .. }) => counts.failed += 1,
+                Err(_) => counts.lost += 1,
+            }
         }
     }
 }
@@ -59,6 +78,9 @@ impl Group {
     /// failed or lost so far.
     #[must_use]
     pub fn job_counts(&self) -> JobCounts {
+        if let Some(tracker) = self.tracker() {
+            return *tracker.lock();
+        }
         let Tally { topics, others } = &self.shared().rpc.lock().endpoint.client.tally;
         *topics.get(self.name()).unwrap_or(others)
     }
@@ -76,7 +98,8 @@ impl Group {
             let is_queued = state.parked.0.is_empty()
                 && !state.startup.as_ref().is_some_and(|log| log.awaits_group(self.name()));
             last = last.or_else(|| is_queued.then_some(client.last_call));
-            let is_over = last.is_some_and(|last| !client.has_open_jobs(self.name(), last));
+            let is_over =
+                last.is_some_and(|last| !client.has_open_jobs(self.name(), last, self.tracker()));
             if state.is_closed { Err(Closed) } else { Ok(is_over) }
         };
         while !is_over()? {

@@ -159,7 +159,11 @@ impl Advert {
     }
 
     pub(super) fn of_row(row: &Row, is_near: bool) -> Option<Self> {
-        let Value::Bytes(bytes) = row.get(ATTRIBUTE)? else { return None };
+        Self::of_attribute(row, ATTRIBUTE, is_near)
+    }
+
+    pub(super) fn of_attribute(row: &Row, name: &str, is_near: bool) -> Option<Self> {
+        let Value::Bytes(bytes) = row.get(name)? else { return None };
         let mut reader = Reader::new(bytes);
         let id = MemberId(reader.array().ok()?);
         let entries = std::iter::from_fn(|| Entry::read(&mut reader).ok());
@@ -248,6 +252,16 @@ impl Directory {
             let first = Entry { shape, hash: hash_as(shape, topic), group: GroupId::RESPONDERS };
             self.members.range(first..=Entry { group: GroupId::LAST, ..first })
         })
+    }
+
+    /// Returns the entry by which a group gets the messages of a topic, or would.
+    pub(super) fn entry_for(&self, topic: &str, group: GroupId) -> Entry {
+        let mut entries = self.matching(topic).map(|(entry, _)| *entry);
+        entries.find(|it| it.group == group).unwrap_or_else(|| Entry::new(topic, group))
+    }
+
+    pub(super) fn first_worker(&self, entry: Entry) -> Option<(MemberId, SocketAddr)> {
+        self.members.get(&entry)?.first().map(|it| (it.member.id, it.address))
     }
 
     pub(super) fn queue_groups(&self, topic: &str) -> BTreeSet<GroupId> {

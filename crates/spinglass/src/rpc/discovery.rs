@@ -141,6 +141,10 @@ impl Discovery {
     }
 }
 
+pub(super) fn query_timeout(round_trip: Duration) -> Duration {
+    QUERY_TIMEOUT + round_trip * QUERY_ROUND_TRIPS
+}
+
 /// Queries the fleet-wide table for workers outside `region`. Also returns whether the result may
 /// be incomplete.
 pub(super) async fn query(
@@ -150,7 +154,7 @@ pub(super) async fn query(
 ) -> (Vec<Arc<Advert>>, bool) {
     let columns = format!(r#"id, hostname, zone, contacts, "{ATTRIBUTE}""#);
     let sql = format!(r#"SELECT {columns} FROM hosts WHERE "{ATTRIBUTE}" IS NOT NULL"#);
-    let timeout = QUERY_TIMEOUT + round_trip * QUERY_ROUND_TRIPS;
+    let timeout = query_timeout(round_trip);
     let Ok((hosts, _)) = table.query_once(&ZonePath::root(), &sql, timeout).await else {
         return (Vec::new(), true);
     };

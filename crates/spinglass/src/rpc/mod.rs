@@ -25,8 +25,10 @@ mod directory;
 mod discovery;
 mod endpoint;
 mod error;
+pub(crate) mod overview;
 mod queueing;
 mod request;
+pub(crate) mod saved;
 mod server;
 mod service;
 #[cfg(test)]
@@ -39,6 +41,7 @@ use std::pin::Pin;
 use std::time::Duration;
 
 pub use self::completion::JobCounts;
+pub(crate) use self::completion::Tracker;
 pub(crate) use self::directory::QueuePolicy;
 pub use self::error::RpcError;
 pub use self::request::{Replies, Reply, Request, RequestAll, Responder};

@@ -8,8 +8,10 @@ use spinglass_core::Instant;
 
 use super::NAME_BYTES_MAX;
 use super::client::{BACKLOG_BYTES_MAX, BACKLOG_MAX, Client};
+use super::completion::Tracker;
 use super::directory::{GroupId, QueuePolicy};
 use super::service::{Service, State};
+use super::wire::Work;
 use crate::Draft;
 
 /// A published message to be sent to one worker of each queue group on its topic.
@@ -20,9 +22,25 @@ pub(super) struct Published {
     /// An alternative encoding of the message for the transient queue groups of protocol gateways.
     /// If `None`, they receive the normal encoding.
     for_transient: Option<Draft>,
+    tracker: Option<Tracker>,
 }
 
 impl Published {
+    pub(super) const fn new(topic: Arc<str>, draft: Draft) -> Self {
+        Self { topic, draft, for_transient: None, tracker: None }
+    }
+
+    /// Returns the message as a job of no queue group.
+    pub(super) fn into_work(self) -> Work {
+        Work {
+            id: 0,
+            topic: self.topic,
+            group: GroupId::RESPONDERS,
+            again: false,
+            content: self.draft,
+        }
+    }
+
     /// The size that the message counts for in a backlog, which is at least one byte.
     pub(super) fn bytes(&self) -> usize {
         self.draft.bytes().max(1)
@@ -30,7 +48,8 @@ impl Published {
 
     pub(super) fn enqueue(&self, client: &mut Client, group: GroupId, now: Instant) {
         let other = self.for_transient.as_ref().filter(|_| group.policy == QueuePolicy::Transient);
-        client.publish(&self.topic, group, other.unwrap_or(&self.draft).clone(), now);
+        let content = other.unwrap_or(&self.draft).clone();
+        client.publish(&self.topic, group, (content, self.tracker.clone()), now);
     }
 }
 
@@ -98,13 +117,12 @@ impl Service {
 }
 
 impl Permit<'_> {
-    pub(crate) fn send(self, draft: Draft, for_transient: Option<Draft>) {
+    pub(crate) fn send(self, draft: Draft, for_transient: Option<Draft>, tracker: Option<Tracker>) {
         let Self { service, mut state, topic, groups } = self;
         let (now, is_far) = (service.clock.monotonic(), state.discovery.has_far_queues);
-        let message = Published { topic: Arc::clone(topic), draft, for_transient };
+        let message = Published { topic: Arc::clone(topic), draft, for_transient, tracker };
         if is_far && !(state.endpoint.client.is_complete && state.parked.0.is_empty()) {
-            state.parked.1 += message.bytes();
-            state.parked.0.push(message);
+            state.park(message);
         } else {
             let has_groups = !groups.is_empty();
             state.enqueue(message, groups, now);
@@ -119,6 +137,13 @@ impl Permit<'_> {
 }
 
 impl State {
+    /// Holds a message until the workers of other regions are known.
+    pub(super) fn park(&mut self, message: Published) {
+        self.parked.1 += message.bytes();
+        self.parked.0.push(message);
+        self.endpoint.client.wants_far |= self.discovery.has_far_queues;
+    }
+
     /// Queues a message for one worker of each of these queue groups.
     pub(super) fn enqueue(&mut self, message: Published, groups: BTreeSet<GroupId>, now: Instant) {
         groups.iter().for_each(|group| message.enqueue(&mut self.endpoint.client, *group, now));

@@ -14,7 +14,9 @@ use tokio::sync::{oneshot, watch};
 use super::client::CallId;
 use super::discovery::{self, Discovery};
 use super::endpoint::{Cx, Endpoint, Remote};
+use super::overview::Names;
 use super::queueing::Published;
+use super::saved::SavedJobs;
 use super::server::WorkerId;
 use super::startup::StartupLog;
 use super::wire::{Kind, Packet};
@@ -51,6 +53,11 @@ pub(super) struct State {
     pub(super) parked: (Vec<Published>, usize),
     /// The messages published so far; `None` once this node has learned the fleet's queue groups.
     pub(super) startup: Option<StartupLog>,
+    /// `None` without a state file, and once the backlog has been saved.
+    pub(super) saved: Option<SavedJobs>,
+    /// The size of the jobs that could not be saved.
+    pub(super) unsaved_bytes: usize,
+    pub(super) names: Names,
     pub(super) is_publisher_waiting: bool,
     /// The count of lost queue group messages when the loss alarm was last raised, and the time at
     /// which to clear the alarm.
@@ -72,10 +79,12 @@ pub(crate) struct Service {
     /// none.
     pub(super) has_queues: AtomicBool,
     pub(super) clock: Clock,
+    /// Held while the file of saved jobs is removed or written.
+    pub(super) file_turn: tokio::sync::Mutex<()>,
 }
 
 impl Service {
-    pub(crate) fn new(clock: Clock, seed: u64) -> Self {
+    pub(crate) fn new(clock: Clock, seed: u64, saved: Option<SavedJobs>) -> Self {
         let state = State {
             endpoint: Endpoint::new(seed),
             discovery: Discovery::default(),
@@ -86,6 +95,9 @@ impl Service {
             is_closed: false,
             parked: (Vec::new(), 0),
             startup: Some(StartupLog::default()),
+            saved,
+            unsaved_bytes: 0,
+            names: Names::default(),
             is_publisher_waiting: false,
             reported: (0, None),
             is_changed: false,
@@ -93,7 +105,12 @@ impl Service {
             due: None,
             task: None,
         };
-        Self { state: Mutex::new(state), has_queues: AtomicBool::new(true), clock }
+        Self {
+            state: Mutex::new(state),
+            has_queues: AtomicBool::new(true),
+            clock,
+            file_turn: tokio::sync::Mutex::default(),
+        }
     }
 
     pub(super) fn lock(&self) -> MutexGuard<'_, State> {
@@ -127,11 +144,12 @@ impl Service {
     /// Bytes of published messages that no worker of their queue group has accepted yet.
     pub(crate) fn unaccepted_bytes(&self) -> usize {
         let state = self.lock();
-        state.parked.1 + state.endpoint.client.unaccepted_bytes()
+        state.parked.1 + state.endpoint.client.unaccepted_bytes() + state.unsaved_bytes
     }
 
     /// Stops this node's workers from taking jobs, and waits up to `limit` for running jobs to
-    /// finish and for outgoing jobs to be accepted. Returns the unused time.
+    /// finish and for outgoing jobs to be accepted. Saves the rest if it can, and returns the
+    /// unused time.
     pub(crate) async fn drain(&self, limit: Duration) -> Duration {
         let started = self.change(|state, now| {
             let server = &mut state.endpoint.server;
@@ -148,8 +166,14 @@ impl Service {
         let reserve = DETACH_TIME.min(limit / 2);
         self.wait_until(is_accepted, left().saturating_sub(reserve)).await;
         self.wait_until(is_over, left().saturating_sub(reserve).min(BALANCE_TIME)).await;
+        let may_save = self.lock().saved.is_some();
         self.change(|state, now| state.endpoint.client.detach_all(now));
-        self.wait_until(is_over, left()).await;
+        let is_detached = |state: &State| {
+            state.endpoint.server.is_flushed() && !state.endpoint.client.owes_permits()
+        };
+        self.wait_until(|state| if may_save { is_detached(state) } else { is_over(state) }, left())
+            .await;
+        self.save_backlog().await;
         let bytes = self.unaccepted_bytes();
         if bytes > 0 {
             tracing::warn!(
@@ -267,6 +291,7 @@ impl Service {
         }
         state.notify(shared, cx.now);
         let (due, out) = (state.due, cx.out);
+        state.advertise_backlog(driver, now);
         drop(state);
         if is_asking {
             driver.measure_zones(now);

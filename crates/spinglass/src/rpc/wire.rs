@@ -257,6 +257,7 @@ fn one_of<T: Copy, const N: usize>(reader: &mut Reader<'_>, all: [T; N]) -> Resu
 #[doc(hidden)]
 #[must_use]
 pub fn reencode(bytes: &[u8]) -> Vec<Vec<u8>> {
+    super::overview::reencode(bytes);
     let bytes = Bytes::copy_from_slice(bytes);
     let message = Message::parse(&bytes).map(|it| it.encode());
     let message = message.map(|(head, payload)| [&head[..], &payload].concat());

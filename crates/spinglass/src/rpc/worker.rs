@@ -139,6 +139,12 @@ impl IntoFuture for WorkerBuilder {
                     self.capacity,
                     self.repeats,
                 );
+                let mut state = shared.rpc.lock();
+                if let Some(name) = &self.group {
+                    state.names.learn(entry, name, self.topics.name());
+                }
+                state.endpoint.server.name_group(id, self.group);
+                drop(state);
                 let worker = Worker { shared, id };
                 advertise(&worker.shared, driver, now).map(|()| worker)
             };

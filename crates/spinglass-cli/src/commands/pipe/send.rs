@@ -205,7 +205,9 @@ impl Send {
     fn publication(&self, headers: &Row) -> Publication {
         let last = (self.keep > 0).then_some(Kept::Last(self.keep));
         let keep = self.keep_latest.map(Kept::Latest).or(last);
-        Publication::new(&self.topic, self.for_all, headers, keep).with_confirmations()
+        Publication::new(&self.topic, self.for_all, headers, keep)
+            .with_confirmations()
+            .with_outcomes(self.wait)
     }
 }
 
@@ -250,19 +252,20 @@ impl Sending<'_> {
     /// processed the messages.
     async fn via_agent_and_wait(&mut self, agent: Publisher) -> Result<End> {
         let Send { client, topic, wait, .. } = self.options;
-        if !wait {
-            return self.via_agent(agent).await;
+        let before = if *wait { Some(jobs::count(client, topic, false).await?) } else { None };
+        let Some(mut agent) = self.via_agent(agent).await? else { return Ok(End::AgentChanged) };
+        if let Some(before) = before {
+            match agent.outcomes().await? {
+                Some(own) => self.jobs.add_difference(Jobs::default(), own),
+                None => self.jobs.add_difference(before, jobs::count(client, topic, true).await?),
+            }
         }
-        let before = jobs::count(client, topic, false).await?;
-        let end = self.via_agent(agent).await?;
-        if end == End::InputEnded {
-            self.jobs.add_difference(before, jobs::count(client, topic, true).await?);
-        }
-        Ok(end)
+        Ok(End::InputEnded)
     }
 
-    /// Sends through the agent, until the input ends or the agent is gone.
-    async fn via_agent(&mut self, mut agent: Publisher) -> Result<End> {
+    /// Sends through the agent, until the input ends or the agent is gone. Returns the stream
+    /// unless the agent is gone.
+    async fn via_agent(&mut self, mut agent: Publisher) -> Result<Option<Publisher>> {
         self.wait_for_members().await?;
         let unkeyed = std::mem::take(&mut self.sent_without_agent);
         if !unkeyed.is_empty() && self.agent.as_ref().is_some_and(|agent| !agent.development) {
@@ -283,10 +286,10 @@ impl Sending<'_> {
                 },
                 ack = agent.listen() => match ack? {
                     Ack::Accepted => (),
-                    Ack::Done => return Ok(End::InputEnded),
+                    Ack::Done => return Ok(Some(agent)),
                     Ack::Gone => {
                         self.put_back(agent);
-                        return Ok(End::AgentChanged);
+                        return Ok(None);
                     }
                 },
             }

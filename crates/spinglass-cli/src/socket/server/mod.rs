@@ -358,6 +358,7 @@ async fn answer(
         Request::Place => Answer::Place(streams.agent_info(node, datagram).await?),
         Request::Store(request) => store::answer(agent, request).await?,
         Request::WriteItems { writes } => items::write(agent, writes).await?,
+        Request::Queues => Answer::Queues(spinglass_agent::internal::queues(agent).await?),
         Request::Groups => Answer::Groups(agent.ordered_groups()?),
         Request::Services(request) => service::answer(agent, request).await?,
         // `serve` has begun the streams already.

@@ -21,7 +21,8 @@ use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
 use futures_util::future::{Fuse, FusedFuture as _, FutureExt as _, maybe_done};
 use serde::{Deserialize, Serialize};
-use spinglass::{Draft, Keep, MESSAGE_BYTES_MAX, Node, Row};
+use spinglass::{Draft, Group, Keep, MESSAGE_BYTES_MAX, Node, Row};
+use spinglass_agent::internal::with_own_jobs;
 use spinglass_agent::topics::Publisher;
 use spinglass_agent::{Agent, Caller, Error, ErrorKind};
 use tokio::io::{
@@ -67,6 +68,9 @@ pub(crate) struct Publication {
     /// to the network.
     #[serde(default)]
     confirms: bool,
+    /// Whether the client wants the outcomes of its jobs after [`Answer::Done`].
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    waits: bool,
 }
 
 /// Selects which of a topic's messages are retained for later subscribers.
@@ -94,13 +98,18 @@ impl Publication {
         let mut row = Vec::new();
         headers.encode(&mut row);
         let headers = (!headers.is_empty()).then(|| Hex::of(&row));
-        Self { topic: topic.into(), for_all, headers, keep, confirms: false }
+        Self { topic: topic.into(), for_all, headers, keep, confirms: false, waits: false }
     }
 
     /// Asks the agent to confirm which messages it has sent to the network. Older agents ignore
     /// this.
     pub(crate) fn with_confirmations(self) -> Self {
         Self { confirms: true, ..self }
+    }
+
+    /// Asks the agent for the outcomes of this stream's jobs. Older agents ignore this.
+    pub(crate) fn with_outcomes(self, waits: bool) -> Self {
+        Self { waits, ..self }
     }
 
     /// Validates the headers and creates a publisher for the topic. Returns the publisher and the
@@ -133,7 +142,7 @@ enum Kind {
     /// A stream that sends a subscription's events to the client.
     Subscribed { batches: mpsc::Receiver<Vec<Delivery>>, continuations: bool },
     /// A stream that publishes the client's messages, attaching `headers` to each.
-    Published { publisher: Publisher, headers: Row, confirms: bool },
+    Published { publisher: Publisher, headers: Row, confirms: bool, jobs: Option<Group> },
 }
 
 impl Default for Streams {
@@ -156,7 +165,9 @@ impl Streams {
             },
             Request::Publish(options) => {
                 let (publisher, headers) = options.begin(agent)?;
-                Kind::Published { publisher, headers, confirms: options.confirms }
+                let (publisher, jobs) = with_own_jobs(publisher);
+                let jobs = options.waits.then_some(jobs);
+                Kind::Published { publisher, headers, confirms: options.confirms, jobs }
             }
             _ => return Err(unexpected()),
         };
@@ -195,11 +206,27 @@ impl Stream {
             Kind::Subscribed { batches, continuations } => {
                 send_deliveries(connection.into_inner(), batches, continuations).await
             }
-            Kind::Published { publisher, headers, confirms } => {
+            Kind::Published { publisher, headers, confirms, jobs } => {
                 let ended = publish(&mut connection, &publisher, &headers, confirms).await;
                 let refused = |error| Answer::Error(format!("{error:#}"));
-                reply(&mut connection, &ended.map_or_else(refused, |()| Answer::Done)).await
+                let jobs = jobs.filter(|_| ended.is_ok());
+                reply(&mut connection, &ended.map_or_else(refused, |()| Answer::Done)).await?;
+                match jobs {
+                    Some(jobs) => send_outcomes(&mut connection, &jobs).await,
+                    None => Ok(()),
+                }
             }
+        }
+    }
+}
+
+/// Waits for a stream's jobs. The client has closed its half, so only a write shows that it is gone.
+async fn send_outcomes(connection: &mut BufReader<UnixStream>, topic: &Group) -> Result<()> {
+    let mut outcomes = pin!(topic.wait_for_jobs());
+    loop {
+        reply(connection, &Answer::Begun).await?;
+        if let Ok(counts) = tokio::time::timeout(FLUSH_TIMEOUT, &mut outcomes).await {
+            return reply(connection, &Answer::Jobs(counts?.into())).await;
         }
     }
 }

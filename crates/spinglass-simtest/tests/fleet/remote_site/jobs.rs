@@ -55,3 +55,101 @@ async fn publish(machine: usize, first: u8) {
     topic.wait_for_jobs().await.unwrap();
     node.close().await.unwrap();
 }
+
+/// The worker holds two jobs and takes a second for each, so most wait at their publisher.
+async fn work_slowly(machine: usize) -> Vec<(u8, bool)> {
+    let node = builder(machine).start().await.unwrap();
+    let worker = node.topic("jobs").subscribe_queue("workers").capacity(2);
+    let (mut worker, mut done) = (worker.await.unwrap(), Vec::new());
+    while let Some(Some(job)) = timeout(60 * S, worker.next()).await {
+        sleep(S).await;
+        done.push((job.payload[0], job.again));
+    }
+    done
+}
+
+#[test]
+fn waiting_jobs_outlive_orderly_restarts_of_their_publisher_and_run_once() {
+    for seed in spinglass_testbed::seeds(0..3) {
+        for publisher in [REMOTE, 2] {
+            let mut done = simulation(seed, 3, 100 * MS).0.block_on(async move {
+                let done = spawn(SEED, work_slowly(SEED));
+                sleep(10 * S).await;
+                // The second run ends before it has learned the fleet.
+                for (jobs, uptime) in [(JOBS, 6 * S), (0, MS), (0, 6 * S), (0, 60 * S), (0, 10 * S)]
+                {
+                    let run = spawn(publisher, async move {
+                        let node = builder(publisher)
+                            .state_file("/simulated/state")
+                            .start()
+                            .await
+                            .unwrap();
+                        for number in 0..jobs {
+                            node.topic("jobs").publish(vec![number]).await.unwrap();
+                        }
+                        sleep(uptime).await;
+                        node.close().await.unwrap();
+                    });
+                    run.await.unwrap();
+                    sleep(S).await;
+                }
+                done.await.unwrap()
+            });
+            done.sort_unstable();
+            let unmarked = done.iter().filter(|(_, again)| !again).map(|it| it.0);
+            assert!(unmarked.is_sorted_by(|a, b| a < b), "seed {seed}: {done:?}");
+            done.dedup_by_key(|it| it.0);
+            assert_eq!(done.len(), usize::from(JOBS), "seed {seed}: {done:?}");
+        }
+    }
+}
+
+#[test]
+fn any_member_lists_the_workers_and_backlogs_of_all_regions() {
+    for (publisher, asker) in [(REMOTE, 2), (2, REMOTE)] {
+        let overview = simulation(1, 3, 300 * MS).0.block_on(async move {
+            drop(spawn(SEED, work_slowly(SEED)));
+            drop(spawn(publisher, async move {
+                let node = builder(publisher).start().await.unwrap();
+                sleep(20 * S).await;
+                for number in 0..JOBS {
+                    node.topic("jobs").publish(vec![number]).await.unwrap();
+                }
+                std::future::pending::<()>().await;
+            }));
+            let overview = spawn(asker, async move {
+                let node = builder(asker).start().await.unwrap();
+                sleep(30 * S).await;
+                spinglass::internal::queue_groups(&node).await.unwrap()
+            });
+            overview.await.unwrap()
+        });
+        let [group] = &overview.groups[..] else { panic!("{overview:?}") };
+        assert_eq!((&*group.name, &*group.topic, group.workers), ("workers", "jobs", 1));
+        assert!(overview.is_complete && (25..40).contains(&group.backlog), "{overview:?}");
+        assert!((8 * S..15 * S).contains(&group.oldest), "{overview:?}");
+    }
+}
+
+#[test]
+fn a_publisher_that_tracks_its_own_jobs_ignores_those_of_others() {
+    let (counts, all_failed) = simulation(1, 2, 2 * MS).0.block_on(async {
+        let run = spawn(SEED, async {
+            let node = builder(SEED).start().await.unwrap();
+            let (shared, mut worker) =
+                (node.topic("jobs"), node.topic("jobs").subscribe_queue("workers").await.unwrap());
+            let own = spinglass::internal::with_own_jobs(&shared);
+            sleep(5 * S).await;
+            for (topic, job) in [(&shared, "hangs"), (&shared, "fails"), (&own, "works")] {
+                topic.publish(job).await.unwrap();
+            }
+            let _hanging = worker.next().await.unwrap();
+            worker.next().await.unwrap().fail("no");
+            drop(worker.next().await);
+            let counts = timeout(S, own.wait_for_jobs()).await;
+            (counts.map(|it| it.map(|it| (it.done, it.failed))), shared.job_counts().failed)
+        });
+        run.await.unwrap()
+    });
+    assert_eq!((counts, all_failed), (Some(Ok((1, 0))), 1));
+}

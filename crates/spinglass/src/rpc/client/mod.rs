@@ -4,6 +4,7 @@
 //! Invariant: once an attempt may have run, all later ones are marked `again`, and no error says
 //! that the call has not run.
 
+mod backlog;
 mod balance;
 mod dispatch;
 mod peer;
@@ -16,7 +17,7 @@ use std::time::Duration;
 use spinglass_core::{Draft, Instant, MemberId, Prng};
 
 use self::peer::{Attempt, Peer};
-use super::completion::Tally;
+use super::completion::{Tally, Tracker};
 use super::directory::{Directory, Entry, GroupId, QueuePolicy};
 use super::endpoint::Cx;
 use super::wire::{Body, Kind, Message, Outcome, Packet, Work};
@@ -81,6 +82,9 @@ struct Call {
     target: Option<MemberId>,
     place: Place,
     losses: u32,
+    tracker: Option<Tracker>,
+    /// Whether the job is from before a restart, when this sender knew its group.
+    is_resumed: bool,
 }
 
 #[derive(Debug)]
@@ -198,32 +202,19 @@ impl Client {
         &mut self,
         topic: &Arc<str>,
         group: GroupId,
-        content: Draft,
+        (content, tracker): (Draft, Option<Tracker>),
         now: Instant,
     ) -> Option<CallId> {
         let is_full = self.full(group).is_some();
         self.stats.queued += 1;
         self.stats.queued_lost += u64::from(is_full);
         if is_full {
-            self.tally.count(topic, group, Err(&RpcError::Overloaded));
+            self.tally.count((topic, group), tracker.as_ref(), Err(&RpcError::Overloaded));
+            return None;
         }
-        (!is_full).then(|| self.add(topic, group, content, None, now))
-    }
-
-    /// Bytes of published messages that no worker has accepted yet. An empty one counts as one.
-    pub(super) fn unaccepted_bytes(&self) -> usize {
-        let is_unaccepted = |call: &&Call| match call.place {
-            Place::Sent(member, number) => !self.peers[&member].attempts[&number].is_accepted,
-            Place::Waiting(_) | Place::Nowhere => true,
-        };
-        let published = self.calls.values().filter(|it| it.deadline.is_none());
-        published.filter(is_unaccepted).map(|it| it.work.content.bytes().max(1)).sum()
-    }
-
-    /// Whether a queue group job on `topic` with an id up to `last` is still unfinished.
-    pub(super) fn has_open_jobs(&self, topic: &str, last: CallId) -> bool {
-        let mut works = self.calls.range(..=last).map(|(_, call)| &call.work);
-        works.any(|it| it.group.needs_claims() && *it.topic == *topic)
+        let id = self.add(topic, group, content, None, now);
+        self.calls.entry(id).and_modify(|call| call.tracker = tracker);
+        Some(id)
     }
 
     fn add(
@@ -250,6 +241,8 @@ impl Client {
             target: terms.and_then(|it| it.target),
             place: Place::Nowhere,
             losses: 0,
+            tracker: None,
+            is_resumed: false,
         };
         self.calls.insert(id, call);
         self.enqueue(id, now);
@@ -306,13 +299,19 @@ impl Client {
         Some(())
     }
 
-    pub(super) fn finish(&mut self, id: CallId, result: Result<Reply, RpcError>, now: Instant) {
+    fn remove(&mut self, id: CallId, now: Instant) -> Option<Call> {
         self.detach(id, now);
-        let Some(Call { work, deadline, .. }) = self.calls.remove(&id) else { return };
-        if let Some(Backlog { calls: calls @ 2.., bytes, .. }) = self.backlogs.remove(&work.group) {
-            let (calls, bytes) = (calls - 1, bytes - work.content.bytes());
-            self.backlogs.insert(work.group, Backlog { calls, bytes, progressed: now });
+        let call = self.calls.remove(&id)?;
+        let group = call.work.group;
+        if let Some(Backlog { calls: calls @ 2.., bytes, .. }) = self.backlogs.remove(&group) {
+            let (calls, bytes) = (calls - 1, bytes - call.work.content.bytes());
+            self.backlogs.insert(group, Backlog { calls, bytes, progressed: now });
         }
+        Some(call)
+    }
+
+    pub(super) fn finish(&mut self, id: CallId, result: Result<Reply, RpcError>, now: Instant) {
+        let Some(Call { work, deadline, tracker, .. }) = self.remove(id, now) else { return };
         let result = result.map_err(|error| match error {
             RpcError::Busy if work.again => RpcError::Timeout,
             RpcError::NoResponders | RpcError::Denied(_) if work.again => RpcError::WorkerLost,
@@ -324,7 +323,7 @@ impl Client {
         } else if !matches!(result, Ok(_) | Err(RpcError::Failed { .. })) {
             self.stats.queued_lost += 1;
         }
-        self.tally.count(&work.topic, work.group, result.as_ref());
+        self.tally.count((&work.topic, work.group), tracker.as_ref(), result.as_ref());
         self.finished.push((id, result));
     }
 

@@ -139,6 +139,16 @@ impl Server {
         id
     }
 
+    pub(super) fn name_group(&mut self, id: WorkerId, name: Option<String>) {
+        self.workers.entry(id).and_modify(|it| it.group_name = name);
+    }
+
+    /// Returns the entry, the group's name and the topics of each worker of a queue group.
+    pub(super) fn queue_workers(&self) -> impl Iterator<Item = (Entry, &str, &str)> {
+        let open = self.workers.values().filter(|it| it.is_open);
+        open.filter_map(|it| Some((it.entry, it.group_name.as_deref()?, &*it.topics)))
+    }
+
     pub(super) fn worker_ids(&self) -> Vec<WorkerId> {
         self.workers.keys().copied().collect()
     }

@@ -45,7 +45,8 @@ impl Queued {
 
 #[derive(Debug)]
 pub(super) struct Worker {
-    topics: Arc<str>,
+    pub(super) topics: Arc<str>,
+    pub(super) group_name: Option<String>,
     pattern: Option<Pattern>,
     pub(super) entry: Entry,
     pub(super) capacity: usize,
@@ -86,6 +87,7 @@ impl Worker {
     pub(super) fn new(topics: &str, group: GroupId, capacity: usize, repeats: u32) -> Self {
         Self {
             topics: topics.into(),
+            group_name: None,
             pattern: Pattern::new(topics).ok().filter(|_| Pattern::has_wildcards(topics)),
             entry: Entry::new(topics, group),
             capacity,

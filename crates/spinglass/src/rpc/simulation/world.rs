@@ -165,7 +165,7 @@ impl World {
                 let terms = Terms { deadline, default_since: None, retries, target: None };
                 client.request(topic, payload.clone().into(), terms, now).unwrap()
             }
-            None => client.publish(topic, QUEUE, payload.clone().into(), now).unwrap(),
+            None => client.publish(topic, QUEUE, (payload.clone().into(), None), now).unwrap(),
         };
         self.members[sender].due = Some(now);
         self.calls.insert(

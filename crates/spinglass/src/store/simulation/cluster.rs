@@ -164,7 +164,7 @@ impl Cluster {
             ),
             rejoin_users: Arc::default(),
             path_question: Default::default(),
-            rpc: crate::rpc::Service::new(clock, 0),
+            rpc: crate::rpc::Service::new(clock, 0, None),
             connections: Connections::new(clock, env::random()),
             state_lock: Weak::new(),
             directives_saved: Default::default(),

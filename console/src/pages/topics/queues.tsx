@@ -1,0 +1,59 @@
+// The fleet's queue groups, below the topics.
+
+import type { VNode } from "preact";
+import type { Queue } from "../../api-types";
+import { api } from "../../api";
+import { Table, type Column } from "../../components/table";
+import { useQuery } from "../../data";
+import { formatCount, formatDuration, pluralise } from "../../units";
+
+const keyOf = (queue: Queue): string => JSON.stringify([queue.group, queue.topic]);
+
+const COLUMNS: readonly Column<Queue>[] = [
+  { name: "group", title: "Queue group", narrow: "first", cell: (queue) => queue.group },
+  { name: "topic", title: "Topic", narrow: "below", cell: (queue) => queue.topic },
+  {
+    name: "workers",
+    title: "Workers",
+    isNumber: true,
+    narrow: "end",
+    cell: ({ workers }) => (
+      <span class={workers ? "" : "bad"}>
+        {formatCount(workers)}
+        <span class="noun"> {workers === 1 ? "worker" : "workers"}</span>
+      </span>
+    ),
+  },
+  {
+    name: "backlog",
+    title: "Backlog",
+    isNumber: true,
+    narrow: "below-end",
+    cell: ({ backlog }) => pluralise(backlog, "job"),
+  },
+  {
+    name: "oldest",
+    title: "Oldest job",
+    isNumber: true,
+    cell: ({ oldest }) => (oldest === null ? "–" : formatDuration(oldest)),
+  },
+];
+
+export function Queues(): VNode | null {
+  const { value } = useQuery((signal) => api.queues(signal), [], { intervalMs: 5000 });
+  if (!value?.queues.length) return null;
+  return (
+    <>
+      <Table
+        label="Queue groups"
+        columns={COLUMNS}
+        rows={value.queues}
+        keyOf={keyOf}
+        empty={<></>}
+      />
+      {!value.complete && (
+        <p class="second">Some members have not answered, so workers and jobs may be missing.</p>
+      )}
+    </>
+  );
+}

@@ -1,0 +1,69 @@
+//! The jobs that a sender has published for queue groups, and that are not finished.
+
+use spinglass_core::Instant;
+
+use super::{Call, CallId, Client, Place};
+use crate::rpc::completion::Tracker;
+use crate::rpc::directory::{Entry, GroupId};
+use crate::rpc::wire::Work;
+
+impl Client {
+    fn is_unaccepted(&self, call: &Call) -> bool {
+        call.deadline.is_none()
+            && match call.place {
+                Place::Sent(member, number) => !self.peers[&member].attempts[&number].is_accepted,
+                Place::Waiting(_) | Place::Nowhere => true,
+            }
+    }
+
+    /// Bytes of published messages that no worker has accepted yet. An empty one counts as one.
+    pub(in crate::rpc) fn unaccepted_bytes(&self) -> usize {
+        let unaccepted = self.calls.values().filter(|it| self.is_unaccepted(it));
+        unaccepted.map(|it| it.work.content.bytes().max(1)).sum()
+    }
+
+    /// Withdraws the jobs that no worker has accepted yet, oldest first.
+    pub(in crate::rpc) fn take_unaccepted(&mut self, now: Instant) -> Vec<Work> {
+        let unaccepted = self.calls.iter().filter(|(_, it)| self.is_unaccepted(it));
+        let ids: Vec<_> = unaccepted.map(|(id, _)| *id).collect();
+        ids.into_iter().filter_map(|id| Some(self.remove(id, now)?.work)).collect()
+    }
+
+    /// Queues a job from before a restart, under its former id.
+    pub(in crate::rpc) fn resume(&mut self, work: Work, now: Instant) {
+        let id = self.add(&work.topic, work.group, work.content, None, now);
+        if let Some(call) = self.calls.get_mut(&id) {
+            (call.work.id, call.work.again, call.is_resumed) = (work.id, work.again, true);
+        }
+    }
+
+    /// Whether a queue group job on `topic` with an id up to `last` is still unfinished. With a
+    /// `tracker`, only its jobs count.
+    pub(in crate::rpc) fn has_open_jobs(
+        &self,
+        topic: &str,
+        last: CallId,
+        tracker: Option<&Tracker>,
+    ) -> bool {
+        let mut calls = self.calls.range(..=last).map(|(_, call)| call);
+        calls.any(|Call { work, tracker: own, .. }| {
+            work.group.needs_claims()
+                && *work.topic == *topic
+                && tracker.is_none_or(|it| Some(it) == own.as_ref())
+        })
+    }
+
+    /// Returns the group, topic and creation time of each job.
+    pub(in crate::rpc) fn queued_jobs(&self) -> impl Iterator<Item = (Entry, &str, Instant)> {
+        self.calls.values().filter(|it| it.deadline.is_none()).map(
+            |Call { work, created, .. }| {
+                (self.directory.entry_for(&work.topic, work.group), &*work.topic, *created)
+            },
+        )
+    }
+
+    pub(in crate::rpc) fn oldest_job(&self) -> Option<Instant> {
+        let has_jobs = self.backlogs.keys().any(|group| *group != GroupId::RESPONDERS);
+        has_jobs.then(|| self.calls.values().find(|it| it.deadline.is_none()))?.map(|it| it.created)
+    }
+}
