@@ -127,6 +127,10 @@ impl Network {
         *sides = (0..sides.len()).map(is_chosen).collect();
     }
 
+    pub(crate) fn is_partitioned(&self) -> bool {
+        self.state.borrow().sides.contains(&true)
+    }
+
     pub(crate) fn restart_gateways(&self) {
         self.state.borrow_mut().gateways.restart();
     }

@@ -5,7 +5,6 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use super::catch_up::NOTICE_TICKS;
-use super::order::Author;
 use super::publish::Origin;
 use super::sessions::PRESENCE_TTL_MS;
 use super::{State, TICK_MS};
@@ -326,12 +325,7 @@ impl State {
 
     /// Delivers a message from another agent's client to local subscribers. `missed` lists the
     /// shared subscriptions that the publishing agent was unaware of, which get the message too.
-    pub(super) fn receive(
-        &mut self,
-        envelope: &Envelope,
-        (origin, author): (Origin, Option<Author>),
-        missed: &[Arc<str>],
-    ) {
+    pub(super) fn receive(&mut self, envelope: &Envelope, origin: Origin, missed: &[Arc<str>]) {
         let version = envelope.version;
         self.clock.observe(version.stamp);
         if version.cause == Cause::Will {
@@ -341,13 +335,13 @@ impl State {
             return;
         }
         let mut is_in_order = true;
-        if let Some((author, id)) = author.zip(origin.id) {
+        if let Some((author, id)) = origin.author.zip(origin.id) {
             is_in_order = self.publishers.admit(author, &envelope.message.topic, id, &self.clock);
             if !is_in_order {
                 self.report_gap_soon(id.0.0, Some(1));
             }
         }
-        let is_void = author.is_none() && self.is_void(envelope);
+        let is_void = origin.author.is_none() && self.is_void(envelope);
         if is_in_order && !is_void {
             self.accept(envelope, origin);
         } else if envelope.message.retain {

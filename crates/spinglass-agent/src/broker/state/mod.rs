@@ -60,7 +60,7 @@ use self::streams::Stream;
 use super::alarms::Problem;
 use super::log::Record;
 use super::replica::Owner;
-use super::wire::{AgentId, ClientKey, Envelope, MessageId, Presence, RunId, Stamp};
+use super::wire::{AgentId, ClientKey, Envelope, MessageId, Positions, Presence, RunId, Stamp};
 use super::{BrokerStats, ClientInfo, Limits, Message};
 
 /// The interval at which the host calls [`State::tick`].
@@ -144,6 +144,8 @@ pub(super) struct State {
     publishers: Publishers,
     /// The message that each connecting client has last published at another agent.
     awaited: BTreeMap<ClientKey, Published>,
+    /// The sessions that are ahead of this agent, with their positions. They get nothing meanwhile.
+    unchecked: BTreeMap<ClientKey, Positions>,
     unreported_gaps: BTreeMap<AgentId, Option<u64>>,
     /// A lower bound for each client's next connection timestamp, from its session's search.
     stamp_floors: BTreeMap<ClientKey, Stamp>,
@@ -225,6 +227,7 @@ impl State {
             backfills: BTreeMap::new(),
             publishers: Publishers::default(),
             awaited: BTreeMap::new(),
+            unchecked: BTreeMap::new(),
             unreported_gaps: BTreeMap::new(),
             stamp_floors: BTreeMap::new(),
             retained: Retained::new(agent),
@@ -261,6 +264,7 @@ impl State {
         self.watch_peers();
         self.release_hold();
         self.watch_streams();
+        self.resume_order_checks();
         while let Some((agent, messages)) = self.unreported_gaps.pop_first() {
             self.report_gap(agent, messages);
         }

@@ -249,7 +249,9 @@ impl State {
     ) {
         session.epoch = epoch;
         session.set_standing(Standing::Unverified);
+        let passed = session.ahead.clone();
         self.install(client, session);
+        self.check_order(client, passed);
         self.reconcile([client]);
         gaps.into_iter().for_each(|agent| self.report_gap_soon(agent, None));
         self.bound_queues();

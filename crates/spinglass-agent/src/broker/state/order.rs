@@ -2,7 +2,8 @@
 //!
 //! Its new agent first delivers its last known message, and names that in the next batch, so that
 //! all others do the same. A message that still arrives after a later one of its client and topic
-//! is a gap.
+//! is a gap. A session from another agent may have had such a later one there, so it is not served
+//! until this agent has seen all that it has.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -10,7 +11,7 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use super::State;
 use super::clock::Clock;
 pub(super) use crate::broker::trailer::Author;
-use crate::broker::wire::{ClientKey, MessageId, Stamp};
+use crate::broker::wire::{ClientKey, MessageId, Positions, Stamp};
 
 /// The number of publishers, and of pairs of a publisher and a topic, that are always remembered.
 const REMEMBERED: usize = 65_536;
@@ -112,6 +113,37 @@ impl State {
         let awaited = self.awaited.remove(&client).filter(|(_, id)| self.is_coming(*id));
         self.awaited.extend(awaited.map(|it| (client, it)));
         awaited.is_some()
+    }
+
+    /// Withholds a session's messages until this agent has reached the positions that the session
+    /// has `passed` elsewhere. Then drops those that a message before them has overtaken.
+    pub(super) fn check_order(&mut self, client: ClientKey, mut passed: Positions) {
+        for (run, next) in self.unchecked.remove(&client).unwrap_or_default() {
+            passed.entry(run).and_modify(|it| *it = next.max(*it)).or_insert(next);
+        }
+        if passed.iter().any(|(run, next)| *next > 0 && self.is_coming((*run, next - 1))) {
+            self.unchecked.extend(self.sessions.contains_key(&client).then_some((client, passed)));
+            return;
+        }
+        let (Some(session), mut gaps) = (self.sessions.get_mut(&client), Vec::new()) else {
+            return;
+        };
+        session.queue.retain(|held| {
+            let later = held
+                .author
+                .and_then(|it| self.publishers.overtaker(it, &held.message.topic, &self.clock));
+            let is_overtaken = later.is_some_and(|(run, it)| passed.get(&run) > Some(&it));
+            gaps.extend(held.id.filter(|_| is_overtaken).map(|(run, _)| run.0));
+            !is_overtaken
+        });
+        session.wake();
+        gaps.into_iter().for_each(|agent| self.report_gap_soon(agent, Some(1)));
+    }
+
+    pub(super) fn resume_order_checks(&mut self) {
+        for (client, passed) in std::mem::take(&mut self.unchecked) {
+            self.check_order(client, passed);
+        }
     }
 
     /// Whether a message is not delivered yet, and some agent may still supply it.

@@ -46,13 +46,14 @@ pub(super) struct Origin {
     /// The publishing client, for subscriptions that leave out a client's own messages.
     pub(super) client: Option<ClientKey>,
     pub(super) id: Option<MessageId>,
+    pub(super) author: Option<Author>,
     pub(super) published_ms: i64,
 }
 
 impl Origin {
     /// Returns the origin for a message that this agent publishes right now.
     pub(super) const fn local(client: Option<ClientKey>, id: Option<MessageId>) -> Self {
-        Self { client, id, published_ms: i64::MAX }
+        Self { client, id, author: None, published_ms: i64::MAX }
     }
 }
 
@@ -152,7 +153,7 @@ impl State {
         let envelope = Envelope { version, ..Envelope::new(message, self.clock.wall_ms()) };
         self.stats.received += 1;
         let id = self.broadcast(Some(&envelope), author);
-        self.accept(&envelope, Origin::local(Some(link.client), Some(id)));
+        self.accept(&envelope, Origin { author, ..Origin::local(Some(link.client), Some(id)) });
         self.bound_queues();
         Ok(Some(envelope))
     }
@@ -314,7 +315,10 @@ impl State {
         if self.matches.is_empty() || !self.rules.may_subscribe(topic) {
             return;
         }
-        let (held, wall_ms) = (Held::new(envelope, origin.id, &self.account), self.clock.wall_ms());
+        let (held, wall_ms) = (
+            Held::with_author(envelope, (origin.id, origin.author), &self.account),
+            self.clock.wall_ms(),
+        );
         // A client with overlapping subscriptions gets the message once.
         for matches in self.matches.chunk_by(|one, other| one.0 == other.0) {
             if let Some(session) = self.sessions.get_mut(&matches[0].0)

@@ -177,17 +177,17 @@ impl State {
                 index.find(topic, &mut matches);
                 matches
                     .retain(|it| !(it.1.no_local && author.is_some_and(|it| it.client == client)));
-                if let Some(author) = author.filter(|_| !matches.is_empty()) {
-                    let later = self.publishers.overtaker(author, topic, &self.clock);
-                    if later.is_some_and(|(run, it)| session.ahead.get(&run) > Some(&it))
-                        || !replayed.admit(author, topic, id, &self.clock)
-                    {
-                        gaps.insert(batch.run.0);
-                        matches.clear();
-                    }
+                if let Some(author) = author.filter(|_| !matches.is_empty())
+                    && !replayed.admit(author, topic, id, &self.clock)
+                {
+                    gaps.insert(batch.run.0);
+                    matches.clear();
                 }
                 let plain = (!matches.is_empty()).then(|| {
-                    Queued::new(self.hold_once(&envelope, Some(id)), matches.iter().map(|it| it.1))
+                    Queued::new(
+                        self.hold_once(&envelope, (Some(id), author)),
+                        matches.iter().map(|it| it.1),
+                    )
                 });
                 // Shared subscriptions normally get their messages as jobs. Replay only those for
                 // which the publisher's agent made no job, since it did not know the group.

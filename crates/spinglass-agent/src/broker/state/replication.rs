@@ -310,7 +310,9 @@ impl State {
             session.stamps = own.summary.stamps;
             session.changed.mark();
             session.skip_acknowledged(&before.summary.progress, &own.summary.progress);
+            let passed = session.link.is_none().then(|| own.summary.progress.ahead.clone());
             self.expect_positions(client);
+            passed.into_iter().for_each(|it| self.check_order(client, it));
         }
         if own.filters != before.filters {
             // The messages that were published for these filters meanwhile are not queued.

@@ -363,6 +363,7 @@ impl State {
             self.timers.insert((timer_ms, client));
         } else if let Some(mut session) = self.sessions.remove(&client) {
             self.unsubscribe_all(client, &mut session);
+            self.unchecked.remove(&client);
             session.queue.take_jobs().into_iter().for_each(Job::abandon);
             self.saved.ended.extend(session.is_saved.then_some(client));
         }

@@ -7,6 +7,7 @@ use std::sync::{Arc, Weak};
 use super::State;
 use super::clock::Clock;
 use super::history::Batch;
+use super::order::Author;
 use super::queue::{Held, Numbering};
 use super::sessions::{EXPIRY_MAX, Session, Standing};
 use crate::broker::calls::Position;
@@ -253,7 +254,7 @@ impl State {
                     session.or_insert_with(|| self.new_session(user)).apply(*head, wall_ms);
                 }
                 SessionRecord::Message(number, id, envelope) => {
-                    messages.insert(number, self.hold_once(&envelope, id));
+                    messages.insert(number, self.hold_once(&envelope, (id, None)));
                 }
                 SessionRecord::Queue(change) => {
                     if let Some(session) = sessions.get_mut(&change.client) {
@@ -279,13 +280,19 @@ impl State {
 
     /// Returns a shared `Held` for a message, reusing one with the same id, so that sessions
     /// imported one by one still share their messages.
-    pub(super) fn hold_once(&mut self, envelope: &Envelope, id: Option<MessageId>) -> Arc<Held> {
+    pub(super) fn hold_once(
+        &mut self,
+        envelope: &Envelope,
+        origin @ (id, author): (Option<MessageId>, Option<Author>),
+    ) -> Arc<Held> {
         let known = id.and_then(|id| self.loaded.get(&id)).and_then(Weak::upgrade);
-        known.filter(|it| it.message == envelope.message).unwrap_or_else(|| {
-            let held = Held::new(envelope, id, &self.account);
-            self.loaded.extend(id.map(|id| (id, Arc::downgrade(&held))));
-            held
-        })
+        known.filter(|it| it.message == envelope.message && it.author == author).unwrap_or_else(
+            || {
+                let held = Held::with_author(envelope, origin, &self.account);
+                self.loaded.extend(id.map(|id| (id, Arc::downgrade(&held))));
+                held
+            },
+        )
     }
 
     /// Adds a session loaded from disk or another agent to the broker as disconnected, and restores

@@ -240,8 +240,8 @@ impl State {
         };
         stream.advance(sequence + 1, published_ms);
         let Some((envelope, author)) = message else { return Some(0) };
-        let origin = Origin { client: None, id: Some((run, sequence)), published_ms };
-        self.receive(&envelope, (origin, author), &missed);
+        let origin = Origin { client: None, id: Some((run, sequence)), author, published_ms };
+        self.receive(&envelope, origin, &missed);
         Some(envelope.message.bytes())
     }
 

@@ -274,6 +274,10 @@ impl State {
         waker: &Waker,
         out: &mut Vec<Delivery>,
     ) -> Poll<Result<(), Refusal>> {
+        if self.unchecked.contains_key(&link.client) {
+            self.register(link, waker)?;
+            return Poll::Pending;
+        }
         let (session, wall_ms) = (sessions::of(&mut self.sessions, link)?, self.clock.wall_ms());
         session.queue.writing = None;
         session.poll_shares(waker, &self.account, wall_ms);

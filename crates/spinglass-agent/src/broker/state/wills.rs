@@ -53,7 +53,7 @@ impl State {
         if id.is_none() {
             self.problems.insert(Problem::WillLost, will.message.topic.to_string());
         }
-        self.accept(&will, Origin::local(client, id));
+        self.accept(&will, Origin { author, ..Origin::local(client, id) });
         self.forward_will(will);
     }
 

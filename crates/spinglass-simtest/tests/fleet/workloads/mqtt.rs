@@ -34,6 +34,9 @@ struct Session {
     /// agent.
     subscribed: Vec<(Duration, usize)>,
     has_gap_notice: bool,
+    /// The roaming publisher's last message that this client had when it connected during a
+    /// partition. Its new agent cannot know that, and may deliver earlier ones.
+    crossed_with: Option<Id>,
     received: BTreeSet<Id>,
 }
 
@@ -120,6 +123,7 @@ impl Mqtt {
                 let visit = async move {
                     let mut client = connect(&member, "roamer".into(), true).await.ok()?;
                     let at = time();
+                    tracing::debug!(number = id.1, "the roaming publisher sends");
                     publish(&mut client, "readings", encode(id), false).await?;
                     mqtt.roamed.borrow_mut().insert(id, (at, member.number))
                 };
@@ -179,6 +183,11 @@ impl Mqtt {
 
     async fn stay_connected(self: Rc<Self>, subscriber: usize, member: Rc<Member>) -> Option<()> {
         let mut client = connect(&member, format!("subscriber{subscriber}"), true).await.ok()?;
+        tracing::debug!(subscriber, resumed = client.session_present(), "a subscriber connects");
+        if self.world.network.is_partitioned() {
+            let session = &mut self.sessions.borrow_mut()[subscriber];
+            session.crossed_with = session.received.range((ROAMER, 0)..).next_back().copied();
+        }
         if !client.session_present() {
             self.on_new_session(subscriber, &member);
         }
@@ -261,9 +270,12 @@ impl Mqtt {
     fn on_message(&self, subscriber: usize, id: Option<Id>) {
         let session = &mut self.sessions.borrow_mut()[subscriber];
         let Some(id) = id else { return session.has_gap_notice = true };
+        if id.0 == ROAMER {
+            tracing::debug!(subscriber, number = id.1, "the roaming publisher is received");
+        }
         let later = session.received.range(id..=(id.0, usize::MAX)).next().copied();
         let is_fault = match session.received.insert(id) {
-            true => later.is_some(),
+            true => later.is_some() && (id.0 != ROAMER || later > session.crossed_with),
             false => !self.may_miss_latest_copy() && !self.world.plan.faults.crashes,
         };
         if is_fault {

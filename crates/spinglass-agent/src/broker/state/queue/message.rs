@@ -6,6 +6,7 @@ use std::sync::atomic::AtomicU64;
 use spinglass::rpc::Job;
 
 use crate::broker::state::account::{Account, Charge};
+use crate::broker::trailer::Author;
 use crate::broker::wire::{Envelope, MessageId};
 use crate::broker::{Delivery, Message, SubscribeOptions, topic};
 
@@ -16,6 +17,8 @@ pub(crate) struct Held {
     /// The message's stream and sequence number. `None` if it comes from no stream, such as a
     /// replayed retained message.
     pub(crate) id: Option<MessageId>,
+    /// Not saved, since it matters only until a session has checked the message's order.
+    pub(crate) author: Option<Author>,
     pub(crate) bytes: usize,
     pub(super) wall_ms: u64,
     /// The number that identifies this message in the file of saved MQTT sessions; 0 until it is
@@ -26,10 +29,19 @@ pub(crate) struct Held {
 
 impl Held {
     pub(crate) fn new(envelope: &Envelope, id: Option<MessageId>, memory: &Account) -> Arc<Self> {
+        Self::with_author(envelope, (id, None), memory)
+    }
+
+    pub(crate) fn with_author(
+        envelope: &Envelope,
+        (id, author): (Option<MessageId>, Option<Author>),
+        memory: &Account,
+    ) -> Arc<Self> {
         let (message, bytes) = (Arc::clone(&envelope.message), envelope.message.bytes());
         Arc::new(Self {
             message,
             id,
+            author,
             bytes,
             wall_ms: envelope.wall_ms,
             saved_as: AtomicU64::new(0),

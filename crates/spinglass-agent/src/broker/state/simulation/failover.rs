@@ -198,6 +198,21 @@ fn a_publisher_s_message_that_turns_up_after_a_newer_one_on_its_topic_is_a_gap()
 }
 
 #[test]
+fn a_session_that_moves_to_where_an_overtaken_message_waits_does_not_get_it() {
+    let (mut world, link) = World::with_device();
+    world.machines[2].side = 1;
+    world.publish_as_switch(2, &[("t", "open")]);
+    world.run(3_000);
+    world.publish_as_switch(0, &[("t", "close")]);
+    assert_eq!(world.receive_all(0, &link).0, ["close"]);
+    world.machines[2].side = 0;
+    let link = (0..3).find_map(|_| world.try_resume(2, "device")).unwrap();
+    assert_eq!(world.receive_all(2, &link), (Vec::new(), 0));
+    world.heal();
+    assert_eq!(world.receive_all(2, &link), (Vec::new(), 1));
+}
+
+#[test]
 fn a_publisher_that_hops_between_healthy_agents_loses_nothing_and_keeps_its_order() {
     for seed in spinglass_testbed::sweep(0..4, 0..50) {
         let mut world = World::new(seed, 4);
