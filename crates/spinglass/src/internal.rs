@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 pub use crate::builder::store_owner::check_store_owner;
+use crate::gateway::Gateway;
 pub use crate::member_names::MemberNames;
 pub use crate::ordered::{Histogram, Measurements};
 pub use crate::pubsub::past::{StreamPosition, stream_key};
@@ -18,6 +19,11 @@ use crate::{Group, Node, Table};
 #[must_use]
 pub fn with_own_jobs(topic: &Group) -> Group {
     topic.with_tracker()
+}
+
+/// Lets the jobs of a gateway's queue groups wait a minute for a worker, like those of other groups.
+pub fn await_workers(gateway: &Gateway) {
+    gateway.shared().rpc.await_workers();
 }
 
 /// Returns the names of the members that `node` has met.

@@ -355,7 +355,7 @@ impl Publisher {
                 _ => has_begun = true,
             }
         }
-        ensure!(!has_begun, Code::Unavailable.with("the agent stopped before all jobs were done"));
+        ensure!(!has_begun, Code::Unavailable.with("the agent stopped before all jobs were done: with --data-dir it resumes them at its next start"));
         Ok(None)
     }
 

@@ -128,6 +128,34 @@ def a_stopping_agent_leaves_its_shared_backlog_with_an_absent_member():
         equal(sorted(numbers(resume(a.stop().start()).messages(300))), list(range(300)))
 
 
+def a_shared_backlog_outlasts_a_stop_of_all_agents_at_once():
+    with Network() as network:
+        a, b, _ = agents = network.fleet(3, DURABLE)
+        b.connect("device", **PERSISTENT).subscribe("$share/g/data").disconnect()
+        publish_numbers(a, 0, 3000)
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda it: it.stop(), agents))
+            list(pool.map(lambda it: it.start(), agents))
+        receive_shared(resume(b), 3000)
+
+
+def a_stopping_agent_saves_the_shared_messages_that_a_dead_member_had_accepted():
+    with Network() as network:
+        a, b = network.fleet(2, DURABLE)
+        b.connect("device", **PERSISTENT).subscribe("$share/g/data").disconnect()
+        publish_numbers(a, 0, 300)
+        crash_after_saving(b)
+        a.stop().start()
+        receive_shared(resume(b.start()), 300)
+
+
+def receive_shared(client, count):
+    """Receives the numbers below `count`, some of which may repeat."""
+    missing = set(range(count))
+    while missing:
+        missing -= set(numbers(client.messages(1)))
+
+
 def an_unused_session_returns_to_its_restarted_agent():
     with Network() as network:
         a, b = network.add().start(DURABLE), network.add().start(ANONYMOUS)

@@ -12,6 +12,7 @@ use spinglass_testbed::wait_for;
 
 use crate::released::running::HttpAgent;
 use crate::released::{Folder, spinglass};
+use crate::requests::start_worker;
 
 /// Asserts that the repository file `name` equals the generated `text`, first overwriting it if
 /// `UPDATE_REFERENCE` is set.
@@ -98,7 +99,9 @@ fn the_settings_reference_page_matches_print_config() {
 #[test]
 fn the_metrics_reference_page_matches_the_exported_metrics() {
     let folder = Folder::new("reference-metrics");
-    let (_, text) = populated_agent(&folder).http("GET", "/metrics", "");
+    let agent = populated_agent(&folder);
+    let _worker = start_worker(&folder, &mut agent.command(&["recv", "jobs", "--queue", "group"]));
+    let (_, text) = agent.http("GET", "/metrics", "");
     let lines = |start| text.lines().filter_map(move |it| it.strip_prefix(start)?.split_once(' '));
     let mut rows = BTreeSet::new();
     for ((name, help), (_, kind)) in lines("# HELP ").zip(lines("# TYPE ")) {

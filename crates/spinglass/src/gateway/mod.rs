@@ -96,6 +96,10 @@ impl Gateway {
         self.shared.inbox.retry(|| self.try_forward(message).then_some(())).await;
     }
 
+    pub(crate) fn shared(&self) -> &Shared {
+        &self.shared
+    }
+
     /// Sets the number of gateways that share the fleet's budget of forwarded topics.
     pub fn set_gateway_count(&self, count: usize) {
         self.routes().gateways = count;

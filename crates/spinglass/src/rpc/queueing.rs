@@ -95,6 +95,10 @@ impl Service {
         (is_known || discovery.is_partial).then(|| transient.map(GroupId::encode).collect())
     }
 
+    pub(crate) fn await_workers(&self) {
+        self.lock().endpoint.client.await_workers(self.clock.monotonic());
+    }
+
     pub(crate) fn transient_group_id(name: &str) -> u32 {
         GroupId::new(name, QueuePolicy::Transient).encode()
     }

@@ -7,11 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use spinglass_core::Instant;
 use spinglass_core::wire::{Put as _, Reader};
 
 use super::directory::GroupId;
 use super::queueing::Published;
-use super::service::Service;
+use super::service::{Service, State};
 use super::wire::{Body, Message, Work};
 use crate::env::{self, fs};
 use crate::node::Shared;
@@ -108,13 +109,22 @@ pub(crate) async fn resume(shared: Arc<Shared>) {
     });
 }
 
+impl State {
+    /// Sets the backlog aside for the file, if the node has one.
+    pub(super) fn withdraw_backlog(&mut self, now: Instant) {
+        if let Some(saved) = &mut self.saved {
+            saved.waiting.extend(self.endpoint.client.take_backlog(now));
+        }
+    }
+}
+
 impl Service {
     /// Moves the jobs that no worker has accepted into the file, if the node has one.
     pub(super) async fn save_backlog(&self) {
         let _turn = self.file_turn.lock().await;
         let Some((path, jobs)) = self.change(|state, now| {
+            state.withdraw_backlog(now);
             let SavedJobs { path, waiting: mut jobs, .. } = state.saved.take()?;
-            jobs.extend(state.endpoint.client.take_unaccepted(now));
             // The queue groups of these are not known yet.
             jobs.extend(std::mem::take(&mut state.parked).0.into_iter().map(Published::into_work));
             (!jobs.is_empty()).then_some((path, jobs))

@@ -167,7 +167,11 @@ impl Service {
         self.wait_until(is_accepted, left().saturating_sub(reserve)).await;
         self.wait_until(is_over, left().saturating_sub(reserve).min(BALANCE_TIME)).await;
         let may_save = self.lock().saved.is_some();
-        self.change(|state, now| state.endpoint.client.detach_all(now));
+        self.change(|state, now| {
+            // Afterwards, it is not known which jobs a worker has begun.
+            state.withdraw_backlog(now);
+            state.endpoint.client.detach_all(now);
+        });
         let is_detached = |state: &State| {
             state.endpoint.server.is_flushed() && !state.endpoint.client.owes_permits()
         };

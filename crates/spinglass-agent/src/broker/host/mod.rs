@@ -219,6 +219,8 @@ impl Host {
 
     pub(super) async fn stop(self: &Arc<Self>) {
         self.with(State::stop);
+        // Jobs whose workers stop at the same time are saved, and must not be given up first.
+        spinglass::internal::await_workers(&self.gateway);
         // A supervisor may kill the agent during the handover.
         drop(self.save(File::Sessions));
         self.hand_over().await;

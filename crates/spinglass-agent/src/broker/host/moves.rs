@@ -19,6 +19,8 @@ use crate::broker::{Connect, Refusal};
 /// How long a connecting client waits for its session to be fetched from other agents. The front
 /// end allows a handshake 10 s.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(8);
+/// The part of that time for which an agent that is cut off from most others waits for them.
+const REJOIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long to search other agents for a client's latest session before it gets the best available
 /// copy, or a new session.
 const SEARCH_TIME_MAX: Duration = Duration::from_secs(40);
@@ -60,6 +62,13 @@ impl Host {
         login: Connect,
     ) -> Result<(), Refusal> {
         let (deadline, login) = (Instant::now() + CONNECT_TIMEOUT, Arc::new(login));
+        let rejoin_deadline = Instant::now() + REJOIN_TIMEOUT;
+        while !login.clean_start
+            && self.lock().may_soon_learn_of(client)
+            && Instant::now() < rejoin_deadline
+        {
+            sleep(TICK / 2).await;
+        }
         let attempts = async {
             let mut pause = PAUSE_MIN;
             loop {

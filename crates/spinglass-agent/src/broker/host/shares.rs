@@ -54,6 +54,8 @@ impl Host {
         loop {
             sleep(2 * TICK).await;
             if self.lock().reaches_stopping_agent() {
+                // Its groups will be back with it.
+                spinglass::internal::await_workers(&self.gateway);
                 self.absorb_shared_messages(UNWANTED_AFTER).await;
             }
         }

@@ -8,6 +8,8 @@ const SHIFT: u32 = 20;
 /// The minimum increment between two timestamps of the hybrid clock. The values in between are
 /// reserved for will messages.
 pub(super) const STEP: Stamp = 1 << 10;
+/// The difference between two agents' timestamps of one moment that is allowed for: two seconds.
+pub(super) const SKEW: Stamp = 2_000 << SHIFT;
 /// How far in the future, in milliseconds, another agent's timestamp may be and still advance this
 /// hybrid logical clock.
 const AHEAD_MAX_MS: u64 = 60_000;

@@ -40,11 +40,9 @@ impl State {
         let (client, is_clean) = (client_key(login.user.as_deref(), &login.id), login.clean_start);
         let standing = self.sessions.get(&client).map(|it| it.standing);
         // All agents are asked, since a client can move faster than replicas spread. A clean start
-        // needs nothing but the order of its messages, and asks only where it is known to have been.
+        // needs its last message, which older agents do not know.
         let mut agents = self.callable_agents();
-        agents.retain(|it| {
-            !is_clean || self.remotes.contains_key(&(client, *it)) && self.replicates(*it)
-        });
+        agents.retain(|it| !is_clean || self.replicates(*it));
         let has_elsewhere = !is_clean
             && (standing == Some(Standing::Lent)
                 || self

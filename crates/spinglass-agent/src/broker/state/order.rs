@@ -9,7 +9,8 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use super::State;
-use super::clock::Clock;
+use super::clock::{Clock, SKEW};
+use super::history::Batch;
 pub(super) use crate::broker::trailer::Author;
 use crate::broker::wire::{ClientKey, MessageId, Positions, Stamp};
 
@@ -125,19 +126,46 @@ impl State {
             self.unchecked.extend(self.sessions.contains_key(&client).then_some((client, passed)));
             return;
         }
+        let seen = self.seen_since_queued(client, &passed);
         let (Some(session), mut gaps) = (self.sessions.get_mut(&client), Vec::new()) else {
             return;
         };
         session.queue.retain(|held| {
-            let later = held
-                .author
-                .and_then(|it| self.publishers.overtaker(it, &held.message.topic, &self.clock));
-            let is_overtaken = later.is_some_and(|(run, it)| passed.get(&run) > Some(&it));
+            let overtaker = |table: &Publishers| {
+                table.overtaker(held.author?, &held.message.topic, &self.clock)
+            };
+            let is_passed = |(run, sequence): MessageId| passed.get(&run) > Some(&sequence);
+            let is_overtaken = !held.id.is_some_and(is_passed)
+                && (overtaker(&seen).is_some()
+                    || overtaker(&self.publishers).is_some_and(is_passed));
             gaps.extend(held.id.filter(|_| is_overtaken).map(|(run, _)| run.0));
             !is_overtaken
         });
         session.wake();
         gaps.into_iter().for_each(|agent| self.report_gap_soon(agent, Some(1)));
+    }
+
+    /// Returns the publishers of the messages that a session has `passed`, as far back as they can
+    /// have overtaken one in its queue. That is usually not far, since its queue is the newer part.
+    fn seen_since_queued(&mut self, client: ClientKey, passed: &Positions) -> Publishers {
+        let (mut seen, mut since) = (Publishers::default(), Stamp::MAX);
+        for held in self.sessions.get_mut(&client).into_iter().flat_map(|it| it.queue.held()) {
+            let later = held
+                .author
+                .and_then(|it| self.publishers.overtaker(it, &held.message.topic, &self.clock));
+            let batch = later.and(held.id).and_then(|(run, it)| self.history.range(run, it).next());
+            since = batch.map_or(since, |it| since.min(it.stamp.saturating_sub(SKEW)));
+        }
+        for (run, next) in passed.iter().filter(|_| since < Stamp::MAX) {
+            let batches = self.history.range(*run, 0).rev().skip_while(|it| it.first >= *next);
+            let messages = batches.take_while(|it| it.stamp >= since).flat_map(Batch::messages);
+            for (sequence, envelope, author) in messages.filter(|it| it.0 < *next) {
+                if let Some(author) = author {
+                    seen.admit(author, &envelope.message.topic, (*run, sequence), &self.clock);
+                }
+            }
+        }
+        seen
     }
 
     pub(super) fn resume_order_checks(&mut self) {

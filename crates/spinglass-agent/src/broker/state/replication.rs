@@ -24,6 +24,9 @@ const HOLD_TICKS: u64 = 100;
 /// The interval at which positions are announced although no session has changed.
 const CHECKPOINT_TICKS: u64 = 100;
 
+/// Beyond this many pages that wait for the disk, the next write has all replicas instead.
+const UNSAVED_PAGES_MAX: usize = 256;
+
 /// How far this agent has fetched the changes of another run.
 #[derive(Debug, Default)]
 struct Source {
@@ -54,8 +57,8 @@ pub(super) struct Replication {
     hold: Hold,
     /// The sessions that have a later owner, and stay until it is reachable and has saved them.
     superseded: BTreeSet<ClientKey>,
-    /// Pages that are not on the disk yet.
-    pub(super) unsaved: Vec<ReplicaPage>,
+    /// Pages that are not on the disk yet. `None` if all replicas have to be saved.
+    pub(super) unsaved: Option<Vec<ReplicaPage>>,
 }
 
 impl Replication {
@@ -163,6 +166,15 @@ impl State {
         !self.replication.hold.awaited.is_empty() || self.replication.sources.iter().any(is_new)
     }
 
+    /// Whether a client may have used its session at agents that are about to be heard again. A
+    /// balancer finds an agent that was cut off sooner than the other agents do.
+    pub(crate) fn may_soon_learn_of(&self, client: ClientKey) -> bool {
+        let Replication { hold, sources, .. } = &self.replication;
+        let lost = || sources.keys().filter(|run| self.is_lost(**run)).count();
+        self.replicas.peek(client).is_some()
+            && (!hold.agents.is_empty() || lost() > self.agent_count())
+    }
+
     /// Notes the revision in a heartbeat. Released agents send none.
     pub(super) fn on_revision(&mut self, run: RunId, revision: Option<u64>) {
         match revision {
@@ -234,9 +246,8 @@ impl State {
             source.completed = Some(page.revision);
             hold.awaited.remove(&run);
         }
-        if self.is_durable {
-            self.replication.unsaved.push(page.clone());
-        }
+        self.replication.unsaved.take_if(|it| !self.is_durable || it.len() >= UNSAVED_PAGES_MAX);
+        self.replication.unsaved.iter_mut().for_each(|it| it.push(page.clone()));
         self.receive_replicas(page);
         self.release_hold();
     }

@@ -111,11 +111,12 @@ impl State {
     pub(crate) fn take_unsaved_sessions(&mut self, all: bool) -> Vec<SessionRecord> {
         let mut needs_positions = self.has_unretained_wills();
         let (mut commit, saved) = (self.commit(), &mut self.saved);
-        commit.extension.replicas = std::mem::take(&mut self.replication.unsaved);
-        if all {
+        let pages = self.replication.unsaved.replace(Vec::new()).filter(|_| !all);
+        commit.extension.replicas = pages.unwrap_or_else(|| {
             let replicas = self.replicas.snapshot((self.agent, self.run), &self.clock);
-            commit.extension.replicas =
-                Vec::from_iter((!replicas.rows.is_empty()).then_some(replicas));
+            Vec::from_iter((!replicas.rows.is_empty()).then_some(replicas))
+        });
+        if all {
             saved.numbers = saved.numbers.end + 1..saved.numbers.end + 1;
         }
         let mut records: Vec<_> = saved.ended.drain(..).map(SessionRecord::Ended).collect();

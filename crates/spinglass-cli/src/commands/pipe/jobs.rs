@@ -39,8 +39,9 @@ impl Jobs {
         ensure!(
             done >= messages,
             Code::Incomplete.with(format!(
-                "only {done} of {messages} messages are known to be done: start a worker with \
-                 --queue first, and keep the agent running"
+                "only {done} of {messages} messages are known to be done: no worker with --queue \
+                 was running, or the agent has restarted. With --data-dir it then resumes the jobs: \
+                 see `spinglass queues` before you send them again"
             ))
         );
         Ok(())

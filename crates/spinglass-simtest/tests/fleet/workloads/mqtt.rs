@@ -128,6 +128,10 @@ impl Mqtt {
                     mqtt.roamed.borrow_mut().insert(id, (at, member.number))
                 };
                 agent.call(visit).await;
+                // Across a partition, only clocks order two connections.
+                if world.network.is_partitioned() {
+                    env::sleep(Duration::from_secs(1)).await;
+                }
             }
         }
     }
@@ -184,7 +188,9 @@ impl Mqtt {
     async fn stay_connected(self: Rc<Self>, subscriber: usize, member: Rc<Member>) -> Option<()> {
         let mut client = connect(&member, format!("subscriber{subscriber}"), true).await.ok()?;
         tracing::debug!(subscriber, resumed = client.session_present(), "a subscriber connects");
-        if self.world.network.is_partitioned() {
+        // After a partition, agents take some seconds to find each other again.
+        let reached = member.agent().broker().map_or(0, |it| it.stats().agents);
+        if self.world.network.is_partitioned() || reached < self.world.agents().len() as u64 {
             let session = &mut self.sessions.borrow_mut()[subscriber];
             session.crossed_with = session.received.range((ROAMER, 0)..).next_back().copied();
         }

@@ -4,7 +4,7 @@ use spinglass_core::Instant;
 
 use super::{Call, CallId, Client, Place};
 use crate::rpc::completion::Tracker;
-use crate::rpc::directory::{Entry, GroupId};
+use crate::rpc::directory::{Entry, GroupId, VACANCY_MAX};
 use crate::rpc::wire::Work;
 
 impl Client {
@@ -22,10 +22,19 @@ impl Client {
         unaccepted.map(|it| it.work.content.bytes().max(1)).sum()
     }
 
-    /// Withdraws the jobs that no worker has accepted yet, oldest first.
-    pub(in crate::rpc) fn take_unaccepted(&mut self, now: Instant) -> Vec<Work> {
-        let unaccepted = self.calls.iter().filter(|(_, it)| self.is_unaccepted(it));
-        let ids: Vec<_> = unaccepted.map(|(id, _)| *id).collect();
+    /// Whether a job is at a silent worker, and may go to another one.
+    fn is_stranded(&self, call: &Call) -> bool {
+        let Place::Sent(member, number) = call.place else { return false };
+        let peer = &self.peers[&member];
+        let may_move = !peer.attempts[&number].may_run || call.losses < call.repeats;
+        call.deadline.is_none() && peer.is_silent() && may_move
+    }
+
+    /// Withdraws the jobs that no responsive worker has accepted, oldest first.
+    pub(in crate::rpc) fn take_backlog(&mut self, now: Instant) -> Vec<Work> {
+        let backlog =
+            self.calls.iter().filter(|(_, it)| self.is_unaccepted(it) || self.is_stranded(it));
+        let ids: Vec<_> = backlog.map(|(id, _)| *id).collect();
         ids.into_iter().filter_map(|id| Some(self.remove(id, now)?.work)).collect()
     }
 
@@ -33,8 +42,13 @@ impl Client {
     pub(in crate::rpc) fn resume(&mut self, work: Work, now: Instant) {
         let id = self.add(&work.topic, work.group, work.content, None, now);
         if let Some(call) = self.calls.get_mut(&id) {
-            (call.work.id, call.work.again, call.is_resumed) = (work.id, work.again, true);
+            (call.work.id, call.work.again) = (work.id, work.again);
         }
+        self.await_workers(now);
+    }
+
+    pub(in crate::rpc) fn await_workers(&mut self, now: Instant) {
+        self.awaits_workers_until = now + VACANCY_MAX;
     }
 
     /// Whether a queue group job on `topic` with an id up to `last` is still unfinished. With a

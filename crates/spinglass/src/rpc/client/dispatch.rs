@@ -9,7 +9,7 @@ use spinglass_core::{Instant, MemberId};
 use super::peer::{Attempt, Peer};
 use super::{CallId, Client, Place};
 use crate::rpc::RpcError;
-use crate::rpc::directory::{Entry, VACANCY_MAX};
+use crate::rpc::directory::Entry;
 use crate::rpc::endpoint::Cx;
 use crate::rpc::wire::Body;
 
@@ -125,8 +125,8 @@ impl Client {
                     Some(_) => self.is_complete && !(call.work.again && call.repeats > 0),
                     None => {
                         let wait = self.directory.vacancy_max(call.work.group, self.round_trip);
-                        let wait = if call.is_resumed { VACANCY_MAX } else { wait };
-                        cx.now > lane.staffed && cx.now >= lane.staffed + wait
+                        cx.now > lane.staffed
+                            && cx.now >= self.awaits_workers_until.max(lane.staffed + wait)
                     }
                 };
                 match choice {

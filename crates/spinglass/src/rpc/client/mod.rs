@@ -83,8 +83,6 @@ struct Call {
     place: Place,
     losses: u32,
     tracker: Option<Tracker>,
-    /// Whether the job is from before a restart, when this sender knew its group.
-    is_resumed: bool,
 }
 
 #[derive(Debug)]
@@ -121,6 +119,8 @@ pub(super) struct Client {
     /// attempt number.
     instance: u64,
     is_detached: bool,
+    /// Until then no job is given up for lack of workers, since they are restarting.
+    awaits_workers_until: Instant,
     balance_at: Option<Instant>,
     pub(super) tally: Tally,
     pub(super) last_call: CallId,
@@ -147,6 +147,7 @@ impl Client {
             last_call: rng.below(1 << 52),
             instance: rng.next_u64() | 1 << 62,
             is_detached: false,
+            awaits_workers_until: Instant::START,
             balance_at: None,
             tally: Tally::default(),
             last_attempt: 0,
@@ -242,7 +243,6 @@ impl Client {
             place: Place::Nowhere,
             losses: 0,
             tracker: None,
-            is_resumed: false,
         };
         self.calls.insert(id, call);
         self.enqueue(id, now);

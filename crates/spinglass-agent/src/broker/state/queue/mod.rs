@@ -152,6 +152,10 @@ impl Queue {
         all.fold((own, own), |sum, it| (sum.0.saturating_add(it.0), sum.1 + it.1))
     }
 
+    pub(super) fn held(&mut self) -> impl Iterator<Item = &Held> {
+        self.messages().map(|it| &*it.held)
+    }
+
     fn messages(&mut self) -> impl Iterator<Item = &mut Queued> {
         let waiting = self.waiting.iter_mut().filter_map(|it| match it {
             Waiting::Message(queued) => Some(queued),

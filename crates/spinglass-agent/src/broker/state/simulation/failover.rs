@@ -205,11 +205,15 @@ fn a_session_that_moves_to_where_an_overtaken_message_waits_does_not_get_it() {
     world.run(3_000);
     world.publish_as_switch(0, &[("t", "close")]);
     assert_eq!(world.receive_all(0, &link).0, ["close"]);
+    world.run(1_000);
+    // The publisher's latest connection is one of which the session has had nothing.
+    world.publish_as_switch(2, &[("t", "later")]);
     world.machines[2].side = 0;
     let link = (0..3).find_map(|_| world.try_resume(2, "device")).unwrap();
     assert_eq!(world.receive_all(2, &link), (Vec::new(), 0));
     world.heal();
-    assert_eq!(world.receive_all(2, &link), (Vec::new(), 1));
+    let (payloads, notices) = world.receive_all(2, &link);
+    assert!(payloads == ["later"] && notices > 0, "{payloads:?}, {notices}");
 }
 
 #[test]
@@ -218,7 +222,8 @@ fn a_publisher_that_hops_between_healthy_agents_loses_nothing_and_keeps_its_orde
         let mut world = World::new(seed, 4);
         world.run(1_000);
         for (hop, number) in numbers(0..30).iter().enumerate() {
-            let link = (0..3).find_map(|_| world.try_resume(hop % 3, "switch")).unwrap();
+            let login = Connect { clean_start: seed % 2 == 0, ..persistent("switch") };
+            let link = (0..3).find_map(|_| world.try_connect(hop % 3, login.clone())).unwrap();
             world.process(hop % 3).state.publish(&link, message("t", number), None).unwrap();
         }
         world.run(3_000);
