@@ -21,7 +21,7 @@ pub fn with_own_jobs(topic: &Group) -> Group {
     topic.with_tracker()
 }
 
-/// Lets the jobs of a gateway's queue groups wait a minute for a worker, like those of other groups.
+/// Lets the jobs of a gateway's queue groups wait a minute for a worker, as others do.
 pub fn await_workers(gateway: &Gateway) {
     gateway.shared().rpc.await_workers();
 }

@@ -131,7 +131,7 @@ pub(super) struct SessionCopy {
 }
 codec!(SessionCopy { latest, ended, is_current, records; context });
 
-/// What an agent knows of a client, whether it has its session or not.
+/// An agent's knowledge of a client, whether it has the session or not.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Context {
     pub(super) replica: ReplicaPage,

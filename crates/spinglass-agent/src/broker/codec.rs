@@ -46,7 +46,10 @@ macro_rules! codec {
             fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
                 Ok(Self {
                     $($field: Codec::read(reader)?,)*
-                    $($added: if reader.is_empty() { Default::default() } else { Codec::read(reader)? })?
+                    $($added: match reader.is_empty() {
+                        true => Default::default(),
+                        false => Codec::read(reader)?,
+                    })?
                 })
             }
         }

@@ -219,7 +219,7 @@ pub(super) struct Commit {
 }
 codec!(Commit { wall_ms, machine_ms, owed_age_ms, positions; extension });
 
-/// What version 0.1.3 neither writes nor reads.
+/// The fields of a commit that version 0.1.3 neither writes nor reads.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct CommitExtension {
     pub(super) heads: Vec<(ClientKey, HeadExtension)>,

@@ -355,7 +355,8 @@ impl Publisher {
                 _ => has_begun = true,
             }
         }
-        ensure!(!has_begun, Code::Unavailable.with("the agent stopped before all jobs were done: with --data-dir it resumes them at its next start"));
+        let text = "the agent stopped before all jobs were done: with --data-dir it resumes them";
+        ensure!(!has_begun, Code::Unavailable.with(text));
         Ok(None)
     }
 

@@ -239,9 +239,9 @@ pub async fn own_queue_groups(node: &Node) -> Vec<QueueGroup> {
 /// The node is gone, or the fleet's table does not answer.
 pub async fn queue_groups(node: &Node) -> Result<QueueOverview, TableError> {
     let shared = node.shared();
-    let sql = format!(
-        r#"SELECT contacts, "{ATTRIBUTE}", "{BACKLOG_ATTRIBUTE}" FROM hosts WHERE "{ATTRIBUTE}" IS NOT NULL OR "{BACKLOG_ATTRIBUTE}" IS NOT NULL"#
-    );
+    let condition = format!(r#""{ATTRIBUTE}" IS NOT NULL OR "{BACKLOG_ATTRIBUTE}" IS NOT NULL"#);
+    let columns = format!(r#"contacts, "{ATTRIBUTE}", "{BACKLOG_ATTRIBUTE}""#);
+    let sql = format!("SELECT {columns} FROM hosts WHERE {condition}");
     let timeout = query_timeout(shared.rpc.lock().endpoint.client.round_trip);
     let (hosts, _) = node.table().query_once(&ZonePath::root(), &sql, timeout).await?;
     let member = |row: &Row| {

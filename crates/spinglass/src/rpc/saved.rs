@@ -39,7 +39,8 @@ impl SavedJobs {
             let copy = fs::beside(&path, ".damaged");
             let is_kept = fs::rename(&path, &copy).is_ok();
             let copy = is_kept.then(|| copy.display().to_string());
-            tracing::warn!(file = %path.display(), copy, "saved jobs are lost: their file is damaged");
+            let file = path.display();
+            tracing::warn!(%file, copy, "saved jobs are lost: their file is damaged");
         }
         Self { path, waiting, is_damaged: !is_whole }
     }

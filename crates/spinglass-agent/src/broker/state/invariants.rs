@@ -1,4 +1,4 @@
-//! What holds between any two steps of the state machine.
+//! The invariants that hold between any two steps of the state machine.
 
 use super::State;
 use super::sessions::Standing;

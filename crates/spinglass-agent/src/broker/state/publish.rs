@@ -208,9 +208,9 @@ impl State {
         was_pending
     }
 
-    /// Frees a `QoS` 2 packet id that the client is reusing, if the session was restored or rebuilt,
-    /// and may have lost the PUBREL in a crash. Otherwise the new message would be dropped as a
-    /// duplicate.
+    /// Frees a `QoS` 2 packet id that the client is reusing, if the session was restored or
+    /// rebuilt, and may have lost the PUBREL in a crash. Otherwise the new message would be dropped
+    /// as a duplicate.
     pub(crate) fn reuse_packet_id(&mut self, link: &Link, packet_id: u16) {
         if sessions::of(&mut self.sessions, link).is_ok_and(|session| session.was_restored) {
             self.release(link, packet_id);

@@ -116,7 +116,7 @@ impl State {
         accepts_gaps: bool,
         gaps: &mut BTreeSet<AgentId>,
     ) -> bool {
-        // This agent's latest messages have been routed, but enter the history only with their batch.
+        // This agent's latest messages are routed, but enter the history only with their batch.
         self.seal_batch();
         self.excuse_failed_fetches();
         // The session also needs the messages of streams that neither agent has discovered yet.
@@ -134,7 +134,7 @@ impl State {
             {
                 hole = hole.or_else(|| (next < batch.first).then_some(next..batch.first));
                 next = batch.end;
-                // Stamps put causes first. An agent's runs keep their order whatever its clock says.
+                // Stamps put causes first. An agent's runs keep their order, despite its clock.
                 order = (run.0, batch.stamp.max(if order.0 == run.0 { order.1 } else { 0 }));
                 batches.insert((order.1, run, batch.first), (batch.clone(), start..until));
             }

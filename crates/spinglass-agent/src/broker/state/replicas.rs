@@ -172,7 +172,7 @@ impl Replicas {
                 self.get(*client).into_iter().for_each(|it| writer.add(*client, it, needs_filters));
             }
         }
-        writer.complete(run, self.checkpoint(run).unwrap_or(&Checkpoint::default()));
+        writer.complete(run, &self.checkpoints.get(&run).cloned().unwrap_or_default());
         ReplicaPage { revision: self.revision, ..writer.page }
     }
 

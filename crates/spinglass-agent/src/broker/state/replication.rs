@@ -361,7 +361,8 @@ impl State {
         // A stopping agent keeps its copies, since their new owner may have no disk.
         if self.is_stopping || phase == Phase::Arriving || self.is_orphaned(owner.run) {
             return;
-        } else if is_lent {
+        }
+        if is_lent {
             // The session returns, so that it depends on no other agent's disk and limits.
             self.returns.insert(client, owner);
         } else {

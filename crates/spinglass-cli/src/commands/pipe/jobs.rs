@@ -39,8 +39,8 @@ impl Jobs {
         ensure!(
             done >= messages,
             Code::Incomplete.with(format!(
-                "only {done} of {messages} messages are known to be done: no worker with --queue \
-                 was running, or the agent has restarted. With --data-dir it then resumes the jobs: \
+                "only {done} of {messages} messages are known to be done: start a worker with \
+                 --queue first. If the agent has restarted with --data-dir, it resumes the jobs: \
                  see `spinglass queues` before you send them again"
             ))
         );

@@ -220,7 +220,7 @@ impl Stream {
     }
 }
 
-/// Waits for a stream's jobs. The client has closed its half, so only a write shows that it is gone.
+/// Waits for a stream's jobs. The client has closed its half, so only a write shows its exit.
 async fn send_outcomes(connection: &mut BufReader<UnixStream>, topic: &Group) -> Result<()> {
     let mut outcomes = pin!(topic.wait_for_jobs());
     loop {

@@ -154,6 +154,8 @@ impl Mqtt {
         while world.pause_in_load(interval).await {
             let id = (member.number, self.published.borrow().len());
             self.published.borrow_mut().insert(id, (time(), false));
+            // Every agent keeps the message in its history.
+            world.add_retained(350);
             if chance(0.2) {
                 publish(&mut client, &format!("status/{}", member.machine), encode(id), true)
                     .await?;
