@@ -178,6 +178,7 @@ impl Service {
         self.wait_until(|state| if may_save { is_detached(state) } else { is_over(state) }, left())
             .await;
         self.save_backlog().await;
+        self.change(|state, _| state.endpoint.client.count_stranded_as_lost());
         let bytes = self.unaccepted_bytes();
         if bytes > 0 {
             tracing::warn!(

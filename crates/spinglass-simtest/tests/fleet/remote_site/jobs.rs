@@ -153,3 +153,26 @@ fn a_publisher_that_tracks_its_own_jobs_ignores_those_of_others() {
     });
     assert_eq!((counts, all_failed), (Some(Ok((1, 0))), 1));
 }
+
+#[test]
+fn a_publisher_that_stops_reports_the_job_that_a_silent_worker_has_begun() {
+    let (simulation, link) = simulation(1, 3, 2 * MS);
+    let (lost, has_alarm) = simulation.block_on(async move {
+        drop(spawn(SEED, work_slowly(SEED)));
+        let run = spawn(2, async move {
+            let node = builder(2).state_file("/simulated/state").start().await.unwrap();
+            sleep(10 * S).await;
+            node.topic("jobs").publish(vec![0]).await.unwrap();
+            sleep(S / 2).await;
+            link.cut_off.set(Some(SEED));
+            sleep(S).await;
+            let _ = node.leave(5 * S).await;
+            (
+                node.rpc_stats().queued_lost,
+                node.alarms().iter().any(|it| it.kind == "queue_messages_lost"),
+            )
+        });
+        run.await.unwrap()
+    });
+    assert_eq!((lost, has_alarm), (1, true));
+}

@@ -38,6 +38,16 @@ impl Client {
         ids.into_iter().filter_map(|id| Some(self.remove(id, now)?.work)).collect()
     }
 
+    /// Counts the jobs that silent workers still have as lost, since nobody will learn their outcome.
+    pub(in crate::rpc) fn count_stranded_as_lost(&mut self) {
+        let is_silent = |call: &Call| match call.place {
+            Place::Sent(member, _) => self.peers[&member].is_silent() && !self.is_unaccepted(call),
+            Place::Waiting(_) | Place::Nowhere => false,
+        };
+        let lost = self.calls.iter().filter(|(_, it)| it.deadline.is_none() && is_silent(it));
+        self.stats.queued_lost += lost.count() as u64;
+    }
+
     /// Queues a job from before a restart, under its former id.
     pub(in crate::rpc) fn resume(&mut self, work: Work, now: Instant) {
         let id = self.add(&work.topic, work.group, work.content, None, now);
