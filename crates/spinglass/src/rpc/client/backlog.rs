@@ -38,7 +38,7 @@ impl Client {
         ids.into_iter().filter_map(|id| Some(self.remove(id, now)?.work)).collect()
     }
 
-    /// Counts the jobs that silent workers still have as lost, since nobody will learn their outcome.
+    /// Counts the jobs at silent workers as lost, since nobody will learn their outcome.
     pub(in crate::rpc) fn count_stranded_as_lost(&mut self) {
         let is_silent = |call: &Call| match call.place {
             Place::Sent(member, _) => self.peers[&member].is_silent() && !self.is_unaccepted(call),
