@@ -261,7 +261,7 @@ def run_devices_through(disturb, is_settled):
             return [it.name for source, it in pairs if source.open or not is_settled(source, it)]
 
         try:
-            survivors = disturb(agents, wait_for_traffic)
+            survivors = disturb(agents, balancer, wait_for_traffic)
             wait_for_traffic()
             is_quiet.set()
             wait(unsettled, [])
@@ -284,7 +284,7 @@ def has_all_or_a_notice(source, device):
 
 
 def a_rolling_restart_behind_a_balancer_loses_nothing():
-    def restart(agents, wait_for_traffic):
+    def restart(agents, _, wait_for_traffic):
         for agent in agents:
             wait_for_traffic()
             agent.stop()
@@ -299,23 +299,26 @@ def a_rolling_restart_behind_a_balancer_loses_nothing():
 
 
 def a_dead_agent_behind_a_balancer_loses_nothing_without_a_notice():
-    def kill(agents, wait_for_traffic):
+    def kill(agents, _, wait_for_traffic):
         wait_for_traffic()
         agents[0].kill()
-        wait_for_fleet(*agents[1:])
+        wait(lambda: [it.agents_heard() for it in agents[1:]], [2, 2])
         return agents[1:]
 
     run_devices_through(kill, has_all_or_a_notice)
 
 
 def a_partition_behind_a_balancer_loses_nothing_without_a_notice():
-    def partition(agents, wait_for_traffic):
+    def partition(agents, balancer, wait_for_traffic):
         wait_for_traffic()
         agents[0].cut()
         # The length of the outage.
         time.sleep(20)
+        # A subscriber that changes sides before the agents have met again may get old messages.
+        agents[0].ip(f"route add blackhole {balancer.address}")
         agents[0].heal()
-        wait_for_fleet(*agents)
+        wait(lambda: [it.agents_heard() for it in agents], [3] * 3)
+        agents[0].ip(f"route del blackhole {balancer.address}")
         return agents
 
     run_devices_through(partition, has_all_or_a_notice)

@@ -1,6 +1,7 @@
 //! Connects the endpoint to a node. Handles change it under a lock, and the node's task drives it.
 
 use std::collections::BTreeMap;
+use std::panic::AssertUnwindSafe;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Waker};
@@ -80,7 +81,8 @@ pub(crate) struct Service {
     pub(super) has_queues: AtomicBool,
     pub(super) clock: Clock,
     /// Held while the file of saved jobs is removed or written.
-    pub(super) file_turn: tokio::sync::Mutex<()>,
+    /// It guards no data, so the public handles stay safe to unwind.
+    pub(super) file_turn: AssertUnwindSafe<tokio::sync::Mutex<()>>,
 }
 
 impl Service {
@@ -109,7 +111,7 @@ impl Service {
             state: Mutex::new(state),
             has_queues: AtomicBool::new(true),
             clock,
-            file_turn: tokio::sync::Mutex::default(),
+            file_turn: AssertUnwindSafe::default(),
         }
     }
 

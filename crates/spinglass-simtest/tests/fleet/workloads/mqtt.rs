@@ -282,9 +282,14 @@ impl Mqtt {
             tracing::debug!(subscriber, number = id.1, "the roaming publisher is received");
         }
         let later = session.received.range(id..=(id.0, usize::MAX)).next().copied();
+        let faults = self.world.plan.faults;
+        // Across a partition, only clocks order two connections.
+        let is_misdated = faults.wrong_clocks && faults.partitions;
         let is_fault = match session.received.insert(id) {
-            true => later.is_some() && (id.0 != ROAMER || later > session.crossed_with),
-            false => !self.may_miss_latest_copy() && !self.world.plan.faults.crashes,
+            true => {
+                later.is_some() && (id.0 != ROAMER || later > session.crossed_with && !is_misdated)
+            }
+            false => !self.may_miss_latest_copy() && !faults.crashes && !faults.failover,
         };
         if is_fault {
             let detail = format!("subscriber {subscriber} gets {id:?} after {later:?}");
