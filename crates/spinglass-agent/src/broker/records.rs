@@ -81,7 +81,7 @@ pub(super) struct Lineage {
 codec!(Lineage { created, replaces, merged, connections, forgotten });
 
 impl Lineage {
-    /// Tells version 0.1.3 that a session needs nothing from its copies before `epoch`.
+    /// Shows version 0.1.3 that a session needs nothing from its copies before `epoch`.
     pub(super) fn covering(created: Stamp, epoch: Stamp) -> Self {
         Self { created, replaces: created.saturating_sub(1), forgotten: epoch, ..Self::default() }
     }

@@ -26,7 +26,7 @@ codec!(Owner { epoch, run });
 /// When a session's client last did each of these things, at any agent.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Stamps {
-    /// Tells the sessions of one client id apart.
+    /// Distinguishes the sessions of one client id.
     pub(super) created: Stamp,
     pub(super) connected: Stamp,
     pub(super) subscribed: Stamp,

@@ -265,7 +265,7 @@ impl State {
         !self.arrivals.is_empty()
     }
 
-    /// Lets the previous owner drop its copy. Returns the claim that tells it so, if it may be an
+    /// Lets the previous owner drop its copy. Returns the claim to send, if that may be an
     /// agent of version 0.1.3.
     pub(crate) fn settle_arrival(&mut self, (client, number): (ClientKey, u64)) -> Option<Claim> {
         (self.arrivals.get(&client) == Some(&number)).then(|| self.arrivals.remove(&client))?;

@@ -272,7 +272,7 @@ impl State {
         *sum = sum.zip(messages).map(|(sum, more)| sum + more);
     }
 
-    /// Tells one session alone that it may have missed messages, if it subscribes to such notices.
+    /// Reports a possible gap to one session alone, if it subscribes to such notices.
     pub(super) fn report_gap_to(&mut self, client: ClientKey, agent: AgentId) {
         let Some(session) = self.sessions.get_mut(&client) else { return };
         let mut filters = session.filters.iter().filter(|it| topic::covers(it.0, GAPS_TOPIC));

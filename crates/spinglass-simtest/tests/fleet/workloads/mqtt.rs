@@ -242,7 +242,7 @@ impl Mqtt {
             let detail = format!("{member} has no session of subscriber {subscriber}");
             self.world.report(Promise::MqttSession, detail);
         }
-        // CONNACK has told the client that it begins anew.
+        // CONNACK has reported that the session is new.
         session.subscribed.clear();
     }
 
