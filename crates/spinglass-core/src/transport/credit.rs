@@ -179,6 +179,12 @@ impl CommonLoss {
         self.loss.percent() > TOLERATED_LOSS / 4
     }
 
+    /// Returns the bytes of gossip that a path may have in flight without credit. A member with
+    /// many paths has little credit on each, so one repair would hold up all that follows it.
+    pub(super) fn gossip_advance(&self) -> u64 {
+        self.loss.delivered.min(INITIAL)
+    }
+
     /// Returns one path's portion of `bytes` of send credit granted without acknowledgment. It
     /// shrinks as the number of paths grows.
     fn shared(&self, bytes: u64) -> u64 {

@@ -197,7 +197,7 @@ impl Window {
             credit: Credit::new(datagram, common),
             loss: Loss::default(),
             data_owed: 0,
-            gossip_advance: common.loss.delivered.min(datagram),
+            gossip_advance: common.gossip_advance(),
             gossip: GossipQueue::default(),
             queue: FairQueue::default(),
             directs: DirectQueue::default(),
@@ -295,14 +295,12 @@ impl Window {
         self.queue.next().filter(|flow| !self.directs.precedes(is_urgent(*flow)))
     }
 
-    /// Gossip needs credit, but is exempt from BBR's window and pacing. Announcements get no
-    /// advance, and little of a saturated path.
+    /// Gossip needs credit, but is exempt from BBR's window and pacing. Announcements get little
+    /// of a saturated path.
     pub(super) fn admits_gossip(&self, gossip: &Envelope) -> bool {
-        if !gossip.content.is_announcement() {
-            return self.available() > 0;
-        }
         let is_saturated = self.has_waiting_data() && self.bbr.is_limiting(self.last_sent());
-        self.credit.available() > 0 && !(is_saturated && self.data_owed > 0)
+        let yields = gossip.content.is_announcement() && is_saturated && self.data_owed > 0;
+        self.available() > 0 && !yields
     }
 
     /// Dequeues the next gossip message, if the send credit allows it.
@@ -568,7 +566,7 @@ impl Window {
         let time = if self.is_ack_overdue(now) { time / OVERDUE_SLOWDOWN } else { time };
         let has_rested = self.credit.on_round(time, window, common);
         self.is_loss_common = common.is_high();
-        self.gossip_advance = common.loss.delivered.min(self.datagram);
+        self.gossip_advance = common.gossip_advance();
         // A local path shares no link with the others.
         let drops =
             if self.credit.is_local { self.loss.suggests_policer() } else { common.is_notable() };
