@@ -278,7 +278,9 @@ impl Clock {
         clocks.sort_unstable();
         let at = |position: usize| clocks.get(position).copied().filter(|it| self.is_far(*it));
         let lower = at((clocks.len() - 1) / 2);
-        let upper = at(clocks.len() / 2).filter(|_| lower.is_none());
+        // A neighbour that reports its time also corrects it. Two that move would swap clocks.
+        let is_uncorrected = self.others.iter().all(|it| it.source != Source::Reported);
+        let upper = at(clocks.len() / 2).filter(|_| lower.is_none() && is_uncorrected);
         let wanted = match (lower, upper) {
             (Some(lower), _) => (lower, SURE_AFTER),
             (None, Some(upper)) => (upper, PATIENCE),
@@ -351,7 +353,7 @@ mod tests {
             for _ in 0..seconds {
                 self.second += 1;
                 let times: Vec<u64> =
-                    (0..self.clocks.len()).map(|it| self.now(it).wall_ms).collect();
+                    self.off_ms.iter().map(|it| host(self.second, *it).wall_ms).collect();
                 for own in 0..self.clocks.len() {
                     let now = self.now(own);
                     let others = (0..times.len()).filter(|other| *other != own);
