@@ -67,8 +67,10 @@ pub(super) struct Changes {
     pub(super) since: u64,
     /// The revision at which the caller last had all of them.
     pub(super) completed: Option<u64>,
+    /// Whether the last page is to have the publishers' first messages.
+    pub(super) wants_first_messages: bool,
 }
-codec!(Changes { run, since, completed });
+codec!(Changes { run, since, completed, wants_first_messages });
 
 /// How far an agent has delivered the message stream of one broker process (run).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

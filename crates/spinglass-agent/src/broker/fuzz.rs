@@ -132,7 +132,8 @@ fn exchange(state: &mut State, (operation, agent, client): (u8, u64, u64), body:
         }
         2 => {
             Claim::parse(body).into_iter().for_each(|it| state.receive_claim(agent, client, it));
-            let changes = Changes { run: state.run, since: 0, completed: None };
+            let changes =
+                Changes { run: state.run, since: 0, completed: None, wants_first_messages: true };
             let page = state.changes(changes).and_then(|page| patched(&page, body));
             state.receive_replicas(page.unwrap_or_default());
         }

@@ -10,7 +10,7 @@ use super::calls::Position;
 use super::codec::{Codec, codec};
 use super::log::Format;
 use super::replica::{Filters, ReplicaPage, Stamps};
-use super::wire::{AgentId, ClientKey, Envelope, MessageId, Positions, Stamp};
+use super::wire::{AgentId, ClientKey, Envelope, FirstMessage, MessageId, Positions, Stamp};
 use super::{RetainHandling, Rights, SubscribeOptions, UserLimits};
 
 /// The largest subscription identifier that a packet can have.
@@ -224,8 +224,9 @@ codec!(Commit { wall_ms, machine_ms, owed_age_ms, positions; extension });
 pub(super) struct CommitExtension {
     pub(super) heads: Vec<(ClientKey, HeadExtension)>,
     pub(super) replicas: Vec<ReplicaPage>,
+    pub(super) first_messages: Vec<FirstMessage>,
 }
-codec!(CommitExtension { heads, replicas });
+codec!(CommitExtension { heads, replicas, first_messages });
 
 codec!(UserLimits {
     connections,

@@ -10,7 +10,7 @@ use spinglass::gateway::{Malformed, Put as _, Reader};
 
 use super::SubscribeOptions;
 use super::codec::{Codec, codec};
-use super::wire::{ClientKey, MessageId, Positions, RunId, Stamp};
+use super::wire::{ClientKey, FirstMessage, MessageId, Positions, RunId, Stamp};
 
 pub(super) type Filters = BTreeMap<Arc<str>, SubscribeOptions>;
 
@@ -222,8 +222,9 @@ pub(super) struct ReplicaPage {
     pub(super) rows: Vec<Row>,
     /// The runs whose replicas are now complete, each with the index of its checkpoint.
     pub(super) complete: Vec<(RunId, usize)>,
+    pub(super) first_messages: Option<Vec<FirstMessage>>,
 }
-codec!(ReplicaPage { now_ms, wall_ms, revision, checkpoints, rows, complete });
+codec!(ReplicaPage { now_ms, wall_ms, revision, checkpoints, rows, complete, first_messages });
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Row {

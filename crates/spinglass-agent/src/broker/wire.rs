@@ -21,6 +21,12 @@ pub(super) type AgentId = u64;
 pub(super) type RunId = (AgentId, Stamp);
 /// Identifies a message by its publishing broker's stream and its sequence number in that stream.
 pub(super) type MessageId = (RunId, u64);
+/// A connection of a publisher, and one of its messages.
+pub(super) type Published = (Stamp, MessageId);
+/// A publisher, and the checksum of a topic.
+pub(super) type TopicKey = (ClientKey, u32);
+/// The first message that a connection has published on a topic.
+pub(super) type FirstMessage = (TopicKey, Published);
 /// The sequence number of the next message in each stream.
 pub(super) type Positions = BTreeMap<RunId, u64>;
 

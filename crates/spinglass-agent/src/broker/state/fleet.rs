@@ -336,7 +336,7 @@ impl State {
         }
         let mut is_in_order = true;
         if let Some((author, id)) = origin.author.zip(origin.id) {
-            is_in_order = self.publishers.admit(author, &envelope.message.topic, id, &self.clock);
+            is_in_order = self.admit_message(author, &envelope.message.topic, id);
             if !is_in_order {
                 self.report_gap_soon(id.0.0, Some(1));
             }

@@ -45,7 +45,7 @@ use self::fleet::{Peer, Remote};
 use self::history::History;
 use self::index::{Index, Match};
 pub(super) use self::moves::{Answer, Search};
-use self::order::{Published, Publishers};
+use self::order::Publishers;
 use self::orphans::Orphans;
 use self::outbox::Outbox;
 use self::queue::{Held, QUEUE_BYTES_MAX};
@@ -60,7 +60,9 @@ use self::streams::Stream;
 use super::alarms::Problem;
 use super::log::Record;
 use super::replica::Owner;
-use super::wire::{AgentId, ClientKey, Envelope, MessageId, Positions, Presence, RunId, Stamp};
+use super::wire::{
+    AgentId, ClientKey, Envelope, MessageId, Positions, Presence, Published, RunId, Stamp,
+};
 use super::{BrokerStats, ClientInfo, Limits, Message};
 
 /// The interval at which the host calls [`State::tick`].

@@ -4,32 +4,33 @@
 //! all others do the same. A message that still arrives after a later one of its client and topic
 //! is a gap. A session from another agent may have had such a later one there, so it is not served
 //! until this agent has seen all that it has.
+//!
+//! An agent that starts, or skips a gap, has not seen all messages before its positions. It
+//! inherits what they showed from its disk and from the agent that has run longest.
 
-use std::collections::BTreeMap;
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::State;
 use super::clock::{Clock, SKEW};
 use super::history::Batch;
 pub(super) use crate::broker::trailer::Author;
-use crate::broker::wire::{ClientKey, MessageId, Positions, Stamp};
+use crate::broker::wire::{
+    ClientKey, FirstMessage, MessageId, Positions, Published, Stamp, TopicKey,
+};
 
 /// The number of publishers, and of pairs of a publisher and a topic, that are always remembered.
 const REMEMBERED: usize = 65_536;
 
-/// A connection of a publisher, and one of its messages.
-pub(super) type Published = (Stamp, MessageId);
-
 /// A map that forgets the entries that were not used for two generations.
 #[derive(Debug, Default)]
-struct Recent([BTreeMap<u64, Published>; 2]);
+struct Recent<K>([BTreeMap<K, Published>; 2]);
 
-impl Recent {
-    fn get(&self, key: u64) -> Option<Published> {
+impl<K: Ord + Copy> Recent<K> {
+    fn get(&self, key: K) -> Option<Published> {
         self.0.iter().find_map(|it| it.get(&key)).copied()
     }
 
-    fn entry(&mut self, key: u64) -> &mut Published {
+    fn entry(&mut self, key: K) -> &mut Published {
         let [young, old] = &mut self.0;
         if young.len() >= REMEMBERED {
             *old = std::mem::take(young);
@@ -41,15 +42,17 @@ impl Recent {
 #[derive(Debug, Default)]
 pub(super) struct Publishers {
     /// The last message of each client's latest connection.
-    last: Recent,
+    last: Recent<ClientKey>,
     /// For each client and topic, the first message of the latest connection.
-    first: Recent,
+    first: Recent<TopicKey>,
+    /// First messages that an earlier run or another agent has seen. Some are still to come here.
+    inherited: BTreeSet<FirstMessage>,
+    /// The first messages that are not on the disk yet. `None` if all have to be saved.
+    unsaved: Option<Vec<FirstMessage>>,
 }
 
-fn key(client: ClientKey, topic: &str) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    (client, topic).hash(&mut hasher);
-    hasher.finish()
+fn key(client: ClientKey, topic: &str) -> TopicKey {
+    (client, crc32fast::hash(topic.as_bytes()))
 }
 
 /// A connection that a wrong clock has put far into the future must not silence its client.
@@ -80,6 +83,51 @@ impl Publishers {
             .map(|it| it.1)
     }
 
+    /// Whether one of the inherited messages that have `passed` overtakes a message.
+    fn has_inherited_overtaker(
+        &self,
+        (author, topic): (Author, &str),
+        clock: &Clock,
+        has_passed: impl Fn(MessageId) -> bool,
+    ) -> bool {
+        let key = key(author.client, topic);
+        let later = self.inherited.range((key, (author.connection, MessageId::default()))..);
+        later
+            .take_while(|it| it.0 == key)
+            .any(|(_, it)| is_later(*it, author, clock) && has_passed(it.1))
+    }
+
+    /// Returns the latest known first message of each client and topic.
+    pub(super) fn first_messages(&self) -> Vec<FirstMessage> {
+        let seen = self.first.0.iter().flatten().map(|(key, it)| (*key, *it));
+        let all: BTreeSet<_> = seen.chain(self.inherited.iter().copied()).collect();
+        BTreeMap::from_iter(all).into_iter().collect()
+    }
+
+    pub(super) fn inherit(&mut self, messages: Vec<FirstMessage>) {
+        for message in messages {
+            if self.first.get(message.0) != Some(message.1) && self.inherited.insert(message) {
+                self.mark_unsaved(message);
+            }
+        }
+        if self.inherited.len() > 2 * REMEMBERED {
+            let mut all = Vec::from_iter(std::mem::take(&mut self.inherited));
+            all.sort_unstable_by_key(|(_, it)| std::cmp::Reverse(*it));
+            self.inherited.extend(all.into_iter().take(REMEMBERED));
+        }
+    }
+
+    fn mark_unsaved(&mut self, message: FirstMessage) {
+        if let Some(unsaved) = &mut self.unsaved {
+            unsaved.push(message);
+        }
+        self.unsaved.take_if(|it| it.len() > REMEMBERED);
+    }
+
+    pub(super) fn take_unsaved(&mut self, all: bool) -> Vec<FirstMessage> {
+        self.unsaved.replace(Vec::new()).filter(|_| !all).unwrap_or_else(|| self.first_messages())
+    }
+
     /// Records a message, and returns whether it is in order.
     pub(super) fn admit(
         &mut self,
@@ -92,16 +140,25 @@ impl Publishers {
         if !is_later(*last, author, clock) {
             *last = (author.connection, id);
         }
-        let first = self.first.entry(key(author.client, topic));
+        let key = key(author.client, topic);
+        let first = self.first.entry(key);
         let is_in_order = !is_later(*first, author, clock);
         if is_in_order && first.0 != author.connection {
             *first = (author.connection, id);
+            self.mark_unsaved((key, (author.connection, id)));
         }
         is_in_order
     }
 }
 
 impl State {
+    /// Records a message of another agent, and returns whether it is in order.
+    pub(super) fn admit_message(&mut self, author: Author, topic: &str, id: MessageId) -> bool {
+        let has_passed = |(run, sequence)| self.position(run) > sequence;
+        !self.publishers.has_inherited_overtaker((author, topic), &self.clock, has_passed)
+            && self.publishers.admit(author, topic, id, &self.clock)
+    }
+
     /// Notes a message that a connecting client has published at another agent.
     pub(super) fn await_message(&mut self, client: ClientKey, message @ (_, id): Published) {
         if self.is_coming(id) {
@@ -122,7 +179,9 @@ impl State {
         for (run, next) in self.unchecked.remove(&client).unwrap_or_default() {
             passed.entry(run).and_modify(|it| *it = next.max(*it)).or_insert(next);
         }
-        if passed.iter().any(|(run, next)| *next > 0 && self.is_coming((*run, next - 1))) {
+        if self.first_messages_source().is_some()
+            || passed.iter().any(|(run, next)| *next > 0 && self.is_coming((*run, next - 1)))
+        {
             self.unchecked.extend(self.sessions.contains_key(&client).then_some((client, passed)));
             return;
         }
@@ -137,7 +196,11 @@ impl State {
             let is_passed = |(run, sequence): MessageId| passed.get(&run) > Some(&sequence);
             let is_overtaken = !held.id.is_some_and(is_passed)
                 && (overtaker(&seen).is_some()
-                    || overtaker(&self.publishers).is_some_and(is_passed));
+                    || overtaker(&self.publishers).is_some_and(is_passed)
+                    || held.author.is_some_and(|it| {
+                        let message = (it, &*held.message.topic);
+                        self.publishers.has_inherited_overtaker(message, &self.clock, is_passed)
+                    }));
             gaps.extend(held.id.filter(|_| is_overtaken).map(|(run, _)| run.0));
             !is_overtaken
         });

@@ -57,6 +57,8 @@ pub(super) struct Replication {
     hold: Hold,
     /// The sessions that have a later owner, and stay until it is reachable and has saved them.
     superseded: BTreeSet<ClientKey>,
+    /// The start of the oldest run whose first messages this agent has inherited.
+    pub(super) inherited_from: Option<Stamp>,
     /// Pages that are not on the disk yet. `None` if all replicas have to be saved.
     pub(super) unsaved: Option<Vec<ReplicaPage>>,
 }
@@ -203,17 +205,32 @@ impl State {
         }
     }
 
+    /// Returns the run from which first messages are still to be inherited: the oldest that has
+    /// sessions and answers.
+    pub(super) fn first_messages_source(&self) -> Option<RunId> {
+        let Replication { sources, inherited_from, .. } = &self.replication;
+        let answering = sources.iter().filter(|(run, it)| {
+            it.announced > 0 && it.retry_tick == 0 && self.is_reachable(run.1, run.0)
+        });
+        let oldest = answering.map(|(run, _)| *run).min_by_key(|run| run.1)?;
+        inherited_from.is_none_or(|it| oldest.1 < it).then_some(oldest)
+    }
+
     /// Returns the calls for changes that are due. The host must report the result of each.
     pub(super) fn take_replication_calls(&mut self) -> Vec<(AgentId, Call)> {
+        let oldest = self.first_messages_source();
         let (mut sources, mut calls) = (std::mem::take(&mut self.replication.sources), Vec::new());
         for (run, it) in &mut sources {
-            let is_behind =
-                it.completed < Some(it.announced) || self.replication.hold.awaited.contains(run);
+            let wants_first_messages = oldest == Some(*run);
+            let is_behind = wants_first_messages
+                || it.completed < Some(it.announced)
+                || self.replication.hold.awaited.contains(run);
             if is_behind && !it.is_running && it.retry_tick <= self.ticks && !self.is_orphaned(*run)
             {
                 it.is_running = true;
                 let (since, completed) = (it.revision, it.completed);
-                calls.push((run.0, Call::Changes(Changes { run: run.1, since, completed })));
+                let changes = Changes { run: run.1, since, completed, wants_first_messages };
+                calls.push((run.0, Call::Changes(changes)));
             }
         }
         self.replication.sources = sources;
@@ -224,7 +241,12 @@ impl State {
     pub(crate) fn changes(&self, call: Changes) -> Option<ReplicaPage> {
         let is_forwarded = |run| call.completed.is_none() && self.is_orphaned(run);
         let own = (self.agent, self.run);
-        (call.run == self.run).then(|| self.replicas.changes(own, call, is_forwarded, &self.clock))
+        (call.run == self.run).then(|| {
+            let page = self.replicas.changes(own, call, is_forwarded, &self.clock);
+            let has_first_messages = call.wants_first_messages && !page.complete.is_empty();
+            let first_messages = has_first_messages.then(|| self.publishers.first_messages());
+            ReplicaPage { first_messages, ..page }
+        })
     }
 
     pub(crate) fn receive_changes(&mut self, run: RunId, page: Option<ReplicaPage>) {
@@ -237,7 +259,7 @@ impl State {
             return;
         };
         page.complete.retain(|(it, _)| *it == run);
-        source.revision = page.revision;
+        (source.revision, source.retry_tick) = (page.revision, 0);
         source.clocks = Some((page.now_ms, self.clock.before(0)));
         if hold.awaited.contains(&run) {
             hold.last_progress_tick = self.ticks;
@@ -245,6 +267,10 @@ impl State {
         if !page.complete.is_empty() {
             source.completed = Some(page.revision);
             hold.awaited.remove(&run);
+        }
+        if let Some(messages) = page.first_messages.take() {
+            self.replication.inherited_from = Some(run.1);
+            self.publishers.inherit(messages);
         }
         self.replication.unsaved.take_if(|it| !self.is_durable || it.len() >= UNSAVED_PAGES_MAX);
         self.replication.unsaved.iter_mut().for_each(|it| it.push(page.clone()));

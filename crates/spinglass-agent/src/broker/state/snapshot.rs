@@ -13,7 +13,7 @@ use super::sessions::{EXPIRY_MAX, Session, Standing};
 use crate::broker::calls::Position;
 use crate::broker::records::{Commit, Head, HeadExtension, Lineage, SessionRecord};
 use crate::broker::replica::Stamps;
-use crate::broker::wire::{self, ClientKey, Envelope, MessageId};
+use crate::broker::wire::{self, ClientKey, Envelope, MessageId, Version};
 
 /// Tracks what the sessions file already contains, beyond each session's own flags, so that a save
 /// writes only changes.
@@ -146,6 +146,7 @@ impl State {
         let has_advanced = (needs_positions || self.is_stopping) && positions != saved.positions;
         if has_advanced || !records.is_empty() || !commit.extension.replicas.is_empty() {
             saved.positions = positions;
+            commit.extension.first_messages = self.publishers.take_unsaved(all);
             records.push(SessionRecord::Commit(commit));
         }
         records
@@ -182,6 +183,7 @@ impl State {
         let wall_ms = commit.wall_ms.saturating_add(downtime_ms);
         for record in &mut records {
             if let SessionRecord::Commit(it) = record {
+                self.publishers.inherit(std::mem::take(&mut it.extension.first_messages));
                 for mut page in std::mem::take(&mut it.extension.replicas) {
                     page.rows.iter_mut().for_each(|row| row.summary.owed_since_ms = i64::MIN);
                     self.replicas.read(page, wall_ms.saturating_sub(it.wall_ms), &self.clock);
@@ -255,7 +257,9 @@ impl State {
                     session.or_insert_with(|| self.new_session(user)).apply(*head, wall_ms);
                 }
                 SessionRecord::Message(number, id, envelope) => {
-                    messages.insert(number, self.hold_once(&envelope, (id, None)));
+                    let Version { client, connection, .. } = envelope.version;
+                    let author = (connection > 0).then_some(Author { client, connection });
+                    messages.insert(number, self.hold_once(&envelope, (id, author)));
                 }
                 SessionRecord::Queue(change) => {
                     if let Some(session) = sessions.get_mut(&change.client) {

@@ -256,6 +256,7 @@ impl State {
         self.history.missing_ms.insert(run, stream.published_ms);
         self.deliverable.insert(run);
         if missed > Some(0) {
+            self.replication.inherited_from = None;
             self.report_gap(run.0, missed);
         }
     }

@@ -128,8 +128,8 @@ impl Mqtt {
                     mqtt.roamed.borrow_mut().insert(id, (at, member.number))
                 };
                 agent.call(visit).await;
-                // Across a partition, only clocks order two connections.
-                if world.network.is_partitioned() {
+                // Only clocks order two connections at agents that do not see each other.
+                if world.network.is_partitioned() || world.plan.tiny.rows {
                     env::sleep(Duration::from_secs(1)).await;
                 }
             }

@@ -17,7 +17,6 @@ pub(crate) struct Held {
     /// The message's stream and sequence number. `None` if it comes from no stream, such as a
     /// replayed retained message.
     pub(crate) id: Option<MessageId>,
-    /// Not saved, since it matters only until a session has checked the message's order.
     pub(crate) author: Option<Author>,
     pub(crate) bytes: usize,
     pub(super) wall_ms: u64,

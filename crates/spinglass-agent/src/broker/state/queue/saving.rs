@@ -26,7 +26,7 @@ impl Numbering<'_> {
     /// Converts a queued message to an `Entry` that refers to it by number, first appending the
     /// message to `records` if it is not yet written.
     fn entry(&mut self, queued: &Queued, records: &mut Vec<SessionRecord>) -> Entry {
-        let Held { message, id, wall_ms, saved_as, .. } = &*queued.held;
+        let Held { message, id, author, wall_ms, saved_as, .. } = &*queued.held;
         let mut number = saved_as.load(Ordering::Relaxed);
         if !matches!(self, Self::File(saved) if saved.contains(&number)) {
             number = records.len() as u64;
@@ -34,7 +34,10 @@ impl Numbering<'_> {
                 (number, saved.end) = (saved.end, saved.end + 1);
                 saved_as.store(number, Ordering::Relaxed);
             }
-            let (message, wall_ms, version) = (Arc::clone(message), *wall_ms, Version::default());
+            // The version carries the author, since the record's format cannot grow.
+            let (client, connection) = author.map_or((0, 0), |it| (it.client, it.connection));
+            let version = Version { client, connection, ..Version::default() };
+            let (message, wall_ms) = (Arc::clone(message), *wall_ms);
             records.push(SessionRecord::Message(
                 number,
                 *id,

@@ -217,6 +217,41 @@ fn a_session_that_moves_to_where_an_overtaken_message_waits_does_not_get_it() {
 }
 
 #[test]
+fn an_overtaken_message_is_a_gap_also_at_an_agent_that_never_saw_the_newer_one() {
+    // The session's agent restarts alone with its disk, or the session moves to a new agent.
+    for resumes_at in [0, 1] {
+        let (mut world, link) = World::with_device();
+        world.machines[1].process = None;
+        world.machines[2].side = 1;
+        world.publish_as_switch(2, &[("t", "open")]);
+        world.run(10_000);
+        world.publish_as_switch(0, &[("t", "close")]);
+        assert_eq!(world.receive_all(0, &link).0, ["close"]);
+        world.run(70_000);
+        world.start(resumes_at);
+        world.run(5_000);
+        let link = world.resume(resumes_at, "device");
+        world.heal();
+        let (payloads, notices) = world.receive_all(resumes_at, &link);
+        assert!(payloads.is_empty() && notices > 0, "at {resumes_at}: {payloads:?}, {notices}");
+    }
+}
+
+#[test]
+fn an_agent_that_catches_up_after_a_restart_delivers_all_of_a_publisher_s_connections() {
+    let (mut world, _) = World::with_device();
+    world.resume(1, "other");
+    world.machines[0].process = None;
+    for (hop, number) in numbers(0..6).iter().enumerate() {
+        world.run(1_000);
+        world.publish_as_switch(1 + hop % 2, &[("t", number)]);
+    }
+    world.heal();
+    let link = world.resume(0, "device");
+    assert_eq!(world.receive_all(0, &link), (numbers(0..6), 0));
+}
+
+#[test]
 fn a_publisher_that_hops_between_healthy_agents_loses_nothing_and_keeps_its_order() {
     for seed in spinglass_testbed::sweep(0..4, 0..50) {
         let mut world = World::new(seed, 4);
