@@ -4,7 +4,7 @@ use alloc::string::String;
 use core::fmt;
 
 use crate::config::ConfigError;
-use crate::multicast::draft::TooLarge;
+use crate::multicast::format::draft::TooLarge;
 use crate::security::identity::Refusal;
 use crate::security::trust::Denied;
 use crate::table::ZonePath;

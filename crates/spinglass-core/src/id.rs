@@ -6,6 +6,9 @@ use core::fmt;
 use crate::security::crypto::{Crypto, Domain, Hash, PublicKey};
 use crate::wire::{Malformed, Put as _, Reader};
 
+/// Bytes of the longest name of a member, or of a summary function.
+pub const NAME_BYTES_MAX: usize = 64;
+
 /// A member's identifier: the hash of its public key, so that it cannot be claimed by another
 /// member.
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -51,6 +51,7 @@ mod trace;
 pub mod transport;
 mod trickle;
 pub mod wire;
+mod zone;
 
 pub use compat::Call;
 pub use config::{
@@ -71,7 +72,7 @@ pub use interest::pattern::{PATTERNS_MAX, Pattern, PatternError};
 pub use interest::share::{NoShare, Rating, Share, Sieve};
 pub use members::discovery::SEEDS_MAX;
 pub use members::{detector, path};
-pub use multicast::draft::{BadHeader, Draft, HEADERS_BYTES_MAX, TooLarge};
+pub use multicast::format::draft::{BadHeader, Draft, HEADERS_BYTES_MAX, TooLarge};
 pub use multicast::{MessageBatch, plan};
 /// The former name of [`REPLY_PORT_TTL`].
 #[doc(hidden)]
@@ -103,8 +104,8 @@ pub mod internal {
     use alloc::vec::Vec;
     use core::net::SocketAddr;
 
-    pub use crate::multicast::gossip::as_heartbeat;
     pub use crate::multicast::history::{HistoryEvent, HistoryMessage, SentRun};
+    pub use crate::multicast::repair::gossip::as_heartbeat;
     pub use crate::node::Source;
     pub use crate::node::saved::{directives_revision, restore_directives, save_directives};
     pub use crate::security::key_proof::KeyProof;

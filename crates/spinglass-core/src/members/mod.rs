@@ -25,7 +25,6 @@ mod directory;
 pub(crate) mod discovery;
 mod introductions;
 pub mod path;
-mod record;
 pub(crate) mod sampling;
 mod subscribers;
 mod texts;
@@ -39,7 +38,7 @@ use alloc::vec::Vec;
 use core::fmt;
 use core::net::SocketAddr;
 
-pub use record::{MemberRecord, RECORD_BYTES_MAX, UnverifiedRecord};
+pub use crate::wire::members::record::{MemberRecord, RECORD_BYTES_MAX, UnverifiedRecord};
 
 pub(crate) use directory::Learned;
 
@@ -60,8 +59,6 @@ use introductions::{BACKOFF_DOUBLINGS, BACKOFF_GROUP_DOUBLINGS, Backoff};
 use texts::Texts;
 use view::View;
 
-/// The maximum number of member records in one reply datagram, chosen to fit in 1,200 bytes.
-pub(crate) const RECORDS_PER_DATAGRAM: usize = 5;
 /// Maximum number of entries that track which member records were sent where, excluding this
 /// member's record to known peers. An evicted entry only causes a resend.
 const INTRODUCTIONS_MAX: usize = 32_768;

@@ -24,61 +24,16 @@
 //! tails for each stream that has gone quiet, its budget of repairs, and each packet to each member
 //! once; nothing is relayed, held or delivered before its sender's signature was verified.
 
-mod backpressure;
-mod cap;
-mod catch_up;
-mod claims;
-mod delegation;
-mod deliver;
-pub(crate) mod delivery;
-mod detour;
-mod digest;
-pub(crate) mod draft;
-mod equivocation;
-mod eviction;
-mod fragment;
-mod framing;
-pub(crate) mod gossip;
-mod held;
-mod held_runs;
+pub(crate) mod flow;
+pub(crate) mod format;
 pub(crate) mod history;
-mod idle;
-mod keep;
-mod ledger;
-mod loss;
-mod own;
-pub(crate) mod pace;
-mod packet;
-mod patience;
-mod patterns;
-mod peers;
 pub mod plan;
-mod pool;
-mod positions;
-mod proof;
-mod publish;
-mod reassembly;
-mod receive;
-mod repair;
-mod replay;
-mod request_backoff;
-mod resequence;
-mod restart_order;
-mod run;
-#[cfg(test)]
-mod run_tests;
-mod send_queue;
-mod sender;
-mod shape;
-mod share_change;
-mod slot;
-mod solicit;
-mod start;
-mod stream;
-mod streams;
-mod subscribe;
-mod tails;
-mod tally;
+pub(crate) mod receiving;
+pub(crate) mod repair;
+pub(crate) mod retention;
+pub(crate) mod sending;
+pub(crate) mod streams;
+pub(crate) mod subscription;
 
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, VecDeque};
@@ -87,57 +42,56 @@ use core::cell::Cell;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-pub use digest::{Digest, Entry, RANGES_MAX, Sample, Solicit};
-pub use framing::{Assembler, Framer, MessageBatch, Misframed, Whole};
-pub use keep::KEPT_PACKETS_MAX;
-pub use own::OwnReader;
-pub use pace::messages::{PaceAsk, PaceReport};
-pub use packet::{
+pub use self::format::framing::{Assembler, Framer, MessageBatch, Misframed, Whole};
+pub use self::format::proof::{VerifiedBursts, sign_burst};
+pub use self::retention::keep::KEPT_PACKETS_MAX;
+pub use self::sending::own::OwnReader;
+pub use self::streams::tally::TopicTally;
+pub use crate::wire::multicast::digest::{Digest, Entry, RANGES_MAX, Sample, Solicit};
+pub use crate::wire::multicast::pace::{PaceAsk, PaceReport};
+pub use crate::wire::multicast::packet::{
     BURST_PACKETS_MAX, LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, PacketRef, proof_bytes,
 };
-pub use proof::{VerifiedBursts, sign_burst};
-pub use tally::TopicTally;
 
-use self::backpressure::{QUEUED_ROUNDS_MAX, RequestLimit};
-use self::cap::Cap;
-use self::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
-use self::claims::Claims;
-pub(crate) use self::fragment::{Fragment, Fragments};
-use self::gossip::Gossip;
-use self::held::HeldRun;
-pub(crate) use self::held::{Held, HeldRef, UNSHARED_BYTES};
+use self::flow::backpressure::{QUEUED_ROUNDS_MAX, RequestLimit};
+use self::flow::pace::Pace;
+pub(crate) use self::format::fragment::Fragments;
 use self::history::{History, ago};
-use self::idle::Idle;
-use self::keep::{Audience, TAIL_ROUNDS};
-use self::ledger::{Ledger, MULTICAST_REQUESTS_MIN};
-use self::loss::LossMeter;
-use self::pace::Pace;
-use self::patience::round_trip_to;
-pub(crate) use self::patterns::MatchChange;
-use self::patterns::Patterns;
-use self::peers::Peers;
-use self::pool::Pool;
-pub(crate) use self::reassembly::Reassembled;
-use self::reassembly::Reassembly;
-pub(crate) use self::receive::{Candidate, Hop, Via};
-use self::resequence::Resequencer;
-use self::send_queue::SendQueue;
-pub(crate) use self::sender::ENVELOPE_BYTES;
-use self::sender::{Pacer, Sender, Settings};
-use self::slot::{Holding, Released};
-pub(crate) use self::start::Position;
-use self::start::{RESPONSES_PER_ROUND, Starts};
-use self::stream::Stream;
-use self::streams::Streams;
-use self::tails::Tails;
-use self::tally::Past;
+use self::receiving::delivery::{Deliveries, Layer};
+pub(crate) use self::receiving::reassembly::Reassembled;
+use self::receiving::reassembly::Reassembly;
+pub(crate) use self::receiving::receive::{Candidate, Hop, Via};
+use self::receiving::resequence::Resequencer;
+use self::repair::catch_up::{BACKLOG_BYTES, CatchUp, SPARE_ONE_IN};
+use self::repair::claims::Claims;
+use self::repair::gossip::Gossip;
+use self::repair::ledger::{Ledger, MULTICAST_REQUESTS_MIN};
+use self::repair::loss::LossMeter;
+use self::repair::patience::round_trip_to;
+use self::repair::peers::Peers;
+use self::repair::tails::Tails;
+use self::retention::held::HeldRun;
+pub(crate) use self::retention::held::{Held, HeldRef, UNSHARED_BYTES};
+use self::retention::keep::{Audience, TAIL_ROUNDS};
+use self::retention::pool::Pool;
+use self::sending::send_queue::SendQueue;
+pub(crate) use self::sending::sender::ENVELOPE_BYTES;
+use self::sending::sender::{Pacer, Sender, Settings};
+use self::streams::idle::Idle;
+use self::streams::set::Streams;
+use self::streams::slot::{Holding, Released};
+use self::streams::stream::Stream;
+use self::streams::tally::Past;
+use self::subscription::cap::Cap;
+pub(crate) use self::subscription::patterns::MatchChange;
+use self::subscription::patterns::Patterns;
+use self::subscription::start::{RESPONSES_PER_ROUND, Starts};
 use crate::config::{Config, Dissemination, MulticastConfig, Start};
 use crate::event::DownReason;
 use crate::id::{Incarnation, MemberId, StreamId, TopicId};
 use crate::interest::load::Load;
 use crate::interest::share::{PacketKey, Rating};
 use crate::members::{BufferingDuty, Members};
-use crate::multicast::delivery::{Deliveries, Layer};
 use crate::rng::Prng;
 use crate::security::crypto::Crypto;
 use crate::security::equivocation::{Equivocators, Proof};
@@ -199,7 +153,7 @@ struct RunState {
     resequencer: Resequencer,
     /// Whether this member may publish on the narrow trees.
     knows_narrow_trees: bool,
-    /// The round until which this member [delegates](delegation) some of its forwarding.
+    /// The round until which this member [delegates](receiving::delegation) some of its forwarding.
     delegates_until: u32,
 }
 

@@ -8,7 +8,6 @@ use crate::event::Reject;
 use crate::id::MemberId;
 use crate::members::detector::{Detector, DetectorCx};
 use crate::multicast::history::ZONE_PROBE;
-use crate::node::origin::Peer;
 use crate::rng::Prng;
 use crate::security::crypto::Hash;
 use crate::table::{Inventory, RowKey};
@@ -16,6 +15,7 @@ use crate::time::Instant;
 use crate::timer::Timer;
 use crate::transport::Answer;
 use crate::wire::frame::types::Frame;
+use crate::wire::origin::Peer;
 use crate::wire::outbox::Content;
 
 /// Builds the failure detector's context by borrowing the node's fields individually.

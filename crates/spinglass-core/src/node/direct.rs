@@ -19,7 +19,7 @@ use crate::wire::frame::FRAME_HEADER_BYTES;
 use crate::wire::frame::types::{Frame, UNSIGNED};
 use crate::wire::link::{LONG_HEADER_BYTES, OVERHEAD_BYTES};
 use crate::wire::outbox::{Content, Route};
-use crate::wire::{Malformed, Put as _, Reader};
+use crate::wire::unicast::SignedDirect;
 
 const SIGNING_DOMAIN: &[u8] = b"spinglass direct v1";
 /// Maximum number of received direct datagrams queued for the host. Further ones are dropped.
@@ -212,26 +212,4 @@ impl Node {
 
 fn signed(recipient: MemberId, payload: &[u8]) -> Vec<u8> {
     [SIGNING_DOMAIN, &recipient.0, payload].concat()
-}
-
-/// The frame body of a signed point-to-point datagram: its recipient, signature and payload.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct SignedDirect<'a> {
-    to: MemberId,
-    signature: Signature,
-    payload: &'a [u8],
-}
-
-impl<'a> SignedDirect<'a> {
-    pub(crate) fn parse(body: &'a [u8]) -> Result<Self, Malformed> {
-        let mut body = Reader::new(body);
-        let (to, signature) = (MemberId(body.array()?), Signature(body.array()?));
-        Ok(Self { to, signature, payload: body.rest() })
-    }
-
-    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
-        buffer.put(&self.to.0);
-        buffer.put(&self.signature.0);
-        buffer.put(self.payload);
-    }
 }

@@ -16,8 +16,7 @@ use crate::event::{Event, Reject};
 use crate::id::{MemberId, TopicId};
 use crate::members::Members;
 use crate::multicast::Multicast;
-use crate::multicast::delivery::Layer;
-use crate::node::origin::Peer;
+use crate::multicast::receiving::delivery::Layer;
 use crate::security::crypto::{Crypto, Domain, Epoch, Hash};
 use crate::security::directives::{
     self, BODY_BYTES_MAX, Body, Directive, DirectiveError, NewDirective,
@@ -30,6 +29,7 @@ use crate::table::{TableCx, TableRow, UnverifiedRow, row_name};
 use crate::time::{Instant, Now};
 use crate::wire::frame::types::Frame;
 use crate::wire::link::Stranger;
+use crate::wire::origin::Peer;
 use crate::wire::outbox::{Content, Route};
 
 /// The topic on which directives are published, in addition to the table. Only the signed directive

@@ -20,7 +20,7 @@ use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::{Pattern, PatternError};
 use crate::interest::share::Rating;
 use crate::members::path::PathQuestion;
-use crate::multicast::draft::Draft;
+use crate::multicast::format::draft::Draft;
 use crate::multicast::history::HistoryEvent;
 use crate::multicast::{MatchChange, MessageBatch};
 use crate::node::Node;

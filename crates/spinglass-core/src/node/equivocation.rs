@@ -7,13 +7,13 @@ use super::Node;
 use crate::event::{Event, Offence, Reject, Transmit};
 use crate::id::MemberId;
 use crate::multicast::Cx;
-use crate::node::origin::Peer;
 use crate::security::crypto::PublicKey;
 use crate::security::equivocation::{Exhibit, ExhibitRef, PROOF_FANOUT, Proof, Proven};
 use crate::table::TableCx;
 use crate::time::Now;
 use crate::wire::frame;
 use crate::wire::frame::types::Frame;
+use crate::wire::origin::Peer;
 use crate::wire::outbox::{Content, Route};
 
 impl Node {

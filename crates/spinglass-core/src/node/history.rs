@@ -5,7 +5,6 @@ use core::ops::Range;
 use core::time::Duration;
 
 use super::Node;
-use super::origin::Peer;
 use crate::event::{Event, Reject};
 use crate::id::{MemberId, StreamId};
 use crate::multicast::Cx;
@@ -13,6 +12,7 @@ use crate::multicast::history::{Contact, HistoryMessage, SentRun, Sibling, ago};
 use crate::security::rules::Action;
 use crate::security::trust::Trust;
 use crate::time::{Instant, Now};
+use crate::wire::origin::Peer;
 
 /// Whether the rules let a member read the topic with this name.
 fn may_read(trust: Option<&Trust>, member: MemberId, text: Option<&str>) -> bool {

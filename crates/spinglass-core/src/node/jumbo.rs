@@ -2,9 +2,9 @@
 
 use super::Node;
 use crate::event::Destinations;
-use crate::node::origin::Peer;
 use crate::time::Now;
 use crate::wire::jumbo::{JUMBO_PACKETS, MtuFrame};
+use crate::wire::origin::Peer;
 use crate::wire::outbox::Content;
 
 impl Node {

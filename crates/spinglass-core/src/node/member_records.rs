@@ -8,14 +8,15 @@ use super::{Identity, Node};
 use crate::budget::take_one;
 use crate::event::Reject;
 use crate::id::MemberId;
-use crate::members::{Learned, MemberRecord, RECORDS_PER_DATAGRAM, RecordPool, UnverifiedRecord};
-use crate::node::origin::{Origin, Peer};
+use crate::members::{Learned, MemberRecord, RecordPool, UnverifiedRecord};
 use crate::security::crypto::Hash;
 use crate::time::Now;
 use crate::wire::Reader;
 use crate::wire::frame::WHO_IS_MAX;
 use crate::wire::frame::types::Frame;
 use crate::wire::link::{Boot, Opened};
+use crate::wire::members::record::RECORDS_PER_DATAGRAM;
+use crate::wire::origin::{Origin, Peer};
 use crate::wire::outbox::Content;
 
 impl Node {

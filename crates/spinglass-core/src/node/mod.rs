@@ -24,10 +24,9 @@ use crate::members::detector::Detector;
 use crate::members::discovery::Discovery;
 use crate::members::path::Paths;
 use crate::members::{MemberRecord, Members};
-use crate::multicast::delivery::{Deliveries, Layer};
-use crate::multicast::draft::Draft;
+use crate::multicast::format::draft::Draft;
+use crate::multicast::receiving::delivery::{Deliveries, Layer};
 use crate::multicast::{Candidate, Cx, Digest, MessageBatch, Multicast};
-use crate::node::origin::{Origin, Peer};
 use crate::node::record::{Beginnings, Entry};
 use crate::rng::Prng;
 use crate::security::crypto::{Crypto, Epoch, Hash, Salt, TAG_BYTES};
@@ -42,13 +41,13 @@ use crate::time::{Instant, Now};
 use crate::timer::{Timer, Timers};
 use crate::trace::{Sighting, Tracer};
 use crate::transport::{PathTable, cost};
-use crate::wire::Reader;
-use crate::wire::frame;
 use crate::wire::frame::types::Frame;
 use crate::wire::frame::{Data, PacketKind, Role};
 use crate::wire::jumbo::JumboPaths;
 use crate::wire::link::{Boot, Link, Opened, Sealer};
+use crate::wire::origin::{Origin, Peer};
 use crate::wire::outbox::Outbox;
+use crate::wire::{Reader, frame};
 use directives::Directives;
 
 /// Builds the multicast context by borrowing the node's fields individually. `$asker` is the member
@@ -112,7 +111,6 @@ mod incarnations;
 mod jumbo;
 mod member_records;
 mod object;
-pub(crate) mod origin;
 mod packets;
 mod path;
 mod query;
@@ -129,11 +127,10 @@ mod transmit_packets;
 mod transport;
 mod trust;
 
+pub use crate::id::NAME_BYTES_MAX;
 pub use direct::Direct;
-pub(crate) use direct::SignedDirect;
 pub use directives::{DIRECTIVES_TOPIC, ORDERS_TOPIC};
 pub use reply::REPLY_PORT_TTL;
-pub(crate) use signal::SignedSignal;
 pub use signal::{Signal, Source};
 
 /// Inline capacity of the per-batch lists of datagrams and packets; most batches fit without an
@@ -158,9 +155,6 @@ pub struct Identity {
     /// empty, the name in its certificate, or else the start of its member id.
     pub name: String,
 }
-
-/// Bytes of the longest name of a member, or of a summary function.
-pub const NAME_BYTES_MAX: usize = 64;
 
 /// The complete protocol state machine of one member, without sockets or clocks: its host supplies
 /// datagrams and the time.

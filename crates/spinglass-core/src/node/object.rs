@@ -7,20 +7,20 @@ use bytes::Bytes;
 use spinglass_summary::Name;
 
 use super::Node;
-use super::origin::Peer;
 use super::transmit::RUN_BYTES_MAX;
 use crate::event::{Destinations, Reject, Transmit};
 use crate::table::SetError;
 use crate::table::object::{
-    Come, FETCHES_MAX, Intent, ObjectCx, ObjectError, ObjectName, ObjectState, Requested,
-    received_bytes,
+    Come, FETCHES_MAX, ObjectCx, ObjectError, ObjectName, ObjectState, Requested, received_bytes,
 };
 use crate::time::{Instant, Now};
 use crate::timer::Timer;
 use crate::transport::{Sent, Unicast};
 use crate::wire::frame;
 use crate::wire::frame::types::Frame;
+use crate::wire::origin::Peer;
 use crate::wire::outbox::{Content, Route};
+use crate::wire::table::object::Intent;
 
 /// The node starts no object fetch of its own while this many are running; the remaining slots are
 /// reserved for the application.

@@ -7,10 +7,11 @@ use core::net::SocketAddr;
 use super::Node;
 use crate::event::{Destinations, Transmit};
 use crate::id::MemberId;
-use crate::members::path::{Intent, PathAnswer, PathQuestion, Task};
+use crate::members::path::{PathAnswer, PathQuestion, Task};
 use crate::time::Now;
 use crate::wire::frame;
 use crate::wire::frame::types::Frame;
+use crate::wire::members::path::Intent;
 use crate::wire::outbox::Content;
 
 impl Node {

@@ -4,7 +4,6 @@ use super::Node;
 use crate::config::Config;
 use crate::event::Reject;
 use crate::members::RECORD_BYTES_MAX;
-use crate::node::origin::Peer;
 use crate::rng::Prng;
 use crate::security::crypto::TAG_BYTES;
 use crate::table::query::{Answer, AskError, Message, Queries, QueryCx, Question, QuestionId};
@@ -12,6 +11,7 @@ use crate::time::{Instant, Now};
 use crate::timer::Timer;
 use crate::wire::frame::FRAME_HEADER_BYTES;
 use crate::wire::link::LONG_HEADER_BYTES;
+use crate::wire::origin::Peer;
 
 /// The overhead in bytes of a distributed query datagram: headers, the sender's record and the
 /// authentication tag.

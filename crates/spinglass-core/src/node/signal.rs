@@ -12,13 +12,13 @@ use super::Node;
 use crate::Reject;
 use crate::id::MemberId;
 use crate::members::MemberRecord;
-use crate::node::origin::Origin;
 use crate::security::crypto::{Signature, TAG_BYTES};
 use crate::time::Now;
 use crate::wire::frame::types::Frame;
 use crate::wire::frame::{self, FRAME_HEADER_BYTES};
+use crate::wire::origin::Origin;
 use crate::wire::outbox::Route;
-use crate::wire::{Malformed, Put as _, Reader};
+use crate::wire::unicast::SignedSignal;
 
 const SIGNING_DOMAIN: &[u8] = b"spinglass signal v1";
 /// Maximum number of signals, and of sources, that are queued for the host. Further ones are
@@ -123,24 +123,5 @@ impl Node {
             signals.push_back(Signal { sender, source, payload: payload.into(), bytes });
         }
         Ok(())
-    }
-}
-
-/// The frame body of a path test datagram: its payload and the sender's signature.
-#[derive(Debug, Clone, Copy)]
-pub(crate) struct SignedSignal<'a> {
-    signature: Signature,
-    payload: &'a [u8],
-}
-
-impl<'a> SignedSignal<'a> {
-    pub(crate) fn parse(body: &'a [u8]) -> Result<Self, Malformed> {
-        let mut body = Reader::new(body);
-        Ok(Self { signature: Signature(body.array()?), payload: body.rest() })
-    }
-
-    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
-        buffer.put(&self.signature.0);
-        buffer.put(self.payload);
     }
 }

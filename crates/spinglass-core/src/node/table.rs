@@ -15,7 +15,6 @@ use super::{Identity, Node};
 use crate::config::Config;
 use crate::event::{Event, Reject};
 use crate::id::{Incarnation, MemberId};
-use crate::node::origin::Peer;
 use crate::rng::Prng;
 use crate::security::crypto::{Crypto, Hash};
 use crate::security::rules::Action;
@@ -26,6 +25,7 @@ use crate::table::{
 use crate::time::{Instant, Now};
 use crate::timer::Timer;
 use crate::wire::frame::types::Frame;
+use crate::wire::origin::Peer;
 
 /// With a failure detector, an agent republishes its unchanged table row this many times less
 /// often, since that only repairs what gossip and the detector missed.

@@ -12,11 +12,11 @@ use crate::interest::demand::Demand;
 use crate::interest::pattern::{Pattern, PatternError, TEXT_BYTES_MAX};
 use crate::interest::share::Rating;
 use crate::multicast::{Cx, MatchChange, OwnReader};
-use crate::node::origin::Peer;
 use crate::security::trust::Denied;
 use crate::time::{Instant, Now};
 use crate::wire::frame::types::Frame;
 use crate::wire::frame::{FRAME_HEADER_BYTES, WHAT_TOPIC_MAX};
+use crate::wire::origin::Peer;
 
 /// Rounds between two updates of the subscriptions in this member's row.
 const INTEREST_ROUNDS: u32 = 10;

@@ -9,12 +9,12 @@ use core::time::Duration;
 use super::Node;
 use crate::id::MemberId;
 use crate::multicast::{Candidate, Cx};
-use crate::node::origin::Peer;
 use crate::table::{TableRow, ZonePath};
 use crate::time::{Instant, Now};
 use crate::transport::{Ack, AckRequest, Answer, PathStats, Rtt, Subtree, cost};
 use crate::wire::frame::PacketKind;
 use crate::wire::frame::types::Frame;
+use crate::wire::origin::Peer;
 use crate::wire::outbox::Content;
 
 impl Node {

@@ -9,7 +9,6 @@ use crate::error::NodeError;
 use crate::event::{Destinations, Reject};
 use crate::id::{MemberId, StreamId};
 use crate::members::MemberRecord;
-use crate::node::origin::Peer;
 use crate::security::crypto::{Crypto, Hash};
 use crate::security::identity::{Certified, Chain, SpiffeId};
 use crate::security::rules::{Action, Policy};
@@ -18,6 +17,7 @@ use crate::table::UnverifiedRow;
 use crate::time::{Instant, Now};
 use crate::wire::frame::types::Frame;
 use crate::wire::frame::{self, ReplyPort};
+use crate::wire::origin::Peer;
 use crate::wire::outbox::{Content, Route};
 
 impl Node {

@@ -27,7 +27,7 @@ use crate::security::identity::Refusal;
 use crate::security::rules::{Action, NamePattern, Policy};
 use crate::security::trust::Denied;
 use crate::table::SetError;
-use crate::table::object::ObjectName;
+use crate::wire::table::object_name::ObjectName;
 
 /// Maximum number of fleet-wide commands (directives) held, including withdrawn ones. When full,
 /// those with new names are rejected.

@@ -2,9 +2,9 @@
 
 use super::gossip::GONE_MAX;
 use super::level::Line;
-use super::row::{Kind, TableRow};
 use super::{ATTRIBUTE_BYTES_MAX, Table};
 use crate::interest;
+use crate::wire::table::row::{Kind, TableRow};
 
 /// The divisor of a table's row limit that gives its spare capacity for summary functions and
 /// departed members. That capacity is at least `SPARE_LINES_MIN` rows.

@@ -8,12 +8,12 @@ use spinglass_summary::Row;
 
 use super::gossip::{GONE_MAX, SKEW_MAX_MS};
 use super::level::{Level, Line};
-use super::path::ZonePath;
-use super::row::{Kind, TableRow};
 use super::{SetError, Table, TableCx};
 use crate::id::MemberId;
 use crate::security::directives::{Body, DIRECTIVES_MAX, Directive};
 use crate::table::object::ObjectName;
+use crate::wire::table::row::{Kind, TableRow};
+use crate::zone::ZonePath;
 
 /// The number of lifted and expired directives that are kept for good. They supersede the copies
 /// that agents saved before, however long those agents stay away.

@@ -4,8 +4,8 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use super::Table;
-use super::path::{DEPTH_MAX, ZonePath};
-use super::row::RowKey;
+use crate::wire::table::row::RowKey;
+use crate::zone::{DEPTH_MAX, ZonePath};
 
 /// Maximum number of discovered peers queued for a first contact, one per round. When full, the
 /// oldest is dropped, since it will announce itself again.

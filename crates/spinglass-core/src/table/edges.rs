@@ -11,10 +11,10 @@ use core::net::SocketAddr;
 use spinglass_summary::{Row, Value};
 
 use super::level::{Level, Line};
-use super::row::{Kind, TableRow, addresses};
 use super::{Table, ZonePath};
 use crate::interest;
 use crate::members::MemberRecord;
+use crate::wire::table::row::{Kind, TableRow, addresses};
 
 /// The attribute that lists the addresses of an edge member's forwarders.
 pub const VIA: &str = "&via";

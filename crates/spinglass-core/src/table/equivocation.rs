@@ -5,11 +5,11 @@ use alloc::vec::Vec;
 
 use super::gossip::GONE_MAX;
 use super::level::Level;
-use super::row::{Kind, RowKey, TableRow, UnverifiedRow, Version};
 use super::{Table, TableCx};
 use crate::event::Reject;
 use crate::id::{Incarnation, MemberId};
 use crate::security::equivocation::{Exhibit, Proof};
+use crate::wire::table::row::{Kind, RowKey, TableRow, UnverifiedRow, Version};
 use alloc::sync::Arc;
 
 /// How far the version counter of a zone or function row may exceed the row's timestamp in Unix

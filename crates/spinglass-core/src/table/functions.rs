@@ -13,11 +13,11 @@ use core::cell::OnceCell;
 use spinglass_summary::{Budget, EvalError, Function, Name, Row, RowBuilder, Value};
 
 use super::level::{Level, Line};
-use super::path::ZonePath;
-use super::row::{ATTRIBUTE_BYTES_MAX, Kind, TableRow};
 use super::text::Texts;
 use super::{CAPPED, VIA, edges};
 use crate::interest::{self, Interest, TOPICS};
+use crate::wire::table::row::{ATTRIBUTE_BYTES_MAX, Kind, TableRow};
+use crate::zone::ZonePath;
 
 /// Name of the built-in function that counts a zone's agents and elects its representatives. An
 /// installed function of this name replaces it.

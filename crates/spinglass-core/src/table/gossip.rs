@@ -1,4 +1,4 @@
-//! Rounds of the table's gossip, and the messages exchanged: see [`messages`](super::messages).
+//! Rounds of the table's gossip, and the messages exchanged: see [`messages`](crate::wire::table::gossip).
 
 use alloc::collections::BTreeSet;
 use alloc::sync::Arc;
@@ -9,16 +9,16 @@ use core::net::SocketAddr;
 use super::equivocation::counts_ahead;
 use super::level::{Level, Line, Merged};
 use super::listing::BUDGET_TIMES;
-use super::messages::{
-    Inventory, InventoryLine, LINES_BYTES_MAX, LINES_MAX, PARTS, TableDigest, Want, keys_of,
-};
-use super::row::{Kind, RowKey, TableRow, UnverifiedRow, Version};
 use super::{Table, TableCx, ZonePath};
 use crate::event::Reject;
 use crate::rng::Prng;
 use crate::wire::frame::FRAME_HEADER_BYTES;
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
+use crate::wire::table::gossip::{
+    Inventory, InventoryLine, LINES_BYTES_MAX, LINES_MAX, PARTS, TableDigest, Want, keys_of,
+};
+use crate::wire::table::row::{Kind, RowKey, TableRow, UnverifiedRow, Version};
 
 /// How far a table row's timestamp may be ahead of the local clock before the row is rejected. This
 /// never blocks a key permanently, since versions are counters.

@@ -8,10 +8,10 @@ use alloc::collections::BTreeMap;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::messages::{PARTS, part_of};
-use super::path::ZonePath;
-use super::row::{Kind, RowKey, TableRow, Version};
 use crate::compact::make_room;
+use crate::wire::table::gossip::{PARTS, part_of};
+use crate::wire::table::row::{Kind, RowKey, TableRow, Version};
+use crate::zone::ZonePath;
 
 /// An agent's copy of one zone's table, with the rows sorted by key.
 #[derive(Debug)]

@@ -15,14 +15,11 @@ use core::net::SocketAddr;
 
 use super::gossip::Use;
 use super::level::Line;
-use super::{DEPTH_MAX, RowKey, Table, TableCx, ZonePath};
+use super::{RowKey, Table, TableCx, ZonePath};
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
-use crate::wire::{Malformed, Put as _, Reader};
+use crate::wire::table::listing::{Cursor, PAGE_ROWS_MAX, Page};
 
-/// Maximum number of rows in one page of a joining agent's table download. `PAGE_BYTES_MAX` limits
-/// their total size.
-const PAGE_ROWS_MAX: usize = 32;
 const PAGE_BYTES_MAX: usize = 8 << 10;
 /// The per-round byte budget for serving table downloads to joining agents, as a multiple of the
 /// gossip budget.
@@ -35,74 +32,6 @@ const ANSWERS_MAX: u32 = 4;
 /// Cap on the round-trip time measured from a page request, since a longer wait may mean that the
 /// sender was down.
 const ROUND_TRIP_MAX_MS: u16 = 700;
-
-const SYNCHRONIZED: u8 = 1;
-const FULL: u8 = 2;
-
-/// A position (zone depth and row key) in an agent's tables. Sent as a frame, it requests the page
-/// of rows that begins there.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Cursor {
-    depth: u8,
-    key: RowKey,
-}
-
-/// One page of a joining agent's table download: the keys of all live rows between two cursors.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Page {
-    /// Whether the page's sender has itself finished learning its region's membership.
-    is_synchronized: bool,
-    /// Whether the table of the page's sender is too full to admit the requesting member's row.
-    is_full: bool,
-    from: Cursor,
-    next: Cursor,
-    rows: Vec<Cursor>,
-}
-
-impl Cursor {
-    const fn start_of(depth: u8) -> Self {
-        Self { depth, key: RowKey(0) }
-    }
-
-    fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
-        let (depth, key) = (reader.u8()?, RowKey(reader.u64()?));
-        if usize::from(depth) > DEPTH_MAX + 1 { Err(Malformed) } else { Ok(Self { depth, key }) }
-    }
-
-    pub(crate) fn parse(body: &[u8]) -> Result<Self, Malformed> {
-        let mut reader = Reader::new(body);
-        Self::read(&mut reader)
-            .and_then(|it| if reader.is_empty() { Ok(it) } else { Err(Malformed) })
-    }
-
-    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
-        buffer.put_u8(self.depth);
-        buffer.put_u64(self.key.0);
-    }
-}
-
-impl Page {
-    pub(crate) fn parse(body: &[u8]) -> Result<Self, Malformed> {
-        let mut reader = Reader::new(body);
-        let (flags, from, next) =
-            (reader.u8()?, Cursor::read(&mut reader)?, Cursor::read(&mut reader)?);
-        let mut rows = Vec::new();
-        while !reader.is_empty() && rows.len() < PAGE_ROWS_MAX {
-            rows.push(Cursor::read(&mut reader)?);
-        }
-        if !reader.is_empty() || flags > SYNCHRONIZED | FULL || next < from {
-            return Err(Malformed);
-        }
-        let (is_synchronized, is_full) = (flags & SYNCHRONIZED != 0, flags & FULL != 0);
-        Ok(Self { is_synchronized, is_full, from, next, rows })
-    }
-
-    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
-        buffer
-            .put_u8(u8::from(self.is_synchronized) * SYNCHRONIZED + u8::from(self.is_full) * FULL);
-        [self.from, self.next].iter().chain(&self.rows).for_each(|cursor| cursor.encode(buffer));
-    }
-}
 
 /// The progress of a joining agent's page-by-page download of the membership tables.
 #[derive(Debug)]

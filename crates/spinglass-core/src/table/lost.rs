@@ -10,9 +10,9 @@ use core::net::SocketAddr;
 use core::time::Duration;
 
 use super::level::Line;
-use super::row::{Kind, RowKey, TableRow};
 use super::{Inventory, SetError, Table, TableCx, ZonePath};
 use crate::wire::frame::types::Frame;
+use crate::wire::table::row::{Kind, RowKey, TableRow};
 
 /// How long a lost zone is remembered.
 const REMEMBERED_FOR: Duration = Duration::from_secs(24 * 3600);

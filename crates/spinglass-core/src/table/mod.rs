@@ -36,12 +36,10 @@ mod joining;
 mod level;
 mod listing;
 mod lost;
-mod messages;
 mod news;
 pub mod object;
 mod objects;
 mod pacing;
-mod path;
 mod policies;
 mod publish;
 pub mod query;
@@ -50,7 +48,6 @@ mod region;
 mod rejoin;
 mod remote_zones;
 mod revival;
-mod row;
 mod text;
 
 use alloc::boxed::Box;
@@ -67,21 +64,22 @@ pub use spinglass_summary::{
     Budget, Filter, Function, Name, Query, Row, RowBuilder, SqlError, Time, Value,
 };
 
+pub use crate::wire::table::gossip::{Inventory, InventoryLine, LINES_MAX, TableDigest, Want};
+pub(crate) use crate::wire::table::row::name_of as row_name;
+pub use crate::wire::table::row::{
+    ATTRIBUTE_BYTES_MAX, Kind, ROW_BYTES_MAX, RowKey, TableRow, UnverifiedRow, Version,
+};
+pub use crate::zone::{DEPTH_MAX, PathError, ZonePath};
 pub use discovery::ACQUAINTANCES_MAX;
 pub use edges::{FORWARDERS, VIA};
 pub use functions::{CORE, CORE_SQL, InForce, Summary, SummaryError};
 pub(crate) use gossip::SKEW_MAX_MS;
-pub(crate) use listing::{Cursor, Page};
 pub use lost::LostZone;
-pub use messages::{Inventory, InventoryLine, LINES_MAX, TableDigest, Want};
 pub(crate) use news::NEWS_WAIT_PARTS;
-pub use path::{DEPTH_MAX, PathError, ZonePath};
 pub use policies::{POLICY_PREFIX, parse_policy};
 pub use reading::{AgedRow, Excerpt};
 pub(crate) use reading::{Route, proving, regions_below};
 pub(crate) use region::member;
-pub(crate) use row::name_of as row_name;
-pub use row::{ATTRIBUTE_BYTES_MAX, Kind, ROW_BYTES_MAX, RowKey, TableRow, UnverifiedRow, Version};
 pub use text::NewFunction;
 
 use crate::config::TableConfig;

@@ -15,10 +15,10 @@ use core::cmp::Reverse;
 
 use super::gossip::Use;
 use super::level::Level;
-use super::messages::LINE_BYTES_MIN;
-use super::row::TableRow;
 use super::{Table, TableCx};
 use crate::wire::frame::FRAME_HEADER_BYTES;
+use crate::wire::table::gossip::LINE_BYTES_MIN;
+use crate::wire::table::row::TableRow;
 
 /// The number of peers per zone level to which a changed row is pushed at once: three reach 94 % of
 /// the agents, two only 80 %. In `lab rounds`, an update reached the last of 625 agents in 2.2

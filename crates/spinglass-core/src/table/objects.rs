@@ -11,9 +11,9 @@ use spinglass_summary::{Function, Value};
 use super::Table;
 use super::gossip::GONE_MAX;
 use super::level::Level;
-use super::row::{RowKey, TableRow, Version};
 use crate::rng::Prng;
 use crate::table::object::ObjectName;
+use crate::wire::table::row::{RowKey, TableRow, Version};
 
 impl Table {
     /// Picks up to three random agents to ask for an object: one listed in a table row that refers

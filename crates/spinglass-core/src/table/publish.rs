@@ -18,10 +18,10 @@ use spinglass_summary::{Function, Row, RowBuilder, Value};
 use super::functions::{Summary, name_id};
 use super::gossip::SKEW_MAX_MS;
 use super::level::{Level, Merged, changes};
-use super::path::ZonePath;
-use super::row::{Draft, Kind, RowKey, TableRow, Version, contacts};
 use super::{NewFunction, SetError, Table, TableCx};
 use crate::id::Incarnation;
+use crate::wire::table::row::{Draft, Kind, RowKey, TableRow, Version, contacts};
+use crate::zone::ZonePath;
 
 /// Rounds that a representative delays publishing a zone's summary for each representative ranked
 /// ahead of it: about the time that gossip needs to deliver theirs. A summary this old also no

@@ -9,10 +9,10 @@ use spinglass_summary::{Function, Name, Range, Row, RowBuilder, Value};
 use super::functions::{InForce, Summaries, Summary};
 use super::gossip::SKEW_MAX_MS;
 use super::level::Level;
-use super::path::ZonePath;
-use super::row::{Kind, TableRow, UnverifiedRow};
 use super::{Table, TableCx};
 use crate::event::Reject;
+use crate::wire::table::row::{Kind, TableRow, UnverifiedRow};
+use crate::zone::ZonePath;
 
 /// Column with a host's region, which hosts can't set themselves.
 const REGION_COLUMN: &str = "zone";

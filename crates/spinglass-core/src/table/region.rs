@@ -9,12 +9,12 @@ use core::net::SocketAddr;
 use super::Table;
 use super::gossip::{GONE_MAX, REJOIN_ROUNDS};
 use super::level::{Level, Line};
-use super::row::{Kind, RowKey, TableRow, Version};
 use crate::event::{DownReason, Event, Member};
 use crate::id::{Incarnation, MemberId, TopicId};
 use crate::interest;
 use crate::interest::pattern::Matching;
 use crate::interest::share::Rating;
+use crate::wire::table::row::{Kind, RowKey, TableRow, Version};
 
 /// Maximum number of addresses remembered for the representatives of zones whose rows were dropped
 /// from the membership table.

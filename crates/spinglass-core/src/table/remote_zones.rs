@@ -6,7 +6,7 @@ use core::net::SocketAddr;
 
 use super::Table;
 use super::level::{Level, Line};
-use super::row::{Kind, RowKey, TableRow};
+use crate::wire::table::row::{Kind, RowKey, TableRow};
 
 /// The number of agents, at each level of the zone hierarchy, that are notified of an unresponsive
 /// zone. They probe the zone themselves, and notify others.

@@ -9,10 +9,10 @@
 
 use core::net::SocketAddr;
 
-use super::row::Version;
 use super::{Inventory, InventoryLine, Kind, RowKey, Table, TableCx, UnverifiedRow};
 use crate::members::MemberRecord;
 use crate::wire::frame::types::Frame;
+use crate::wire::table::row::Version;
 
 impl Inventory {
     /// Returns the row key and version if this message reports a dropped row, which is encoded as a

@@ -12,16 +12,9 @@ use core::time::Duration;
 use spinglass_summary::{Function, Name, Row, RowBuilder, Value};
 
 use super::functions::name_id;
-use super::row::{RowKey, TableRow};
 use crate::table::object::ObjectName;
-
-/// Name of the row attribute that holds a summary function's SQL inline.
-const SQL: &str = "sql";
-/// Name of the row attribute that refers to the object holding a summary function's SQL, when that
-/// is too long for the row.
-const OBJECT: &str = "object";
-/// Name of the row attribute that holds the TTL, in milliseconds from the row's publication.
-const TTL_MS: &str = "lasts_ms";
+use crate::wire::table::row::{RowKey, TableRow};
+use crate::wire::table::terms::{OBJECT, SQL, TTL_MS};
 
 /// The SQL and optional TTL of a summary function to be installed in a zone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -57,43 +50,6 @@ impl NewFunction<'_> {
         }
         builder.build()
     }
-}
-
-/// The parsed content of a summary function's row: its SQL, or the name of the object that holds
-/// the SQL, and its expiry time.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Terms {
-    /// The parsed summary function, if its SQL is inline in the row and this build can parse it.
-    pub(super) function: Option<Function>,
-    pub(super) object: Option<ObjectName>,
-    /// When the function or directive expires, in Unix milliseconds, or `None` if it has no TTL.
-    pub(super) lapses_ms: Option<u64>,
-}
-
-impl Terms {
-    pub(super) fn of(attributes: &Row, issued_ms: u64) -> Self {
-        let sql = attributes.get(SQL).and_then(Value::as_text);
-        let object = attributes.get(OBJECT).and_then(ObjectName::of_value);
-        Self {
-            function: sql.and_then(|sql| Function::parse(sql).ok()),
-            object: object.filter(|object| object.bytes() <= Function::SQL_BYTES_MAX),
-            lapses_ms: lapses_ms(attributes, issued_ms),
-        }
-    }
-}
-
-impl Terms {
-    /// Extracts the expiry time from a directive's row, which contains no SQL.
-    pub(super) fn of_directive(attributes: &Row, issued_ms: u64) -> Self {
-        Self { lapses_ms: lapses_ms(attributes, issued_ms), ..Self::default() }
-    }
-}
-
-/// Returns the expiry time of a summary function or directive, in Unix milliseconds. An invalid TTL
-/// makes it expire at once.
-pub(super) fn lapses_ms(attributes: &Row, issued_ms: u64) -> Option<u64> {
-    let ttl = attributes.get(TTL_MS)?.as_int().and_then(|ttl| u64::try_from(ttl).ok());
-    Some(issued_ms.saturating_add(ttl.unwrap_or(0)))
 }
 
 /// A cache of summary functions whose SQL is downloaded as an object, and of the earlier versions

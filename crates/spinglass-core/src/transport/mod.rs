@@ -5,7 +5,6 @@ mod bbr;
 mod credit;
 mod direct_queue;
 mod flight;
-mod frames;
 mod gossip_queue;
 mod path_table;
 mod queue;
@@ -17,9 +16,9 @@ mod unconfirmed;
 mod window;
 mod windows;
 
+pub(crate) use crate::wire::transport::{Ack, AckRequest, Answer, Delay, Run, Subtree};
 pub(crate) use bbr::WINDOW_INITIAL;
 pub(crate) use direct_queue::{Traffic, Unicast, frame_cost};
-pub(crate) use frames::{Ack, AckRequest, Answer, Delay, Run, Subtree};
 pub use path_table::PathStats;
 pub(crate) use path_table::PathTable;
 pub(crate) use queue::{FlowId, Queued, cost};

@@ -15,12 +15,12 @@ use core::net::SocketAddr;
 use core::time::Duration;
 
 use super::direct_queue::Traffic;
-use super::frames::Answer;
 use super::rtt::{RTT_MAX, Rtt};
 use super::windows::Windows;
 use crate::rng::mix;
 use crate::time::Instant;
 use crate::wire::outbox::{Content, Envelope, Post};
+use crate::wire::transport::Answer;
 
 /// Maximum number of peers whose round-trip measurements are kept. When full, the least recently
 /// used is evicted.

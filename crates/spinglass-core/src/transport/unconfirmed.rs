@@ -7,10 +7,10 @@
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 
-use super::frames::{RUN_PACKETS_MAX, RUNS_MAX, Run};
 use super::queue::Queued;
 use crate::id::StreamId;
 use crate::time::Instant;
+use crate::wire::transport::{RUN_PACKETS_MAX, RUNS_MAX, Run};
 
 /// Maximum number of sent packets waiting to be listed in an acknowledgment request. When full, the
 /// oldest is left to gossip repair.

@@ -12,7 +12,6 @@ use core::time::Duration;
 
 use super::credit::CommonLoss;
 use super::direct_queue::{Traffic, Unicast};
-use super::frames::{Answer, Run, Subtree};
 use super::queue::{Flow, FlowId, Queued, cost};
 use super::socket_delay::SocketDelay;
 use super::window::{ABSENCE, PATH_TTL, Publisher, Sent, Step, Window};
@@ -22,6 +21,7 @@ use crate::rng::mix;
 use crate::time::Instant;
 use crate::wire::frame::{PacketKind, ReplyPort, Role};
 use crate::wire::outbox::Envelope;
+use crate::wire::transport::{Answer, Run, Subtree};
 
 /// Maximum number of per-peer congestion windows, and of per-peer counters of received bytes. When
 /// full, the least recently used is evicted.

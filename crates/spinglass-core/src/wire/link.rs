@@ -25,10 +25,10 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 pub use super::jumbo::JUMBO_DATAGRAM_BYTES;
+use super::members::record::MemberRecord;
 use crate::compact::{Index, Pieces};
 use crate::event::Reject;
 use crate::id::MemberId;
-use crate::members::MemberRecord;
 use crate::security::crypto::{Crypto, Domain, Epoch, LinkKey, Salt, TAG_BYTES};
 use crate::wire::{Malformed, Put, Reader};
 use follower::Follower;

@@ -7,7 +7,13 @@ pub(crate) mod envelope;
 pub mod frame;
 pub(crate) mod jumbo;
 pub mod link;
+pub(crate) mod members;
+pub(crate) mod multicast;
+pub(crate) mod origin;
 pub(crate) mod outbox;
+pub(crate) mod table;
+pub(crate) mod transport;
+pub(crate) mod unicast;
 
 use alloc::vec::Vec;
 use core::fmt;

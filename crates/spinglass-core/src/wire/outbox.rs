@@ -8,20 +8,20 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 
+use super::members::record::MemberRecord;
+use super::multicast::digest::Solicit;
+use super::origin::Peer;
+use super::table::row::TableRow;
 use crate::event::{Destinations, Transmit};
 use crate::id::{MemberId, StreamId};
-use crate::members::MemberRecord;
-use crate::members::path;
-use crate::multicast::Solicit;
-use crate::node::origin::Peer;
 use crate::security::crypto::Epoch;
 use crate::security::equivocation::Exhibit;
 use crate::security::handshake::Strange;
-use crate::table::TableRow;
-use crate::table::object;
 use crate::wire::frame::ReplyPort;
 use crate::wire::frame::types::Frame;
 use crate::wire::jumbo::MtuFrame;
+use crate::wire::members::path;
+use crate::wire::table::object;
 
 /// Maximum number of waiting control messages. When full, the oldest is dropped: gossip repeats
 /// itself.

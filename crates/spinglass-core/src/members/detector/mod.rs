@@ -32,7 +32,6 @@
 //! `VERDICTS_MAX` bound the memory.
 
 mod health;
-mod messages;
 mod outlook;
 mod rings;
 mod survey;
@@ -43,7 +42,9 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-pub use messages::{ACCUSATIONS_MAX, Accusation, Verdict, accuse, is_genuine};
+pub use crate::wire::members::accusation::{
+    ACCUSATIONS_MAX, Accusation, Verdict, accuse, is_genuine,
+};
 
 use crate::config::DetectorConfig;
 use crate::event::Reject;

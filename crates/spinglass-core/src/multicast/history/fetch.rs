@@ -12,14 +12,14 @@ use core::ops::Range;
 use core::time::Duration;
 
 use super::call::{Call, Liveness};
-use super::message::{Body, Evicted, RANGES_MAX};
 use super::{Fetching, HistoryEvent, Progress, send};
 use crate::id::{Incarnation, MemberId, StreamId};
 use crate::interest::share::PacketKey;
-use crate::multicast::slot::Hole;
-use crate::multicast::stream::Stream;
+use crate::multicast::streams::slot::Hole;
+use crate::multicast::streams::stream::Stream;
 use crate::multicast::{Cx, Multicast};
 use crate::time::Instant;
+use crate::wire::multicast::history::{Body, Evicted, RANGES_MAX};
 
 /// The number of packets asked for at once: it doubles while most arrive, and else halves. The
 /// publisher's congestion window decides how fast they leave.

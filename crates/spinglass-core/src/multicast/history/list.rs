@@ -7,17 +7,17 @@ use core::ops::Range;
 use core::time::Duration;
 
 use super::call::{Liveness, Source};
-use super::message::{Body, Listed, Next};
 use super::{MayRead, ago, send};
 use crate::id::{Incarnation, MemberId, StreamId, TopicId};
 use crate::interest::share::Rating;
-use crate::multicast::idle::is_over;
-use crate::multicast::keep::TAIL_ROUNDS;
-use crate::multicast::positions::Position;
-use crate::multicast::start::{START_MARGIN, StartPoint};
-use crate::multicast::stream::Stream;
+use crate::multicast::retention::keep::TAIL_ROUNDS;
+use crate::multicast::streams::idle::is_over;
+use crate::multicast::streams::positions::Position;
+use crate::multicast::streams::stream::Stream;
+use crate::multicast::subscription::start::{START_MARGIN, StartPoint};
 use crate::multicast::{Cx, Multicast};
 use crate::time::Instant;
+use crate::wire::multicast::history::{Body, Listed, Next};
 
 /// The next pages are asked for only while fewer packets than this are missing.
 const MISSING_MAX: usize = 512;

@@ -11,9 +11,9 @@ use bytes::Bytes;
 
 use crate::id::TopicId;
 use crate::interest::load::Load;
-use crate::multicast::held::HeldRun;
-use crate::multicast::held_runs::shrink;
-use crate::multicast::pool::Pool;
+use crate::multicast::retention::held::HeldRun;
+use crate::multicast::retention::held_runs::shrink;
+use crate::multicast::retention::pool::Pool;
 use crate::time::Instant;
 
 /// The memory that a run takes beside its buffer, and a topic beside its name and its runs.

@@ -4,8 +4,8 @@ use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use core::ops::Range;
 
-use super::message::{Evicted, RANGES_MAX};
 use crate::time::Instant;
+use crate::wire::multicast::history::{Evicted, RANGES_MAX};
 
 /// Whether a stream's holes are being fetched.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

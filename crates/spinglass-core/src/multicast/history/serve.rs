@@ -7,7 +7,6 @@ use core::ops::Range;
 use core::time::Duration;
 
 use super::log::{Index, Log};
-use super::message::{Body, Evicted, Listed, NAME_BYTES_MAX, Next, RANGE_PACKETS_MAX};
 use super::{ago, send};
 use crate::budget::take_one;
 use crate::id::{Incarnation, StreamId, TopicId};
@@ -15,8 +14,11 @@ use crate::interest::pattern::Matching;
 use crate::interest::share::Rating;
 use crate::interest::{has_patterns, share_in};
 use crate::multicast::{Cx, Multicast};
-use crate::node::origin::Peer;
 use crate::time::Instant;
+use crate::wire::multicast::history::{
+    Body, Evicted, Listed, NAME_BYTES_MAX, Next, RANGE_PACKETS_MAX,
+};
+use crate::wire::origin::Peer;
 use crate::wire::outbox::Way;
 
 /// Bytes served per round with spare capacity, and without it.

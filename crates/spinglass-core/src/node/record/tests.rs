@@ -14,7 +14,7 @@ use crate::event::{Destinations, Event, Gap, Message, Transmit};
 use crate::id::{Incarnation, Sequence, StreamId, TopicId};
 use crate::interest::share::Rating;
 use crate::members::path::{PathQuestion, Task};
-use crate::multicast::draft::Draft;
+use crate::multicast::format::draft::Draft;
 use crate::security::crypto::Hash;
 use crate::security::directives::NewDirective;
 use crate::security::identity::Refusal;

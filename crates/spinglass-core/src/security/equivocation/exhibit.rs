@@ -13,9 +13,9 @@ use bytes::Bytes;
 
 use crate::event::Offence;
 use crate::id::{MemberId, StreamId};
-use crate::multicast::PacketRef;
-use crate::table::{Kind, TableRow, UnverifiedRow, Version};
 use crate::wire::frame::{self, FRAME_HEADER_BYTES};
+use crate::wire::multicast::packet::PacketRef;
+use crate::wire::table::row::{Kind, TableRow, UnverifiedRow, Version};
 use crate::wire::{Malformed, Put, Reader};
 
 /// Maximum number of proven equivocators listed in one frame: 128 bytes beside a digest.

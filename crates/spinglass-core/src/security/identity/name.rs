@@ -4,8 +4,8 @@ use alloc::sync::Arc;
 use core::fmt;
 
 use crate::config::REGION_BYTES_MAX;
-use crate::node::NAME_BYTES_MAX;
-use crate::table::{PathError, ZonePath};
+use crate::id::NAME_BYTES_MAX;
+use crate::zone::{PathError, ZonePath};
 
 /// The URI scheme prefix of every SPIFFE ID.
 const SCHEME: &str = "spiffe://";

@@ -23,7 +23,7 @@ use core::fmt;
 
 use crate::security::rules::RuleError;
 use crate::security::rules::pattern::{TopicPattern, WordPattern, ZonePattern};
-use crate::table::{DEPTH_MAX, ZonePath};
+use crate::zone::{DEPTH_MAX, ZonePath};
 
 /// Prefix of the pseudo-topics on which a publish right encodes the right to be a voting replica of
 /// an ordered group.

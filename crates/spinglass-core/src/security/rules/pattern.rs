@@ -4,10 +4,10 @@ use alloc::sync::Arc;
 use core::fmt;
 
 use crate::config::REGION_BYTES_MAX;
-use crate::node::NAME_BYTES_MAX;
+use crate::id::NAME_BYTES_MAX;
 use crate::security::identity::{SpiffeId, TrustDomain, is_segment};
 use crate::security::rules::RuleError;
-use crate::table::{DEPTH_MAX, ZonePath};
+use crate::zone::{DEPTH_MAX, ZonePath};
 
 /// Maximum length of an access rule's pattern, in bytes, since it is encoded with a one-byte length
 /// prefix.

@@ -27,13 +27,13 @@ use crate::budget::take_one;
 use crate::error::NodeError;
 use crate::event::Reject;
 use crate::id::MemberId;
-use crate::members::MemberRecord;
 use crate::security::crypto::{Crypto, Domain, Hash};
 use crate::security::handshake::WELCOME_CHAIN_BYTES_MAX;
 use crate::security::identity::{Certified, Chain, Refusal};
 use crate::security::rules::{Action, Decision, NamePattern, Policy};
 use crate::wire::frame::{FRAME_HEADER_BYTES, WHO_IS_MAX};
 use crate::wire::link::LONG_HEADER_BYTES;
+use crate::wire::members::record::MemberRecord;
 pub use rights::Denied;
 use topics::Topics;
 

@@ -6,12 +6,14 @@ use alloc::sync::Arc;
 use super::{Holder, Trust};
 use crate::event::Reject;
 use crate::id::{MemberId, StreamId, TopicId};
-use crate::members::{MemberRecord, Members};
+use crate::members::Members;
 use crate::security::crypto::Crypto;
 use crate::security::directives;
 use crate::security::identity::SpiffeId;
 use crate::security::rules::{Action, Decision, Policy};
-use crate::table::{Kind, RESERVED, UnverifiedRow, VIA};
+use crate::table::{RESERVED, VIA};
+use crate::wire::members::record::MemberRecord;
+use crate::wire::table::row::{Kind, UnverifiedRow};
 
 impl Trust {
     /// Sets the access rules imposed by a fleet-wide directive. With `None`, the locally configured

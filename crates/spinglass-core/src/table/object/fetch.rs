@@ -6,12 +6,12 @@ use core::net::SocketAddr;
 
 use bytes::{Bytes, BytesMut};
 
-use super::messages::Ask;
-use super::name::ObjectName;
 use super::source::Source;
-use super::{BASE_BYTES_PER_ROUND, Failure, Intent, ObjectCx};
+use super::{BASE_BYTES_PER_ROUND, Failure, ObjectCx};
 use crate::time::Instant;
 use crate::wire::outbox::Content;
+use crate::wire::table::object::{Ask, Intent};
+use crate::wire::table::object_name::ObjectName;
 
 /// Maximum number of agents from which one object is downloaded in parallel. Further offers are
 /// ignored.

@@ -27,8 +27,6 @@
 //! ask or lose.
 
 mod fetch;
-mod messages;
-mod name;
 mod serve;
 mod source;
 mod store;
@@ -45,11 +43,11 @@ use core::net::SocketAddr;
 
 use bytes::Bytes;
 
-pub use messages::{Ask, PieceRef, parse_name};
-pub use name::ObjectName;
+pub use crate::wire::table::object::{ASK_PIECES_MAX, Ask, PieceRef, parse_name};
+pub use crate::wire::table::object_name::{OBJECT_BYTES_MAX, ObjectName, PIECE_BYTES};
 pub use tree::{Tree, verify};
 
-use crate::config::{MESSAGE_BYTES_MAX, ObjectsConfig};
+use crate::config::ObjectsConfig;
 use crate::event::Reject;
 use crate::members::RECORD_BYTES_MAX;
 use crate::rng::Prng;
@@ -60,19 +58,12 @@ use crate::time::Instant;
 use crate::wire::frame::FRAME_HEADER_BYTES;
 use crate::wire::link::{HEADER_BYTES_MAX, OVERHEAD_BYTES};
 use crate::wire::outbox::{Content, Post};
+use crate::wire::table::object::{HASH_BYTES, Intent};
 use crate::wire::{Put as _, varint_bytes};
 use fetch::{Allowance, Fetch};
 pub(crate) use serve::Requested;
 use serve::Server;
 use store::Store;
-
-/// The largest object: 16 MiB, as the largest message.
-pub const OBJECT_BYTES_MAX: usize = MESSAGE_BYTES_MAX;
-/// Size in bytes of an object's chunks (pieces); the last may be shorter. A chunk with the longest
-/// Merkle proof fits in a 1,200-byte datagram.
-pub const PIECE_BYTES: usize = 896;
-/// Maximum number of object chunks in one request.
-pub const ASK_PIECES_MAX: usize = 64;
 
 /// The bytes per round that object downloads, and likewise uploads, may still use under overload or
 /// congestion.
@@ -97,8 +88,7 @@ const DEPTH_MAX: usize =
 /// Asserts that a full object chunk with the longest Merkle proof fits in a datagram of the default
 /// size.
 const _: () = assert!(
-    OVERHEAD_BYTES + FRAME_HEADER_BYTES + 16 + 4 + 3 + DEPTH_MAX * tree::HASH_BYTES + PIECE_BYTES
-        <= 1200
+    OVERHEAD_BYTES + FRAME_HEADER_BYTES + 16 + 4 + 3 + DEPTH_MAX * HASH_BYTES + PIECE_BYTES <= 1200
 );
 
 /// The clock, table, outbox and other node state that object transfer borrows while it processes
@@ -112,17 +102,6 @@ pub(crate) struct ObjectCx<'a> {
     pub(crate) crypto: &'a mut dyn Crypto,
     pub(crate) outbox: Post<'a>,
     pub(crate) stats: &'a mut Stats,
-}
-
-/// An outgoing control message of the object transfer protocol.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Intent {
-    /// Ask whether an agent has an object.
-    Seek(ObjectName),
-    /// Reply to a search that this agent holds the object.
-    Have(ObjectName),
-    /// Request specific chunks of an object from an agent that holds it.
-    Ask(Ask),
 }
 
 /// State of an object at one agent.
@@ -569,6 +548,6 @@ pub(crate) fn received_bytes(piece: &PieceRef<'_>) -> usize {
 
 /// Returns the overhead, in bytes, of a datagram that carries an object chunk.
 fn piece_overhead_bytes(name: &ObjectName, index: u32) -> usize {
-    let path = name.depth() * tree::HASH_BYTES;
+    let path = name.depth() * HASH_BYTES;
     OVERHEAD_BYTES + FRAME_HEADER_BYTES + name.encoded_bytes() + varint_bytes(index.into()) + path
 }

@@ -7,8 +7,8 @@ use alloc::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 
-use super::name::ObjectName;
 use super::tree::Tree;
+use crate::wire::table::object_name::ObjectName;
 
 /// Maximum number of objects held, of any size. When full, the one fetched first is dropped.
 const OBJECTS_MAX: usize = 4096;

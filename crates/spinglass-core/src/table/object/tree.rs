@@ -7,11 +7,10 @@
 use alloc::vec::Vec;
 
 use super::PIECE_BYTES;
-use super::name::ObjectName;
 use crate::security::crypto::{Crypto, Domain, Hash};
 use crate::wire::Put as _;
-
-pub(crate) const HASH_BYTES: usize = 16;
+use crate::wire::table::object::HASH_BYTES;
+use crate::wire::table::object_name::ObjectName;
 
 /// The Merkle tree over an object's chunks, which lets each chunk be verified on its own.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -5,9 +5,9 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::messages::{PIECES_MAX, Piece};
 use crate::id::MemberId;
 use crate::time::Instant;
+use crate::wire::table::query::{PIECES_MAX, Piece};
 
 /// How long an unacknowledged query response stays cached: twenty times the retry timeout for a
 /// lost fragment.

@@ -28,7 +28,6 @@
 //! which functions computed a row.
 
 mod kept;
-mod messages;
 mod question;
 mod report;
 mod search;
@@ -43,7 +42,7 @@ use core::time::Duration;
 
 use spinglass_summary::Query;
 
-pub use messages::{
+pub use crate::wire::table::query::{
     ANSWER_BYTES_MAX, Ask, FETCH_MAX, Fetch, Message, PIECE_BYTES_MAX, PIECES_MAX, Piece,
     SQL_BYTES_MAX, WITHIN_MAX,
 };
@@ -63,7 +62,6 @@ use crate::transport::PathTable;
 use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Post;
 use kept::Kept;
-pub(crate) use messages::{ASK, FETCH};
 use search::{Asker, Failure, Search};
 use subquery::{Next, SIGN_WAIT, Subquery, Taken};
 

@@ -12,9 +12,9 @@ use alloc::vec::Vec;
 
 use spinglass_summary::{Row, Value};
 
-use super::messages::ANSWER_BYTES_MAX;
 use crate::security::identity::Chain;
 use crate::table::{ROW_BYTES_MAX, UnverifiedRow, ZonePath};
+use crate::wire::table::query::ANSWER_BYTES_MAX;
 use crate::wire::{Malformed, Put, Reader};
 
 /// Upper bound on the size of a query response's header: one 10-byte and three 5-byte varints, two

@@ -9,10 +9,10 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::messages::{FETCH_MAX, Piece};
 use crate::table::ZonePath;
 use crate::time::Instant;
 use crate::transport::PathTable;
+use crate::wire::table::query::{FETCH_MAX, Piece};
 
 /// The minimum time to wait for a reply to a subquery before trying another contact. It allows for
 /// evaluating the query, and is short relative to the overall timeout.

@@ -14,7 +14,6 @@ use super::bbr::{ACK_ALLOWANCE, Bbr, MILLION, bytes_in, time_for};
 use super::credit::{CommonLoss, Credit, Loss};
 use super::direct_queue::{DirectQueue, Traffic};
 use super::flight::{Flight, Sample};
-use super::frames::{Answer, Subtree};
 use super::gossip_queue::GossipQueue;
 use super::queue::{BURST_BYTES_MAX, FairQueue, FlowId, Limit, Queued};
 use super::rtt::{RTT_INITIAL, RTT_LOCAL, RTT_MAX, RTT_WITHOUT_QUEUE};
@@ -23,6 +22,7 @@ use crate::id::StreamId;
 use crate::time::Instant;
 use crate::wire::frame::{PacketKind, ReplyPort};
 use crate::wire::outbox::Envelope;
+use crate::wire::transport::{Answer, Subtree};
 
 /// The pacer allows a burst of this much time's worth of data, and drains a queue in steps of
 /// `STEP_TIME`.

@@ -13,10 +13,11 @@ use self::types::{
     CERTIFICATE, DIGEST, EXHIBIT, FRAGMENT, PIECE, PROVEN, RECORD, REPAIR, ROW, SPREAD,
     SPREAD_TO_ASSISTANT, SPREAD_TO_LEAF, SPREAD_TO_SUBSTITUTE, TAIL,
 };
+use super::members::record::RECORDS_PER_DATAGRAM;
+use super::multicast::fragment::Fragment;
+use super::multicast::packet::PacketRef;
 pub use crate::compat::Frame;
 pub use crate::compat::put_frame::*;
-use crate::members::RECORDS_PER_DATAGRAM;
-use crate::multicast::{Fragment, PacketRef};
 use crate::security::identity::Chain;
 use crate::wire::{Malformed, Put as _, Reader};
 
@@ -207,7 +208,9 @@ impl TimeReport {
 
 /// Asserts that a full batch of member records fits in a default-size datagram, with its header and
 /// authentication tag.
-const _: () = assert!(RECORDS_PER_DATAGRAM * (crate::members::RECORD_BYTES_MAX + 3) <= 1200 - 60);
+const _: () = assert!(
+    RECORDS_PER_DATAGRAM * (crate::wire::members::record::RECORD_BYTES_MAX + 3) <= 1200 - 60
+);
 
 #[doc(hidden)]
 #[deprecated(note = "renamed to `TimeReport`")]

@@ -6,20 +6,27 @@ use super::{ReplyPort, TimeReport, WHAT_TOPIC_MAX, WHO_IS_MAX, put, put_exhibit,
 use crate::event::Reject;
 use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::TEXT_BYTES_MAX;
-use crate::members::UnverifiedRecord;
-use crate::members::detector::Verdict;
-use crate::members::path::{PathAnswer, PathQuestion};
-use crate::multicast::history::HistoryMessage;
-use crate::multicast::{Digest, Fragment, PaceAsk, PaceReport, PacketRef, Position, Solicit};
-use crate::node::{SignedDirect, SignedSignal};
 use crate::security::epochs::{KeyAsk, KeyGive};
 use crate::security::equivocation::{Body, ExhibitRef, Proven};
 use crate::security::identity::Chain;
-use crate::table::object::{self, Ask, ObjectName, PieceRef};
-use crate::table::query::{self, Message};
-use crate::table::{Cursor, Inventory, Page, RowKey, TableDigest, UnverifiedRow, Want};
-use crate::transport::{Ack, AckRequest};
 use crate::wire::jumbo::MtuFrame;
+use crate::wire::members::accusation::Verdict;
+use crate::wire::members::path::{PathAnswer, PathQuestion};
+use crate::wire::members::record::UnverifiedRecord;
+use crate::wire::multicast::digest::{Digest, Solicit};
+use crate::wire::multicast::fragment::Fragment;
+use crate::wire::multicast::history::HistoryMessage;
+use crate::wire::multicast::pace::{PaceAsk, PaceReport};
+use crate::wire::multicast::packet::PacketRef;
+use crate::wire::multicast::position::Position;
+use crate::wire::table::gossip::{Inventory, TableDigest, Want};
+use crate::wire::table::listing::{Cursor, Page};
+use crate::wire::table::object::{self, Ask, PieceRef};
+use crate::wire::table::object_name::ObjectName;
+use crate::wire::table::query::{self, Message};
+use crate::wire::table::row::{RowKey, UnverifiedRow};
+use crate::wire::transport::{Ack, AckRequest};
+use crate::wire::unicast::{SignedDirect, SignedSignal};
 use crate::wire::{Malformed, Put, Reader, are_disjoint};
 
 /// Generates the [`Frame`] enum from a table. Each row gives a type code's name and value, the

@@ -1,0 +1,161 @@
+//! Delivery: passes each stream's messages and gaps to its topic's consumer, in order.
+
+use core::mem::replace;
+use core::time::Duration;
+
+use super::delivery::Consumer;
+use crate::event::{Event, Gap, Message};
+use crate::id::{Sequence, StreamId};
+use crate::interest::share::{Rating, Sieve};
+use crate::multicast::format::draft::Draft;
+use crate::multicast::format::framing::{Assembled, Assembler, Contents, MessageBatch, Whole};
+use crate::multicast::history::HistoryEvent;
+use crate::multicast::streams::set::Class;
+use crate::multicast::streams::slot::Next;
+use crate::multicast::streams::tally::TopicTally;
+use crate::multicast::{Cx, Multicast};
+use crate::timer::Timer;
+use crate::trace::Seen;
+
+impl Multicast {
+    /// Delivers the next messages and gaps of a stream, regardless of its sender's other streams.
+    pub(in crate::multicast) fn deliver_stream(&mut self, id: StreamId, cx: &mut Cx<'_>) {
+        if self.is_starting(&id) {
+            return;
+        }
+        let consumer = self.consumer(id.topic);
+        let has_history = self.history.is_some() && self.has_history_topic(id.topic);
+        let Some(stream) = self.streams.get_mut(&id) else { return };
+        if stream.discover_until_round.is_some_and(|until| self.round < until) {
+            return;
+        }
+        stream.discover_until_round = None;
+        let (sieve, deliver_from) = (stream.delivered, stream.deliver_from);
+        let takes_batches = consumer == Consumer::Application
+            && sieve.rating() == Rating::ALL
+            && !cx.tracer.is_enabled();
+        let has_history = has_history && stream.class == Class::Application;
+        let mut delay = Duration::ZERO;
+        while stream.credit > 0 {
+            stream.end_replay(stream.next());
+            if stream.want_next(cx.now, self.round) {
+                cx.timers.set_earlier(Timer::Solicit, cx.now + self.gap_wait);
+                break;
+            }
+            let Some(next) = stream.pop_next() else { break };
+            // A run of missing packets may reach beyond the replay.
+            stream.end_replay(stream.next() - 1);
+            match next {
+                Next::Packet(sequence, held) => {
+                    let is_first = sequence >= deliver_from && replace(&mut stream.begins, false);
+                    if is_first && stream.newest.is_truncated() {
+                        let dropped = stream.kept_from(self.round).min(sequence);
+                        if dropped > 0 {
+                            emit_gap(consumer, id, 0, dropped, cx);
+                        }
+                    }
+                    stream.credit = stream.credit.saturating_sub(held.len());
+                    let content = &stream.joined_content(&held);
+                    let Some(assembler) = &mut stream.assembler else { continue };
+                    let waited = self.config.round * self.round.saturating_sub(held.round + 1);
+                    let sent = stream.history.on_delivery(sequence);
+                    let age = sent.map_or(waited, |sent| cx.now.since(sent).max(waited));
+                    if has_history && replace(&mut delay, age) != age {
+                        cx.deliveries.emit_history(HistoryEvent::Delayed(age));
+                    }
+                    let run = Contents { sequence, packet_bytes: held.content_bytes(), content };
+                    let tally = &mut stream.tally;
+                    let pushed = assembler.push_run(id, run, held.first(), |it| match it {
+                        Assembled::Batch(batch) if takes_batches && sequence >= deliver_from => {
+                            emit_batch(batch, tally, cx);
+                        }
+                        messages => messages.for_each(|whole| {
+                            if whole.first.0 >= deliver_from {
+                                emit_message(consumer, &sieve, id, whole, tally, cx);
+                            }
+                        }),
+                    });
+                    let (Ok(last) | Err(last)) = pushed;
+                    let bytes = stream.pop_until(last.0 + 1);
+                    stream.credit = stream.credit.saturating_sub(bytes);
+                    if pushed.is_err() {
+                        emit_gap(consumer, id, last.0, 1, cx);
+                    }
+                }
+                Next::PassedOver => stream.assembler.iter_mut().for_each(Assembler::cut),
+                Next::Lost { from, packets, thinned } => {
+                    cx.stats.packets_thinned += thinned;
+                    cx.stats.packets_lost += packets - thinned;
+                    stream.tally.packets_lost += packets;
+                    // Packets that were carried for others, sent before the application wanted
+                    // them, or no longer kept are no gap.
+                    let kept = if stream.begins { stream.kept_from(self.round) } else { 0 };
+                    let kept = kept.min(stream.owed_from);
+                    let mut numbers =
+                        from.max(deliver_from).max(kept)..from.saturating_add(packets);
+                    let is_meant =
+                        |number| sieve.takes(number) && (stream.is_replayed || stream.took(number));
+                    let are_meant = numbers.any(is_meant);
+                    let Some(assembler) = &mut stream.assembler else { continue };
+                    let open = assembler
+                        .open_since()
+                        .filter(|first| sieve.takes(first.0) && first.0 >= deliver_from);
+                    if open.is_some() || are_meant {
+                        if let Some(Some(count)) = stream.history.count(&(from..from + packets)) {
+                            let gap = Gap { stream: id, from: Sequence(from), packets };
+                            let count = u64::from(count) + u64::from(open.is_some());
+                            cx.deliveries.emit_history(HistoryEvent::Counted(gap, count));
+                        }
+                        emit_gap(consumer, id, from, packets, cx);
+                    }
+                    assembler.cut();
+                }
+            }
+        }
+        if !delay.is_zero() {
+            cx.deliveries.emit_history(HistoryEvent::Delayed(Duration::ZERO));
+        }
+    }
+}
+
+/// Delivers a message if the subscriber's sample includes the packet in which it starts.
+fn emit_message(
+    consumer: Consumer,
+    sieve: &Sieve,
+    stream: StreamId,
+    whole: Whole,
+    tally: &mut TopicTally,
+    cx: &mut Cx<'_>,
+) {
+    if !sieve.takes(whole.first.0) {
+        return;
+    }
+    tally.delivered(1, whole.draft.payload.len());
+    let Whole { first, last, draft: Draft { headers, payload } } = whole;
+    cx.stats.messages_delivered += 1;
+    cx.stats.bytes_delivered += payload.len() as u64;
+    let delivered = || Seen::Delivered { last, bytes: payload.len() };
+    cx.tracer.note(cx.now, stream, first.0, delivered);
+    let message = Message { stream, first, last, headers, payload };
+    cx.deliveries.push(consumer, Event::Message(message));
+}
+
+fn emit_batch(batch: MessageBatch, tally: &mut TopicTally, cx: &mut Cx<'_>) {
+    tally.delivered(batch.len(), batch.payload_bytes());
+    cx.stats.messages_delivered += batch.len() as u64;
+    cx.stats.bytes_delivered += batch.payload_bytes() as u64;
+    cx.deliveries.emit_batch(batch);
+}
+
+pub(in crate::multicast) fn emit_gap(
+    consumer: Consumer,
+    stream: StreamId,
+    from: u64,
+    packets: u64,
+    cx: &mut Cx<'_>,
+) {
+    cx.stats.gaps += 1;
+    cx.tracer.note_lost(cx.now, stream, from, packets);
+    let gap = Gap { stream, from: Sequence(from), packets };
+    cx.deliveries.push(consumer, Event::Gap(gap));
+}

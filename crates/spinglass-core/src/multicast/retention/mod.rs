@@ -1,0 +1,8 @@
+//! The packets that a member holds, and for how long.
+
+pub(super) mod eviction;
+pub(super) mod held;
+pub(super) mod held_runs;
+pub(super) mod keep;
+pub(super) mod pool;
+pub(super) mod replay;

@@ -1,0 +1,7 @@
+//! The publisher's side: from messages to signed packets, and the tree that they take.
+
+pub(super) mod own;
+pub(super) mod publish;
+pub(super) mod send_queue;
+pub(super) mod sender;
+pub(super) mod shape;

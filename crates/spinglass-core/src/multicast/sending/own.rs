@@ -1,0 +1,84 @@
+//! Reads this member's own messages back for its application, from the packets that it holds for
+//! others. They are put together like any other sender's.
+//!
+//! Reading changes nothing in the protocol, and is not part of a recording.
+
+use crate::config::Start;
+use crate::event::{Event, Gap, Message};
+use crate::id::Sequence;
+use crate::multicast::format::draft::Draft;
+use crate::multicast::format::framing::{Assembler, Whole};
+use crate::multicast::streams::stream::Stream;
+use crate::multicast::{Multicast, TopicId};
+
+/// A cursor with which the application reads back the messages that its own member published under
+/// one topic id.
+#[derive(Debug)]
+pub struct OwnReader {
+    topic: TopicId,
+    next: u64,
+    assembler: Assembler,
+}
+
+impl Multicast {
+    /// A reader of this member's own messages, from the next packet on, or from the first one held.
+    pub(crate) fn own_reader(&self, topic: TopicId, start: Start) -> OwnReader {
+        let from = |stream: &Stream| match start {
+            Start::Live => stream.high(),
+            // Retained packets that are no longer held become a gap.
+            Start::Buffered if stream.newest.is_truncated() => 0,
+            Start::Buffered => stream.low(true).min(stream.kept_from(self.round)),
+        };
+        let next = self.own_stream(topic).map_or_else(|| self.next_own(topic), from);
+        let assembler = if next == 0 { Assembler::at_start() } else { Assembler::default() };
+        OwnReader { topic, next, assembler }
+    }
+
+    /// Reports the messages sent since the reader's last read. Packets that are no longer held are
+    /// a gap.
+    pub(crate) fn read_own(&self, reader: &mut OwnReader, mut emit: impl FnMut(Event)) {
+        let Some(stream) = self.own_stream(reader.topic) else { return };
+        let id = stream.id;
+        while reader.next < stream.high() {
+            let from = reader.next;
+            let Some(held) = stream.held(from) else {
+                let held = stream.held_falling(from..u64::MAX).last();
+                reader.next = held.map_or_else(|| stream.high(), |(sequence, _)| sequence);
+                reader.assembler.cut();
+                let packets = reader.next - from;
+                emit(Event::Gap(Gap { stream: id, from: Sequence(from), packets }));
+                continue;
+            };
+            reader.next += 1;
+            let message = |whole: Whole| {
+                let Whole { first, last, draft: Draft { headers, payload } } = whole;
+                emit(Event::Message(Message { stream: id, first, last, headers, payload }));
+            };
+            // This member has framed the packet, so it is well formed.
+            let _ = reader.assembler.push(Sequence(from), held.first(), &held.content(), message);
+        }
+    }
+
+    /// The ids of the topics on which this member has published.
+    pub(crate) fn own_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
+        let idle = self.idle.iter().flat_map(|idle| idle.positions.after(None));
+        let idle = idle.filter(|(id, _)| id.sender == self.own).map(|(id, _)| id.topic);
+        self.sent_topics().chain(idle)
+    }
+
+    /// The published topics for which this member still holds packets, or has messages waiting.
+    pub(crate) fn sent_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
+        self.senders.keys().copied()
+    }
+
+    /// Whether this member has published on a topic.
+    pub(crate) fn has_published(&self, topic: TopicId) -> bool {
+        let is_used =
+            |it| self.senders.contains_key(&it) || self.position(&self.own_id(it)).is_some();
+        is_used(topic.plain()) || is_used(topic.for_all())
+    }
+
+    fn own_stream(&self, topic: TopicId) -> Option<&Stream> {
+        self.streams.get(&self.own_id(topic))
+    }
+}
