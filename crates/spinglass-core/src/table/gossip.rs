@@ -1,4 +1,4 @@
-//! Rounds of the table's gossip, and the messages exchanged: see [`messages`](crate::wire::table::gossip).
+//! Rounds of the table's gossip, and its [messages](crate::wire::table::gossip).
 
 use alloc::collections::BTreeSet;
 use alloc::sync::Arc;

@@ -1,4 +1,4 @@
-//! Sends a run in its [compact form](crate::wire::multicast::run), cut into fragments of one datagram each.
+//! Sends a run in its compact form, cut into fragments of one datagram each.
 //!
 //! ```text
 //!  role u8 | tag 4 | index u8 | packets u8 | count u8 | stride u16 | last u16 |

@@ -1,4 +1,4 @@
-//! Reassembles runs from their [fragments](crate::multicast::format::fragment), in the buffers that then hold them.
+//! Reassembles runs from their fragments, in the buffers that then hold them.
 //!
 //! Fragments are not signed, so any member can send false ones, or fill this table. After any
 //! failure this member stops inviting fragments, and again gets packets that it can verify alone.

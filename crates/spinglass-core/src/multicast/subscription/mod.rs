@@ -1,4 +1,4 @@
-//! What a member subscribes to, and where its streams start.
+//! A member's subscriptions, and the positions at which its streams start.
 
 pub(super) mod cap;
 pub(super) mod patterns;
