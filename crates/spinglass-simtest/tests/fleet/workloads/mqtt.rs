@@ -23,6 +23,8 @@ use crate::world::{Phase, World};
 const SUBSCRIBERS: usize = 2;
 /// Stands for the publisher that roams, in place of a member's number.
 const ROAMER: usize = usize::MAX;
+/// The least time after which a connecting client's agent goes on without another one's answer.
+const CALL_TIMEOUT: Duration = Duration::from_secs(1);
 const GAPS: &str = "$SYS/broker/gaps";
 
 /// A message's publisher, and its number among all messages.
@@ -127,9 +129,11 @@ impl Mqtt {
                     publish(&mut client, "readings", encode(id), false).await?;
                     mqtt.roamed.borrow_mut().insert(id, (at, member.number))
                 };
+                let begun = time();
                 agent.call(visit).await;
-                // Only clocks order two connections at agents that do not see each other.
-                if world.network.is_partitioned() || world.plan.tiny.rows {
+                // Only clocks order two connections at agents that do not reach each other.
+                let has_timed_out = time() >= begun + CALL_TIMEOUT;
+                if world.network.is_partitioned() || world.plan.tiny.rows || has_timed_out {
                     env::sleep(Duration::from_secs(1)).await;
                 }
             }
