@@ -1,6 +1,6 @@
 """Measures linearizable reads and writes per second, in the store and in etcd, with 1 and 64 clients.
 
-    sudo python3 opponents/etcd/throughput.py target/release/spinglass [OTHER_PROGRAM]
+    sudo python3 opponents/etcd/throughput.py target/release/spinglass
 
 Each system has three members on disk, in network namespaces on a bridge with MTU 1,500. The clients use HTTP (etcd's
 JSON gateway), first at the leader and then at a follower, on 100 keys with values of 100 bytes. The systems take turns
@@ -151,10 +151,9 @@ def rate(system: System, member: int, operation: str, clients: int, seconds: int
 
 
 def main() -> None:
-    """Measures all systems, and prints a table."""
+    """Measures all systems, and prints the report."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", help="the program `spinglass`")
-    parser.add_argument("other", nargs="?", help="another version of it, such as a release")
     parser.add_argument("--seconds", type=int, default=2, help="the duration of each load (default: 2)")
     parser.add_argument("--data", default="/var/tmp", help="a folder on the disk to use (default: /var/tmp)")
     options = parser.parse_args()
@@ -162,21 +161,16 @@ def main() -> None:
         folder = Path(stack.enter_context(tempfile.TemporaryDirectory(dir=options.data)))
         machines = make_network(stack)
         systems = [start_agents(machines, folder, "ours", options.program, 7710), start_etcd(machines, folder)]
-        if options.other:
-            systems.append(start_agents(machines, folder, "other", options.other, 7711))
         # Agents that have not met yet could each found a store.
         time.sleep(2)
         for system in systems:
             rate(system, wait_for_leader(system), "writes", 64, 1)
-        print(f"{'per second':32}" + "".join(f"{system.name:>8}" for system in systems) + "  ours/etcd")
         report = []
         for clients, operation, role in itertools.product((1, 64), ("reads", "writes"), ("leader", "follower")):
             rates = {}
             for system in systems:
                 member = (wait_for_leader(system) + (role == "follower")) % MEMBERS
                 rates[system.name] = rate(system, member, operation, clients, options.seconds)
-            load, columns = f"{operation}, {clients} at the {role}", "".join(f"{it:8}" for it in rates.values())
-            print(f"{load:32}{columns}{rates['ours'] / rates['etcd']:11.2f}", flush=True)
             report.append({"operation": operation, "clients": clients, "at": role, **rates})
     print(json.dumps(report))
 

@@ -1,8 +1,6 @@
-"""Draws the plots of docs/lab/benchmarks.md from the results of run.py. Needs matplotlib."""
+"""Draws the plots of docs/lab/benchmarks.md from the recorded results. Needs matplotlib."""
 
-import argparse
 import json
-import re
 from pathlib import Path
 from typing import Any
 
@@ -10,7 +8,7 @@ import matplotlib
 from matplotlib.figure import Figure
 from matplotlib.ticker import LogLocator
 
-from run import RESULTS
+LAB = Path(__file__).resolve().parents[2] / "docs/lab"
 
 # For each series, its value in each row. The first series has all rows.
 Series = dict[str, dict[str, float]]
@@ -20,11 +18,19 @@ matplotlib.rcParams["svg.fonttype"] = "none"
 matplotlib.rcParams["svg.hashsalt"] = "spinglass"
 matplotlib.rcParams["font.sans-serif"] = ["DejaVu Sans"]
 METADATA = {"Date": None, "Creator": None}
-ONE_SENDER = r"1 KB, \d+ members"
+LOADS = {
+    "16x100B": "100 B, 16 members",
+    "2x1KB": "1 KB, 2 members",
+    "8x1KB": "1 KB, 8 members",
+    "16x1KB": "1 KB, 16 members",
+    "32x1KB": "1 KB, 32 members",
+    "32x7KB": "7 KB, 32 members",
+    "all8": "1 KB, 8 members that all send",
+}
 
 
 def messages(results: Any) -> Series:
-    ours = {load: systems[0] for load, systems in results["messages"].items()}
+    ours = {load: results[f"messages.{label}"]["ours"][0] for label, load in LOADS.items()}
     fields = {"peers in clear": "rate_over_best", "peers with TLS": "rate_over_best_tls"}
     return {
         name: {load: it[field] for load, it in ours.items() if it[field] is not None}
@@ -72,13 +78,13 @@ def draw(title: str, series: Series, path: Path) -> None:
 
 def draw_group_sizes(results: Any, path: Path) -> None:
     """Draws each system's rate against the group's size, with limited and with unlimited links."""
-    loads = (it for load, it in results["messages"].items() if re.fullmatch(ONE_SENDER, load))
     cases = {
-        "Each member can send 25 Mbit/s": results["limited_links"],
-        "Unlimited links, two shared cores": [it for systems in loads for it in systems],
+        "Each member can send 25 Mbit/s": [f"limited.{size}" for size in (4, 8, 16, 32, 64)],
+        "Unlimited links, two shared cores": [f"messages.{size}x1KB" for size in (2, 8, 16, 32)],
     }
     figure = Figure(figsize=(7.5, 3.6), layout="constrained")
-    for index, (title, medians) in enumerate(cases.items()):
+    for index, (title, runs) in enumerate(cases.items()):
+        medians = [it for run in runs for it in results[run]["ours"] + results[run]["others"]]
         axes = figure.add_subplot(1, len(cases), index + 1, title=title, xlabel="members")
         for name, marker in {"Spinglass": "o", "Zenoh": "s", "NATS": "^"}.items():
             own = [it for it in medians if it["name"].startswith(name) and it["role"] != "peer_tls"]
@@ -104,20 +110,11 @@ PLOTS = {
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--results", type=Path, default=RESULTS, help="default: %(default)s")
-    path = parser.parse_args().results
-    results, folder = json.loads(path.read_text()), path.parent / "figures"
-    folder.mkdir(exist_ok=True)
+    recorded = json.loads((LAB / "benchmarks.json").read_text())
+    results = {name.removeprefix("deployed."): it.get("report") for name, it in recorded.items()}
     for name, (title, series) in PLOTS.items():
-        if series.__name__ in results:
-            file = folder / f"{path.stem}-{name}.svg"
-            draw(title, series(results), file)
-            print(file)
-    if {"messages", "limited_links"} <= results.keys():
-        file = folder / f"{path.stem}-group-sizes.svg"
-        draw_group_sizes(results, file)
-        print(file)
+        draw(title, series(results), LAB / f"figures/benchmarks-{name}.svg")
+    draw_group_sizes(results, LAB / "figures/benchmarks-group-sizes.svg")
 
 
 if __name__ == "__main__":

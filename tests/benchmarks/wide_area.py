@@ -126,8 +126,10 @@ def measure(link: Shape, command: Words, sender: int) -> dict[str, float]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("programs", type=Path, help="the folder of programs, as for run.py")
-    programs = parser.parse_args().programs.resolve()
+    parser.add_argument("programs", type=Path, help="the folder of spinglass and spinglass-lab")
+    parser.add_argument("nats", type=Path, help="the program of opponents/nats")
+    options = parser.parse_args()
+    programs, nats = options.programs.resolve(), options.nats.resolve()
     isolate("/run/wide-area", str(programs / "spinglass"))
     agents = [programs / "spinglass-lab", "member", "--agent", programs / "spinglass"]
     report = [
@@ -135,7 +137,7 @@ def main() -> None:
             "link": asdict(link),
             "Spinglass": measure(link, agents, sender=0),
             # The server is at member 0. Across the link, it would drop the subscriber as too slow.
-            "NATS": measure(link, [programs / "spinglass-opponent-nats"], sender=1),
+            "NATS": measure(link, [nats], sender=1),
         }
         for link in LINKS
     ]

@@ -1,6 +1,6 @@
 """Times the transfer of an object between two agents in network namespaces, at MTU 1,500.
 
-Needs root, `ip`, and `tc` for --rate. Prints a line of JSON for each run:
+Needs root, `ip`, and `tc` for --rate. Prints a list in JSON, with these for each run:
 
   command_s    the whole of `spinglass table get --to`
   transfer_s   until 99.9 % of the bytes had arrived at the fetcher's interface
@@ -85,8 +85,7 @@ def main() -> None:
             run(f"{near.prefix} tc qdisc add dev lan0 root {limit}")
         holder = start_agent(programs[0], near, "holder", ADDRESSES[0])
         fetcher = start_agent(programs[1], far, "fetcher", ADDRESSES[1])
-        for _ in range(options.runs):
-            print(json.dumps(measure(holder, fetcher, options.bytes)), flush=True)
+        print(json.dumps([measure(holder, fetcher, options.bytes) for _ in range(options.runs)]))
 
 
 if __name__ == "__main__":

@@ -53,6 +53,10 @@ usage: cargo xtask test              every test of Rust, Python and the console;
                                      run bars, one line per figure:
                                      BAR name measured target PASS|SHORT;
                                      --as-tests: with the program that the tests build
+       cargo xtask bars --record [deployed | core.NAME ...]
+                                     also save the results in docs/lab/benchmarks.json,
+                                     and update the tables and plots of docs/lab
+       cargo xtask bars --tables     only update those tables, after a change of targets
        cargo xtask threats [--list] [T-01 ...]
                                      test the defence against each attacker, with and
                                      without it

@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
 use crate::shell::{cargo, root};
-use crate::{exhaustive, pages, supply};
+use crate::{bars, exhaustive, pages, supply};
 
 /// The name of a source tidiness check, and the violations that it found.
 pub(crate) type Checked = (&'static str, Vec<String>);
@@ -188,6 +188,7 @@ pub(crate) fn all() -> Result<Vec<Checked>> {
         ("new public types can grow", exhaustive::faults(&files)?),
         ("dependencies are known", supply::faults()?),
         ("documents hang together", pages::faults()?),
+        ("tables show the recorded results", bars::stale_tables()?),
     ])
 }
 

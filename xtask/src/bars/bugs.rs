@@ -37,7 +37,7 @@ const STORE_SEEDS: [&str; 5] = ["test", "--package", "spinglass", "--lib", "stor
 
 /// Builds the code with each deliberate protocol bug in turn, and returns whether the tests catch
 /// all of them.
-pub(crate) fn run(bar: &str) -> Result<bool> {
+pub(super) fn run(bar: &str) -> Result<bool> {
     let names = names()?;
     let clean = passes(&SEEDS, &Tree::working()?)?;
     let mut good = clean && names.len() >= BUGS_MIN;
@@ -57,7 +57,7 @@ pub(crate) fn run(bar: &str) -> Result<bool> {
 
 /// Builds the code with each deliberate store bug in turn, and returns whether the store's
 /// simulation catches each within 1,000 seeds.
-pub(crate) fn run_store(bar: &str) -> Result<bool> {
+pub(super) fn run_store(bar: &str) -> Result<bool> {
     let mut good = true;
     for Bug { name, .. } in Bug::all()?.into_iter().filter(|bug| bug.name.starts_with(STORE)) {
         let measured =
@@ -121,7 +121,7 @@ fn names() -> Result<Vec<String>> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::cost;
+    use super::super::measurements::UNSIGNED;
     use super::*;
 
     #[test]
@@ -131,7 +131,7 @@ mod tests {
         for Bug { name, .. } in Bug::all().unwrap() {
             let is_threat = THREATS.iter().any(|threat| threat.bug == name);
             assert!(
-                is_threat || name.starts_with(STORE) || names.contains(&name) || name == cost::BUG,
+                is_threat || name.starts_with(STORE) || names.contains(&name) || name == UNSIGNED,
                 "{name}"
             );
         }

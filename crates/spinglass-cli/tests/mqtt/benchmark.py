@@ -1,8 +1,7 @@
 """Measures agents beside mosquitto. The parts are: throughput, persistent, idle, retained, wills.
 
 Use a release build on an idle machine. Clients connect on their broker's loopback interface, and
-brokers to each other by links with an MTU of 1,500. The last line has the results of throughput
-and idle in JSON.
+brokers to each other by links with an MTU of 1,500. The last line is a report in JSON.
 """
 
 import json
@@ -23,10 +22,6 @@ MANY = 10_000
 REPORT = defaultdict(dict)
 
 
-def target(text, is_met):
-    print(f"  target {'met' if is_met else 'MISSED'}: {text}")
-
-
 def bridged(network, settings=MOSQUITTO):
     sink = network.add(Mosquitto).start(settings)
     bridge = f"connection bridge\naddress {sink.address}:{PORT}\ntopic # out 1"
@@ -41,48 +36,30 @@ def throughput():
         a, b = network.fleet(2)
         (alone,) = other.fleet(1)
         paths = {
-            "mosquitto": [network.add(Mosquitto).start(MOSQUITTO)] * 2,
-            "mosquitto, no delay": [network.add(Mosquitto).start(NO_DELAY)] * 2,
-            "bridged": bridged(network),
-            "bridged, no delay": bridged(network, NO_DELAY),
-            "single agent": (alone, alone),
-            "same agent of two": (a, a),
-            "another agent": (a, b),
+            ("mosquitto", "default"): [network.add(Mosquitto).start(MOSQUITTO)] * 2,
+            ("mosquitto", "no_delay"): [network.add(Mosquitto).start(NO_DELAY)] * 2,
+            ("bridged", "default"): bridged(network),
+            ("bridged", "no_delay"): bridged(network, NO_DELAY),
+            ("agents", "single"): (alone, alone),
+            ("agents", "same"): (a, a),
+            ("agents", "across"): (a, b),
         }
-        for window in (0, 20, 1):
-            mode = f"QoS 1, window {window}" if window else "QoS 0"
-            print(f"{mode}: messages of {load.PAYLOAD} bytes per second, median of {ROUNDS}")
-            results = {name: [] for name in paths}
-            for name in list(paths) * ROUNDS:
-                results[name].append(load.stream(*paths[name], window, SECONDS))
-            rates = {}
-            for name, runs in results.items():
+        # With QoS 1, the window is the number of messages in flight.
+        for mode, window in ("qos0", 0), ("window20", 20), ("window1", 1):
+            results = {path: [] for path in paths}
+            for path in list(paths) * ROUNDS:
+                results[path].append(load.stream(*paths[path], window, SECONDS))
+            for (system, variant), runs in results.items():
                 median = sorted(runs)[ROUNDS // 2]
-                rates[name] = median.rate
-                REPORT[mode][name] = {
+                REPORT[mode].setdefault(system, {})[variant] = {
                     "rate": median.rate,
                     "is_exact": all(it.is_exact for it in runs),
                     "generator_cpu": median.generator_cpu,
                 }
-                print(
-                    f"  {name:19}{median.rate:10,.0f} ({min(runs).rate:,.0f} to "
-                    f"{max(runs).rate:,.0f}), lost {sum(it.lost for it in runs)}, "
-                    f"sequence {'exact' if all(it.is_exact for it in runs) else 'BROKEN'}, "
-                    f"generator at {median.generator_cpu:.0%} of a core"
-                )
-            for ours, theirs, share in (
-                ("single agent", "mosquitto", 1),
-                ("same agent of two", "mosquitto", 1),
-                ("another agent", "mosquitto", 0.5),
-                ("another agent", "bridged", 1),
-            ):
-                ratio = rates[ours] / max(rates[theirs], rates[f"{theirs}, no delay"])
-                is_met = ratio >= share and all(it.is_exact for it in results[ours])
-                target(f"{ours} / {theirs} = {ratio:.2f}, at least {share}, no loss", is_met)
 
 
 def persistent():
-    print("QoS 1 to a persistent session, window 20, saved each second or sooner")
+    """QoS 1 to a session that is saved each second, and its move with 1,000 queued messages."""
     session = {"clean": False, "session_expiry": 600}
     saving = "persistence true\nautosave_interval 1\npersistence_file {}.db\n"
     with Network() as network:
@@ -91,30 +68,26 @@ def persistent():
         brokers = [a, *(network.add(Mosquitto).start(it) for it in settings)]
         rounds = [[load.stream(it, it, 20, 3, **session) for it in brokers] for _ in range(ROUNDS)]
         ours, *theirs = (sorted(runs)[ROUNDS // 2].rate for runs in zip(*rounds, strict=True))
-        target(f"{ours:,.0f} / {max(theirs):,.0f} per second, at least 1", ours >= max(theirs))
+        REPORT["persistent"] = {"agent": ours, "mosquitto": max(theirs)}
         a.connect("mover", **session).subscribe("moved").disconnect()
         a.connect().publish_all(("moved", bytes(1000)) for _ in range(1000))
         start = time.monotonic()
         b.connect("mover", **session).messages(1000)
-        seconds = time.monotonic() - start
-        target(f"1,000 messages of 1 KB move and arrive in {seconds:.3f} s, within 1", seconds <= 1)
+        REPORT["persistent"]["move_seconds"] = time.monotonic() - start
 
 
 def idle():
-    print(f"{MANY:,} idle clients with one subscription each: resident memory")
+    """The resident memory for many idle clients with one subscription each."""
     with Network() as network:
         agent, _ = network.fleet(2)
         for broker in (network.add(Mosquitto).start(MOSQUITTO), agent):
-            before = broker.memory() / 1e6
             clients = [broker.connect(keep_alive=600).subscribe(f"in/{n}") for n in range(MANY)]
             time.sleep(3)
-            after = broker.memory() / 1e6
-            REPORT["idle_megabytes"]["agent" if broker is agent else "mosquitto"] = after
-            print(f"  {type(broker).__name__}: {after:.1f} MB, from {before:.1f} MB")
+            name = "agent" if broker is agent else "mosquitto"
+            REPORT["idle_megabytes"][name] = broker.memory() / 1e6
             for client in clients:
                 client.ping()
                 client.close()
-        target("100 MB", after <= 100)
 
 
 def fetch_retained(broker, qos):
@@ -130,12 +103,11 @@ def fetch_retained(broker, qos):
         receiver.receive()
     seconds = time.monotonic() - start
     equal(len(set(zip(receiver.high, receiver.low, strict=True))), MANY)
-    print(f"  {type(broker).__name__}, QoS {qos}: {seconds:.3f} s")
     return seconds
 
 
 def retained():
-    print(f"{MANY:,} retained messages: from CONNECT to the last, 5 s after the agent's start")
+    """The seconds from CONNECT to the last of many retained messages, 5 s after an agent starts."""
     with Network() as network:
         agent, _ = network.fleet(2)
         mosquitto = network.add(Mosquitto).start(NO_DELAY)
@@ -145,12 +117,12 @@ def retained():
         newcomer, start = network.add(), time.monotonic()
         newcomer.start(ANONYMOUS)
         time.sleep(max(0, start + 5 - time.monotonic()))
-        seconds = [fetch_retained(it, qos) for it in (newcomer, mosquitto) for qos in (1, 0)]
-        target("2 s", max(seconds[:2]) <= 2)
+        for name, broker in ("agent", newcomer), ("mosquitto", mosquitto):
+            REPORT["retained"][name] = [fetch_retained(broker, qos) for qos in (1, 0)]
 
 
 def wills():
-    print("A broker with 100 clients is killed: wills at another, within 20 s")
+    """The wills that reach another broker within 20 s, after one with 100 clients is killed."""
     with Network() as network:
         pairs = [network.fleet(3)[:2], bridged(network)]
         watchers = [sink.connect().subscribe("will/+") for _, sink in pairs]
@@ -165,9 +137,11 @@ def wills():
         seconds = time.monotonic() - start
         time.sleep(max(0, 20 - seconds))
         counts = Counter(it.topic for it in found + watchers[0].drain())
-        print(f"  agents: {counts.total()}, {len(counts)} distinct, 100 after {seconds:.1f} s")
-        print(f"  bridged mosquittos: {len(watchers[1].drain())}")
-        target("15 s, each once", seconds <= 15 and counts.total() == len(counts) == 100)
+        REPORT["wills"] = {
+            "seconds": seconds,
+            "each_once": counts.total() == len(counts) == 100,
+            "bridged": len(watchers[1].drain()),
+        }
 
 
 if __name__ == "__main__":

@@ -3,7 +3,7 @@
 //!
 //! Each script also runs alone, as root: `python3 -B SCRIPT BINARY [PART OF A NAME ...]`. It then
 //! runs its cases concurrently; `--list` prints them. `compare.py` needs the Python in
-//! `target/clients`. No test runs `benchmark.py`.
+//! `target/clients`. `cargo xtask bars` runs `benchmark.py`.
 
 use std::collections::BTreeSet;
 use std::process::Command;
