@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
+use spinglass::internal::check_files;
 use spinglass::{
     Alarm, Builder, MULTICAST_GROUP, Node, PORT, PathChoice, RelayUrl, ReplyPorts, Seed, StartError,
 };
@@ -259,10 +260,8 @@ impl Join {
             _ => None,
         };
         let identity = self.identity.as_deref().or(kept.as_deref());
-        let ip = self.interface.unwrap_or(Ipv4Addr::LOCALHOST);
-        let default = SocketAddr::from((ip, PORT));
-        let seeds: Vec<Seed> = self.seeds.iter().flat_map(|seeds| seeds.0.clone()).collect();
-        let builder = self.builder(self.bind.unwrap_or(default), &seeds, identity);
+        let (default, seeds) = (self.address(), self.seeds());
+        let builder = self.builder(default, &seeds, identity);
         let started = match self.bind {
             Some(_) => builder.start().await,
             None if !self.is_agent => builder.borrow(default).start().await,
@@ -275,7 +274,7 @@ impl Join {
         let node = match started {
             Err(StartError::AddressInUse(_)) if self.bind.is_none() => {
                 let seeds = if seeds.is_empty() { vec![Seed::Address(default)] } else { seeds };
-                self.builder((ip, 0).into(), &seeds, identity).start().await
+                self.builder((default.ip(), 0).into(), &seeds, identity).start().await
             }
             other => other,
         };
@@ -308,9 +307,26 @@ impl Join {
     /// # Errors
     /// A node would not start with them.
     pub(crate) fn check(&self) -> Result<(), StartError> {
-        let seeds: Vec<Seed> = self.seeds.iter().flat_map(|seeds| seeds.0.clone()).collect();
-        let default = SocketAddr::from((Ipv4Addr::LOCALHOST, PORT));
-        self.builder(self.bind.unwrap_or(default), &seeds, None).check()
+        self.builder(self.address(), &self.seeds(), None).check()
+    }
+
+    /// The files of keys, certificates and rules.
+    pub(crate) fn files(&self) -> impl Iterator<Item = &PathBuf> {
+        let single = [&self.group_key, &self.identity, &self.certificate, &self.policy];
+        single.into_iter().flatten().chain(&self.trust).chain(&self.revoked)
+    }
+
+    /// Loads the [`files`](Self::files).
+    pub(crate) fn check_files(&self) -> Result<(), StartError> {
+        check_files(self.builder(self.address(), &[], self.identity.as_deref()))
+    }
+
+    fn address(&self) -> SocketAddr {
+        self.bind.unwrap_or((self.interface.unwrap_or(Ipv4Addr::LOCALHOST), PORT).into())
+    }
+
+    fn seeds(&self) -> Vec<Seed> {
+        self.seeds.iter().flat_map(|seeds| seeds.0.clone()).collect()
     }
 
     fn builder(&self, bind: SocketAddr, seeds: &[Seed], identity: Option<&Path>) -> Builder {

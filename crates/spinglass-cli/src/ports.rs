@@ -95,7 +95,7 @@ impl Port {
         has_access_control: bool,
     ) -> Result<Option<Both>> {
         if let Some(address) = requested {
-            self.check(address, has_access_control)?;
+            self.check(Some(address), has_access_control)?;
             let opened = Both::bind(address).await;
             return opened.map(Some).with_context(|| self.bind_error(address));
         }
@@ -111,11 +111,16 @@ impl Port {
         Ok(opened.inspect_err(|error| tracing::warn!(%error, "cannot serve {}", self.option)).ok())
     }
 
-    fn check(&self, address: SocketAddr, has_access_control: bool) -> Result<()> {
+    /// Refuses an address beyond loopback for a listener without access control.
+    pub(crate) fn check(
+        &self,
+        address: Option<SocketAddr>,
+        has_access_control: bool,
+    ) -> Result<()> {
         let Self { option, remote_advice, .. } = self;
         ensure!(
-            has_access_control || address.ip().is_loopback(),
-            "--{option} serves this machine alone: give a loopback address, {remote_advice}"
+            has_access_control || address.is_none_or(|it| it.ip().is_loopback()),
+            "--{option} has no access control: give a loopback address, {remote_advice}"
         );
         Ok(())
     }
@@ -125,7 +130,7 @@ impl Port {
     }
 
     async fn open_at(&self, address: SocketAddr, has_access_control: bool) -> Result<TcpListener> {
-        self.check(address, has_access_control)?;
+        self.check(Some(address), has_access_control)?;
         TcpListener::bind(address).await.with_context(|| self.bind_error(address))
     }
 }

@@ -12,7 +12,15 @@ pub use crate::pubsub::topics::id_of as topic_id;
 pub use crate::rpc::overview::{QueueGroup, QueueOverview, own_queue_groups, queue_groups};
 pub use crate::security::directives::unsaved_directives;
 pub use crate::store::{KeeperState, LockSession, StoreDetails, is_stopping, store_details};
-use crate::{Group, Node, Table};
+use crate::{Builder, Group, Node, StartError, Table};
+
+/// Loads a member's keys, certificates and rules as a start does, and changes nothing.
+///
+/// # Errors
+/// A start would refuse one of the files.
+pub fn check_files(builder: Builder) -> Result<(), StartError> {
+    builder.check_files()
+}
 
 /// Returns a handle whose `job_counts` and `wait_for_jobs` cover only the messages that are
 /// published through it and its clones.

@@ -19,6 +19,8 @@ pub(crate) mod settings;
 mod shutdown;
 mod sources;
 
+use std::fs::File;
+use std::path::PathBuf;
 use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -63,6 +65,30 @@ impl AgentOptions {
         self.join.run_as_agent();
     }
 
+    /// The checks that need neither files nor sockets. Every start begins with them.
+    fn check(&self) -> Result<()> {
+        self.join.check()?;
+        ports::HTTP.check(self.http, false)?;
+        ports::SQL.check(self.sql, self.sql_users.is_some() && self.sql_tls_cert.is_some())?;
+        self.service_options.check()?;
+        self.mqtt_options.check()?;
+        Ok(self.attributes.iter().try_for_each(|(name, _)| Table::check(name))?)
+    }
+
+    /// Loads the credentials as a start does. If one cannot be opened, returns it instead, since
+    /// settings are also checked on other machines and by other users.
+    fn check_files(&self) -> Result<Option<&PathBuf>> {
+        let sql = [&self.sql_users, &self.sql_tls_cert, &self.sql_tls_key, &self.sql_tls_clients];
+        let files = sql.into_iter().flatten().chain(&self.http_token).chain(self.join.files());
+        let absent = files.chain(self.mqtt_options.files()).find(|it| File::open(it).is_err());
+        if absent.is_none() {
+            Keys::load(self)?;
+            self.mqtt_options.load_access(&self.mqtt_options.mqtt)?;
+            self.join.check_files()?;
+        }
+        Ok(absent)
+    }
+
     /// Spawns the agent's reporting tasks, which publish machine facts and user-supplied attributes
     /// in its table row, export traces, and log events.
     async fn spawn_reporters(&self, node: &Arc<Node>, agent: &Agent, tasks: &mut JoinSet<()>) {
@@ -103,11 +129,12 @@ pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verd
         crate::output::write(settings::template(&crate::command_line()).as_bytes())?;
         return Ok(Verdict::Good);
     }
+    options.check()?;
     if options.check_config {
-        options.join.check()?;
-        options.mqtt_options.check()?;
-        options.attributes.iter().try_for_each(|(name, _)| Table::check(name))?;
-        format.print(&Checked { good: true }, |_| String::from("the settings can be read\n"))?;
+        if let Some(file) = options.check_files()? {
+            eprintln!("spinglass: cannot open {}, so no file was checked", file.display());
+        }
+        format.print(&Checked { good: true }, |_| String::from("the settings are valid\n"))?;
         return Ok(Verdict::Good);
     }
     let mut interrupted = pin!(interruption(options));
@@ -266,7 +293,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
 fn print_started(started: &Started, format: Format) {
     if let Err(error) = format.print(started, Started::sentence) {
         // The log's disk may be full, or the reader gone. The agent works without them.
-        tracing::warn!(%error, "the standard output can't be written");
+        tracing::warn!(%error, "cannot write to standard output");
     }
 }
 

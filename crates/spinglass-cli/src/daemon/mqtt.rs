@@ -43,7 +43,6 @@ impl Bound {
     /// Loads the MQTT users and certificates and binds the listen addresses. Returns `None` if MQTT
     /// is disabled.
     pub(super) fn open(settings: &MqttOptions) -> Result<Option<Self>> {
-        settings.check()?;
         if settings.mqtt.is_empty() {
             return Ok(None);
         }

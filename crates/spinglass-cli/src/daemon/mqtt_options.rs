@@ -126,6 +126,11 @@ impl MqttOptions {
         self.mqtt.iter().try_for_each(|listener| self.check_at(*listener))
     }
 
+    pub(super) fn files(&self) -> impl Iterator<Item = &PathBuf> {
+        let tls = [&self.mqtt_tls_cert, &self.mqtt_tls_key, &self.mqtt_tls_clients];
+        tls.into_iter().flatten().chain(&self.mqtt_users)
+    }
+
     pub(super) const fn limits(&self) -> Limits {
         let mut limits = Limits::DEFAULT;
         limits.packet_bytes = self.mqtt_max_packet;

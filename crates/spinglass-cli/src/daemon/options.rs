@@ -50,7 +50,8 @@ pub(crate) struct AgentOptions {
     /// Print a settings file that explains every setting, and exit
     #[arg(long)]
     pub(super) print_config: bool,
-    /// Validate the settings and exit; files that they refer to are not checked
+    /// Validate the settings and exit; keys, certificates and user files are checked too, if all of
+    /// them can be opened
     #[arg(long, conflicts_with = "print_config")]
     pub(super) check_config: bool,
     #[command(flatten)]

@@ -84,6 +84,10 @@ impl ServiceOptions {
         ports::DNS.open_both(self.dns, self.no_dns, !self.dns_allow.is_empty()).await
     }
 
+    pub(super) fn check(&self) -> Result<()> {
+        ports::DNS.check(self.dns, !self.dns_allow.is_empty())
+    }
+
     /// Spawns the tasks for the DNS server, for load-balancing policy programs, and for reading
     /// service definition files.
     pub(super) fn serve(

@@ -4,6 +4,9 @@ use std::fs;
 
 use super::{Folder, read_all, said, spinglass};
 
+/// Some groups have a network address and no key, with which no agent has ever started.
+const CHECK: [&str; 4] = ["agent", "--check-config", "--group-key", "group.key"];
+
 /// Returns the settings of earlier releases as TOML snippets, each a set of mutually compatible
 /// settings.
 fn groups() -> Vec<String> {
@@ -18,7 +21,7 @@ fn all_settings_of_earlier_releases_are_accepted_in_a_settings_file() {
     for group in groups().into_iter().chain([read_all("handlers.toml")]) {
         fs::write(&file, &group).expect("the file is written");
         let mut command = spinglass();
-        let output = command.args(["agent", "--check-config", "--config"]).arg(&file).output();
+        let output = command.args(CHECK).arg("--config").arg(&file).output();
         let output = output.expect("spinglass runs");
         assert!(output.status.success(), "{group}\n{}", said(&output));
     }
@@ -31,7 +34,7 @@ fn all_settings_of_earlier_releases_are_accepted_as_environment_variables() {
     for group in groups() {
         let table: toml::Table = group.parse().expect("valid TOML");
         let mut command = spinglass();
-        command.args(["agent", "--check-config"]);
+        command.args(CHECK);
         for (name, value) in table.iter().filter(|(name, _)| *name != "attributes") {
             let value = match value {
                 toml::Value::String(text) => text.clone(),

@@ -472,9 +472,16 @@ impl Builder {
             return Err(error.into());
         }
         self.dropper()?;
-        self.config.link.datagram_bytes = self.datagram_size();
+        self.choose_path()?;
         self.config.check()?;
         ZonePath::parse(&self.region)?;
+        Ok(())
+    }
+
+    pub(crate) fn check_files(mut self) -> Result<(), StartError> {
+        self.load_signing_key()?;
+        self.load_credentials()?;
+        self.load_group_keys()?;
         Ok(())
     }
 
@@ -495,6 +502,13 @@ impl Builder {
         let store_file = store_file.map(store_owner::log_beside);
         let dropper = self.dropper()?;
         self.choose_path()?;
+        if development {
+            tracing::warn!(
+                "DEVELOPMENT MODE: no group key was given, so a key that everybody knows keeps \
+                 nothing secret and nobody out: any local user can send messages and trigger \
+                 handlers; run `spinglass keygen` for a real one"
+            );
+        }
         let signing_key = self.load_signing_key()?;
         let state_lock = match &self.state {
             Some(state) => state_lock::acquire(state).await?,
@@ -698,11 +712,6 @@ impl Builder {
             if !self.relay.is_local() {
                 return Err(StartError::NoGroupKeyForRelay);
             }
-            tracing::warn!(
-                "DEVELOPMENT MODE: no group key was given, so a key that everybody knows keeps \
-                 nothing secret and nobody out: any local user can send messages and trigger \
-                 handlers; run `spinglass keygen` for a real one"
-            );
         }
         self.config.link.datagram_bytes = self.datagram_size();
         self.config.multicast.dissemination = dissemination;
