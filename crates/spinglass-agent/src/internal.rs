@@ -9,6 +9,7 @@ use spinglass::internal::{
 use spinglass::{Group, Node};
 
 use crate::topics::Publisher;
+pub use crate::verdict::{Level, OBSERVATION_TIMEOUT, Observations, Reason, Verdict, verdict};
 use crate::{Agent, Result, machines};
 
 /// The JSON form of a queue group on one topic or pattern.

@@ -35,6 +35,7 @@ pub mod status;
 pub mod table;
 pub mod topics;
 pub mod types;
+mod verdict;
 
 pub use agent::Agent;
 pub use caller::{Caller, Permission};

@@ -279,7 +279,7 @@ fn the_recv_command_switches_to_a_new_agent_and_survives_its_restart() {
         echo alone | spinglass send --patience $HANG_LIMIT logs 2> sent || fail "send: $(cat sent)"
         until_says alone heard
         spinglass agent --region /usa/ithaca > agent 2>&1 & agent=$!
-        until_says 'going on through it' said
+        until_says 'continuing through it' said
         echo later | spinglass send --members 3 --patience $HANG_LIMIT logs
         until_says later heard
         kill -9 $agent

@@ -80,8 +80,8 @@ fn reloading_mqtt_users_disconnects_only_changed_and_removed_users() {
 #[test]
 fn mqtt_clients_and_the_connection_limit_appear_in_http_sql_metrics_and_doctor() {
     let folder = Folder::new("mqtt-clients");
-    let options = ["--mqtt", "127.0.0.1:0", "--mqtt-anonymous", "--mqtt-max-connections", "2"];
-    let agent = HttpAgent::start(&folder, "a", &options);
+    let options = "--mqtt 127.0.0.1:0 --mqtt-anonymous --mqtt-max-connections 2 --facts 1s";
+    let agent = HttpAgent::start(&folder, "a", &Vec::from_iter(options.split(' ')));
     let clients = ["lamp", "fan", "third"].map(|name| connect(&agent, name));
     assert_eq!(clients.each_ref().map(|(_, code)| *code), [0, 0, 3]);
 
@@ -97,6 +97,8 @@ fn mqtt_clients_and_the_connection_limit_appear_in_http_sql_metrics_and_doctor()
     for line in ["spinglass_mqtt_clients 2\n", "spinglass_mqtt_refused_total 1\n"] {
         assert!(metrics.contains(line), "{line}");
     }
-    assert!(agent.run(&["doctor"]).contains("clients here: 2"));
+    assert!(agent.run(&["doctor"]).contains("local clients: 2"));
+    let query = "/v1/query?sql=SELECT+mqtt_clients+FROM+hosts";
+    wait_for("the row has the count", || agent.json(query)["rows"][0]["mqtt_clients"] == 2);
     wait_for("the alarm", || agent.run(&["doctor"]).contains("limit of 2 connections"));
 }

@@ -121,7 +121,7 @@ fn a_relay_reports_missing_or_invalid_options() {
         String::from_utf8_lossy(&output.stderr).into_owned()
     };
     let tls = "--tls-cert tls.crt --tls-key tls.key";
-    assert!(relay(&format!("{tls} --listen 0.0.0.0:0")).contains("say whom to let in"));
+    assert!(relay(&format!("{tls} --listen 0.0.0.0:0")).contains("choose who may connect"));
     folder.ours("keygen --group group.key");
     folder.ours("keygen --relay relay.key --of group.key");
     let group = format!("{tls} --listen 127.0.0.1:0 --relay-key group.key");

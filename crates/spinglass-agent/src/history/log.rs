@@ -198,7 +198,7 @@ impl Log {
 
     /// Records that a machine has left.
     pub(super) fn on_left(&mut self, now: SystemTime, who: Subject) {
-        self.add(now, EventKind::Left, who, "it said good-bye");
+        self.add(now, EventKind::Left, who, "it shut down cleanly");
     }
 
     /// Records that a machine failed. If `successor`, a live member with the same name, has just
@@ -225,7 +225,7 @@ impl Log {
             let (subject, row) = (who.clone(), row.clone());
             self.lost.push_back(Lost { subject, member, since: now, row });
         }
-        self.add(now, EventKind::Failed, who, "no observer hears it");
+        self.add(now, EventKind::Failed, who, "it does not respond");
     }
 
     /// Removes and returns the latest entry that matches `is_it`, if it is no older than

@@ -352,7 +352,7 @@ impl Watcher {
             let row = self.known.values().find(|row| row.name() == name);
             if let Some(row) = row.filter(|_| !doubted_before.contains_key(name)) {
                 let verb = if witnesses.len() == 1 { "does" } else { "do" };
-                let says = format!("{} {verb} not hear it", witnesses.join(", "));
+                let says = format!("{} {verb} not receive from it", witnesses.join(", "));
                 log.add(now, EventKind::Doubtful, self.machine(row.member(), ""), &says);
             }
         }

@@ -46,8 +46,10 @@ pub(super) async fn connect(addresses: &[SocketAddr]) -> Result<TcpStream, Findi
     TcpStream::connect(addresses).await.map_err(|error| {
         let is_certain = error.kind() == ErrorKind::ConnectionRefused;
         let reason = match addresses.first().filter(|_| is_certain) {
-            Some(at) if at.ip().is_loopback() => format!("nobody listens at port {}", at.port()),
-            Some(at) => format!("nobody listens at port {} of {}", at.port(), at.ip()),
+            Some(at) if at.ip().is_loopback() => {
+                format!("connection refused at port {}", at.port())
+            }
+            Some(at) => format!("connection refused at port {} of {}", at.port(), at.ip()),
             None => error.kind().to_string(),
         };
         Finding { is_certain, ..Finding::failing(reason) }
@@ -170,7 +172,7 @@ mod tests {
         assert_eq!(usual.probe(&[silent.local_addr().unwrap()]).await.reason, "no answer in 1s");
         drop(silent);
         let refused = run_check("tcp", silent_port).await.1;
-        assert_eq!(refused, format!("nobody listens at port {silent_port}"));
+        assert_eq!(refused, format!("connection refused at port {silent_port}"));
     }
 
     #[tokio::test]

@@ -12,15 +12,16 @@ use quinn_udp::UdpSocketState;
 use rustix::process::{Resource, getrlimit};
 use serde::Serialize;
 use serde_json::Value as Json;
-use spinglass::Availability;
-use spinglass::{DATAGRAM_BYTES_PATH, PORT};
+use spinglass::{Availability, DATAGRAM_BYTES_PATH, PORT};
 use spinglass_agent::broker::BrokerStats;
 use spinglass_agent::escape::plain;
-use spinglass_agent::types::{AlarmInfo, PathInfo, ZoneInfo};
+use spinglass_agent::internal::{Level, Reason};
+use spinglass_agent::types::{PathInfo, ZoneInfo};
 use spinglass_core::table::VIA;
 use spinglass_crypto::certificates::load_chain;
 use spinglass_crypto::{GroupKeys, SigningKey};
 
+use super::status::{Report, services_line};
 use crate::daemon::reachability::SILENT_PEERS;
 use crate::error::NoAnswer;
 use crate::output::{Format, Verdict, padded, width};
@@ -50,8 +51,9 @@ const MUCH_LOSS: f64 = 0.05;
 const TROUBLES: [(&str, &str, &str); 6] = [
     (
         "packets_lost",
-        "packets were lost for good",
-        "--nines 12, or larger buffers; docs/reference/tuning.md has more",
+        "packets could not be recovered since this agent started",
+        "their senders had stopped, or no longer kept them: to cover a longer outage, raise \
+         --history-max and --history-age at the senders",
     ),
     (
         "messages_lagged",
@@ -60,18 +62,19 @@ const TROUBLES: [(&str, &str, &str); 6] = [
     ),
     (
         "send_errors",
-        "the system refuses datagrams",
-        "a firewall on this machine, or a larger send buffer: sysctl net.core.wmem_max",
+        "the system could not send datagrams",
+        "a link or route was down, a local packet filter rejects them, or the send buffer is too \
+         small (sysctl net.core.wmem_max)",
     ),
     (
         "table_over_budget",
-        "the table's bytes per round do not suffice",
-        "fewer or smaller attributes, or smaller regions",
+        "table updates exceeded their bandwidth budget",
+        "use fewer or smaller attributes, or smaller regions",
     ),
     (
         "rejected.forged",
         "signatures of members did not verify",
-        "a member of the group lies, or its memory is broken: docs/concepts/security.md",
+        "a member forges packets, or its memory is faulty: docs/concepts/security.md",
     ),
     (
         "rejected.misplaced",
@@ -96,12 +99,12 @@ const OVERLOAD_CAUSES: [(&str, &str, &str); 3] = [
     ),
     (
         "pace_strains.unsent",
-        "they can't send on fast enough",
+        "they cannot forward fast enough",
         "IP multicast (--interface), or a lower multicast.tree_arity",
     ),
     (
         "pace_strains.short_buffers",
-        "their buffers are short",
+        "their buffers are too small",
         "a larger multicast.buffer_bytes_max",
     ),
 ];
@@ -129,12 +132,12 @@ pub(crate) struct Doctor {
 }
 
 /// The severity of one `doctor` finding. Only `Bad` makes the command fail.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum State {
     Good,
-    /// A warning: the check found a weakness that does not stop the agent from working.
-    Weak,
+    #[serde(rename = "weak")]
+    Warning,
     Bad,
 }
 
@@ -155,12 +158,27 @@ impl Finding {
         Self { what, state: State::Good, says: says.into(), advice: None, more: Vec::new() }
     }
 
-    fn weak(what: &'static str, says: impl Into<String>, advice: impl Into<String>) -> Self {
-        Self { state: State::Weak, advice: Some(advice.into()), ..Self::good(what, says) }
+    fn warning(what: &'static str, says: impl Into<String>, advice: impl Into<String>) -> Self {
+        Self { state: State::Warning, advice: Some(advice.into()), ..Self::good(what, says) }
     }
 
     fn bad(what: &'static str, says: impl Into<String>, advice: impl Into<String>) -> Self {
         Self { state: State::Bad, advice: Some(advice.into()), ..Self::good(what, says) }
+    }
+}
+
+impl From<&Reason> for Finding {
+    fn from(Reason { status, subject, name, text, advice }: &Reason) -> Self {
+        // In its other states the store is usually still being set up, and the exit code stays 0.
+        let outages = [Availability::NoQuorum, Availability::Unreachable, Availability::Stopped];
+        match (*subject, name.as_deref()) {
+            ("alarm", Some(MTU)) => Self::bad(MTU, text, advice),
+            ("store", Some(name)) if outages.iter().all(|it| it.name() != name) => {
+                Self::warning(subject, text, advice)
+            }
+            _ if *status == Level::Failing => Self::bad(subject, text, advice),
+            _ => Self::warning(subject, text, advice),
+        }
     }
 }
 
@@ -175,20 +193,23 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
     let mut findings = vec![buffers(), files(), mtu(&interface_mtus(), datagram), offload()];
     match answer {
         Ok(Answer::Counters(counters)) => {
-            findings.push(Finding::good("agent", "it runs, and answers"));
-            let alarms = alarms(&options.client).await;
+            findings.push(Finding::good("agent", "it runs and responds"));
+            let report = Report::fetch(&options.client).await.ok();
+            let verdict = report.as_ref().map(verdict).unwrap_or_default();
             // The interfaces' MTUs say nothing about the rest of a path.
-            if alarms.iter().any(|alarm| alarm.what == MTU) {
+            if verdict.iter().any(|finding| finding.what == MTU) {
                 findings.retain(|finding| finding.what != MTU || finding.state != State::Good);
             }
-            findings.extend(alarms);
+            findings.extend(verdict);
             findings.extend(troubles(&counters));
             findings.extend(pace(&counters));
             findings.extend(peers(&options.client).await);
             findings.extend(versions(&options.client).await);
             findings.extend(paths(&options.client).await);
-            findings.extend(store(&options.client).await);
-            findings.extend(services(&options.client).await);
+            findings.extend(match report.and_then(|report| report.store) {
+                Some(status) => store(&status),
+                None => store_of_older_agent(&options.client).await,
+            });
             findings.extend(mqtt(&options.client).await);
         }
         Ok(_) => findings.push(Finding::bad("agent", "it is of another version", "restart it")),
@@ -197,7 +218,7 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
             findings.push(Finding::bad("agent", format!("{error:#}"), advice));
         }
         Err(error) => {
-            findings.push(Finding::weak(
+            findings.push(Finding::warning(
                 "agent",
                 format!("{error:#}"),
                 "`spinglass agent --region /somewhere` starts one",
@@ -208,7 +229,9 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
     let node = options.client.of_adhoc();
     if node.call(&Request::Counters).await.is_ok() {
         findings.push(Finding::good("ad hoc", "a node runs: see `spinglass adhoc status`"));
-        findings.extend(alarms(&node).await);
+        if let Ok(Answer::Alarms(alarms)) = node.call(&Request::Alarms).await {
+            findings.extend(alarms.iter().map(|alarm| Finding::from(&Reason::from(alarm))));
+        }
     }
     findings.extend(options.credentials());
     let is_good = findings.iter().all(|finding| finding.state != State::Bad);
@@ -216,11 +239,22 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
     Ok(Verdict::from(is_good))
 }
 
+/// The verdict, each of its reasons, and the services if they are all healthy.
+fn verdict(Report { verdict, services, .. }: &Report) -> Vec<Finding> {
+    let mut findings: Vec<Finding> = verdict.reasons.iter().map(Finding::from).collect();
+    let state = findings.iter().map(|finding| finding.state).max().unwrap_or(State::Good);
+    findings.insert(0, Finding { state, ..Finding::good("status", verdict.status.name()) });
+    let is_healthy = findings.iter().all(|finding| finding.what != "services");
+    let services = services.as_deref().filter(|all| is_healthy && !all.is_empty());
+    findings.extend(services.map(|all| Finding::good("services", services_line(all))));
+    findings
+}
+
 /// Reports a fleet whose agents have different versions.
 async fn versions(client: &Client) -> Option<Finding> {
     let advice =
         "finish the upgrade: some features are limited until then (docs/guides/upgrade.md)";
-    Some(Finding::weak("versions", client.mixed_versions().await?, advice))
+    Some(Finding::warning("versions", client.mixed_versions().await?, advice))
 }
 
 /// Reports the round-trip time, loss and bandwidth of the network path to each other region.
@@ -233,11 +267,11 @@ fn path(path: &PathInfo) -> Finding {
     const WHAT: &str = "path";
     let PathInfo { zone, loss, inbound_loss, full, .. } = path;
     let Some(rtt) = path.rtt else {
-        let advice = "check the link, and the firewalls between the regions";
-        return Finding::weak(WHAT, format!("{zone}: no answer within 2 s"), advice);
+        let advice = "check that agents run there, and then the link between the regions";
+        return Finding::warning(WHAT, format!("{zone}: no answer within 2 s"), advice);
     };
     let rate = match path.rate.map(|bytes| bytes as f64 / 125_000.0) {
-        None => "no data lately".into(),
+        None => "no recent traffic".into(),
         Some(mbits) if *full => format!("full at {mbits:.2} Mbit/s"),
         Some(mbits) => format!("at least {mbits:.2} Mbit/s"),
     };
@@ -246,7 +280,7 @@ fn path(path: &PathInfo) -> Finding {
     let says =
         format!("{zone}: round trip {:.1} ms, loss {:.1} % {ways}, {rate}", rtt * 1e3, loss * 1e2);
     if loss.max(inbound_loss.unwrap_or(0.0)) >= MUCH_LOSS {
-        Finding::weak(WHAT, says, "repairs cost time and bandwidth: check the link and its load")
+        Finding::warning(WHAT, says, "repairs cost time and bandwidth: check the link and its load")
     } else {
         Finding::good(WHAT, says)
     }
@@ -258,24 +292,9 @@ async fn mqtt(client: &Client) -> Option<Finding> {
     let Ok(Answer::Mqtt(stats)) = client.call(&Request::Mqtt).await else { return None };
     let BrokerStats { clients, retained, agents, refused, .. } = stats?;
     let says = format!(
-        "agents: {agents}, retained: {retained}, clients here: {clients}, refusals: {refused}"
+        "agents: {agents}, retained: {retained}, local clients: {clients}, refusals: {refused}"
     );
     Some(Finding::good("mqtt", says))
-}
-
-/// Names the services that have no working instance anywhere.
-async fn services(client: &Client) -> Option<Finding> {
-    const WHAT: &str = "services";
-    let all = client.all_services().await.ok().filter(|all| !all.is_empty())?;
-    let down: Vec<&str> = all.iter().filter(|it| it.usable == 0).map(|it| &*it.name).collect();
-    Some(match down.first() {
-        None => Finding::good(WHAT, "each has a working instance"),
-        Some(first) => Finding::bad(
-            WHAT,
-            format!("no working instance: {}", down.join(", ")),
-            format!("`spinglass service show {first}` says why"),
-        ),
-    })
 }
 
 /// Formats a finding. Escapes control characters, since texts from other members may be in it.
@@ -284,8 +303,15 @@ fn line(finding: &Finding) -> String {
     let says = plain(says);
     let mark = match state {
         State::Good => "ok  ",
-        State::Weak => "weak",
+        State::Warning => "warn",
         State::Bad => "BAD ",
+    };
+    // JSON keeps the released names.
+    let what = match *what {
+        "company" => "members",
+        "reach" => "network",
+        "pace" => "send rate",
+        other => other,
     };
     let further = |line: &String| format!("{:18}{}\n", "", plain(line));
     let advice = advice.as_ref().map(further).unwrap_or_default();
@@ -301,9 +327,9 @@ fn number(path: impl AsRef<Path>) -> Option<u64> {
 fn buffers() -> Finding {
     let most = number("/proc/sys/net/core/rmem_max");
     match most {
-        Some(bytes) if bytes < RECEIVE_BUFFER_BYTES => Finding::weak(
+        Some(bytes) if bytes < RECEIVE_BUFFER_BYTES => Finding::warning(
             "buffers",
-            format!("the system gives a socket {} KiB at most", bytes >> 10),
+            format!("receive buffers are limited to {} KiB", bytes >> 10),
             format!("sysctl -w net.core.rmem_max={RECEIVE_BUFFER_BYTES}, or bursts lose packets"),
         ),
         _ => Finding::good("buffers", "a socket may buffer 4 MiB"),
@@ -312,14 +338,14 @@ fn buffers() -> Finding {
 
 fn files() -> Finding {
     match getrlimit(Resource::Nofile).current {
-        Some(limit) if limit < FILES => Finding::weak(
+        Some(limit) if limit < FILES => Finding::warning(
             "files",
-            format!("this user's processes may open {limit}"),
+            format!("a process may open only {limit} files"),
             format!("ulimit -n {FILES}, or LimitNOFILE= in the unit"),
         ),
         limit => {
             let limit = limit.map_or_else(|| "any number of".into(), |limit| limit.to_string());
-            Finding::good("files", format!("a process may open {limit}"))
+            Finding::good("files", format!("a process may open {limit} files"))
         }
     }
 }
@@ -350,7 +376,7 @@ fn mtu(mtus: &[(String, u64)], datagram: Option<usize>) -> Finding {
     match mtus.iter().find(|(_, mtu)| *mtu < needed) {
         Some((name, mtu)) => Finding::bad(
             MTU,
-            format!("{name} carries {mtu} bytes in one piece: datagrams of {size} do not fit"),
+            format!("{name} has an MTU of {mtu}: datagrams of {size} do not fit"),
             format!(
                 "ip link set {name} mtu 1500, or --datagram {}",
                 mtu.saturating_sub(HEADER_BYTES)
@@ -366,16 +392,18 @@ fn offload() -> Finding {
         .map(|state| state.max_gso_segments());
     match segments {
         Ok(segments) if segments > 1 => {
-            Finding::good("offload", format!("{segments} datagrams in one call"))
+            Finding::good("offload", format!("{segments} datagrams per system call"))
         }
-        Ok(_) => Finding::weak(
+        Ok(_) => Finding::warning(
             "offload",
-            "the system takes one datagram a call",
+            "the kernel sends one datagram per system call",
             "a newer kernel (Linux 4.18 and later) sends many times as fast",
         ),
-        Err(error) => {
-            Finding::bad("offload", format!("no UDP socket: {error}"), "is there a network?")
-        }
+        Err(error) => Finding::bad(
+            "offload",
+            format!("no UDP socket: {error}"),
+            "check the loopback interface",
+        ),
     }
 }
 
@@ -391,7 +419,11 @@ fn free_ports() -> Vec<Finding> {
         .filter_map(Result::err)
         .map(|(port, error)| {
             let says = format!("cannot bind port {port}: {error}");
-            Finding::weak("ports", says, "the agent will use another port, which peers must know")
+            Finding::warning(
+                "ports",
+                says,
+                "the agent will use another port, which peers must know",
+            )
         })
         .collect();
     if findings.is_empty() {
@@ -403,7 +435,7 @@ fn free_ports() -> Vec<Finding> {
 fn troubles(counters: &BTreeMap<String, u64>) -> Vec<Finding> {
     let trouble = |(name, says, advice): (&str, &str, &str)| {
         let count = counters.get(name).copied().filter(|count| *count > 0)?;
-        Some(Finding::weak("counters", format!("{says}: {count} ({name})"), advice))
+        Some(Finding::warning("counters", format!("{says}: {count} ({name})"), advice))
     };
     let mut found: Vec<Finding> = TROUBLES.into_iter().filter_map(trouble).collect();
     if found.is_empty() {
@@ -425,7 +457,7 @@ fn pace(counters: &BTreeMap<String, u64>) -> Vec<Finding> {
         let most = reasons.max_by_key(|(count, ..)| *count).filter(|(count, ..)| *count > 0);
         let says = format!("most members sustain {:.1} MB/s from this agent", rate as f64 / 1e6);
         findings.push(match most.filter(|_| rate < SLOW_PACE) {
-            Some((_, cause, advice)) => Finding::weak(WHAT, format!("{says}: {cause}"), advice),
+            Some((_, cause, advice)) => Finding::warning(WHAT, format!("{says}: {cause}"), advice),
             None => Finding::good(WHAT, says),
         });
     }
@@ -433,47 +465,27 @@ fn pace(counters: &BTreeMap<String, u64>) -> Vec<Finding> {
     if overloaded >= OVERLOADED_PERCENT {
         let says = format!("this agent did not keep up with others {overloaded} % of the time");
         let advice = "more processor time, fewer processes on this machine, or --receive-max";
-        findings.push(Finding::weak(WHAT, says, advice));
+        findings.push(Finding::warning(WHAT, says, advice));
     }
     findings
 }
 
-/// The agent's active alarms; none if the agent is too old to report them.
-async fn alarms(client: &Client) -> Vec<Finding> {
-    let Ok(Answer::Alarms(alarms)) = client.call(&Request::Alarms).await else { return Vec::new() };
-    let finding = |AlarmInfo { kind, says, advice, severe, .. }| {
-        if kind == MTU {
-            Finding::bad(MTU, says, advice)
-        } else if severe {
-            Finding::bad("alarm", says, advice)
-        } else {
-            Finding::weak("alarm", says, advice)
-        }
-    };
-    alarms.into_iter().map(finding).collect()
-}
-
 /// Where the fleet's store is kept, and how many failures it tolerates.
-async fn store(client: &Client) -> Option<Finding> {
+fn store(status: &StoreStatus) -> Option<Finding> {
     const WHAT: &str = "store";
-    let Ok(status) = StoreStatus::of(client).await else {
-        return store_of_older_agent(client).await;
-    };
     let facts = format!("kept {}; tolerates {}", status.storage(), status.tolerance());
-    // In the other states without service, the store is usually still being set up.
-    let is_down = [Availability::NoQuorum, Availability::Unreachable, Availability::Stopped]
-        .iter()
-        .any(|state| state.name() == status.availability);
     let finding = match status.reason.clone() {
-        Some(reason) if is_down => Finding::bad(WHAT, "it is unavailable", reason),
-        Some(reason) if status.is_failing() => Finding::weak(WHAT, "it is unavailable", reason),
+        // The verdict has reported the outage.
+        Some(_) if !status.usable && status.availability != Availability::Denied.name() => {
+            return None;
+        }
         Some(reason) => Finding::good(WHAT, reason),
         None if status.keepers == 0 => Finding::good(WHAT, "it is available"),
         None if status.durable_keepers < status.keepers => {
             let advice = "keys can be lost if keepers stop together: give every agent --state";
-            Finding::weak(WHAT, facts, advice)
+            Finding::warning(WHAT, facts, advice)
         }
-        None if status.tolerated_failures == 0 => Finding::weak(
+        None if status.tolerated_failures == 0 => Finding::warning(
             WHAT,
             facts,
             "it takes working keepers on three machines to tolerate one failure",
@@ -493,7 +505,7 @@ async fn store_of_older_agent(client: &Client) -> Option<Finding> {
     Some(match keepers {
         0..3 => {
             let advice = "it survives the loss of one only with three: run more agents";
-            Finding::weak("store", says, advice)
+            Finding::warning("store", says, advice)
         }
         _ => Finding::good("store", says),
     })
@@ -513,19 +525,19 @@ async fn peers(client: &Client) -> Vec<Finding> {
     };
     let others: usize = zones.iter().map(|zone| zone.rows.len().saturating_sub(1)).sum();
     if others == 0 {
-        let advice = "seeds: --seeds HOST, and UDP 7710 open between them and this machine";
-        return vec![Finding::weak("company", "the agent knows no other", advice)];
+        let advice = "to join a fleet, give --seeds HOST, and allow UDP 7710 in both directions";
+        return vec![Finding::warning("company", "the agent knows no other member", advice)];
     }
     let mut findings = vec![Finding::good("company", zone_sizes(&zones))];
     for zone in &zones {
         let silent = zone.rows.iter().filter(|row| !row.own && is_silent(row.age, zone.region));
         findings.extend(silent.map(|row| {
-            let says = format!("no news of {} in {} for {:.0} s", row.name, zone.path, row.age);
-            Finding::weak("company", says, "does it run? does UDP 7710 get through both ways?")
+            let says = format!("no update from {} in {} for {:.0} s", row.name, zone.path, row.age);
+            Finding::warning("company", says, "check that it runs, and then the network")
         }));
         findings.extend(zone.errors.iter().map(|error| {
             let says = format!("a summary of {} has no value: {error}", zone.path);
-            Finding::weak("summaries", says, "`spinglass summary explain` says what it costs")
+            Finding::warning("summaries", says, "`spinglass summary explain` says what it costs")
         }));
         findings.extend(zone.region.then(|| reachability(zone)));
         findings.extend(zone.region.then(|| forwarders(zone)).flatten());
@@ -538,14 +550,17 @@ fn forwarders(region: &ZoneInfo) -> Option<Finding> {
     const WHAT: &str = "edge";
     let named = region.rows.iter().find(|row| row.own)?.attributes.get(VIA)?.as_array()?;
     let named: Vec<_> = named.iter().filter_map(Json::as_str).collect();
-    let cause = "a NAT or firewall keeps some members from reaching this agent";
+    // A peer that was down or replaced has the same effect as a NAT for ten minutes, and the row
+    // does not say which it was.
+    let fact = "some members have recently had no direct path to this agent";
     Some(match named.is_empty() {
-        true => Finding::weak(
+        true => Finding::warning(
             WHAT,
-            format!("{cause}, and no member forwards to it"),
-            "let it send UDP to two members that all can reach, and give them as --seeds",
+            format!("{fact}, and no member forwards to it"),
+            "after members were down or replaced, this ends within 10 minutes; behind a NAT, give \
+             two members that all can reach as --seeds",
         ),
-        false => Finding::good(WHAT, format!("{cause}; they send through {}", named.join(" or "))),
+        false => Finding::good(WHAT, format!("{fact}; they send through {}", named.join(" or "))),
     })
 }
 
@@ -563,11 +578,11 @@ fn reachability(zone: &ZoneInfo) -> Finding {
         .collect();
     let blocked = paths.iter().map(|(_, silent)| silent.len()).sum::<usize>();
     if blocked == 0 {
-        return Finding::good("reach", format!("all agents in {} hear each other", zone.path));
+        return Finding::good("reach", format!("all agents in {} reach each other", zone.path));
     }
-    let says = format!("{blocked} of {}'s paths carry nothing, each in one direction", zone.path);
-    let advice = "a firewall between the two? UDP 7710 is to pass both ways; or --relay";
-    Finding { more: matrix(&paths), ..Finding::weak("reach", says, advice) }
+    let says = format!("one-way paths in {} that deliver nothing: {blocked}", zone.path);
+    let advice = "if both agents have run for a minute, allow UDP 7710 both ways, or use --relay";
+    Finding { more: matrix(&paths), ..Finding::warning("reach", says, advice) }
 }
 
 /// Formats a reachability matrix, in which `x` marks that the row's agent receives nothing from the
@@ -583,7 +598,7 @@ fn matrix(paths: &[(&str, Vec<&str>)]) -> Vec<String> {
         .collect();
     let widest = concerned.iter().map(|(name, _)| width(&plain(name))).max().unwrap_or(0);
     let head: String = (1..=concerned.len()).map(|number| format!("{number:>3}")).collect();
-    let head = format!("{:widest$}     {head}  (a row hears what a column sends)", "");
+    let head = format!("{:widest$}     {head}  (x: the row receives nothing from the column)", "");
     let line = |(number, (name, silent)): (usize, &&(&str, Vec<&str>))| {
         let cells: String = concerned
             .iter()
@@ -611,7 +626,7 @@ impl Doctor {
     fn credentials(&self) -> Vec<Finding> {
         let mut findings = Vec::new();
         let key = |what, loaded: Result<(), String>| match loaded {
-            Ok(()) => Finding::good(what, "it can be read, and by its owner alone"),
+            Ok(()) => Finding::good(what, "it is valid, and only its owner can read it"),
             Err(error) => {
                 Finding::bad(what, error, "`spinglass keygen --help` says how to make one")
             }
@@ -646,7 +661,7 @@ fn certificate(path: &Path) -> Finding {
     match until.checked_sub(now).map(|left| left / 86_400) {
         None => Finding::bad(WHAT, "it has expired", renew),
         Some(days) if days < DAYS_LEFT => {
-            Finding::weak(WHAT, format!("it expires in {days} days"), renew)
+            Finding::warning(WHAT, format!("it expires in {days} days"), renew)
         }
         Some(days) => Finding::good(WHAT, format!("it expires in {days} days")),
     }
@@ -674,16 +689,36 @@ mod tests {
     fn the_doctor_command_reports_a_fault_counter_with_advice() {
         let counters = BTreeMap::from([("packets_lost".to_owned(), 3), ("x".to_owned(), 1)]);
         let found = troubles(&counters);
-        assert_eq!((found.len(), found[0].state), (1, State::Weak));
-        assert!(line(&found[0]).contains("lost for good: 3") && found[0].advice.is_some());
+        assert_eq!((found.len(), found[0].state), (1, State::Warning));
+        let text = line(&found[0]);
+        assert!(text.starts_with("warn") && text.contains(": 3 (packets_lost)"), "{text}");
+        assert!(text.contains("--history-max") && !text.contains("--nines"), "{text}");
         assert_eq!(troubles(&BTreeMap::new())[0].state, State::Good);
+    }
+
+    #[test]
+    fn json_keeps_the_released_names_that_the_text_replaces() {
+        let finding = Finding::warning("company", "alone", "join");
+        assert!(line(&finding).starts_with("warn  members "));
+        let json = serde_json::to_value(finding).unwrap();
+        assert!(json["state"] == "weak" && json["what"] == "company");
+    }
+
+    #[test]
+    fn an_agent_without_forwarders_does_not_blame_a_firewall() {
+        let own = serde_json::json!({"name": "a", "own": true, "age": 0, "attributes": {VIA: []}});
+        let region = serde_json::json!({
+            "path": "/", "region": true, "rows": [own], "summary": {}, "errors": [], "whole": true
+        });
+        let text = line(&forwarders(&serde_json::from_value(region).unwrap()).unwrap());
+        assert!(text.contains("replaced") && !text.contains("firewall"), "{text}");
     }
 
     #[test]
     fn the_reachability_matrix_marks_each_agent_that_receives_nothing_from_another() {
         let lines = matrix(&[("a", vec![]), ("bb", vec!["a", "c"]), ("c", vec!["bb"])]);
         let expected = [
-            "         1  2  3  (a row hears what a column sends)",
+            "         1  2  3  (x: the row receives nothing from the column)",
             "  1 a    -  .  .",
             "  2 bb   x  -  x",
             "  3 c    .  x  -",

@@ -243,6 +243,6 @@ fn read_hidden_line(prompt: &str) -> Result<String> {
         tcsetattr(&input, OptionalActions::Flush, before)?;
         eprintln!();
     }
-    read.context("no password comes")?;
+    read.context("no password was given")?;
     Ok(line.trim_end_matches(['\r', '\n']).to_owned())
 }

@@ -147,9 +147,9 @@ impl Drop for FinalReport {
         // Nothing can be done if this fails.
         let _ = self.format.print(&counted, |it| {
             format!(
-                "connections: {}; let in: {}; refused: {}; failed: {}; turned away: {}\n\
+                "connections: {}; accepted: {}; refused: {}; failed: {}; over the limit: {}\n\
                  to members: {} datagrams, {} bytes; from members: {} datagrams, {} bytes\n\
-                 not carried: {} for addresses that nothing is sent to, {} that are no datagrams \
+                 dropped: {} for addresses that nothing is sent to, {} that are no datagrams \
                  of ours\n",
                 it.connections,
                 it.admitted,
@@ -247,7 +247,7 @@ impl Relay {
         if self.trust.is_empty() {
             if !self.listen.ip().is_loopback() {
                 bail!(
-                    "say whom to let in: with --relay-key (`spinglass keygen --relay FILE --of \
+                    "choose who may connect: with --relay-key (`spinglass keygen --relay FILE --of \
                      GROUP-KEY` makes one), or with --trust"
                 );
             }

@@ -2,12 +2,11 @@
 //!
 //! Invariant: no request here reads a key, so none bootstraps the store or waits for a quorum.
 
-use std::time::Duration;
-
 use anyhow::Result;
 use clap::Args;
 use serde::Serialize;
 use spinglass_agent::escape::plain;
+use spinglass_agent::internal::{self, Level, OBSERVATION_TIMEOUT, Observations};
 use spinglass_agent::services::ServiceInfo;
 use spinglass_agent::types::AlarmInfo;
 use tokio::time::timeout;
@@ -18,16 +17,13 @@ use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request, StoreStatus};
 
-/// The timeout of each optional request for the status report. Listing services may wait for an
-/// unreachable region.
-const PART_TIMEOUT: Duration = Duration::from_secs(5);
-/// The maximum number of alarms, and of failed services, listed in the text output.
+/// The maximum number of reasons in the text output.
 const LISTED_MAX: usize = 5;
 
 /// Options of `status`.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The first line is one of:
+The first line is one of the following, and the next lines give the reasons:
   ok         nothing is wrong
   degraded   a member or a service instance has failed, there is an alarm, or a part is unknown
   failing    the store is unavailable, a service has no healthy instance, or an alarm is severe
@@ -39,30 +35,16 @@ pub(crate) struct StatusCommand {
     client: Client,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-enum Health {
-    Ok,
-    Degraded,
-    Failing,
-}
-
-/// The overall health and its details, as `spinglass status --json` prints them.
+/// The output of `spinglass status`. A part is `None` if the agent's release is too old to report
+/// it, or the request timed out.
 #[derive(Debug, Serialize)]
-struct Report {
-    status: Health,
+pub(super) struct Report {
     #[serde(flatten)]
-    parts: Parts,
-}
-
-/// The sections of the status report. A section is `None` if the agent's release is too old to
-/// report it, or the request timed out.
-#[derive(Debug, Serialize)]
-struct Parts {
+    pub(super) verdict: internal::Verdict,
     agent: Agent,
     members: Members,
-    store: Option<StoreStatus>,
-    services: Option<Vec<ServiceInfo>>,
+    pub(super) store: Option<StoreStatus>,
+    pub(super) services: Option<Vec<ServiceInfo>>,
     alarms: Option<Vec<AlarmInfo>>,
 }
 
@@ -84,18 +66,17 @@ struct Members {
 }
 
 pub(crate) async fn run(command: &StatusCommand, format: Format) -> Result<Verdict> {
-    let parts = Parts::fetch(&command.client).await?;
-    let report = Report { status: parts.health(), parts };
+    let report = Report::fetch(&command.client).await?;
     format.print(&report, Report::text)?;
-    Ok(Verdict::from(report.status != Health::Failing))
+    Ok(Verdict::from(report.verdict.status != Level::Failing))
 }
 
 async fn optional<T>(request: impl Future<Output = Result<T>>) -> Option<T> {
-    timeout(PART_TIMEOUT, request).await.ok()?.ok()
+    timeout(OBSERVATION_TIMEOUT, request).await.ok()?.ok()
 }
 
-impl Parts {
-    async fn fetch(client: &Client) -> Result<Self> {
+impl Report {
+    pub(super) async fn fetch(client: &Client) -> Result<Self> {
         let Answer::Place(info) = client.call(&Request::Place).await? else {
             return Err(unexpected());
         };
@@ -109,50 +90,45 @@ impl Parts {
             optional(client.all_services()),
             optional(client.call(&Request::Alarms)),
         );
-        let failed = if let Some(Answer::Lost(lost)) = lost { Some(lost.len()) } else { None };
+        let failed = if let Some(Answer::Lost(lost)) = lost { Some(lost) } else { None };
+        let alarms = if let Some(Answer::Alarms(alarms)) = alarms { Some(alarms) } else { None };
         Ok(Self {
+            verdict: internal::Verdict::of(Observations {
+                zones: &path,
+                failed: failed.as_deref(),
+                store: store
+                    .as_ref()
+                    .map(|it| (&*it.availability, it.reason.as_deref().unwrap_or(""))),
+                services: services.as_deref(),
+                alarms: alarms.as_deref(),
+            }),
             agent: Agent {
                 name,
                 address: info.address,
                 region: info.region,
                 development: info.development,
             },
-            members: Members { alive: alive.unwrap_or(info.members as u64), failed },
+            members: Members {
+                alive: alive.unwrap_or(info.members as u64),
+                failed: failed.as_ref().map(Vec::len),
+            },
             store,
             services,
-            alarms: if let Some(Answer::Alarms(alarms)) = alarms { Some(alarms) } else { None },
+            alarms,
         })
     }
 
-    fn health(&self) -> Health {
-        let Self { members, store, services, alarms, .. } = self;
-        if store.as_ref().is_some_and(StoreStatus::is_failing)
-            || services.iter().flatten().any(|service| service.usable == 0)
-            || alarms.iter().flatten().any(|alarm| alarm.severe)
-        {
-            return Health::Failing;
-        }
-        let is_ok = members.failed == Some(0)
-            && store.is_some()
-            && services.as_ref().is_some_and(|all| all.iter().all(|it| it.usable == it.instances))
-            && alarms.as_ref().is_some_and(Vec::is_empty);
-        if is_ok { Health::Ok } else { Health::Degraded }
-    }
-}
-
-impl Report {
     fn text(&self) -> String {
-        let Parts { agent, members, store, services, alarms } = &self.parts;
-        let status = match self.status {
-            Health::Ok => "ok",
-            Health::Degraded => "degraded",
-            Health::Failing => "failing",
-        };
+        let Self { verdict, agent, members, store, services, alarms } = self;
         let key = if agent.development { " (development key, loopback only)" } else { "" };
         let failed = members.failed.map(|count| format!(", {count} failed in this region"));
         let unknown = || String::from("unknown: the agent did not report it");
-        let mut rows = vec![
-            ("status", status.into()),
+        let mut rows = vec![("status", verdict.status.name().into())];
+        rows.extend(verdict.reasons.iter().take(LISTED_MAX).map(|it| ("reason", it.text.clone())));
+        if verdict.reasons.len() > LISTED_MAX {
+            rows.push(("reason", "and more, which `spinglass doctor` lists".into()));
+        }
+        rows.extend([
             ("agent", format!("{} at {} in {}{key}", agent.name, agent.address, agent.region)),
             ("members", format!("{} alive{}", members.alive, failed.unwrap_or_default())),
             ("store", store.as_ref().map_or_else(unknown, store_line)),
@@ -165,10 +141,7 @@ impl Report {
                     Some(all) => format!("{} active; `spinglass doctor` suggests fixes", all.len()),
                 },
             ),
-        ];
-        let mut alarms: Vec<_> = alarms.iter().flatten().collect();
-        alarms.sort_by_key(|alarm| !alarm.severe);
-        rows.extend(alarms.iter().take(LISTED_MAX).map(|alarm| ("", alarm.says.clone())));
+        ]);
         rows.iter().map(|(name, value)| format!("{name:10}{}\n", plain(value))).collect()
     }
 }
@@ -181,17 +154,11 @@ fn store_line(store: &StoreStatus) -> String {
     }
 }
 
-fn services_line(services: &[ServiceInfo]) -> String {
+pub(super) fn services_line(services: &[ServiceInfo]) -> String {
     if services.is_empty() {
         return "none".into();
     }
     let healthy: usize = services.iter().map(|it| it.usable).sum();
     let all: usize = services.iter().map(|it| it.instances).sum();
-    let line = format!("{} registered, {healthy} of {all} instances healthy", services.len());
-    let mut down: Vec<_> =
-        services.iter().filter(|it| it.usable == 0).map(|it| &*it.name).collect();
-    if down.len() > LISTED_MAX {
-        down.splice(LISTED_MAX.., ["..."]);
-    }
-    if down.is_empty() { line } else { format!("{line}; down: {}", down.join(", ")) }
+    format!("{} registered, {healthy} of {all} instances healthy", services.len())
 }

@@ -62,7 +62,7 @@ fn token(settings: &AgentOptions) -> Result<Option<String>> {
     let is_token = token.len() >= TOKEN_BYTES_MIN && token.bytes().all(|it| it.is_ascii_graphic());
     ensure!(
         is_token,
-        "{shown} is to have a token of {TOKEN_BYTES_MIN} letters or more in its first line, \
+        "{shown} must have a token of {TOKEN_BYTES_MIN} characters or more in its first line, \
          such as `openssl rand -hex 16` makes"
     );
     Ok(Some(token.to_owned()))

@@ -38,6 +38,8 @@ const ALARMS: &str = "alarms";
 /// The name of the attribute that holds the region's number of failed machines. Only the agents
 /// that represent the region publish it.
 const DOWN: &str = "down";
+/// The attribute with the number of connected clients, at an agent that serves MQTT.
+const MQTT_CLIENTS: &str = "mqtt_clients";
 /// How long a failed machine counts as down. After that, it is assumed to have been decommissioned.
 const DOWN_FOR: Duration = Duration::from_secs(3600);
 
@@ -46,16 +48,16 @@ const DOWN_FOR: Duration = Duration::from_secs(3600);
 #[derive(Debug)]
 pub(crate) struct Fleet {
     recorder: Recorder,
-    published: [(&'static str, Value); 2],
+    published: [(&'static str, Value); 3],
 }
 
 impl Fleet {
-    pub(crate) const fn new(recorder: Recorder) -> Self {
-        Self { recorder, published: [(ALARMS, Value::Null), (DOWN, Value::Null)] }
+    pub(crate) fn new(recorder: Recorder) -> Self {
+        Self { recorder, published: [ALARMS, DOWN, MQTT_CLIENTS].map(|name| (name, Value::Null)) }
     }
 
     /// Proposes the default fleet-wide summary function for installation, and publishes this
-    /// agent's counts of alarms and failed machines if they have changed.
+    /// agent's counts of alarms, failed machines and MQTT clients if they have changed.
     pub(crate) async fn publish(&mut self, node: &Node, agent: &Agent) {
         let table = node.table();
         // The group's rules may forbid both.
@@ -63,7 +65,9 @@ impl Fleet {
             tracing::debug!(%error, "the summary {NAME} is not offered");
         }
         let down = self.down(node, &table).await.unwrap_or(Value::Null);
-        let now = [(ALARMS, count(node.alarms().len())), (DOWN, down)];
+        let clients = agent.broker().and_then(|it| i64::try_from(it.stats().clients).ok());
+        let clients = clients.map_or(Value::Null, Value::Int);
+        let now = [(ALARMS, count(node.alarms().len())), (DOWN, down), (MQTT_CLIENTS, clients)];
         for (now, published) in now.iter().zip(&self.published) {
             if now != published {
                 publish_fact(agent, now.0, now.1.clone()).await;

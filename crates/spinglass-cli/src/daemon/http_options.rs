@@ -71,6 +71,6 @@ impl HttpOptions {
     pub(super) async fn open_metrics(&self) -> Result<Option<TcpListener>> {
         let Some(address) = self.metrics else { return Ok(None) };
         let listener = TcpListener::bind(address).await;
-        listener.map(Some).with_context(|| format!("--metrics can't have {address}"))
+        listener.map(Some).with_context(|| format!("cannot bind --metrics to {address}"))
     }
 }

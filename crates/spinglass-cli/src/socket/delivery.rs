@@ -287,7 +287,7 @@ impl Delivery {
                 format!("quarantined: {} signed {offence}", name_or_id(name.as_deref(), id))
             }
             DeliveryKind::FalseSummary { zone, issuer, name } => format!(
-                "false summary: {} speaks for {} and does not say what is there",
+                "false summary: {} represents {} and misreports its rows",
                 name_or_id(name.as_deref(), issuer),
                 plain(zone)
             ),

@@ -138,13 +138,12 @@ async fn exchange(stream: &mut UnixStream, request: &Request) -> Result<Answer> 
     if written.and(read).is_err() || answer.is_empty() {
         bail!(NoAnswer::new("the agent closed the connection: it is stopping, or has crashed"));
     }
-    serde_json::from_str(&answer)
-        .context("the agent's answer makes no sense: is it of this version?")
+    serde_json::from_str(&answer).context("the agent's response is invalid: check its version")
 }
 
 /// Returns the error for an agent response whose type does not match the request.
 pub(crate) fn unexpected() -> anyhow::Error {
-    anyhow!("the agent answered something else than was asked: is it of this version?")
+    anyhow!("the agent's response is unexpected: check its version")
 }
 
 /// Writes a message as a line of JSON.

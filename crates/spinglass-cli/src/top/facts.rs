@@ -2,6 +2,7 @@
 
 use chrono::{DateTime, Local};
 use serde_json::{Map, Value as Json};
+use spinglass::SERVICES_ATTRIBUTE;
 use spinglass_agent::escape::plain;
 
 use super::words::{ago, bytes, percent};
@@ -58,6 +59,7 @@ pub(super) fn says(name: &str, value: Option<&Json>, now: DateTime<Local>) -> St
         ("memory_used", Some(share)) => percent(share),
         ("booted", Some(seconds)) => ago(now.timestamp() as f64 - seconds),
         ("agent", _) => shown(value).trim_start_matches("spinglass ").into(),
+        (SERVICES_ATTRIBUTE, _) => shown(value).replace(" ?", ": "),
         ("os", _) => system(&shown(value)),
         (_, Some(number)) if value.is_f64() => ((number * 1000.0).round() / 1000.0).to_string(),
         _ => object(value).unwrap_or_else(|| shown(value)),
@@ -84,6 +86,13 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_failing_service_is_shown_with_its_reason() {
+        let services = json!("db:5432, web:80 failing ?HTTP 503");
+        let shown = says("services", Some(&services), Local::now());
+        assert_eq!(shown, "db:5432, web:80 failing: HTTP 503");
+    }
 
     #[test]
     fn attributes_are_filtered_and_formatted_for_display() {

@@ -46,7 +46,7 @@ fn help() -> String {
     let keys: String = KEYS.iter().map(|(key, does)| format!("  {key:<29}{does}\n")).collect();
     format!(
         "Keys:\n{keys}\n{SEARCHES}\n\n\
-         ● is up, ◆ has an alarm, ▲ is doubtful, since others do not hear it, ■ is down.\n\
+         ● is up, ◆ has an alarm, ▲ is suspect (some receive nothing from it), ■ is down.\n\
          NO_COLOR=1 turns colours off.\n\n\
          Any zone can be entered: agents there are asked for those that this agent does not hold. \
          For\nscripts there is `spinglass table show ZONE --json`."

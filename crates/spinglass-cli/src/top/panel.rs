@@ -54,14 +54,14 @@ fn condition(entry: &Entry, now: DateTime<Local>) -> String {
                 format!(" since {}, for {}", clock(since, now), span(seconds))
             });
             format!(
-                "Down{}. No machine hears it. Does the machine run? Does {passes} get through?",
+                "Down{}. It does not respond. Check that it runs, and that {passes} is open.",
                 since.unwrap_or_default()
             )
         }
         (Kind::Machine { suspected_by, .. }, Health::Doubtful) => {
             let does = if suspected_by.len() == 1 { "does" } else { "do" };
             format!(
-                "Doubtful. {} {does} not hear it. Does {passes} get through between them?",
+                "Suspect. {} {does} not receive from it. Check that {passes} is open.",
                 list(suspected_by)
             )
         }

@@ -30,7 +30,7 @@ pub(super) const KEYS: [(&str, &str); 9] = [
     ("Left, Backspace", "go to the zone above"),
     ("/", "search as you type; Esc ends it"),
     ("s, S", "sort by another column"),
-    ("r", "turn the order round"),
+    ("r", "reverse the order"),
     ("<, >", "show other columns"),
     ("?", "show these keys"),
     ("q, Esc, Ctrl-C", "stop"),
@@ -378,7 +378,7 @@ impl Screen {
             Some((since, _)) => {
                 let agent = agent.as_deref().unwrap_or("the agent");
                 let since = clock(*since, self.fleet.at);
-                (Health::Doubtful, format!("{agent} does not answer since {since}"))
+                (Health::Doubtful, format!("{agent} has not responded since {since}"))
             }
             None => (total.health(), verdict(total, &self.fleet.failed(), self.fleet.at)),
         };
@@ -675,18 +675,18 @@ mod tests {
         for expected in [
             "■ 3 machines are down",
             "from web2",
-            "/usa/ithaca   5 machines, 1 down, 1 doubtful",
+            "/usa/ithaca   5 machines, 1 down, 1 suspect",
             "■ web10     down since 14:05, for 12 min",
             "▲ db        ╸─────── ",
             "● web2      ╸─────── ",
-            "Down since 14:05, for 12 min. No machine hears it. Does the machine run? Does",
-            "UDP port 7710 get through?",
+            "Down since 14:05, for 12 min. It does not respond. Check that it runs, and",
+            "UDP port 7710 is open.",
         ] {
             assert!(text.contains(expected), "{expected}: {text}");
         }
         press(&mut screen, KeyCode::Down);
         let text = drawn(&mut screen, 80, 24);
-        assert!(text.contains("Doubtful. web2 and web3 do not hear it."), "{text}");
+        assert!(text.contains("Suspect. web2 and web3 do not receive from it."), "{text}");
     }
 
     #[test]
@@ -845,7 +845,7 @@ mod tests {
             screen.apply(Update::Snapshot(Err(anyhow::anyhow!("no agent listens"))), now());
         }
         let text = drawn(&mut screen, 80, 20);
-        assert!(text.contains("▲ web2 does not answer since 14:17"), "{text}");
+        assert!(text.contains("▲ web2 has not responded since 14:17"), "{text}");
         assert!(text.contains("No agent listens.") && text.contains("web10"), "{text}");
         screen.apply(Update::Snapshot(Ok(fleet())), now());
         assert!(!drawn(&mut screen, 80, 20).contains("does not answer"));

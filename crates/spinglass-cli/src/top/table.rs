@@ -281,7 +281,7 @@ impl Column {
             Self::Down => "Down",
             Self::Load => "Load",
             Self::Memory => "Memory in use",
-            Self::LastSeen => "Heard",
+            Self::LastSeen => "Seen",
             Self::Attribute(name) => name,
         }
     }

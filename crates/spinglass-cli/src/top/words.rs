@@ -22,7 +22,7 @@ pub(super) fn verdict(fleet: Counts, failed: &[Failed], now: DateTime<Local>) ->
         return format!("{}{}", subject(down, failed), since(down, failed, now));
     }
     if doubtful > 0 {
-        return format!("{} {} doubtful", several(doubtful, "machine"), is_or_are(doubtful));
+        return format!("{} {} suspect", several(doubtful, "machine"), is_or_are(doubtful));
     }
     let machines = several(fleet.total(), "machine");
     let all = if knows_failures && fleet.total() > 1 { "all " } else { "" };
@@ -58,7 +58,7 @@ const fn is_or_are(number: u64) -> &'static str {
 /// Describes how many machines a zone has, and how many of them are not up.
 pub(super) fn machines(counts: Counts) -> String {
     let mut says = several(counts.total(), "machine");
-    for (number, state) in [(counts.down, "down"), (counts.doubtful, "doubtful")] {
+    for (number, state) in [(counts.down, "down"), (counts.doubtful, "suspect")] {
         if number > 0 {
             says += &format!(", {} {state}", count(number));
         }
@@ -176,7 +176,7 @@ impl Health {
     pub(super) const fn word(self) -> &'static str {
         match self {
             Self::Down => "down",
-            Self::Doubtful => "doubtful",
+            Self::Doubtful => "suspect",
             Self::Alarm => "alarm",
             Self::Up => "up",
         }
@@ -209,7 +209,7 @@ mod tests {
         let older = Counts { knows_failures: false, ..fleet(3, 0, 0, 0) };
         assert_eq!(says(older, &[]), "3 machines are up");
         assert_eq!(says(fleet(3, 0, 0, 1), &[]), "1 alarm, all 3 machines are up");
-        assert_eq!(says(fleet(3, 1, 0, 1), &[]), "1 machine is doubtful");
+        assert_eq!(says(fleet(3, 1, 0, 1), &[]), "1 machine is suspect");
         assert_eq!(says(fleet(3, 1, 1, 0), &[(14, 5)]), "fra-017 is down since 14:05");
         assert_eq!(says(fleet(3, 1, 1, 0), &[]), "1 machine is down");
         let two = says(fleet(3, 1, 2, 0), &[(14, 5), (14, 6)]);

@@ -41,12 +41,13 @@ def processor_seconds(process: int) -> float:
 
 class Fleet(BrowserTest):
     agents: list[Daemon]
+    folder: str
 
     @classmethod
     def setUpClass(cls) -> None:
         folder = tempfile.TemporaryDirectory()
         cls.addClassCleanup(folder.cleanup)
-        cls.agents = []
+        cls.agents, cls.folder = [], folder.name
         seed = ""
         for number in range(AGENTS):
             agent, told = start(number, seed, folder.name)
@@ -61,6 +62,11 @@ class Fleet(BrowserTest):
         agent.kill()
         agent.wait()
         agent.stdout.close()
+
+    def service(self, agent: int, *words: str) -> None:
+        """Runs `spinglass service` at an agent."""
+        command = [PROGRAM, "service", *words, "--socket", f"{self.folder}/{agent}"]
+        subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
 
     def share_of_a_core(self) -> float:
         """Measures in per cent how busy the first agent is."""
@@ -89,6 +95,15 @@ class Fleet(BrowserTest):
             page.goto(self.site)
         expect(heading).to_be_visible()
 
+        status = page.get_by_role("definition").first
+        expect(status).to_have_text("Ok")
+        self.service(0, "add", "web", "--port", "1", "--check", "none")
+        self.service(1, "add", "web", "--port", "2")
+        expect(heading).to_have_text("Service web has 1 of 2 instances healthy")
+        expect(status).to_have_text("Degraded")
+        self.service(1, "remove", "web")
+        expect(status).to_have_text("Ok")
+
         self.measure_failure(page, self.agents[1].kill)
         expect(heading).to_have_text(re.compile(r"^m1 is down since \d\d:\d\d$"))
         concern = page.get_by_role("region", name="Needs attention").get_by_role("listitem")
@@ -96,7 +111,7 @@ class Fleet(BrowserTest):
 
         # The page's own agent is next.
         self.agents[0].send_signal(signal.SIGKILL)
-        expect(page.get_by_role("alert")).to_contain_text("m0 does not answer")
+        expect(page.get_by_role("alert")).to_contain_text("m0 has not responded")
         expect(concern).to_contain_text("m1 in /eu/paris is down")
 
 

@@ -125,7 +125,7 @@ fn status_reports_services_and_does_not_bootstrap_the_store() {
     assert_eq!(status(&agent)["availability"], "unused");
     stdout(ask(&agent, "service add web --port 1 --check ttl:1h"));
     stdout(ask(&agent, "service report web fail"));
-    wait_for("the service is down", || agent.text(&["status"]).contains("down: web"));
+    wait_for("the service is down", || agent.text(&["status"]).contains("web has no healthy"));
     failure(ask(&agent, "status"));
     stdout(ask(&agent, "service add web --port 2 --check none"));
     wait_for("one instance is healthy", || overview(&agent)["status"] == "degraded");

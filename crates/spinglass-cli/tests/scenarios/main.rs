@@ -99,8 +99,10 @@ scenarios! {
         a_reader_gets_the_retained_messages_of_many_topics
         send_fails_if_the_agent_stops_before_its_backlog_is_sent
     }
-    operator ["nft", "pgrep", "psql"] {
+    operator ["nft", "pgrep", "psql", "openssl"] {
         machines_have_names_and_services_are_seen_everywhere
+        one_failing_instance_gives_one_verdict_everywhere
+        check_config_refuses_what_a_start_refuses
         recv_waits_for_an_agent_with_a_key
         an_alarm_stays_while_the_store_is_not_on_disk
         all_front_ends_report_a_lost_quorum_as_unavailable

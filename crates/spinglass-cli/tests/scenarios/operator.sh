@@ -10,13 +10,51 @@ test_machines_have_names_and_services_are_seen_everywhere() {
     matches '/us +distant +alive' spinglass members --all
     at distant service add web --port 1
     eventually matches 'web +0 +1' spinglass service list
-    matches 'BAD +services +no working instance: web' spinglass doctor
+    matches 'BAD +services +service web has no healthy instance' spinglass doctor
     job holder spinglass lock --socket distant.sock job -- sleep infinity
     eventually matches 'job .* distant' spinglass lock
     matches " (a|distant|$(hostname))\$" spinglass ordered
     stop unnamed KILL
     eventually matches "127.0.0.1.* $(hostname) +failed" spinglass members --all
     matches "is down.*$(hostname)" cat a.log
+}
+
+test_one_failing_instance_gives_one_verdict_everywhere() {
+    agent a --region /eu
+    agent distant --region /us --seeds 127.0.0.1
+    fleet_has 2
+    spinglass service add web --port 1 --check none
+    eventually matches 'ok +status +ok' spinglass doctor
+    at distant service add web --port 2
+    local reason='service web has 1 of 2 instances healthy'
+    eventually matches "reason +$reason" spinglass status
+    spinglass status | grep -E '^status +degraded'
+    spinglass doctor >doctor.log
+    grep -E '^warn +status +degraded' doctor.log
+    grep -E "^warn +services +$reason" doctor.log
+    matches "^.\"status\":\"degraded\".*$reason" curl -sS http://127.0.0.1:7780/v1/status
+}
+
+test_check_config_refuses_what_a_start_refuses() {
+    refused() {
+        matches "$1" spinglass agent "${@:2}"
+        matches "$1" spinglass agent --check-config "${@:2}"
+        fails spinglass agent --check-config "${@:2}"
+    }
+    refused 'needs a group key' --bind 10.0.0.1
+    refused 'needs a group key' --interface 10.0.0.1
+    refused 'no access control' --sql 0.0.0.0
+    spinglass keygen --group key
+    spinglass agent --check-config --bind 10.0.0.1 --group-key key
+    matches 'cannot open absent' spinglass agent --check-config --group-key absent
+    chmod 644 key
+    refused 'can be read by others' --group-key key
+    openssl req -new -newkey ed25519 -nodes -subj /CN=a -keyout tls.key -out tls.csr
+    openssl x509 -req -in tls.csr -key tls.key -out tls.crt
+    # From 3.2 on, OpenSSL writes only version 3.
+    if openssl x509 -in tls.crt -noout -text | grep 'Version: 1'; then
+        refused 'X.509 version 1' --sql-tls-cert tls.crt --sql-tls-key tls.key
+    fi
 }
 
 test_keygen_refuses_to_overwrite_its_own_input_or_output() {
@@ -170,7 +208,7 @@ test_all_front_ends_report_a_lost_quorum_as_unavailable() {
     matches '"code":"unavailable"' spinglass lock l --try --json -- true
     matches 57P03 psql -h 127.0.0.1 -p 7754 -v VERBOSITY=verbose -c 'SELECT * FROM kv'
     matches '"status":503' curl -s 'http://127.0.0.1:7780/v1/sql?sql=SELECT+*+FROM+kv'
-    matches 'BAD +store +it is unavailable' spinglass doctor
+    matches 'BAD +store +the store is unavailable' spinglass doctor
 }
 
 test_send_fails_for_lines_from_before_an_agent_with_a_key() {

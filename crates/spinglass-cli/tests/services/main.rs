@@ -57,7 +57,7 @@ fn services_registered_by_command_are_visible_on_all_machines() {
 
     drop(web);
     wait_for("its failure is known", || shown(&second)["state"] == "failing");
-    assert_eq!(shown(&second)["why"], format!("nobody listens at port {port}"));
+    assert_eq!(shown(&second)["why"], format!("connection refused at port {port}"));
     let _web = TcpListener::bind(format!("127.0.0.1:{port}")).expect("the port is free again");
     wait_for("it works again", || shown(&second)["state"] == "passing");
     assert!(first.ask(&["service", "drain", "web", "--no-wait"]).status.success());

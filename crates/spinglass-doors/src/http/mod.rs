@@ -163,6 +163,7 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, mut options: Optio
         .route("/console.js", get(pages::script))
         .route("/openapi.json", get(pages::openapi))
         .route("/v1/agent", get(read::agent))
+        .route("/v1/status", get(read::status))
         .route("/v1/alarms", get(read::alarms))
         .route("/v1/stats", get(read::stats))
         .route("/v1/paths", get(read::paths))

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use spinglass::Time;
 use spinglass_agent::history::{ChartsInfo, FailedMachineInfo, HistoryInfo};
-use spinglass_agent::internal::{self, QueueList};
+use spinglass_agent::internal::{self, QueueList, Verdict};
 use spinglass_agent::table::QueryInfo;
 use spinglass_agent::types::{
     AlarmInfo, Explained, MemberInfo, PathInfo, SummaryInfo, TopicInfo, ZoneInfo,
@@ -93,6 +93,10 @@ pub(super) async fn readiness(State(api): State<Api>) -> Result<Json<Health>, Pr
 
 pub(super) async fn queues(State(api): State<Api>) -> Result<Json<QueueList>, Problem> {
     Ok(Json(internal::queues(&api.agent).await?))
+}
+
+pub(super) async fn status(State(api): State<Api>) -> Result<Json<Verdict>, Problem> {
+    Ok(Json(internal::verdict(&api.agent).await?))
 }
 
 /// Answers in OpenMetrics if the client prefers it or has no `Accept` header, and otherwise in the

@@ -118,8 +118,8 @@ fn status_text(figures: &BTreeMap<String, u64>) -> String {
     let get = |name: &str| figures.get(name).copied().unwrap_or(0);
     let rate = get("bytes_sent") / get("uptime_seconds").max(1);
     format!(
-        "neighbours  {} heard, {} in both directions\n\
-         packets     {} published, {} heard, {} repaired, {} lost\n\
+        "neighbours  {} in range, {} in both directions\n\
+         packets     {} published, {} received, {} repaired, {} lost\n\
          kept        {} packets in {} KiB\n\
          air         {rate} B/s since the start, {:.1} % of the budget\n",
         get("neighbours"),

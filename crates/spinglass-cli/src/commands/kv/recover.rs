@@ -45,13 +45,13 @@ fn describe(survivors: &SurvivorsInfo, own_copy: Option<u64>, is_done: bool) -> 
         ),
         None if survivors.complete => (
             format!("{left} of {members} agents are left: they have everything that was written"),
-            "the store goes on with them",
+            "the store continues with them",
         ),
         None => (
             format!("{left} of {members} agents are left: the last changes may be lost"),
-            "the store goes on with them",
+            "the store continues with them",
         ),
     };
-    let confirm = "if the others are gone for good: spinglass kv recover --yes";
+    let confirm = "if the others are permanently lost: spinglass kv recover --yes";
     format!("{situation}\n{}\n", if is_done { result } else { confirm })
 }

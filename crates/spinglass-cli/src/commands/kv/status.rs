@@ -17,12 +17,6 @@ const ID_DIGITS: usize = 8;
 const MIB: f64 = (1 << 20) as f64;
 
 impl StoreStatus {
-    /// Whether the key-value store is unusable because of a fault, rather than because access rules
-    /// deny its use.
-    pub(crate) fn is_failing(&self) -> bool {
-        !self.usable && self.availability != spinglass::Availability::Denied.name()
-    }
-
     /// Fetches the store's status from the agent.
     pub(crate) async fn of(client: &Client) -> Result<Self> {
         let Answer::StoreStatus(status) = client::call(client, StoreRequest::Status).await? else {

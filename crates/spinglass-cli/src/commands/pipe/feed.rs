@@ -225,7 +225,7 @@ impl<'a> Feed<'a> {
         if self.outage.end() {
             eprintln!("spinglass: the agent at {path} is back{missing}");
         } else if self.own.is_some() {
-            eprintln!("spinglass: an agent listens at {path}: going on through it");
+            eprintln!("spinglass: an agent listens at {path}: continuing through it");
         }
         if let Some(own) = &mut self.own {
             own.until = Some(Instant::now() + OVERLAP);

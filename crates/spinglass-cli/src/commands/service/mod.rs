@@ -245,14 +245,14 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
             let delay = drained(name, true, client).await?;
             if !no_wait {
                 partitions::wait_until_handed_over(named(name)?, client, format).await?;
-                format.say(&format!("no new clients come; waiting {}", duration::shown(delay)));
+                format.say(&format!("draining; waiting {}", duration::shown(delay)));
                 tokio::time::sleep(delay).await;
             }
             format.print(&Done { done: true }, |_| String::from("drained\n"))?;
         }
         ServiceCommand::Undrain(Which { name, client }) => {
             drained(name, false, client).await?;
-            format.print(&Done { done: true }, |_| String::from("new clients may come\n"))?;
+            format.print(&Done { done: true }, |_| String::from("accepting new clients\n"))?;
         }
         ServiceCommand::Report { name, state, reason, client } => {
             let (name, port) = named(name)?;
@@ -452,7 +452,7 @@ fn check(files: &[PathBuf], format: Format) -> Result<Verdict> {
     format.print(&checked, |checked| {
         let line = |it: &Checked| match &it.error {
             Some(error) => format!("{}: {error}\n", it.file),
-            None => format!("{}: {} services, no mistake\n", it.file, it.services),
+            None => format!("{}: {} services, all valid\n", it.file, it.services),
         };
         checked.iter().map(line).collect()
     })?;

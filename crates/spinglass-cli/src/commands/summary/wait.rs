@@ -47,7 +47,7 @@ pub(super) async fn wait(client: &Client, zone: &str, sql: &str) -> Result<Optio
         if begun.elapsed() >= TIMEOUT {
             let names = explained.outputs.join(", ");
             return Ok(Some(format!(
-                "{silent} does not say {names} yet: gossip may need longer, or nothing there has \
+                "{silent} lacks {names} so far: gossip may need longer, or nothing there has \
                  what the function reads. Agents have attributes; zones only have what functions \
                  give, so name an output like the attribute that it is computed from"
             )));
