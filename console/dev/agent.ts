@@ -12,7 +12,9 @@ import type {
   OrderedGroup,
   Series,
   Service,
+  Reason,
   Summary,
+  Verdict,
   ZoneResponse,
 } from "../src/api-types";
 import { Fleet } from "./fleet";
@@ -34,6 +36,10 @@ export interface MockRequest {
 const SERVICES = ["api", "web"];
 /** A service that appears only in the fleet-wide list. */
 const REMOTE_SERVICE = "ledger";
+const QUEUES = [
+  { group: "mailers", topic: "jobs/mail", workers: 2, backlog: 0, oldest: null },
+  { group: "resizers", topic: "jobs/images", workers: 0, backlog: 17, oldest: 120 },
+];
 
 /**
  * A response or an event stream. `open` starts the stream and returns a function that closes it.
@@ -203,6 +209,8 @@ export class SimulatedAgent {
     switch (`${method} ${path}`) {
       case "GET /v1/agent":
         return json(this.agent());
+      case "GET /v1/status":
+        return json(this.verdict());
       case "GET /v1/alarms":
         return json(fleet.alarms);
       case "GET /v1/paths":
@@ -223,7 +231,7 @@ export class SimulatedAgent {
       case "GET /v1/mqtt/clients":
         return json(listMqttClients(query.get("prefix") ?? ""));
       case "GET /v1/queues":
-        return json({ complete: true, queues: [] });
+        return json({ complete: true, queues: QUEUES });
       case "GET /v1/bans":
         return json(listBans(query.get("prefix") ?? ""));
       case "GET /v1/store":
@@ -235,13 +243,7 @@ export class SimulatedAgent {
       case "GET /v1/sql":
         return json(this.store.sql(query.get("sql") ?? ""));
       case "GET /v1/services":
-        return json(
-          (query.has("zone") ? [...SERVICES, REMOTE_SERVICE] : SERVICES).map((name): Service => {
-            const all = this.instances(name);
-            const usable = all.filter((instance) => instance.used).length;
-            return { name, instances: all.length, usable, tags: ["v2"] };
-          }),
-        );
+        return json(this.services(query.has("zone")));
       case "GET /v1/down":
         return json(fleet.down);
       case "GET /v1/charts":
@@ -274,6 +276,7 @@ export class SimulatedAgent {
       }
       case "GET /v1/query": {
         const all = fleet.hostsIn(query.get("zone") ?? "/").map((host) => host.attributes);
+        all.slice(0, 2).forEach((broker, index) => (broker.mqtt_clients ??= 1 + 40 * index));
         const asked = new Set(all.map((attributes) => attributes.zone)).size - 1;
         return json({
           ...queryHosts(query.get("sql") ?? "", all),
@@ -410,10 +413,48 @@ export class SimulatedAgent {
   }
 
   /** The instances of a service, all in the local region. */
+  private services(isFleetWide: boolean): Service[] {
+    return (isFleetWide ? [...SERVICES, REMOTE_SERVICE] : SERVICES).map((name) => {
+      const all = this.instances(name);
+      const usable = all.filter((instance) => instance.used).length;
+      return { name, instances: all.length, usable, tags: ["v2"] };
+    });
+  }
+
+  private verdict(): Verdict {
+    const reasons: Reason[] = [];
+    const add = (
+      isFailing: boolean,
+      subject: Reason["subject"],
+      name: string,
+      text: string,
+      advice: string,
+    ): void => {
+      const reason = { subject, name, text, advice };
+      if (isFailing) reasons.unshift({ ...reason, status: "failing" });
+      else reasons.push({ ...reason, status: "degraded" });
+    };
+    const { availability, detail } = this.store.status();
+    if (availability === "no_quorum")
+      add(true, "store", availability, "the store is unavailable", detail);
+    for (const { name } of this.fleet.down) add(false, "members", name, `${name} is down`, "");
+    for (const { name, usable, instances } of this.services(true)) {
+      const healthy = usable
+        ? `${usable} of ${instances} instances healthy`
+        : "no healthy instance";
+      const advice = `\`spinglass service show ${name} --zone /\` shows the cause`;
+      if (usable < instances)
+        add(!usable, "services", name, `service ${name} has ${healthy}`, advice);
+    }
+    for (const { severe, kind, says, advice } of this.fleet.alarms)
+      add(severe, "alarm", kind, says, advice);
+    return { status: reasons[0]?.status ?? "ok", reasons };
+  }
+
   private instances(service: string): Instance[] {
     const local = this.fleet.hostsIn(this.fleet.own.zone).slice(0, 4);
     return local.map((host, index) => {
-      const isFlaky = index === 0 && local.length > 1 && service === SERVICES[0];
+      const isFlaky = index === 0 && local.length > 3 && service === SERVICES[0];
       const isHealthy = !isFlaky && service !== this.failingService;
       return {
         service,

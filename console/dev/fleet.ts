@@ -183,7 +183,7 @@ export class Fleet {
     this.hosts.delete(`${zone}/${name}`);
     if (zone === this.own.zone) {
       this.down.push({ name, zone, member, since: at.toISOString(), reason: "failed", attributes });
-      this.recordEvent("failed", host, at, "no machine hears it");
+      this.recordEvent("failed", host, at, "it does not respond");
     } else {
       this.remoteFailures.set(zone, (this.remoteFailures.get(zone) ?? 0) + 1);
       this.recordEvent("shrank", { ...host, name: zone }, at, "1");
@@ -263,7 +263,7 @@ export class Fleet {
     const local = this.hostsIn(this.own.zone);
     const name = (index: number): string => local[index]?.name ?? "";
     this.restart(name(6), ago(57));
-    this.recordEvent("left", { ...this.own, name: "fra-099" }, ago(45), "it said good-bye");
+    this.recordEvent("left", { ...this.own, name: "fra-099" }, ago(45), "it shut down cleanly");
     this.recordEvent("grew", { ...this.own, name: "/na" }, ago(36), "4");
     for (const index of [8, 9, 10, 11, 12]) this.restart(name(index), ago(19.5 - index / 100));
     this.setAlarm(true, ago(14));

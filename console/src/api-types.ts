@@ -378,3 +378,18 @@ export interface QueueList {
   complete: boolean;
   queues: Queue[];
 }
+
+export interface Verdict {
+  status: "ok" | "degraded" | "failing";
+  /** The worst come first. */
+  reasons: Reason[];
+}
+
+export interface Reason {
+  status: "degraded" | "failing";
+  subject: "members" | "store" | "services" | "alarm" | "agent";
+  /** The service's name, the alarm's kind or the store's availability. */
+  name: string | null;
+  text: string;
+  advice: string;
+}

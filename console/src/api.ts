@@ -29,6 +29,7 @@ import type {
   StoreStatus,
   Summary,
   Topic,
+  Verdict,
   ZoneResponse,
 } from "./api-types";
 
@@ -146,6 +147,7 @@ async function readStore<T>(path: string, options: RequestOptions): Promise<T> {
 
 export const api = {
   agent: (signal?: AbortSignal) => request<Agent>("v1/agent", { signal, timeoutMs: 3000 }),
+  verdict: (signal?: AbortSignal) => request<Verdict>("v1/status", { signal }),
   alarms: (signal?: AbortSignal) => request<Alarm[]>("v1/alarms", { signal }),
   paths: (signal?: AbortSignal) => request<Path[]>("v1/paths", { signal }),
   stats: (signal?: AbortSignal) => request<Record<string, number>>("v1/stats", { signal }),

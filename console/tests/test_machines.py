@@ -28,7 +28,7 @@ class Machines(ConsoleTest):
 
     def test_filter_by_state(self) -> None:
         page = self.open("#/machines")
-        page.get_by_role("button", name="Doubtful 1").click()
+        page.get_by_role("button", name="Suspect 1").click()
         expect(page.get_by_role("row")).to_have_count(2)
         expect(page.get_by_role("row").nth(1)).to_contain_text("ohi-004")
         expect(page.get_by_role("row").nth(1)).to_contain_text("GiB")
@@ -62,7 +62,7 @@ class Machines(ConsoleTest):
         # Machines of other regions are in the table as before.
         page.get_by_role("link", name="ohi-004").click()
         panel = page.get_by_role("region", name="ohi-004")
-        expect(panel).to_contain_text("ohi-001, ohi-002 and ohi-003 do not hear it")
+        expect(panel).to_contain_text("ohi-001, ohi-002 and ohi-003 do not receive from it")
         expect(panel.get_by_role("definition").filter(has_text="Debian 12")).to_be_visible()
         expect(panel.get_by_text("spinglass table get rack --zone /na/ohio --of ohi-004")).to_be_visible()
         expect(page.get_by_role("link", name="fra-017")).to_be_visible()
@@ -74,7 +74,8 @@ class Machines(ConsoleTest):
 
     def test_a_link_opens_a_machine_that_the_table_does_not_show(self) -> None:
         page = self.open("#/machines/tok-001?state=down&in=/asia/tokyo")
-        expect(page.get_by_role("region", name="tok-001")).to_contain_text("All 54 others in /asia/tokyo hear it.")
+        panel = page.get_by_role("region", name="tok-001")
+        expect(panel).to_contain_text("All 54 others in /asia/tokyo receive from it.")
         page.goto(f"{self.site}#/machines/nobody")
         expect(page.get_by_text("No agent knows nobody.")).to_be_visible()
 
@@ -131,5 +132,5 @@ class Disconnected(ConsoleTest):
         page = self.open("#/machines/web-1")
         expect(page.get_by_role("region", name="web-1")).to_contain_text("Set at this agent")
         self.inject_fault("silent", undo="answer")
-        expect(page.get_by_role("alert")).to_contain_text("does not answer")
+        expect(page.get_by_role("alert")).to_contain_text("has not responded")
         expect(page.get_by_role("link", name="web-2")).to_be_visible()

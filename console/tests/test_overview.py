@@ -9,11 +9,13 @@ class Overview(ConsoleTest):
     def test_it_shows_the_fleet_status(self) -> None:
         page = self.open()
         expect(page.get_by_role("heading", level=1)).to_have_text(re.compile(r"2 machines are down since \d\d:\d\d"))
-        expect(page.get_by_role("main")).to_contain_text("997 of 1,000 machines are up")
+        parts = ["Degraded", "997 of 1,000 up, 1 suspect", " regions", "Tolerates 1 failure", "11 of 12 instances"]
+        expect(page.locator(".parts dd")).to_contain_text(parts)
         issues = page.get_by_role("region", name="Needs attention").get_by_role("listitem")
-        expect(issues).to_have_count(3)
-        expect(issues.first).to_contain_text("fra-017 and fra-031 in /eu/frankfurt are down")
-        issues.first.get_by_role("link", name="Show both").click()
+        expect(issues).to_have_count(4)
+        expect(issues.first).to_contain_text("Service api has 3 of 4 instances healthy")
+        expect(issues.nth(1)).to_contain_text("fra-017 and fra-031 in /eu/frankfurt are down")
+        issues.get_by_role("link", name="Show both").click()
         expect(page.get_by_role("row")).to_have_count(3)
 
     def test_a_failure_is_shown_at_once(self) -> None:
@@ -53,7 +55,7 @@ class Large(ConsoleTest):
 
     def test_only_counts_of_other_regions_are_loaded(self) -> None:
         page = self.open()
-        expect(page.get_by_role("main")).to_contain_text("9,997 of 10,000 machines are up")
+        expect(page.get_by_role("main")).to_contain_text("9,997 of 10,000 up")
         page.get_by_role("link", name="/asia/seoul").click()
         expect(page.get_by_role("link", name="seo-001")).to_be_visible()
 

@@ -59,7 +59,7 @@ class Shell(ConsoleTest):
 
     def test_the_theme_persists(self) -> None:
         page = self.open()
-        page.get_by_role("button", name="Live from").click()
+        page.get_by_role("button", name="fra-001").click()
         page.get_by_role("button", name="Dark").click()
         page.reload()
         self.assertEqual(page.evaluate("getComputedStyle(document.body).backgroundColor"), "rgb(15, 18, 22)")
@@ -67,7 +67,7 @@ class Shell(ConsoleTest):
     def test_a_phone_has_its_own_navigation(self) -> None:
         page = self.open(viewport=PHONE)
         page.get_by_role("button", name="More").click()
-        page.get_by_role("link", name="Health").click()
+        page.get_by_role("link", name="Health", exact=True).click()
         expect(page.locator("main.page-health")).to_be_visible()
         page.get_by_role("button", name="Search").click()
         page.keyboard.type("fra-017")
@@ -82,10 +82,24 @@ class Disconnected(ConsoleTest):
         page = self.open()
         expect(page.get_by_text("All 3 machines are up")).to_be_visible()
         answer = self.inject_fault("silent", undo="answer")
-        expect(page.get_by_role("alert")).to_contain_text("web-1 does not answer since")
+        expect(page.get_by_role("alert")).to_contain_text("web-1 has not responded since")
         expect(page.get_by_text("All 3 machines are up")).to_be_visible()
         answer()
         expect(page.get_by_role("alert")).to_be_hidden()
+
+
+class Header(ConsoleTest):
+    options = ("--machines", "3", "--calm", "--experiment")
+
+    def test_a_laptop_shows_every_page_and_the_agents_whole_name(self) -> None:
+        page = self.open()
+        info = page.request.get(f"{self.site}v1/agent").json()
+        page.route("**/v1/agent", lambda route: route.fulfill(json={**info, "name": "frankfurt-broker-017"}))
+        page.reload()
+        for width in (1280, 1366, 1441, 1600):
+            page.set_viewport_size({"width": width, "height": 900})
+            expect(page.get_by_role("button", name="frankfurt-broker-017")).to_be_in_viewport(ratio=1)
+            expect(page.get_by_role("link", name="Experiment")).to_be_in_viewport(ratio=1)
 
 
 class Token(ConsoleTest):

@@ -41,7 +41,7 @@ class Sql(ConsoleTest):
         page.goto(f"{self.site}#/sql")
         page.get_by_role("button", name="History").click()
         queries = page.get_by_role("group", name="History").get_by_role("button")
-        # The last one is "Forget all".
+        # The last one is "Clear history".
         expect(queries).to_have_count(31)
         queries.first.click()
         expect(page.get_by_role("row")).to_have_count(4)

@@ -17,6 +17,11 @@ class Topics(ConsoleTest):
         page.get_by_role("link", name="Listen to grid/#").click()
         expect(page).to_have_url(re.compile(r"#/topics/grid%2F%23"))
 
+    def test_queue_groups_show_their_workers_and_backlog(self) -> None:
+        rows = self.open("#/topics").get_by_role("table", name="Queue groups").get_by_role("row")
+        expect(rows.nth(1).get_by_role("cell")).to_contain_text(["mailers", "jobs/mail", "2", "0 jobs", "–"])
+        expect(rows.nth(2).get_by_role("cell")).to_contain_text(["resizers", "jobs/images", "0", "17 jobs", "2"])
+
     def test_messages_are_filtered_by_headers(self) -> None:
         page = self.open("#/topics/metrics%2Fload")
         log = page.get_by_role("log")
@@ -37,7 +42,7 @@ class Topics(ConsoleTest):
         expect(first).to_be_visible()
         page.get_by_role("button", name="Pause").click()
         held = first.inner_text()
-        resume = page.get_by_role("button", name=re.compile(r"^Go on: \d+ new"))
+        resume = page.get_by_role("button", name=re.compile(r"^Resume: \d+ new"))
         expect(resume).to_be_visible()
         self.assertEqual(first.inner_text(), held)
         resume.click()
@@ -83,5 +88,5 @@ class Topics(ConsoleTest):
         self.assert_fits(page)
         expect(page.get_by_role("table")).to_be_hidden()
         page.get_by_role("button", name="Close").click()
-        expect(page.get_by_role("table")).to_be_visible()
+        expect(page.get_by_role("table", name="Topics")).to_be_visible()
         self.assert_fits(page)

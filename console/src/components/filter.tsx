@@ -26,6 +26,7 @@ interface Props {
 
 /** The delay between the last keystroke and applying the filter. */
 const DEBOUNCE_MS = 150;
+const STATE_NAMES = { up: "Up", doubtful: "Suspect", down: "Down" };
 
 export function Filter(props: Props): VNode {
   const { value, placeholder, onChange, error, counts, state, onState, children } = props;
@@ -59,7 +60,7 @@ export function Filter(props: Props): VNode {
             },
             ...states.map((item) => ({
               value: item,
-              label: `${item.charAt(0).toUpperCase()}${item.slice(1)} ${formatCount(counts[item])}`,
+              label: `${STATE_NAMES[item]} ${formatCount(counts[item])}`,
               mark: <StatusIcon kind={item} size={12} />,
             })),
           ]}

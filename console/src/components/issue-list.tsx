@@ -30,7 +30,7 @@ export function IssueList({
       </ul>
       {visible.length < issues.length && (
         <button type="button" class="more" onClick={() => setExpanded(true)}>
-          Show all {pluralise(issues.length, "concern")}
+          Show all {pluralise(issues.length, "issue")}
         </button>
       )}
     </section>

@@ -5,7 +5,7 @@ import samples from "../../dev/samples/zones.json";
 import type { Attributes, FailedMachine, HistoryEvent, ZoneResponse } from "../api-types";
 import { toPlainText } from "../text";
 import { findZone, runningMachine, machinesOf, buildTree, markDoubtful, type Zone } from "./model";
-import { listIssues, timelineEntries, fleetHeadline } from "./status";
+import { listIssues, timelineEntries, machinesHeadline } from "./status";
 
 const NOW = new Date("2026-12-24T14:17:00Z");
 
@@ -33,27 +33,24 @@ test("a real agent's responses become a tree", () => {
   assert.equal(findZone(fleet, "/usa")?.isRegion, true);
   assert.equal(findZone(fleet, "/eu")?.isRegion, false);
   assert.equal(fleet.reportsFailures, false, "that release reports no failures of other regions");
-  assert.equal(fleetHeadline(fleet, 0, NOW).label, "5 machines are up");
+  assert.equal(machinesHeadline(fleet, NOW), "5 machines are up");
 });
 
 test("the most severe condition is reported first", () => {
   const agent = new SimulatedAgent({ machines: 1000 });
-  const currentHeadline = (): string =>
-    toPlainText([fleetHeadline(fleetOf(agent), 1, new Date()).label]);
+  const currentHeadline = (): string => machinesHeadline(fleetOf(agent), new Date());
   assert.match(currentHeadline(), /^2 machines are down since \d\d:\d\d$/);
   const [first, second] = listIssues(fleetOf(agent), agent.fleet.alarms, undefined).map((issue) =>
     toPlainText(issue.title),
   );
   assert.equal(first, "fra-017 and fra-031 in /eu/frankfurt are down");
-  assert.equal(second, "ohi-004 in /na/ohio is doubtful");
+  assert.equal(second, "ohi-004 in /na/ohio is suspect");
   agent.fleet.recover("fra-017");
   assert.match(currentHeadline(), /^fra-031 is down since /);
   agent.fleet.recover("fra-031");
-  assert.equal(currentHeadline(), "1 machine is doubtful");
+  assert.equal(currentHeadline(), "1 machine is suspect");
   for (const host of agent.fleet.hostsIn("/na/ohio")) delete host.attributes.unheard;
-  assert.equal(currentHeadline(), "1 alarm, all 1,000 machines are up");
-  agent.fleet.setAlarm(false);
-  assert.equal(fleetHeadline(fleetOf(agent), 0, NOW).label, "All 1,000 machines are up");
+  assert.equal(currentHeadline(), "All 1,000 machines are up");
   agent.fleet.fail("tok-001");
   assert.equal(currentHeadline(), "1 machine is down", "remote regions report only counts");
 });

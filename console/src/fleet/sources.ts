@@ -24,6 +24,11 @@ export const paths = new Source(api.paths, { intervalMs: 3000 });
 export const services = new Source(api.services, { intervalMs: 3000 });
 /** The agent asks other regions for these, so they refresh less often. */
 export const fleetServices = new Source(api.fleetServices, { intervalMs: 10_000 });
+export const verdict = new Source(api.verdict, {
+  intervalMs: 10_000,
+  events: ["history"],
+  throttleMs: 2000,
+});
 export const storeStatus = new Source(api.store, { intervalMs: 3000 });
 export const charts = new Source(api.charts, { intervalMs: 10_000 });
 

@@ -1,6 +1,6 @@
 // Human-readable fleet status: the headline, issues and timeline entries.
 
-import type { Agent, Alarm, HistoryEvent } from "../api-types";
+import type { Agent, Alarm, HistoryEvent, Reason, Verdict } from "../api-types";
 import { pageUrl, machineUrl, zoneUrl } from "../router";
 import { firstCode, joinList, toSentence, type Segment, type Text, parseInlineCode } from "../text";
 import { formatClock, formatCount, pluralise } from "../units";
@@ -23,12 +23,14 @@ const CORRELATION_WINDOW_MS = 10_000;
 /** Similar events at most this far apart are grouped. */
 const GROUPING_WINDOW_MS = 60_000;
 
-/** Summarises the fleet's most severe condition in one sentence. */
-export function fleetHeadline(
-  fleet: Zone,
-  alarms: number,
-  now: Date,
-): { kind: StatusKind; label: string } {
+export const VERDICT_ICONS: Readonly<Record<Verdict["status"], StatusKind>> = {
+  ok: "well",
+  degraded: "doubtful",
+  failing: "down",
+};
+
+/** Describes the state of the machines in one sentence. */
+export function machinesHeadline(fleet: Zone, now: Date): string {
   const { total, counts, reportsFailures } = fleet;
   const { down, doubtful } = counts;
   if (down > 0) {
@@ -37,26 +39,17 @@ export function fleetHeadline(
     const verb = down === 1 ? "is" : "are";
     const subject = down === 1 && only ? displayName(only) : pluralise(down, "machine");
     const times = failed.flatMap((machine) => machine.since?.getTime() ?? []);
-    if (!times.length || failed.length < down)
-      return { kind: "down", label: `${subject} ${verb} down` };
+    if (!times.length || failed.length < down) return `${subject} ${verb} down`;
     const [first, last] = [Math.min(...times), Math.max(...times)];
     const since =
       last - first <= GROUPING_WINDOW_MS
         ? ` since ${formatClock(new Date(first), now)}`
         : `, the last since ${formatClock(new Date(last), now)}`;
-    return { kind: "down", label: `${subject} ${verb} down${since}` };
+    return `${subject} ${verb} down${since}`;
   }
-  if (doubtful > 0)
-    return {
-      kind: "doubtful",
-      label: `${pluralise(doubtful, "machine")} ${doubtful === 1 ? "is" : "are"} doubtful`,
-    };
-  const up =
-    total === 1
-      ? "1 machine is up"
-      : `${reportsFailures ? "all " : ""}${pluralise(total, "machine")} are up`;
-  if (alarms > 0) return { kind: "alarm", label: `${pluralise(alarms, "alarm")}, ${up}` };
-  return { kind: "well", label: up.charAt(0).toUpperCase() + up.slice(1) };
+  if (doubtful > 0) return `${pluralise(doubtful, "machine is", "machines are")} suspect`;
+  if (total === 1) return "1 machine is up";
+  return `${reportsFailures ? "All " : ""}${pluralise(total, "machine")} are up`;
 }
 
 /** A problem that needs an operator's attention. */
@@ -94,6 +87,24 @@ export function listIssues(
   ];
 }
 
+/** The verdict's reasons, except those that `listIssues` describes in more detail. */
+export function reasonIssues(reasons: readonly Reason[]): Issue[] {
+  const others = reasons.filter(({ subject }) => subject !== "members" && subject !== "alarm");
+  return others.map(({ status, subject, name, text, advice }) => {
+    const service = pageUrl("services", [name ?? ""], { zone: "/" });
+    return {
+      kind: VERDICT_ICONS[status],
+      title: [toHeading(text)],
+      remedy: parseInlineCode(toSentence(advice)),
+      ...(subject !== "agent" && {
+        link: { href: subject === "store" ? pageUrl("store") : service, label: "Show" },
+      }),
+    };
+  });
+}
+
+export const toHeading = (text: string): string => toSentence(text).replace(/\.$/, "");
+
 /** The show button's text and link for some machines of a region. */
 function showLink(
   machines: readonly Machine[],
@@ -124,7 +135,7 @@ function failureIssues(region: Zone): Issue[] {
     const [first, last] = [group.at(-1)?.since, group[0]?.since];
     const isPlural = group.length > 1;
     const port = portOf(group[0]);
-    const checks = `${isPlural ? "Do they" : "Does it"} run? Does UDP port${port ? ` ${port}` : ""} get through?`;
+    const checks = `Check that ${isPlural ? "they run" : "it runs"}, and that UDP${port ? ` port ${port}` : ""} is open.`;
     const seconds =
       first && last ? Math.max(1, Math.ceil((last.getTime() - first.getTime()) / 1000)) : 0;
     return {
@@ -138,7 +149,7 @@ function failureIssues(region: Zone): Issue[] {
       remedy: [
         isPlural
           ? `They stopped within ${seconds}\u00a0s of each other. ${checks}`
-          : `No machine hears it. ${checks}`,
+          : `It does not respond. ${checks}`,
       ],
       ...(last && { since: last }),
       link: showLink(group, region.path, "down"),
@@ -177,15 +188,14 @@ function doubtfulIssues(region: Zone): Issue[] {
     .filter((machine) => machine.state === "doubtful")
     .map((machine) => ({
       kind: "doubtful",
-      title: [machineLink(machine), " in ", zoneLink(region.path), " is doubtful"],
+      title: [machineLink(machine), " in ", zoneLink(region.path), " is suspect"],
       remedy: [toSentence(describeSuspicion(machine))],
       link: showLink([machine], region.path, "doubtful"),
     }));
 }
 
-/** `3 machines do not hear it`. */
 export function describeSuspicion({ suspectedBy }: Machine): string {
-  return `${pluralise(suspectedBy.length, "machine")} ${suspectedBy.length === 1 ? "does" : "do"} not hear it`;
+  return `${pluralise(suspectedBy.length, "machine")} ${suspectedBy.length === 1 ? "does" : "do"} not receive from it`;
 }
 
 /** The first clause of an alarm's message, without the consequences. */
@@ -201,7 +211,7 @@ export function alarmIssue(alarm: Alarm, agent: Agent | undefined): Issue {
     kind: "alarm",
     title: agent
       ? [machineLink({ name: agent.name, zone: agent.region }), `: ${alarmTitle(alarm.says)}`]
-      : [toSentence(alarmTitle(alarm.says)).replace(/\.$/, "")],
+      : [toHeading(alarmTitle(alarm.says))],
     remedy,
     since: new Date(alarm.since),
     ...(command !== undefined && { command }),
@@ -284,8 +294,7 @@ function toEntry(group: readonly HistoryEvent[]): TimelineEntry | undefined {
       : joinList(machines.map(machineLink));
   const inZone: Text = [" in ", zoneLink(zone)];
   const details = new Set(group.map((event) => event.detail ?? ""));
-  const detail =
-    details.size === 1 && last.detail ? toSentence(last.detail).replace(/\.$/, "") : undefined;
+  const detail = details.size === 1 && last.detail ? toHeading(last.detail) : undefined;
   const baseEntry = (mark: StatusKind, title: Text, entryZone = zone): TimelineEntry => ({
     at: new Date(last.at),
     kind: mark,
@@ -303,7 +312,7 @@ function toEntry(group: readonly HistoryEvent[]): TimelineEntry | undefined {
       return detailedEntry("doubtful", [
         ...subject,
         ...inZone,
-        isPlural ? " are doubtful" : " is doubtful",
+        isPlural ? " are suspect" : " is suspect",
       ]);
     case "joined":
       return detailedEntry("joined", [...subject, " joined ", zoneLink(zone)]);
@@ -312,17 +321,17 @@ function toEntry(group: readonly HistoryEvent[]): TimelineEntry | undefined {
     case "restarted":
       return detailedEntry("restarted", [...subject, ...inZone, " restarted"]);
     case "equivocated":
-      return detailedEntry("alarm", [
-        ...subject,
-        ...inZone,
-        " signed contradictions, and is ignored",
-      ]);
+      return detailedEntry("alarm", [...subject, ...inZone, " equivocated, and is quarantined"]);
     case "false_summary":
       return detailedEntry("alarm", [...subject, " sent a false summary of ", zoneLink(zone)]);
     case "alarm":
       return baseEntry("alarm", ["Alarm at ", ...subject, `: ${alarmTitle(last.detail ?? "")}`]);
     case "alarm_over":
-      return baseEntry("up", ["No longer at ", ...subject, `: ${alarmTitle(last.detail ?? "")}`]);
+      return baseEntry("up", [
+        "Alarm cleared at ",
+        ...subject,
+        `: ${alarmTitle(last.detail ?? "")}`,
+      ]);
     case "grew":
     case "shrank": {
       const path = name.startsWith("/") ? name : childPath(zone, name);

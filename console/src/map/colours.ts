@@ -26,7 +26,7 @@ const HEALTH: Scale = {
   valueLabel: () => undefined,
   legend: [
     { colour: "up", label: "Up" },
-    { colour: "doubtful", label: "Doubtful" },
+    { colour: "doubtful", label: "Suspect" },
     { colour: "down", label: "Down" },
   ],
 };

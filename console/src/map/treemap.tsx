@@ -213,7 +213,7 @@ function describe(zones: readonly Zone[]): string {
       [
         `${path}: ${pluralise(total, "machine")}`,
         down ? `${down} down` : "",
-        doubtful ? `${doubtful} doubtful` : "",
+        doubtful ? `${doubtful} suspect` : "",
       ]
         .filter(Boolean)
         .join(", "),

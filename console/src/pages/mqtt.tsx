@@ -1,4 +1,4 @@
-// The MQTT clients that have a session at this agent.
+// The fleet's MQTT brokers, and the clients that have a session at this agent.
 
 import type { VNode } from "preact";
 import type { MqttClient } from "../api-types";
@@ -7,7 +7,9 @@ import { EmptyState } from "../components/empty-state";
 import { Filter } from "../components/filter";
 import { Table, type Column } from "../components/table";
 import { useQuery } from "../data";
-import { setParameters, type Route } from "../router";
+import { asNumber, asText } from "../fleet/model";
+import { displayName } from "../fleet/names";
+import { machineUrl, setParameters, type Route } from "../router";
 import { formatCount, formatDateTime, pluralise, formatDuration } from "../units";
 import type { Page } from "./page";
 import "./mqtt.css";
@@ -57,6 +59,58 @@ const COLUMNS: readonly Column<MqttClient>[] = [
   countColumn("dropped", "Dropped"),
 ];
 
+interface Broker {
+  name: string;
+  zone: string;
+  clients: number;
+}
+
+const BROKERS_SQL = `SELECT id, zone, mqtt_clients FROM hosts WHERE mqtt_clients IS NOT NULL ORDER BY zone, id LIMIT ${ROWS_MAX}`;
+const BROKER_COLUMNS: readonly Column<Broker>[] = [
+  {
+    name: "name",
+    title: "Broker",
+    narrow: "first",
+    cell: (broker) => <a href={machineUrl(broker)}>{displayName(broker)}</a>,
+  },
+  { name: "zone", title: "Region", narrow: "below", cell: (broker) => broker.zone },
+  {
+    name: "clients",
+    title: "Connected clients",
+    isNumber: true,
+    narrow: "end",
+    cell: (broker) => formatCount(broker.clients),
+  },
+];
+
+function Brokers(): VNode | null {
+  const { value } = useQuery((signal) => api.hosts(BROKERS_SQL, {}, signal), [], {
+    intervalMs: 10_000,
+  });
+  if (!value?.rows.length) return null;
+  const brokers = value.rows.map((row): Broker => ({
+    name: asText(row.id) ?? "",
+    zone: asText(row.zone) ?? "",
+    clients: asNumber(row.mqtt_clients) ?? 0,
+  }));
+  const clients = brokers.reduce((sum, broker) => sum + broker.clients, 0);
+  return (
+    <>
+      <Table
+        label="MQTT brokers"
+        columns={BROKER_COLUMNS}
+        rows={brokers}
+        keyOf={machineUrl}
+        empty={<></>}
+      />
+      <p class="second">
+        {pluralise(clients, "client")} at {pluralise(brokers.length, "broker")} in the fleet.
+        {!value.whole && " Some regions did not answer."}
+      </p>
+    </>
+  );
+}
+
 function View({ route }: { route: Route }): VNode {
   const { q: prefix = "" } = route.parameters;
   const { value, error } = useQuery(
@@ -67,6 +121,7 @@ function View({ route }: { route: Route }): VNode {
   return (
     <>
       <h1 class="unseen">MQTT</h1>
+      <Brokers />
       <Filter
         value={prefix}
         placeholder="Client id prefix"

@@ -2,7 +2,7 @@
 
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import type { Agent, Alarm, History } from "../api-types";
+import type { Agent, Verdict } from "../api-types";
 import { IssueList } from "../components/issue-list";
 import { SegmentedControl } from "../components/segmented-control";
 import { Command, shellQuote } from "../components/command";
@@ -12,28 +12,35 @@ import { StatusIcon } from "../components/status-icon";
 import { Panel } from "../components/panel";
 import { Timeline } from "../components/timeline";
 import { useData } from "../data";
-import { findZone, machinesOf, regionsOf, type Zone } from "../fleet/model";
-import { displayName, hostNames } from "../fleet/names";
-import { outageHeadline, outages } from "../fleet/outages";
+import { findZone, machinesOf, type Zone } from "../fleet/model";
+import { hostNames } from "../fleet/names";
 import {
   agent,
   alarms,
   attributeNames,
-  fleetServices,
   lastHour,
-  storeStatus,
   useFleet,
   useRegion,
   setExtraAttribute,
+  verdict,
 } from "../fleet/sources";
-import { listIssues, timelineEntries, fleetHeadline } from "../fleet/status";
+import {
+  VERDICT_ICONS,
+  alarmTitle,
+  listIssues,
+  machinesHeadline,
+  reasonIssues,
+  timelineEntries,
+  toHeading,
+} from "../fleet/status";
 import { useKey } from "../keyboard";
 import { Legend } from "../map/legend";
 import { RegionMap } from "../map/machines";
 import { Treemap } from "../map/treemap";
 import { now } from "../now";
 import { setParameters, navigate, pageUrl, zoneUrl, type Route } from "../router";
-import { formatClock, formatCount, pluralise, formatDuration } from "../units";
+import { formatClock, formatCount } from "../units";
+import { Parts } from "./overview/parts";
 import { Stats } from "./overview/stats";
 import type { Page } from "./page";
 import "./overview.css";
@@ -48,24 +55,18 @@ function View({ route }: { route: Route }): VNode {
   const fleet = useFleet();
   const { value: agentInfo } = useData(agent);
   const { value: activeAlarms = [] } = useData(alarms);
-  const { value: history } = useData(lastHour);
-  const { value: store } = useData(storeStatus);
-  const { value: services = [] } = useData(fleetServices);
+  const { value: currentVerdict } = useData(verdict);
   const [highlighted, setHighlighted] = useState<string>();
   if (!fleet) return <EmptyState kind="loading" message="The fleet is loading" />;
   const path = `/${route.path.join("/")}`;
   return (
     <div class="columns">
       <div class="first">
-        <Summary
-          fleet={fleet}
-          activeAlarms={activeAlarms}
-          history={history}
-          outage={outageHeadline(store, services)}
-        />
+        <Headline fleet={fleet} current={currentVerdict} />
+        <Parts fleet={fleet} current={currentVerdict} />
         <IssueList
           issues={[
-            ...outages(store, services, activeAlarms),
+            ...reasonIssues(currentVerdict?.reasons ?? []),
             ...listIssues(fleet, activeAlarms, agentInfo),
           ]}
         />
@@ -85,59 +86,16 @@ function View({ route }: { route: Route }): VNode {
   );
 }
 
-function Summary({
-  fleet,
-  activeAlarms,
-  history,
-  outage,
-}: {
-  fleet: Zone;
-  activeAlarms: readonly Alarm[];
-  history: History | undefined;
-  outage: string | undefined;
-}): VNode {
-  const { total, counts } = fleet;
-  // Machines that are down come first, as the likely cause of an outage.
-  const { kind, label } =
-    outage !== undefined && counts.down === 0
-      ? { kind: "down" as const, label: outage }
-      : fleetHeadline(fleet, Math.max(activeAlarms.length, fleet.alarms), now.value);
-  const isQuiet = total <= CARDS_MAX && counts.up === total && outage === undefined;
-  const regions = regionsOf(fleet).length;
+function Headline({ fleet, current }: { fleet: Zone; current: Verdict | undefined }): VNode {
+  // Machines that are down come first, as the likely cause of the other faults.
+  const reason = fleet.counts.down === 0 ? current?.reasons[0] : undefined;
+  const text = reason?.subject === "alarm" ? alarmTitle(reason.text) : reason?.text;
   return (
-    <>
-      <h1>
-        <StatusIcon kind={kind} size={24} />
-        <span>{label}</span>
-      </h1>
-      {isQuiet ? (
-        <p class="counts">{history && describeLastFailure(history)}</p>
-      ) : (
-        <p class="counts">
-          <a href={pageUrl("machines", [], { state: "up" })}>
-            <b>{formatCount(counts.up)}</b> of {pluralise(total, "machine is", "machines are")} up
-          </a>
-          {counts.doubtful > 0 && (
-            <a href={pageUrl("machines", [], { state: "doubtful" })}>
-              <b>{formatCount(counts.doubtful)}</b> {counts.doubtful === 1 ? "is" : "are"} doubtful
-            </a>
-          )}
-          <span>
-            <b>{formatCount(regions)}</b> {regions === 1 ? "region" : "regions"}
-          </span>
-        </p>
-      )}
-    </>
+    <h1>
+      {current && <StatusIcon kind={VERDICT_ICONS[current.status]} size={24} />}
+      <span>{text === undefined ? machinesHeadline(fleet, now.value) : toHeading(text)}</span>
+    </h1>
   );
-}
-
-/** Describes the last failure, or how long there has been none. */
-function describeLastFailure({ begins, events }: History): string {
-  const failed = events.filter((event) => event.kind === "failed").at(-1);
-  if (failed)
-    return `${displayName(failed)} failed at ${formatClock(new Date(failed.at))}, and is back.`;
-  const seconds = (now.value.getTime() - Date.parse(begins)) / 1000;
-  return `Nothing has failed in the last ${seconds >= 3600 ? "hour" : formatDuration(Math.max(1, seconds))}.`;
 }
 
 interface RegionsProps {
@@ -265,7 +223,7 @@ function Breadcrumbs({ path, zone }: { path: string; zone?: Zone }): VNode {
       {zone && (
         <small>
           {formatCount(zone.total)} machines{down > 0 && `, ${down} down`}
-          {doubtful > 0 && `, ${doubtful} doubtful`}
+          {doubtful > 0 && `, ${doubtful} suspect`}
         </small>
       )}
     </span>

@@ -27,14 +27,14 @@ const COLUMNS: readonly Column<Service>[] = [
   { name: "service", title: "Service", value: keyOf, narrow: "first", width: "1.6fr", cell: keyOf },
   {
     name: "working",
-    title: "Working",
+    title: "Healthy",
     value: (service) => service.usable / service.instances,
     narrow: "end",
     cell: (service) => (
       <>
         <StatusIcon
           kind={kindOf(service)}
-          label={`${String(service.usable)} of ${String(service.instances)} work`}
+          label={`${String(service.usable)} of ${String(service.instances)} healthy`}
         />{" "}
         {service.usable} of {service.instances}
       </>
@@ -91,10 +91,10 @@ const INSTANCE_COLUMNS: readonly Column<Instance>[] = [
   },
   {
     name: "why",
-    title: "Clients",
+    title: "Routing",
     width: "1.6fr",
     narrow: "below-end",
-    cell: (instance) => (instance.used ? "come here" : `go elsewhere: ${instance.why}`),
+    cell: (instance) => (instance.used ? "In use" : `Not in use: ${instance.why}`),
   },
 ];
 

@@ -106,7 +106,7 @@ function View({ route: { parameters } }: { route: Route }): VNode {
             ))}
             {!schema && <p class="second">The list of tables has not loaded.</p>}
           </Menu>
-          {result && !value && !error && <span class="second runs">The query runs.</span>}
+          {result && !value && !error && <span class="second runs">The query is running.</span>}
           <span id="editor-keys" class="second keys">
             <kbd>Ctrl</kbd> <kbd>Enter</kbd> runs it, <kbd>Ctrl</kbd> <kbd>Space</kbd> suggests
             names
@@ -116,7 +116,7 @@ function View({ route: { parameters } }: { route: Route }): VNode {
       {error && (
         <p class="bad" role="alert">
           {error.message}
-          {result && <span class="second"> Below is the result before.</span>}
+          {result && <span class="second"> The previous result is shown below.</span>}
         </p>
       )}
       {result && (
@@ -138,7 +138,7 @@ function View({ route: { parameters } }: { route: Route }): VNode {
         </div>
       )}
       {!result ? (
-        !error && <EmptyState kind="loading" message="The query runs" />
+        !error && <EmptyState kind="loading" message="The query is running" />
       ) : as === "chart" ? (
         <ResultChart
           columns={result.columns.filter(isVisible)}
@@ -212,10 +212,10 @@ function History({ onSelect }: { onSelect: (sql: string) => void }): VNode {
       ))}
       {all.length ? (
         <button type="button" class="second" onClick={clearHistory}>
-          Forget all
+          Clear history
         </button>
       ) : (
-        <p class="second">Queries that you run stand here.</p>
+        <p class="second">Queries that you run appear here.</p>
       )}
     </Menu>
   );

@@ -8,7 +8,6 @@ import { EmptyState } from "../components/empty-state";
 import { StatusIcon } from "../components/status-icon";
 import { RichText } from "../components/rich-text";
 import { useData } from "../data";
-import { isPaused } from "../fleet/outages";
 import { storeStatus } from "../fleet/sources";
 import { useKey } from "../keyboard";
 import { navigate, pageUrl, type Route } from "../router";
@@ -55,7 +54,7 @@ function Contents({ status, route }: { status: StoreStatus; route: Route }): VNo
   return (
     <>
       <p role="status">
-        <StatusIcon kind={isAvailable ? "up" : isPaused(status) ? "down" : "doubtful"} />{" "}
+        <StatusIcon kind={isAvailable ? "up" : isReadable.current ? "doubtful" : "down"} />{" "}
         <RichText text={parseInlineCode(toSentence(status.detail))} />
         {isAvailable
           && ` It has ${pluralise(status.keepers, "keeper")}`

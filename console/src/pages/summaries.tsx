@@ -63,7 +63,7 @@ function View({
       <div class={`columns ${name === undefined ? "" : "open"}`}>
         <Panel
           class="functions"
-          title="In force"
+          title="Installed"
           actions={
             <a class="button" href={pageUrl("summaries", path)}>
               New function

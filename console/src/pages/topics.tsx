@@ -65,7 +65,7 @@ const COLUMNS: readonly Column<TopicRow>[] = [
   },
   {
     name: "taken",
-    title: "Taken here",
+    title: "Share received",
     value: (topic) => topic.rating,
     isNumber: true,
     cell: (topic) => (topic.subscribed ? formatPercent(topic.rating) : "–"),

@@ -47,9 +47,9 @@ export function DisconnectedBanner(): VNode | null {
       <StatusIcon kind="down" />
       <p class="grow">
         <b>
-          {agentName(agentInfo) ?? "The agent"} does not answer since {since}.
+          {agentName(agentInfo) ?? "The agent"} has not responded since {since}.
         </b>{" "}
-        This page shows data from then. Does the agent run?
+        This page shows data from then. Check that the agent runs.
       </p>
       <Command text="systemctl status spinglass" />
     </div>

@@ -68,7 +68,7 @@ export function searchLocal(
       (service): Hit => ({
         category: "Services",
         label: service.name,
-        detail: `${service.usable} of ${service.instances} working`,
+        detail: `${service.usable} of ${service.instances} healthy`,
         href: pageUrl("services", [service.name], { zone: "/" }),
       }),
     ),

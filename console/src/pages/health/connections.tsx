@@ -147,7 +147,7 @@ export function Connections({ agentInfo }: { agentInfo: Agent | undefined }): VN
         onSort={setSort}
         empty={
           value ? (
-            <EmptyState kind="none" message="This agent has no others to talk to." />
+            <EmptyState kind="none" message="This agent has no peers." />
           ) : (
             <EmptyState
               kind={error ? "failed" : "loading"}

@@ -42,7 +42,7 @@ const COLUMNS: readonly Column<Row>[] = [
   },
   {
     name: "keepers",
-    title: "Kept by",
+    title: "Keepers",
     value: (row) => row.names.length,
     narrow: "below",
     cell: (row) => row.names.join(", "),

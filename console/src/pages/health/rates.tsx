@@ -41,7 +41,7 @@ const CHARTS: readonly {
     unit: "per second",
     lines: [
       { name: "packets repaired", series: "repairs_sent" },
-      { name: "lost for good", series: "packets_lost", tone: "down" },
+      { name: "unrecovered", series: "packets_lost", tone: "down" },
     ],
   },
 ];

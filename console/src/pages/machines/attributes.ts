@@ -41,6 +41,8 @@ const BUILT_IN: Readonly<Record<string, AttributeFormat>> = {
     format: (value) => (typeof value === "number" ? formatPercent(value) : formatValue(value)),
   },
   alarms: { title: "Alarms" },
+  services: { title: "Services", format: (value) => formatValue(value).replaceAll(" ?", ": ") },
+  mqtt_clients: { title: "MQTT clients" },
   capped: { title: "Receive limit", format: (value) => (value === 1 ? "yes" : formatValue(value)) },
 };
 

@@ -47,7 +47,7 @@ function describeEvent({ kind, zone, detail = "" }: HistoryEvent): [StatusKind, 
     case "failed":
       return ["down", ["Went down"]];
     case "doubtful":
-      return ["doubtful", ["Became doubtful"]];
+      return ["doubtful", ["Became suspect"]];
     case "joined":
     case "grew":
       return ["joined", ["Joined ", zoneLink(zone)]];
@@ -57,12 +57,12 @@ function describeEvent({ kind, zone, detail = "" }: HistoryEvent): [StatusKind, 
     case "restarted":
       return ["restarted", ["Restarted"]];
     case "equivocated":
-      return ["alarm", ["Signed contradictions, and is ignored"]];
+      return ["alarm", ["Equivocated, and is quarantined"]];
     case "false_summary":
       return ["alarm", ["Sent a false summary of ", zoneLink(zone)]];
     case "alarm":
       return ["alarm", [`Alarm: ${alarmTitle(detail)}`]];
     case "alarm_over":
-      return ["up", [`Alarm is over: ${alarmTitle(detail)}`]];
+      return ["up", [`Alarm cleared: ${alarmTitle(detail)}`]];
   }
 }

@@ -26,7 +26,7 @@ export function StatusNotice({ machine, fleet }: Props): VNode | null {
     return (
       <div class="state doubtful">
         <p>
-          <strong>Doubtful.</strong> <RichText text={describeReporters(suspectedBy, zone)} />. Does{" "}
+          <strong>Suspect.</strong> <RichText text={describeReporters(suspectedBy, zone)} />. Does{" "}
           {portCheck} between them?
         </p>
       </div>
@@ -38,8 +38,8 @@ export function StatusNotice({ machine, fleet }: Props): VNode | null {
         <strong {...(since && { title: formatDateTime(since) })}>
           Down{since && ` since ${formatClock(since, now.value)}`}
         </strong>
-        {since && `, for ${formatDuration((now.value.getTime() - since.getTime()) / 1000)}`}. No
-        machine hears it.
+        {since && `, for ${formatDuration((now.value.getTime() - since.getTime()) / 1000)}`}. It
+        does not respond.
       </p>
       <p>
         {others.length > 0 && (
@@ -63,10 +63,12 @@ function correlatedFailures(machine: Machine, since: Date, fleet: Zone): Machine
   );
 }
 
-/** `a and b do not hear it`. */
 function describeReporters(names: readonly string[], zone: string): Text {
   const links = names.map((name): Segment => machineLink({ name, zone }));
-  return [...joinList(links, 8), names.length === 1 ? " does not hear it" : " do not hear it"];
+  return [
+    ...joinList(links, 8),
+    names.length === 1 ? " does not receive from it" : " do not receive from it",
+  ];
 }
 
 /** Reachability between a running machine and its region, in both directions. */
@@ -83,15 +85,15 @@ export function Reachability({ machine, fleet }: Props): VNode {
     summary = [
       `${formatCount(others - suspectedBy.length)} of ${formatCount(others)} others in `,
       regionLink,
-      " hear it",
+      " receive from it",
     ];
   else if (others === 0) summary = ["No other machine runs in ", regionLink];
-  else if (others === 1) summary = ["The other machine in ", regionLink, " hears it"];
+  else if (others === 1) summary = ["The other machine in ", regionLink, " receives from it"];
   else
     summary = [
       others === undefined ? "All others in " : `All ${formatCount(others)} others in `,
       regionLink,
-      " hear it",
+      " receive from it",
     ];
   return (
     <div>
@@ -107,7 +109,7 @@ export function Reachability({ machine, fleet }: Props): VNode {
         {unreachable.length > 0 && (
           <>
             {" "}
-            It does not hear{" "}
+            It receives nothing from{" "}
             <RichText
               text={joinList(
                 unreachable.map((name) => machineLink({ name, zone })),

@@ -31,15 +31,15 @@ export const EXAMPLES: readonly Example[] = [
     sql: "SELECT id, zone, memory, memory_used FROM hosts\nWHERE memory_used > 0.8 ORDER BY memory_used DESC",
   },
   {
-    label: "Machines that do not hear others",
+    label: "Machines with unreachable peers",
     sql: "SELECT id, zone, unheard FROM hosts WHERE unheard IS NOT NULL",
   },
   {
-    label: "Machines that run for the longest time",
+    label: "Machines with the longest uptime",
     sql: "SELECT id, zone, kernel, booted FROM hosts\nWHERE booted IS NOT NULL ORDER BY booted LIMIT 20",
   },
   {
-    label: "Instances that do not work",
+    label: "Unhealthy instances",
     sql: "SELECT service, agent, state, reason FROM instances WHERE NOT healthy",
   },
   { label: "Locks and their holders", sql: "SELECT name, holder_name, waiting FROM locks" },

@@ -43,7 +43,7 @@ export function TopicDetail({ name, isHash, history, where, onClose }: Props): V
       {isHash ? (
         <EmptyState
           kind="none"
-          message="The agent knows only the hash of this topic's name. Once a program on its machine subscribes to the topic, the name stands here:"
+          message="The agent knows only the hash of this topic's name. Once a program on its machine subscribes to the topic, the name appears here:"
           command="spinglass recv NAME"
         />
       ) : (

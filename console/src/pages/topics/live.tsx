@@ -52,7 +52,7 @@ export function LiveMessages({ topic, isPattern, where, onWhere }: Props): VNode
           disabled={!frozenLines && !lines.length}
           onClick={() => setFrozenLines(frozenLines ? undefined : lines)}
         >
-          {frozenLines ? `Go on${newCount ? `: ${formatCount(newCount)} new` : ""}` : "Pause"}
+          {frozenLines ? `Resume${newCount ? `: ${formatCount(newCount)} new` : ""}` : "Pause"}
         </button>
       </header>
       <Publishers senders={senders} find={find} />
@@ -174,7 +174,7 @@ function renderLine(
   publisher: KnownMember | undefined,
 ): VNode {
   const timestamp = (
-    <time dateTime={at.toISOString()} title={`Came ${formatDateTime(at)}`}>
+    <time dateTime={at.toISOString()} title={`Received ${formatDateTime(at)}`}>
       {exactTimeFormat().format(at)}
     </time>
   );
