@@ -169,9 +169,10 @@ impl Replica {
     }
 
     /// Adds what the client has subscribed to and acknowledged in another copy of the session.
+    /// That may also be a newer session, which the client began where this one was unknown.
     pub(super) fn absorb(&mut self, other: &Self) {
         let (own, theirs) = (self.summary.stamps, other.summary.stamps);
-        if own.created != theirs.created || !self.is_rebuildable() || !other.is_rebuildable() {
+        if own.created > theirs.created || !self.is_rebuildable() || !other.is_rebuildable() {
             return;
         }
         if !Arc::ptr_eq(&self.filters, &other.filters) {

@@ -252,6 +252,28 @@ fn an_agent_that_catches_up_after_a_restart_delivers_all_of_a_publisher_s_connec
 }
 
 #[test]
+fn a_client_that_returns_to_its_session_gets_nothing_that_it_has_passed_in_a_newer_one() {
+    let mut world = World::new(1, 2);
+    world.machines[0].side = 1;
+    world.run(10_000);
+    for at in [0, 1] {
+        world.publish_numbers(1, 3 * at..3 * at + 3);
+        world.run(1_000);
+        let link = world.resume(at, "device");
+        assert!(!link.session_present);
+        subscribe(&mut world.process(at).state, &link, "t").unwrap();
+    }
+    let link = world.resume(1, "device");
+    world.publish_numbers(1, 6..9);
+    assert_eq!(world.receive_all(1, &link).0, numbers(6..9));
+    world.run(1_000);
+    let link = world.resume(0, "device");
+    world.publish_numbers(1, 9..12);
+    world.heal();
+    assert_eq!(world.receive_all(0, &link).0, numbers(9..12));
+}
+
+#[test]
 fn a_publisher_that_hops_between_healthy_agents_loses_nothing_and_keeps_its_order() {
     for seed in spinglass_testbed::sweep(0..4, 0..50) {
         let mut world = World::new(seed, 4);
