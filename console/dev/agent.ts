@@ -114,6 +114,8 @@ export class SimulatedAgent {
     this.fleet = new Fleet(settings.machines);
     this.topics = new Topics(this.fleet);
     this.store = new SimulatedStore(this.fleet);
+    const brokers = this.fleet.hostsIn(this.fleet.own.zone).slice(0, 2);
+    brokers.forEach(({ attributes }, index) => (attributes.mqtt_clients = 1 + 40 * index));
     const sampleCount = Math.min(
       SAMPLES,
       Math.floor((Date.now() - this.fleet.startedAt.getTime()) / 1000 / INTERVAL_S),
@@ -276,7 +278,6 @@ export class SimulatedAgent {
       }
       case "GET /v1/query": {
         const all = fleet.hostsIn(query.get("zone") ?? "/").map((host) => host.attributes);
-        all.slice(0, 2).forEach((broker, index) => (broker.mqtt_clients ??= 1 + 40 * index));
         const asked = new Set(all.map((attributes) => attributes.zone)).size - 1;
         return json({
           ...queryHosts(query.get("sql") ?? "", all),
