@@ -37,8 +37,8 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} misses packets for good"
-          description: "`spinglass doctor` there says whether it keeps up. Or ask for more nines (--nines)."
+          summary: "{{ $labels.instance }} loses packets"
+          description: "`spinglass doctor` there says whether it keeps up. After an outage, raise --history-max and --history-age at the senders."
       - alert: SpinglassSubscriberLags
         expr: rate(spinglass_messages_lagged_total[5m]) > 0
         for: 2m

@@ -51,8 +51,8 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: spinglass, instance: ill}
             exp_annotations:
-              summary: "ill misses packets for good"
-              description: "`spinglass doctor` there says whether it keeps up. Or ask for more nines (--nines)."
+              summary: "ill loses packets"
+              description: "`spinglass doctor` there says whether it keeps up. After an outage, raise --history-max and --history-age at the senders."
       - eval_time: 29m
         alertname: SpinglassSubscriberLags
         exp_alerts:
