@@ -31,10 +31,17 @@ impl Window {
                 .is_none_or(|rtt| rtt <= self.min_rtt + self.min_rtt / 4 + QUEUE_DELAY_MAX)
     }
 
+    pub(super) const fn has_loss(&self) -> bool {
+        self.loss.percent() > 0 || self.misses_answers()
+    }
+
     /// Returns how many bytes may be sent: the credit, or an advance while loss appears random.
     pub(super) fn available(&self) -> u64 {
-        let least =
-            if self.has_data { ADVANCE_DATAGRAMS * self.datagram } else { self.gossip_advance };
+        let least = match self.has_data {
+            true => ADVANCE_DATAGRAMS * self.datagram,
+            false if self.has_loss() => self.gossip_advance.min(self.datagram),
+            false => self.gossip_advance,
+        };
         let advance = if self.is_loss_benign() { least + self.loss.delivered } else { 0 };
         self.credit.available().max(advance.saturating_sub(self.flight.bytes()))
     }

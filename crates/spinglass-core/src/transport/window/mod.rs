@@ -295,12 +295,15 @@ impl Window {
         self.queue.next().filter(|flow| !self.directs.precedes(is_urgent(*flow)))
     }
 
-    /// Gossip needs credit, but is exempt from BBR's window and pacing. Announcements get little
-    /// of a saturated path.
+    /// Gossip needs credit, but is exempt from BBR's window and pacing. Announcements get no
+    /// advance on a lossy path, and little of a saturated one.
     pub(super) fn admits_gossip(&self, gossip: &Envelope) -> bool {
+        if !gossip.content.is_announcement() {
+            return self.available() > 0;
+        }
         let is_saturated = self.has_waiting_data() && self.bbr.is_limiting(self.last_sent());
-        let yields = gossip.content.is_announcement() && is_saturated && self.data_owed > 0;
-        self.available() > 0 && !yields
+        let credit = if self.has_loss() { self.credit.available() } else { self.available() };
+        credit > 0 && !(is_saturated && self.data_owed > 0)
     }
 
     /// Dequeues the next gossip message, if the send credit allows it.
