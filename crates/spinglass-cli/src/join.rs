@@ -322,7 +322,7 @@ impl Join {
     }
 
     fn address(&self) -> SocketAddr {
-        self.bind.unwrap_or((self.interface.unwrap_or(Ipv4Addr::LOCALHOST), PORT).into())
+        self.bind.unwrap_or_else(|| (self.interface.unwrap_or(Ipv4Addr::LOCALHOST), PORT).into())
     }
 
     fn seeds(&self) -> Vec<Seed> {

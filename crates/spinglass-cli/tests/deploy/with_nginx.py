@@ -20,7 +20,7 @@ page.on("pageerror", lambda error: sys.exit(f"the page's script failed: {error}"
 page.on("response", lambda answer: answer.status >= 400 and broken.append(answer.url))
 page.goto(f"{SITE}/spin/")
 main = page.get_by_role("main")
-agent = page.get_by_role("button", name="Live from n1")
+agent = page.get_by_role("banner").get_by_role("button", name="n1")
 expect(agent).to_be_visible()
 expect(main.get_by_role("link", name="n1").first).to_be_visible()
 pages = page.get_by_role("navigation", name="Pages")

@@ -162,7 +162,7 @@ fn nothing_is_lost(name: &str, start: impl FnOnce(&Fleet) -> Vec<Process>) {
             old.wait().expect("the server exits");
             *old = server(&fleet, machine);
             wait_for("it works again", || {
-                fleet.says(machine, "service undrain web").contains("may come")
+                fleet.says(machine, "service undrain web").contains("accepting new clients")
             });
             wait_for("the proxy uses it again", || uses(machine));
         }
