@@ -51,7 +51,7 @@ pub(crate) fn bars(words: &[&str]) -> Result<bool> {
         bail!("no bar {unknown}: see cargo xtask bars --list");
     }
     let runs: Vec<_> = all()
-        .filter(|run| names.is_empty() || names.iter().any(|wish| is_named(&run.name, wish)))
+        .filter(|run| names.is_empty() || names.iter().any(|filter| is_named(&run.name, filter)))
         .filter_map(|run| {
             let program = if quick { run.quick.as_ref()? } else { &run.full };
             Some((run, program, if as_tests { Build::Tests } else { run.build }))
@@ -86,10 +86,10 @@ pub(crate) fn bars(words: &[&str]) -> Result<bool> {
     Ok(good)
 }
 
-/// Whether `wish` is this name or a prefix of whole parts, such as `core` for `core.loss.20`.
-fn is_named(name: &str, wish: &str) -> bool {
+/// Whether `filter` is this name or a prefix of whole parts, such as `core` for `core.loss.20`.
+fn is_named(name: &str, filter: &str) -> bool {
     let is = |name: &str| {
-        name == wish || name.strip_prefix(wish).is_some_and(|rest| rest.starts_with('.'))
+        name == filter || name.strip_prefix(filter).is_some_and(|rest| rest.starts_with('.'))
     };
     is(name) || (name == FORMER.0 && is(FORMER.1))
 }
