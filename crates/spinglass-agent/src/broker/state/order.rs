@@ -243,3 +243,17 @@ impl State {
         stream.is_some_and(|it| it.next <= Some(sequence)) && !self.is_stuck(run)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_full_table_of_inherited_messages_keeps_the_latest_connections() {
+        let (mut table, count) = (Publishers::default(), 2 * REMEMBERED as u64 + 1);
+        assert!(table.take_unsaved(false).is_empty());
+        table.inherit((0..count).map(|it| ((it, 0), (it, MessageId::default()))).collect());
+        let kept = table.take_unsaved(false).into_iter().map(|(_, (connection, _))| connection);
+        assert!(kept.eq(count - REMEMBERED as u64..count));
+    }
+}

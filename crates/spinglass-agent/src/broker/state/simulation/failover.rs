@@ -7,6 +7,7 @@ use super::sessions::GAPS;
 use super::world::World;
 use crate::broker::state::Link;
 use crate::broker::state::tests::{connect, message, persistent, poll, subscribe, subscriber};
+use crate::broker::wire::client_key;
 use crate::broker::{Connect, Message};
 
 fn numbers(range: Range<usize>) -> Vec<String> {
@@ -271,6 +272,17 @@ fn a_client_that_returns_to_its_session_gets_nothing_that_it_has_passed_in_a_new
     world.publish_numbers(1, 9..12);
     world.heal();
     assert_eq!(world.receive_all(0, &link).0, numbers(9..12));
+}
+
+#[test]
+fn a_queued_message_keeps_its_author_across_a_restart() {
+    let (mut world, _) = World::with_device();
+    world.publish_as_switch(1, &[("t", "open")]);
+    world.run(2_000);
+    world.start(0);
+    let device = world.process(0).state.sessions.get_mut(&client_key(None, "device")).unwrap();
+    let authors: Vec<_> = device.queue.held().map(|it| it.author.map(|it| it.client)).collect();
+    assert_eq!(authors, [Some(client_key(None, "switch"))]);
 }
 
 #[test]
