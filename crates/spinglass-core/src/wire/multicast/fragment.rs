@@ -14,7 +14,7 @@ pub(crate) const HEADER_BYTES: usize = 15;
 pub(crate) const PACKETS_MIN: usize = 8;
 /// Minimum content bytes per packet in a compact batch, so that rebuilding the Merkle proofs at
 /// most doubles the batch's size.
-pub(crate) const STRIDE_MIN: u16 = 256;
+const STRIDE_MIN: u16 = 256;
 pub(crate) const FRAGMENTS_MAX: usize = u64::BITS as usize;
 
 /// The header fields shared by all fragments of one batch of consecutive packets (a run).

@@ -9,8 +9,8 @@ use crate::zone::DEPTH_MAX;
 /// Maximum number of rows in one page of a joining agent's table download. `PAGE_BYTES_MAX` limits
 /// their total size.
 pub(crate) const PAGE_ROWS_MAX: usize = 32;
-pub(crate) const SYNCHRONIZED: u8 = 1;
-pub(crate) const FULL: u8 = 2;
+const SYNCHRONIZED: u8 = 1;
+const FULL: u8 = 2;
 
 /// A position (zone depth and row key) in an agent's tables. Sent as a frame, it requests the page
 /// of rows that begins there.
