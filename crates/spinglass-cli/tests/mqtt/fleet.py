@@ -42,7 +42,9 @@ def takeover_moves_the_session_and_a_clean_start_discards_it():
         old.disconnect()
         assert b.connect("device", **options).connack.present
         a.connect("device").disconnect()
-        equal([it.topic for it in watcher.drain(b.connect())], ["will"])
+        # A clean start does not wait for a slow agent's will.
+        equal(watcher.message().topic, "will")
+        equal(watcher.drain(b.connect()), [])
         assert not b.connect("device", **options).connack.present
 
 

@@ -104,13 +104,16 @@ impl Host {
     /// Makes the calls of one attempt. Returns whether the search is over.
     async fn search(&self, mut search: Search, login: &Connect, is_last_attempt: bool) -> bool {
         let calls = std::mem::take(&mut search.calls);
-        let mut calls: FuturesUnordered<_> =
-            calls.iter().map(|(agent, call)| self.call::<SessionCopy>(*agent, call)).collect();
+        let ask = |(agent, call)| async move { (agent, self.call(agent, &call).await) };
+        let mut calls: FuturesUnordered<_> = calls.into_iter().map(ask).collect();
         let (mut copies, mut names) = (Vec::<SessionCopy>::new(), Vec::new());
         while !copies.last().is_some_and(|it| it.is_current)
-            && let Some(answer) = calls.next().await
+            && let Some((agent, answer)) = calls.next().await
         {
-            let Some((copy, name)) = answer else { continue };
+            let Some((copy, name)) = answer else {
+                search.failed.push(agent);
+                continue;
+            };
             copies.push(copy);
             names.push(name);
         }

@@ -30,6 +30,8 @@ pub(crate) struct Answer<'a> {
 /// One attempt to find a client's session.
 pub(crate) struct Search {
     pub(crate) calls: Vec<(AgentId, Call)>,
+    /// The agents whose calls have failed.
+    pub(crate) failed: Vec<AgentId>,
     client: ClientKey,
     epoch: Stamp,
 }
@@ -60,7 +62,8 @@ impl State {
             true => (agent, Call::Connect(client, later..epoch, is_clean)),
             false => (agent, Call::Copy(client, later..epoch)),
         };
-        Some(Search { calls: agents.into_iter().map(call).collect(), client, epoch })
+        let calls = agents.into_iter().map(call).collect();
+        Some(Search { calls, failed: Vec::new(), client, epoch })
     }
 
     /// Returns the epoch of the latest copy of a session that is here, or should be reachable.
@@ -149,7 +152,7 @@ impl State {
     /// another attempt may find more of it. `login` must have the client's own rights.
     pub(crate) fn finish_search(
         &mut self,
-        Search { client, mut epoch, .. }: Search,
+        Search { client, mut epoch, failed, .. }: Search,
         login: &Connect,
         mut answers: Vec<Answer<'_>>,
         is_last_attempt: bool,
@@ -170,6 +173,9 @@ impl State {
         } else if self.sessions.get(&client).is_some_and(|it| it.epoch < ended) {
             self.drop_copy(client);
         }
+        // An agent that has only stalled may have a copy that is newer than its replica.
+        let is_undecided =
+            !answers.iter().any(|it| it.copy.is_current) && self.awaits_answers(&failed);
         let own = self.sessions.get(&client).map(|it| (it.epoch, it.standing));
         let replica = self.replica(client).filter(|it| it.summary.owner.epoch >= ended);
         let is_replaced = |copy: &SessionCopy| {
@@ -188,7 +194,8 @@ impl State {
         let is_lent = best.is_none() && own.is_some_and(|it| it.1 == Standing::Lent);
         let is_stale = is_lent || found < owner.map(|it| it.epoch);
         // Going on without the latest copy repeats messages, so it is awaited while it may come.
-        let may_come = found.unwrap_or(0) < latest && latest >= ended
+        let may_come = is_undecided
+            || found.unwrap_or(0) < latest && latest >= ended
             || best.is_none() && (is_stale || own.is_none()) && self.awaits_replicas()
             || is_lent && self.is_starting();
         if may_come && !is_last_attempt {

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::State;
-use super::fleet::HEARTBEAT_TICKS;
+use super::fleet::{HEARTBEAT_TICKS, REACHABLE_TICKS};
 use super::replicas::Replicas;
 use super::sessions::{EXPIRY_MAX, Session, Standing};
 use crate::broker::Refusal;
@@ -39,6 +39,8 @@ struct Source {
     clocks: Option<(i64, i64)>,
     is_running: bool,
     retry_tick: u64,
+    /// Since when it has failed the calls of all searches for sessions.
+    failing_since_tick: Option<u64>,
 }
 
 /// The streams that wait for changes. They are released together, since the agents of one side of
@@ -166,6 +168,19 @@ impl State {
             it.completed.is_none() && it.retry_tick == 0 && self.is_reachable(*run, *agent)
         };
         !self.replication.hold.awaited.is_empty() || self.replication.sources.iter().any(is_new)
+    }
+
+    /// Records which agents have `failed` a search's call. Returns whether one may still answer:
+    /// neither its calls nor its heartbeats have failed for as long as a lost agent's.
+    pub(super) fn awaits_answers(&mut self, failed: &[AgentId]) -> bool {
+        let reachable: BTreeSet<_> = self.reachable().map(|&(run, agent)| (agent, run)).collect();
+        let mut may_answer = false;
+        for (run, Source { failing_since_tick: since, .. }) in &mut self.replication.sources {
+            let is_failing = failed.contains(&run.0) && reachable.contains(run);
+            *since = is_failing.then(|| since.unwrap_or(self.ticks));
+            may_answer |= since.is_some_and(|it| self.ticks < it + REACHABLE_TICKS);
+        }
+        may_answer
     }
 
     /// Whether a client may have used its session at agents that are about to be heard again. A

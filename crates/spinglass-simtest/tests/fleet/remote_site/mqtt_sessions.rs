@@ -120,6 +120,32 @@ fn mqtt_sessions_left_on_a_stopped_broker_migrate_over_a_slow_link_once_it_resta
 }
 
 #[test]
+fn a_client_that_moves_before_its_replica_waits_for_its_agent_until_that_counts_as_lost() {
+    for (outage, is_resumed) in [(3 * S, true), (60 * S, false)] {
+        let link = link(2, 100_000);
+        let cut_off = Rc::clone(&link.cut_off);
+        let is_present = simulation_with(1, 2, &link).block_on(async move {
+            drop(spawn(SEED, async move {
+                let (_node, broker) = start_broker(SEED).await;
+                sleep(20 * S - time()).await;
+                cut_off.set(Some(SEED));
+                let _client = broker.connect(login(0)).unwrap();
+                sleep(outage).await;
+                cut_off.set(None);
+                sleep(600 * S).await;
+            }));
+            let moved = spawn(REMOTE, async {
+                let (_node, broker) = start_broker(REMOTE).await;
+                sleep(20 * S + S / 100 - time()).await;
+                broker.admit(login(0)).await.unwrap().session_present()
+            });
+            moved.await.unwrap()
+        });
+        assert_eq!(is_present, is_resumed, "{outage:?}");
+    }
+}
+
+#[test]
 fn missed_mqtt_messages_cross_a_regions_link_only_once_for_all_of_its_agents() {
     const BYTES: usize = 4_000_000;
     let link = Link { further_machines: 2..5, ..link(50, 4_000) };

@@ -27,9 +27,14 @@ impl World {
     pub(super) fn try_connect(&mut self, at: usize, login: Connect) -> Option<Arc<Link>> {
         let process = self.machines[at].process.as_mut()?;
         (process.state.ticks > 20).then_some(())?;
-        if let Some(search) = process.state.begin_search(&login) {
-            let answers = search.calls.iter().filter_map(|(it, call)| self.ask(at, *it, call));
-            let answers = answers.collect();
+        if let Some(mut search) = process.state.begin_search(&login) {
+            let mut answers = Vec::new();
+            for (agent, call) in &search.calls {
+                match self.ask(at, *agent, call) {
+                    Some(answer) => answers.push(answer),
+                    None => search.failed.push(*agent),
+                }
+            }
             self.process(at).state.finish_search(search, &login, answers, false).then_some(())?;
         }
         while self.process(at).state.awaits_message_of(client_key(None, &login.id)) {
