@@ -15,10 +15,10 @@ Example:
   spinglass plan --members 1000 --loss 0.05 --reliability 1e-9
   spinglass plan --members 32 --loss 0.2 --reliability 1e-12 --rate 1000 --size 1024
 
-The reliability is the probability that a given member misses a given message; whatever is missed
+The reliability is the probability that a given member misses a given message; such a miss
 is reported as a gap. The model is pull repair: of the members that lack a message,
 a share exp(-F (1-u) (1-loss)^3) still lacks it a round later. It counts rounds only, and leaves
-out the solicitations that are sent at once when a gap is seen, so it is a pessimist's plan.")]
+out the solicitations that are sent at once when a gap is seen, so it is conservative.")]
 #[doc(hidden)]
 pub struct PlanOptions {
     /// How many members the group has

@@ -169,7 +169,7 @@ pub(crate) struct Join {
     #[arg(help_heading = heading::TUNING)]
     nines: Option<u8>,
     /// When to receive replies on extra ports that change every few seconds, as a defence against
-    /// floods; the firewall must then allow incoming UDP on all ports
+    /// floods; the firewall must then allow incoming UDP on the ephemeral ports
     #[arg(long, value_enum, value_name = "WHEN", default_value_t = ReplyPortsMode::Flooded)]
     #[arg(help_heading = heading::TUNING)]
     reply_ports: ReplyPortsMode,

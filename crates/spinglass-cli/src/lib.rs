@@ -126,7 +126,7 @@ enum Command {
     Guard(commands::guard::GuardCommand),
     /// Run a relay for members whose firewall blocks UDP
     Relay(relay::Relay),
-    /// Generate group, identity and relay keys, and SQL password entries
+    /// Generate group, identity and relay keys, and password entries for SQL and MQTT
     Keygen(keygen::Keygen),
     /// Issue, revoke, show and verify certificates
     #[command(subcommand)]

@@ -374,7 +374,7 @@ fn completed_benchmark_runs_are_reported_when_the_baseline_program_fails() {
     let output = run(&[&cost[..], &["--against", "false"]].concat());
     let error = String::from_utf8_lossy(&output.stderr);
     assert!(!output.status.success() && error.contains("cannot start false"), "{error}");
-    assert!(error.contains("docs/lab/opponents.md"), "{error}");
+    assert!(error.contains("docs/lab/add-a-system.md"), "{error}");
     let report: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(report["runs"].as_array().unwrap().len(), 1);
     assert_eq!(report["runs"][0]["ours"], true);

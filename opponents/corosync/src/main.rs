@@ -1,5 +1,5 @@
 //! A Corosync node with a client of its closed process groups, controlled by `spinglass lab
-//! opponents` as described in docs/lab/opponents.md.
+//! opponents` as described in docs/lab/add-a-system.md.
 //!
 //! Each member runs a daemon of its own, at the defaults but for the addresses. A machine has one
 //! set of files and one name for it, so each member gets private ones: that needs root.

@@ -1,5 +1,5 @@
 //! A member of a libp2p gossipsub group, controlled by `spinglass lab real` with JSON lines on
-//! standard input and output, as described in docs/lab/opponents.md.
+//! standard input and output, as described in docs/lab/add-a-system.md.
 //!
 //! Configured as its authors advise: signed messages, a mesh of 6 to 12, a heartbeat per second,
 //! TCP with Noise and Yamux. All members are connected, so meshes are chosen among all.

@@ -1,5 +1,5 @@
 //! The part that members of other systems share: `run` obeys the conductor's orders, as
-//! docs/lab/opponents.md describes them.
+//! docs/lab/add-a-system.md describes them.
 //!
 //! Orders, load and counts are the same source files as in Spinglass's own members. So all systems
 //! get the same load, and are measured in the same way.

@@ -1,5 +1,5 @@
 //! A NATS client, controlled by `spinglass lab opponents` or `lab real` as described in
-//! docs/lab/opponents.md. The first member also runs the server, `nats-server`.
+//! docs/lab/add-a-system.md. The first member also runs the server, `nats-server`.
 //!
 //! Everything is at the defaults of server and client, but for the server's address, TLS, and that
 //! a client does not receive its own messages.

@@ -1,5 +1,5 @@
 //! A Zenoh peer, controlled by `spinglass lab opponents` or `lab real` as described in
-//! docs/lab/opponents.md.
+//! docs/lab/add-a-system.md.
 //!
 //! Everything is at Zenoh's defaults, but for the addresses: it listens on the given one alone,
 //! connects to those that it is told, and does not look for others by IP multicast. Of each pair,

@@ -62,7 +62,7 @@ impl Program {
             }
             Self::Theirs(_) => {
                 "its process has ended. Look for its error above; it must obey the commands that \
-                 docs/lab/opponents.md lists"
+                 docs/lab/add-a-system.md lists"
             }
         }
     }

@@ -149,8 +149,7 @@ impl Drop for FinalReport {
             format!(
                 "connections: {}; accepted: {}; refused: {}; failed: {}; over the limit: {}\n\
                  to members: {} datagrams, {} bytes; from members: {} datagrams, {} bytes\n\
-                 dropped: {} for addresses that nothing is sent to, {} that are no datagrams \
-                 of ours\n",
+                 dropped: {} to forbidden addresses, {} that are not Spinglass datagrams\n",
                 it.connections,
                 it.admitted,
                 it.refused,

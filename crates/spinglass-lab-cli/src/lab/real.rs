@@ -27,7 +27,7 @@ Examples:
 
 It needs root, and the packages iproute2 and nftables: each member is in a network namespace, all
 are on one bridge, and each link drops packets independently. A member of another system is a
-program that reads commands from its standard input: docs/lab/opponents.md.")]
+program that reads commands from its standard input: docs/lab/add-a-system.md.")]
 pub(crate) struct Real {
     /// The scenario
     #[arg(value_enum)]

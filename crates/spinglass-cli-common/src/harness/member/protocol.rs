@@ -19,7 +19,7 @@
 //!            ◀─ Tally ──────────────              all counts of this step
 //! ```
 //!
-//! A closed standard input ends the member. docs/lab/opponents.md says which part of the protocol
+//! A closed standard input ends the member. docs/lab/add-a-system.md says which part of the protocol
 //! other systems' members need.
 
 use std::net::SocketAddr;

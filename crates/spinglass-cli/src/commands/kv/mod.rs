@@ -134,7 +134,7 @@ pub(crate) enum KvCommand {
         #[command(flatten)]
         client: Client,
     },
-    /// Dismiss the alarms about a displaced store and a damaged log
+    /// Dismiss the alarms about a displaced store, a damaged log and a single keeper
     Dismiss {
         #[command(flatten)]
         client: Client,

@@ -47,7 +47,7 @@ Examples:
 
 Except in eager, a rate counts only if every member has every message within 0.25 s of its
 publication. A member of another system is a program that reads commands from its standard input:
-docs/lab/opponents.md.")]
+docs/lab/add-a-system.md.")]
 pub(crate) struct Opponents {
     /// The measurement
     #[arg(value_enum)]
