@@ -44,6 +44,8 @@ const LONG_QUEUE: Duration = Duration::from_millis(500);
 const QUEUE_TTL: Duration = Duration::from_secs(10);
 /// The number of recent probes over which a path's probe loss rate is averaged.
 const LOSS_PROBES: u32 = 32;
+/// This many lost probes in a row are an outage, which says nothing about a working path's loss.
+const OUTAGE_PROBES: u8 = 4;
 /// The tolerance for scheduling jitter when round-trip times are compared.
 const NOISE: Duration = Duration::from_millis(5);
 
@@ -90,6 +92,8 @@ struct Record {
     answered: Instant,
     /// The share of recent probes that got no answer, in parts per million.
     probe_loss_ppm: u32,
+    /// The probes that were lost since the last answer, which `probe_loss_ppm` does not count yet.
+    lost_probes: u8,
 }
 
 /// Round-trip time, loss and throughput of the network paths to a zone: see
@@ -288,7 +292,10 @@ impl PathTable {
         paths.windows.take_if(|windows| !windows.on_round(now));
         let overdue = paths.probes.iter().take_while(|it| now.since(it.sent) > RTT_MAX).count();
         for lost in paths.probes.drain(..overdue) {
-            paths.records.entry(lost.to).and_modify(|record| record.count_probe(true));
+            paths
+                .records
+                .entry(lost.to)
+                .and_modify(|it| it.lost_probes = it.lost_probes.saturating_add(1));
         }
         paths.records.retain(|_, it| it.used.is_some_and(|used| now.since(used) < RECORD_TTL));
         let known = paths.records.values().filter_map(|record| record.rtt);
@@ -357,8 +364,14 @@ impl PathTable {
             return;
         };
         let (longest, had_outlier) = (paths.longest, paths.record(from).outlier.is_some());
+        let mut lost = core::mem::take(&mut paths.record(from).lost_probes);
+        if lost >= OUTAGE_PROBES {
+            paths.probes.retain(|it| it.to != from || it.sent > sent);
+            lost = 0;
+        }
         let record = paths.record(from);
         record.add(sent, now);
+        (0..lost).for_each(|_| record.count_probe(true));
         record.count_probe(false);
         let is_open = record.samples < SETTLED_SAMPLES || record.outlier.is_some() && !had_outlier;
         record.is_measured &= is_open;
@@ -491,6 +504,24 @@ mod tests {
         fn timeout(&self) -> Duration {
             self.table.rtt(address(1)).unwrap().timeout()
         }
+    }
+
+    #[test]
+    fn lost_probes_count_as_loss_unless_the_path_was_down() {
+        let loss_percent = |is_lost: fn(u64) -> bool| {
+            let Member { mut table, mut outbox, mut now } = Member::new();
+            for number in 0..100 {
+                now = now + REFRESH_INTERVAL;
+                table.on_round(true, false, now);
+                table.on_probe_sent(address(1), number, now);
+                if !is_lost(number) {
+                    table.on_answer(address(1), number, now + MS(10), &mut outbox.post(None));
+                }
+            }
+            table.stats(&[address(1)], now).loss_ppm / 10_000
+        };
+        assert!((15..25).contains(&loss_percent(|it| it % 5 == 1)));
+        assert_eq!(loss_percent(|it| (30..90).contains(&it)), 0);
     }
 
     #[test]
