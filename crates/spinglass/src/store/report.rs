@@ -63,17 +63,17 @@ impl fmt::Display for Availability {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(match self {
             Self::Available => "the store is available",
-            Self::Unused => "the store is not in use: the first call founds it",
+            Self::Unused => "the store is not in use: the first call creates it",
             Self::Starting => "the store is starting, or this agent is catching up: try again soon",
             Self::NoPeers => {
-                "this agent does not reach most of its fleet, which may have a store, so it founds \
-                 none: check its seeds and the network, or start it with `--store-expect 1` if it \
-                 is meant to be alone"
+                "this agent does not reach most of its fleet, which may have a store, so it \
+                 creates none: check its seeds and the network, or start it with `--store-expect \
+                 1` if it is meant to be alone"
             }
             Self::TooFewAgents { seen, expected } => {
                 return write!(
                     formatter,
-                    "the store is founded once {expected} agents are up (--store-expect), and this \
+                    "the store is created once {expected} agents are up (--store-expect), and this \
                      one sees {seen}: start the others"
                 );
             }
@@ -89,7 +89,7 @@ impl fmt::Display for Availability {
             Self::Stopped => "this agent is stopping, and has left the store",
             Self::Denied => "the fleet's rules give this agent no access to the store",
             Self::NoServer => {
-                "there is no store yet, and this agent may not found one: start an agent with \
+                "there is no store yet, and this agent may not create one: start an agent with \
                  `--store-role server`, or fix the network to it"
             }
         })

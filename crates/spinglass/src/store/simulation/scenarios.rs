@@ -78,6 +78,21 @@ fn a_lone_agent_creates_a_store_at_once_unless_it_has_unreachable_seeds() {
     });
 }
 
+#[test]
+fn an_agent_that_joins_a_store_without_a_quorum_reports_the_outage() {
+    check(sweep(0..2, 0..5), || async {
+        let mut cluster = fleet(3, true).await;
+        cluster.crash(&[1, 2]).await;
+        sleep(120 * S).await;
+        let new = cluster.add(true, 0, false);
+        cluster.start(new, true);
+        sleep(30 * S).await;
+        assert_eq!(cluster.store(new).report().availability, Availability::Unreachable);
+        cluster.start(1, true);
+        set(&cluster, new, "key").await;
+    });
+}
+
 /// Checks that the log is replayed after a power failure even if it has more entries, or more
 /// bytes, than a member keeps in memory.
 #[test]

@@ -38,9 +38,10 @@ impl Facts {
         let failing = report.failing_keepers.iter().map(name).collect::<Vec<_>>().join(", ");
         let no_quorum = Alarm::new(
             "store",
-            "the fleet's store is paused: this agent reaches no quorum of its keepers",
-            "start them again, or fix the network; if they are permanently lost, `spinglass kv \
-             recover` continues without them",
+            "this agent reaches no quorum of the store's keepers",
+            "if the store works at other agents, check this agent's network in both directions. \
+             Otherwise start the keepers; if they are permanently lost, `spinglass kv recover` \
+             continues without them",
         );
         let rival = Alarm::new(
             "store_rival",

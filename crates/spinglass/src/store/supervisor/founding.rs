@@ -185,11 +185,13 @@ impl Facts {
     pub(super) fn availability_without_store(&self) -> Availability {
         let obstacle = self.obstacle().filter(|_| !(self.host.is_client && self.is_wanted()));
         let has_founder = self.beacons(FRESH).any(|(_, it)| it.traits.may_keep);
+        // An agent adopts a store only once that has a leader.
+        let has_store = self.beacons(Duration::MAX).any(|(_, it)| it.store.is_some());
         match self.founding() {
             Founding::Blocked(state) | Founding::Polling(state) => state,
             Founding::Due => Availability::Starting,
+            Founding::NotNeeded if has_store => Availability::Unreachable,
             Founding::NotNeeded => obstacle.unwrap_or_else(|| match self.is_wanted() {
-                _ if !self.lost_stores().is_empty() => Availability::Unreachable,
                 true if has_founder => Availability::Starting,
                 true => Availability::NoServer,
                 false => Availability::Unused,
