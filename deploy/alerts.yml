@@ -38,7 +38,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} loses packets"
-          description: "`spinglass doctor` there says whether it keeps up. After an outage, raise --history-max and --history-age at the senders."
+          description: "`spinglass doctor` there says whether it keeps up, and whether messages were lost. Any outage loses internal packets."
       - alert: SpinglassSubscriberLags
         expr: rate(spinglass_messages_lagged_total[5m]) > 0
         for: 2m

@@ -2,13 +2,14 @@
 //! the free functions, which take a bare node, are released API of `spinglass-doors`.
 
 use std::net::SocketAddr;
-use std::time::Duration;
+use std::time::{Duration, UNIX_EPOCH};
 
 use spinglass::{
     ATTRIBUTE_BYTES_MAX, Budget, Function, Hosts, NewFunction, Node, PathError, Row, RowKind,
-    SqlError, SummaryFunction, TableError, TableRow, Zone, ZonePath, ZoneRow,
+    SqlError, SummaryFunction, TableError, TableRow, Value, Zone, ZonePath, ZoneRow,
 };
 
+use crate::history::FAILURES_CLEARED;
 use crate::json::{row_to_json, to_json};
 use crate::types::{Explained, HostsInfo, RowInfo, SummaryInfo, ZoneInfo};
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
@@ -40,7 +41,7 @@ impl Agent {
         Ok(lost_warning(&self.node()?.table(), &zone).await)
     }
 
-    /// Removes a lost zone, at all agents.
+    /// Removes a lost zone at all agents or, for this agent's region, its failed machines.
     ///
     /// # Errors
     /// The write is denied, or the zone is not lost.
@@ -48,9 +49,15 @@ impl Agent {
         caller.authorize(Permission::Write)?;
         let (table, path) =
             (self.node()?.table(), ZonePath::parse(zone).map_err(RequestError::from)?);
-        if table.lost_zones().await?.iter().all(|lost| lost.path != path) {
-            let text =
-                format!("{path} is not lost: `spinglass members --all` lists those that are");
+        let region = table.region().await?;
+        if path == region {
+            let now = spinglass::env::wall().duration_since(UNIX_EPOCH).unwrap_or_default();
+            return self.set_fact(FAILURES_CLEARED, Value::float(now.as_secs_f64())).await;
+        } else if table.lost_zones().await?.iter().all(|lost| lost.path != path) {
+            let text = format!(
+                "{path} is not lost: `spinglass members --all` lists the zones that are, and \
+                 `--forget {region}` removes the failed machines of this region"
+            );
             return Err(Error::new(ErrorKind::NotFound, text));
         }
         Ok(table.remove_lost_zone(&path).await?)

@@ -2,12 +2,13 @@
 //!
 //! [`Verdict::of`] is a pure function, so that commands can also apply it to older agents.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::Serialize;
 use serde_json::{Map, Value as Json};
-use spinglass::Availability;
 use spinglass::env::timeout;
+use spinglass::{Availability, SERVICES_ATTRIBUTE, Service};
 
 use crate::history::FailedMachineInfo;
 use crate::machines::Machine;
@@ -102,8 +103,9 @@ impl Verdict {
         let mut reasons = Vec::from_iter(failed.and_then(failed_members));
         reasons.extend(store.and_then(store_outage));
         reasons.extend(services.into_iter().flatten().filter_map(unhealthy_service));
+        reasons.extend(services.zip(failed).into_iter().flat_map(lost_services));
         reasons.extend(alarms.into_iter().flatten().map(Reason::from));
-        reasons.extend(faults_elsewhere(zones).into_iter().flatten());
+        reasons.extend(faults_elsewhere(zones, failed.map_or(0, <[_]>::len)).into_iter().flatten());
         let parts = [
             ("failed members", failed.is_none()),
             ("the store", store.is_none()),
@@ -144,8 +146,30 @@ fn failed_members(failed: &[FailedMachineInfo]) -> Option<Reason> {
         2..=NAMES_MAX => format!("{names} are down"),
         count => format!("{names} and {} more are down", count - NAMES_MAX),
     };
-    let advice = "start the agent there; a machine that was removed or replaced counts for a day";
-    Some(Reason::degraded("members", text, advice))
+    let advice = format!(
+        "start the agent there, or allow UDP 7710 to it if it runs; after a machine was removed \
+         or replaced, run `spinglass members --forget {}`",
+        failed.first()?.zone
+    );
+    Some(Reason::degraded("members", text, &advice))
+}
+
+/// The services that only failed machines have offered. The catalogue no longer lists them.
+fn lost_services((services, failed): (&[ServiceInfo], &[FailedMachineInfo])) -> Vec<Reason> {
+    let mut lost = BTreeMap::new();
+    for machine in failed {
+        let list = machine.attributes.get(SERVICES_ATTRIBUTE).and_then(Json::as_str);
+        let offered = list.unwrap_or_default().split(", ").filter_map(Service::parse);
+        lost.extend(offered.map(|it| (it.name, machine)));
+    }
+    services.iter().for_each(|it| _ = lost.remove(&it.name));
+    let reason = |(name, machine): (String, &FailedMachineInfo)| {
+        let machine = Machine::from(machine.clone()).name;
+        let text = format!("service {name} has no healthy instance: {machine} is down");
+        let reason = Reason::degraded("services", text, "start that machine, or another instance");
+        Reason { status: Level::Failing, name: Some(name), ..reason }
+    };
+    lost.into_iter().map(reason).collect()
 }
 
 fn store_outage((availability, description): (&str, &str)) -> Option<Reason> {
@@ -170,12 +194,17 @@ fn unhealthy_service(ServiceInfo { name, instances, usable, .. }: &ServiceInfo) 
     Some(Reason { status, name: Some(name.clone()), ..Reason::degraded("services", text, &advice) })
 }
 
-/// The failures in other regions and the alarms of other agents, which the summary `fleet` counts.
-fn faults_elsewhere(zones: &[ZoneInfo]) -> Option<Vec<Reason>> {
+/// What the summary `fleet` counts beyond this agent's alarms and the `known` failed machines.
+fn faults_elsewhere(zones: &[ZoneInfo], known: usize) -> Option<Vec<Reason>> {
     let count = |row: &Map<String, Json>, name| row.get(name).and_then(Json::as_u64).unwrap_or(0);
     let (root, region) = (&zones.first()?.summary, zones.last()?);
     let has_alarms = region.rows.iter().any(|row| row.own && count(&row.attributes, "alarms") > 0);
     let faults = [
+        (
+            count(&region.summary, "fleet_down").saturating_sub(known as u64),
+            "machines that other agents of this region report as down",
+            "`spinglass status` names them at an agent that was running when they failed",
+        ),
         (
             count(root, "fleet_down").saturating_sub(count(&region.summary, "fleet_down")),
             "machines that are down in other regions",
@@ -219,7 +248,7 @@ mod tests {
     }
 
     #[test]
-    fn faults_elsewhere_count_without_those_of_this_agent_and_its_region() {
+    fn faults_that_only_other_agents_know_count_once() {
         let texts = |fleet: u64| {
             let zone = |count: u64| {
                 let own = json!({"name": "a", "own": true, "age": 0, "attributes": {"alarms": 3}});
@@ -230,9 +259,10 @@ mod tests {
             let reasons = Verdict::of(Observations { zones: &zones, ..HEALTHY }).reasons;
             Vec::from_iter(reasons.into_iter().map(|reason| reason.text))
         };
-        assert!(texts(1).is_empty());
+        let unseen = "machines that other agents of this region report as down: 1";
+        assert_eq!(texts(1), [unseen]);
         let expected =
-            ["machines that are down in other regions: 2", "other agents with an alarm: 2"];
+            [unseen, "machines that are down in other regions: 2", "other agents with an alarm: 2"];
         assert_eq!(texts(3), expected);
     }
 }

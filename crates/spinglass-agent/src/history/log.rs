@@ -278,6 +278,10 @@ impl Log {
         self.lost.iter().rev().map(info).collect()
     }
 
+    pub(super) fn forget_lost(&mut self) {
+        self.lost.clear();
+    }
+
     /// Returns how many machines failed in the period `within` before `now` and have not come back.
     pub(super) fn lost_within(&self, now: SystemTime, within: Duration) -> usize {
         self.lost.iter().filter(|lost| since(lost.since, now) <= within).count()

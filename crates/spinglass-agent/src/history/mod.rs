@@ -40,6 +40,8 @@ const WITNESSES: usize = 2;
 const ALARMS: &str = "alarms";
 /// The attribute with the names of agents that an agent cannot reach.
 const SILENT_PEERS: &str = "unheard";
+/// The attribute whose change makes the region's agents forget its failed machines.
+pub(crate) const FAILURES_CLEARED: &str = "failures_cleared";
 
 /// An agent's in-memory history of fleet events, failed machines and chart data. Clones share it.
 #[derive(Debug, Clone)]
@@ -113,7 +115,9 @@ impl Recorder {
                 }
                 () = refreshes.tick() => {
                     let Ok(rows) = watcher.table.rows().await else { return };
-                    watcher.latest.extend(agents(&rows));
+                    if watcher.refresh(&rows) {
+                        self.change(Log::forget_lost);
+                    }
                 }
                 event = members.next() => {
                     let Some(event) = event else { return };
@@ -234,6 +238,18 @@ impl Watcher {
     /// Adds the table rows of the region's agents to the set of known members.
     fn meet(&mut self, rows: &[PathRows]) {
         self.known.extend(agents(rows));
+    }
+
+    /// Copies the region's rows. Returns whether an agent has just cleared the failed machines.
+    fn refresh(&mut self, rows: &[PathRows]) -> bool {
+        let mut is_cleared = false;
+        for (member, row) in agents(rows) {
+            let old = self.latest.insert(member, Arc::clone(&row));
+            let new = row.attributes().get(FAILURES_CLEARED);
+            is_cleared |=
+                new.is_some() && old.is_some_and(|it| it.attributes().get(FAILURES_CLEARED) != new);
+        }
+        is_cleared
     }
 
     /// Returns a member's last known table row, even if it vanished at the last poll.

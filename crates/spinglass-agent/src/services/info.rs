@@ -159,7 +159,7 @@ fn why(instance: &Instance, is_used: bool) -> &str {
         _ if !is_used => "others are nearer",
         (Health::Warning, _) if service.reason.is_empty() => "its check warns",
         (Health::Warning, _) => &service.reason,
-        (Health::Passing, Some(_)) => "it works, and the policy sets its weight",
-        (Health::Passing, None) => "it works",
+        (Health::Passing, Some(_)) => "it is healthy, and the policy sets its weight",
+        (Health::Passing, None) => "it is healthy",
     }
 }

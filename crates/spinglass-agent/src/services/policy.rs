@@ -137,7 +137,8 @@ impl Agent {
     async fn detailed_instances(&self, name: &str) -> Result<Instances> {
         let all = self.registry()?.services().in_detail(name).await?;
         if all.is_empty() {
-            let reason = format!("no machine offers {name:?}: see `spinglass service list`");
+            let reason =
+                format!("no instance of {name:?} is registered: see `spinglass service list`");
             return Err(Error::new(ErrorKind::NotFound, reason));
         }
         Ok(all)

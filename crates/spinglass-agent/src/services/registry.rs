@@ -46,9 +46,7 @@ pub enum RegistryError {
     #[error("{} declares it: change it there", .0.display())]
     Declared(PathBuf),
     /// No service with this name is registered at this agent.
-    #[error(
-        "this machine offers no service {0:?}: `spinglass service list --own` shows what it does"
-    )]
+    #[error("no service {0:?} is registered here: see `spinglass service list --own`")]
     Nothing(String),
     /// A health report was sent for a service that has no TTL check.
     #[error("{0} reports nothing itself: declare it with the check ttl:30s for that")]

@@ -27,7 +27,7 @@ use crate::error::NoAnswer;
 use crate::output::{Format, Verdict, padded, width};
 use crate::ports;
 use crate::socket::client::Client;
-use crate::socket::protocol::{Answer, Request, StoreStatus};
+use crate::socket::protocol::{Answer, Request, StoreStatus, TOPIC_PACKETS_LOST};
 
 /// The socket receive buffer size that a node requests from the kernel. A smaller buffer drops
 /// packets during bursts.
@@ -50,7 +50,7 @@ const MUCH_LOSS: f64 = 0.05;
 /// operator.
 const TROUBLES: [(&str, &str, &str); 6] = [
     (
-        "packets_lost",
+        TOPIC_PACKETS_LOST,
         "packets could not be recovered since this agent started",
         "their senders had stopped, or no longer kept them: to cover a longer outage, raise \
          --history-max and --history-age at the senders",
@@ -116,7 +116,10 @@ Examples:
   spinglass doctor                                     this machine, and its agent if it has one
   spinglass doctor --certificate me.crt --group-key group.key     its files, too
   spinglass doctor --json                              for scripts; the exit code is 1 if
-                                                       something is wrong")]
+                                                       a check is BAD
+
+A missing agent, and a store that is still being set up, are warnings. To monitor a running fleet,
+use the exit code of `spinglass status`.")]
 pub(crate) struct Doctor {
     /// Check how long the certificates in this file are valid
     #[arg(long, value_name = "FILE")]
@@ -221,7 +224,7 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
             findings.push(Finding::warning(
                 "agent",
                 format!("{error:#}"),
-                "`spinglass agent --region /somewhere` starts one",
+                "if it should be running, read its log (`journalctl -u spinglass`) and restart it",
             ));
             findings.extend(free_ports());
         }
@@ -434,6 +437,9 @@ fn free_ports() -> Vec<Finding> {
 
 fn troubles(counters: &BTreeMap<String, u64>) -> Vec<Finding> {
     let trouble = |(name, says, advice): (&str, &str, &str)| {
+        // Older agents do not count their own topics apart.
+        let is_older = name == TOPIC_PACKETS_LOST && !counters.contains_key(name);
+        let name = if is_older { "packets_lost" } else { name };
         let count = counters.get(name).copied().filter(|count| *count > 0)?;
         Some(Finding::warning("counters", format!("{says}: {count} ({name})"), advice))
     };
@@ -615,8 +621,8 @@ fn matrix(paths: &[(&str, Vec<&str>)]) -> Vec<String> {
 
 fn zone_sizes(zones: &[ZoneInfo]) -> String {
     let count = |zone: &ZoneInfo| {
-        let what = if zone.region { "agents" } else { "zones" };
-        format!("{} {what} in {}", zone.rows.len(), zone.path)
+        let (count, what) = (zone.rows.len(), if zone.region { "agent" } else { "zone" });
+        format!("{count} {what}{} in {}", if count == 1 { "" } else { "s" }, zone.path)
     };
     zones.iter().map(count).collect::<Vec<_>>().join(", ")
 }
@@ -694,6 +700,8 @@ mod tests {
         assert!(text.starts_with("warn") && text.contains(": 3 (packets_lost)"), "{text}");
         assert!(text.contains("--history-max") && !text.contains("--nines"), "{text}");
         assert_eq!(troubles(&BTreeMap::new())[0].state, State::Good);
+        let internal = counters.into_iter().chain([(TOPIC_PACKETS_LOST.into(), 0)]).collect();
+        assert_eq!(troubles(&internal)[0].state, State::Good);
     }
 
     #[test]

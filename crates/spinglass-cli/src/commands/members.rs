@@ -27,7 +27,8 @@ pub(crate) struct Members {
     /// region's machines
     #[arg(long)]
     all: bool,
-    /// Remove a lost zone that will not return. Its alarm ends at all agents
+    /// Remove a lost zone that will not return, at all agents. For this agent's own region, remove
+    /// its failed machines
     #[arg(long, value_name = "ZONE", conflicts_with = "all")]
     forget: Option<String>,
     #[command(flatten)]
@@ -51,9 +52,12 @@ pub(crate) async fn members(options: &Members, format: Format) -> Result<Verdict
     let Members { all, forget, client } = options;
     if let Some(zone) = forget {
         client.call(&Request::ForgetZone { zone: zone.clone() }).await?;
-        format.print(&serde_json::json!({ "forgotten": zone }), |_| {
-            format!("{zone} is forgotten\n")
-        })?;
+        let place = client.call(&Request::Place).await?;
+        let text = match matches!(place, Answer::Place(it) if it.region == *zone) {
+            true => format!("the failed machines of {zone} are forgotten\n"),
+            false => format!("{zone} is forgotten\n"),
+        };
+        format.print(&serde_json::json!({ "forgotten": zone }), |_| text.clone())?;
         return Ok(Verdict::from(true));
     }
     let Answer::Members(members) = client.call(&Request::Members).await? else {

@@ -44,8 +44,8 @@ pub(crate) async fn groups(client: &Client, format: Format) -> Result<Verdict> {
             "keepers",
             "position",
             "lag",
-            "sequencer",
-            "part",
+            "leader_id",
+            "role",
             "leader",
         ];
         crate::output::table(&names, &rows)

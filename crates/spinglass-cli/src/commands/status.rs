@@ -38,9 +38,9 @@ pub(crate) struct StatusCommand {
 /// The output of `spinglass status`. A part is `None` if the agent's release is too old to report
 /// it, or the request timed out.
 #[derive(Debug, Serialize)]
-pub(super) struct Report {
+pub(crate) struct Report {
     #[serde(flatten)]
-    pub(super) verdict: internal::Verdict,
+    pub(crate) verdict: internal::Verdict,
     agent: Agent,
     members: Members,
     pub(super) store: Option<StoreStatus>,
@@ -76,7 +76,7 @@ async fn optional<T>(request: impl Future<Output = Result<T>>) -> Option<T> {
 }
 
 impl Report {
-    pub(super) async fn fetch(client: &Client) -> Result<Self> {
+    pub(crate) async fn fetch(client: &Client) -> Result<Self> {
         let Answer::Place(info) = client.call(&Request::Place).await? else {
             return Err(unexpected());
         };
@@ -130,7 +130,10 @@ impl Report {
         }
         rows.extend([
             ("agent", format!("{} at {} in {}{key}", agent.name, agent.address, agent.region)),
-            ("members", format!("{} alive{}", members.alive, failed.unwrap_or_default())),
+            (
+                "members",
+                format!("{} alive in the fleet{}", members.alive, failed.unwrap_or_default()),
+            ),
             ("store", store.as_ref().map_or_else(unknown, store_line)),
             ("services", services.as_deref().map_or_else(unknown, services_line)),
             (

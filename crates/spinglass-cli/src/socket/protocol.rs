@@ -31,6 +31,9 @@ use super::subscription::SubscribeOptions;
 use crate::daemon::events::{EventKind, HandlerEvent, Machine};
 use crate::error::{Code, Failure};
 
+/// The counter of lost packets without those of internal topics, which every outage loses.
+pub(crate) const TOPIC_PACKETS_LOST: &str = "topic_packets_lost";
+
 /// A request from a CLI command to the agent, sent as a JSON line on its Unix socket.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case", tag = "request")]

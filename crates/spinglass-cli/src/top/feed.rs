@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use spinglass_agent::internal::Reason;
 use spinglass_agent::types::{HostsInfo, ZoneInfo};
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
@@ -11,6 +12,7 @@ use tokio::time::{Instant, sleep};
 
 use super::fleet::Doubts;
 use super::requests::Snapshot;
+use crate::commands::status::Report;
 use crate::socket::client::Client;
 
 /// The minimum pause between two polls of the agent for screen data.
@@ -43,6 +45,8 @@ pub(super) enum Update {
     Zone(String, Result<ZoneInfo>),
     Found(Question, Result<HostsInfo>),
     Doubts(Doubts),
+    /// The reasons of the verdict.
+    Reasons(Vec<Reason>),
 }
 
 /// Owns the background tasks that poll the agent for `spinglass top`, and cancels them on drop.
@@ -62,6 +66,7 @@ impl Feed {
         let mut tasks = JoinSet::new();
         tasks.spawn(snapshot(client.clone(), zones, sender.clone()));
         tasks.spawn(search(client.clone(), questions, sender.clone()));
+        tasks.spawn(verdict(client.clone(), sender.clone()));
         tasks.spawn(doubt(client.clone(), sender));
         Self { zone, question, updates, _tasks: tasks }
     }
@@ -141,6 +146,17 @@ async fn search(
             asked = asked => if asked.is_none() { return },
             changed = questions.changed() => if changed.is_err() { return },
         }
+    }
+}
+
+async fn verdict(client: Client, updates: mpsc::Sender<Update>) {
+    loop {
+        if let Ok(report) = Report::fetch(&client).await
+            && updates.send(Update::Reasons(report.verdict.reasons)).await.is_err()
+        {
+            return;
+        }
+        sleep(POLL_INTERVAL_MAX).await;
     }
 }
 

@@ -10,6 +10,7 @@ use ratatui::layout::Rect;
 use ratatui::style::{Color, Modifier, Style, Stylize as _};
 use ratatui::text::{Line, Span};
 use spinglass_agent::escape::plain;
+use spinglass_agent::internal::{Level, Reason};
 use spinglass_agent::types::{HostsInfo, ZoneInfo};
 
 use super::facts::facts;
@@ -20,7 +21,9 @@ use super::requests::Snapshot;
 use super::search::Search;
 use super::table::{Content, Table};
 use super::theme::Theme;
-use super::words::{bytes, clock, count, machines, percent, sentence, several, verdict, wrapped};
+use super::words::{
+    bytes, capital, clock, count, machines, percent, sentence, several, verdict, wrapped,
+};
 use crate::output::{cut, width};
 
 /// The key bindings of `spinglass top` and their descriptions, for the help text.
@@ -75,6 +78,8 @@ pub(super) struct Screen {
     trouble: Option<String>,
     /// When the agent stopped answering, and why.
     silence: Option<(DateTime<Local>, String)>,
+    /// The worst fault of the store or a service, which the machines do not show.
+    fault: Option<(Health, String)>,
     /// The search text that the user has typed; empty if no search is active.
     search: String,
     is_typing: bool,
@@ -112,6 +117,7 @@ impl Screen {
             elsewhere: zone,
             trouble: None,
             silence: None,
+            fault: None,
             search: String::new(),
             is_typing: false,
             answered: None,
@@ -164,6 +170,13 @@ impl Screen {
             Update::Zone(..) => return,
             Update::Found(question, found) => self.apply_found(question, found),
             Update::Doubts(doubts) => self.fleet.doubts = doubts,
+            Update::Reasons(reasons) => {
+                let worst = reasons.iter().find(|it| ["store", "services"].contains(&it.subject));
+                self.fault = worst.map(|Reason { status, text, .. }| {
+                    let is_failing = *status == Level::Failing;
+                    (if is_failing { Health::Down } else { Health::Alarm }, capital(&plain(text)))
+                });
+            }
         }
         self.arrange();
     }
@@ -374,13 +387,14 @@ impl Screen {
     fn head(&self, columns: usize, rows: usize) -> Vec<Line<'static>> {
         let total = self.fleet.total();
         let agent = self.fleet.agent();
-        let (health, says) = match &self.silence {
-            Some((since, _)) => {
+        let (health, says) = match (&self.silence, &self.fault) {
+            (Some((since, _)), _) => {
                 let agent = agent.as_deref().unwrap_or("the agent");
                 let since = clock(*since, self.fleet.at);
                 (Health::Doubtful, format!("{agent} has not responded since {since}"))
             }
-            None => (total.health(), verdict(total, &self.fleet.failed(), self.fleet.at)),
+            (None, Some(fault)) if fault.0 < Health::Alarm || total.down == 0 => fault.clone(),
+            (None, _) => (total.health(), verdict(total, &self.fleet.failed(), self.fleet.at)),
         };
         // The colour of the text is for what may need a person.
         let style = if health == Health::Up { Style::new() } else { self.theme.of(health) };
@@ -884,6 +898,19 @@ mod tests {
         ] {
             assert!(text.contains(expected), "{expected}: {text}");
         }
+    }
+
+    #[test]
+    fn a_failing_service_is_the_headline() {
+        let mut snapshot = fleet();
+        snapshot.path[0].rows.truncate(1);
+        let text = "service web has no healthy instance".into();
+        let (status, advice) = (Level::Failing, String::new());
+        let reason = Reason { status, subject: "services", name: None, text, advice };
+        let mut screen = screen(snapshot);
+        screen.apply(Update::Reasons(vec![reason]), now());
+        let text = drawn(&mut screen, 80, 20);
+        assert!(text.contains("■ Service web has no healthy instance"), "{text}");
     }
 
     #[test]

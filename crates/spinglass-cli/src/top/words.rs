@@ -139,7 +139,7 @@ pub(super) fn sentence(text: &str) -> String {
     capital(text) + end
 }
 
-fn capital(text: &str) -> String {
+pub(super) fn capital(text: &str) -> String {
     let mut letters = text.chars();
     letters.next().map_or_else(String::new, |first| {
         first.to_uppercase().collect::<String>() + letters.as_str()

@@ -52,7 +52,7 @@ tests:
           - exp_labels: {severity: warning, job: spinglass, instance: ill}
             exp_annotations:
               summary: "ill loses packets"
-              description: "`spinglass doctor` there says whether it keeps up. After an outage, raise --history-max and --history-age at the senders."
+              description: "`spinglass doctor` there says whether it keeps up, and whether messages were lost. Any outage loses internal packets."
       - eval_time: 29m
         alertname: SpinglassSubscriberLags
         exp_alerts:

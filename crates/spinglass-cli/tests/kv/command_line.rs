@@ -121,7 +121,7 @@ fn status_reports_services_and_does_not_bootstrap_the_store() {
     wait_for("the agent has started", || overview(&agent)["status"] == "ok");
     let text = stdout(ask(&agent, "status"));
     assert!(text.contains(&format!("status0 at {}", agent.address)), "{text}");
-    assert!(text.contains("1 alive, 0 failed"), "{text}");
+    assert!(text.contains("1 alive in the fleet, 0 failed"), "{text}");
     assert_eq!(status(&agent)["availability"], "unused");
     stdout(ask(&agent, "service add web --port 1 --check ttl:1h"));
     stdout(ask(&agent, "service report web fail"));

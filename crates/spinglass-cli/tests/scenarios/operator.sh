@@ -35,6 +35,29 @@ test_one_failing_instance_gives_one_verdict_everywhere() {
     matches "^.\"status\":\"degraded\".*$reason" curl -sS http://127.0.0.1:7780/v1/status
 }
 
+test_a_service_whose_machines_have_failed_is_failing_until_they_are_forgotten() {
+    agent a --region /eu
+    agent b --region /eu --seeds 127.0.0.1
+    agent c --region /eu --seeds 127.0.0.1
+    fleet_has 3
+    spinglass service add web --port 1 --check none
+    for name in web pay; do at c service add $name --port 2 --check none; done
+    for name in a b; do eventually matches 'pay:2' at $name table show /eu --json; done
+    # An agent copies the rows once a second, for the case that their machines fail.
+    sleep 2
+    stop c KILL
+    eventually matches 'reason +service pay has no healthy instance: c is down' spinglass status
+    fails spinglass status
+    fails matches 'service web' spinglass status
+    eventually matches 'c is down' at b status
+    stop b
+    agent b --region /eu --seeds 127.0.0.1
+    eventually matches 'report as down: 1' at b status
+    matches 'forget /eu' spinglass members --forget /eu/c
+    spinglass members --forget /eu
+    for name in a b; do eventually matches '^status +ok' at $name status; done
+}
+
 test_check_config_refuses_what_a_start_refuses() {
     refused() {
         matches "$1" spinglass agent "${@:2}"

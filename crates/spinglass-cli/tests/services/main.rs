@@ -51,7 +51,7 @@ fn services_registered_by_command_are_visible_on_all_machines() {
     };
     wait_for("the other agent knows it", || shown(&second)["used"] == true);
     assert_eq!(shown(&second)["agent"], "offers");
-    assert!(refusal(&second, &["service", "remove", "web"]).contains("offers no service"));
+    assert!(refusal(&second, &["service", "remove", "web"]).contains("is registered here"));
     assert!(refusal(&first, &["service", "report", "web", "pass"]).contains("ttl"));
     assert!(refusal(&first, &["service", "add", "web", "--port", "0"]).contains("its port"));
 

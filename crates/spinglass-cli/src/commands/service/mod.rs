@@ -37,7 +37,7 @@ Examples:
   spinglass service drain web && systemctl restart web && spinglass service undrain web
   spinglass service render nginx.tmpl /etc/nginx/web.conf --then 'nginx -s reload'
 
-Without --check, a service works while its port accepts connections. Checks are http:/PATH,
+Without --check, a service is healthy while its port accepts connections. Checks are http:/PATH,
 https:/PATH, tcp, run:COMMAND (exit code 0 passes, 1 warns), ttl:30s (it reports itself),
 systemd:UNIT, docker:CONTAINER and none. Files declare services, too: --services-from of
 `spinglass agent`.")]
@@ -239,7 +239,7 @@ pub(crate) async fn service(command: &ServiceCommand, format: Format) -> Result<
         ServiceCommand::Remove(Which { name, client }) => {
             let (name, port) = named(name)?;
             client.call_services(ServiceRequest::Remove { name, port }).await?;
-            format.print(&Done { done: true }, |_| String::from("withdrawn\n"))?;
+            format.print(&Done { done: true }, |_| String::from("deregistered\n"))?;
         }
         ServiceCommand::Drain { which: Which { name, client }, no_wait } => {
             let delay = drained(name, true, client).await?;
@@ -368,7 +368,7 @@ async fn list(client: &Client, format: Format) -> Result<()> {
     format.print(&all, |all| {
         if all.is_empty() {
             return String::from(
-                "no machine offers a service: spinglass service add web --port 8080\n",
+                "no service is registered: spinglass service add web --port 8080\n",
             );
         }
         let row = |it: &ServiceInfo| {
@@ -377,7 +377,7 @@ async fn list(client: &Client, format: Format) -> Result<()> {
             vec![it.name.clone(), usable, instances, it.tags.join(" ")]
         };
         let rows: Vec<Vec<String>> = all.iter().map(row).collect();
-        crate::output::table(&["service", "work", "instances", "tags"], &rows)
+        crate::output::table(&["service", "healthy", "instances", "tags"], &rows)
     })
 }
 
@@ -388,7 +388,7 @@ fn own_table(own: &[LocalServiceInfo]) -> String {
         vec![it.name.clone(), port, it.state.clone(), it.check.clone(), by, it.reason.clone()]
     };
     let rows: Vec<Vec<String>> = own.iter().map(row).collect();
-    crate::output::table(&["service", "port", "state", "check", "declared by", "reason"], &rows)
+    crate::output::table(&["service", "port", "state", "check", "source", "reason"], &rows)
 }
 
 async fn show(name: &str, zone: Option<&str>, client: &Client, format: Format) -> Result<Verdict> {
@@ -397,7 +397,8 @@ async fn show(name: &str, zone: Option<&str>, client: &Client, format: Format) -
         return Err(unexpected());
     };
     let advice = "`spinglass service list` shows what there is";
-    let unknown = || Code::NotFound.with(format!("no machine offers {name:?}: {advice}"));
+    let unknown =
+        || Code::NotFound.with(format!("no instance of {name:?} is registered: {advice}"));
     if all.is_empty() && format == Format::Text {
         bail!(unknown());
     }
@@ -415,7 +416,10 @@ async fn show(name: &str, zone: Option<&str>, client: &Client, format: Format) -
             ]
         };
         let rows: Vec<Vec<String>> = all.iter().map(row).collect();
-        crate::output::table(&["address", "agent", "zone", "state", "weight", "used", "why"], &rows)
+        crate::output::table(
+            &["address", "agent", "zone", "state", "weight", "routed", "reason"],
+            &rows,
+        )
     })?;
     if all.is_empty() {
         bail!(unknown());

@@ -133,8 +133,10 @@ fn trial_text(trial: &Trial) -> String {
     let row = |(it, (before, after)): (&InstanceInfo, _)| {
         vec![it.address.clone(), it.agent.clone(), before, after, it.why.clone()]
     };
-    let mut text =
-        table(&["address", "agent", "before", "after", "why"], &rows.map(row).collect::<Vec<_>>());
+    let mut text = table(
+        &["address", "agent", "before", "after", "reason"],
+        &rows.map(row).collect::<Vec<_>>(),
+    );
     text.extend(trial.moves.map(|moves| format!("{moves} partitions get another owner\n")));
     text.extend(
         trial.unknown_columns.iter().map(|it| format!("no instance has a value of {it}\n")),

@@ -345,7 +345,12 @@ async fn answer(
             Answer::Machines { machines, is_complete }
         }
         Request::MemberNames { ids } => Answer::MemberNames(names_of(node, &ids).await),
-        Request::Counters => Answer::Counters(counters(&node.stats().await)),
+        Request::Counters => {
+            let mut all = counters(&node.stats().await);
+            let lost = agent.topics(false).await?.iter().map(|it| it.packets_lost).sum();
+            all.insert(super::protocol::TOPIC_PACKETS_LOST.into(), lost);
+            Answer::Counters(all)
+        }
         Request::Alarms => Answer::Alarms(agent.alarms()?),
         Request::Paths => Answer::Paths(agent.paths(Duration::from_secs(2)).await?),
         Request::Mqtt => Answer::Mqtt(agent.broker().map(Broker::stats)),
