@@ -194,7 +194,7 @@ fn unhealthy_service(ServiceInfo { name, instances, usable, .. }: &ServiceInfo) 
     Some(Reason { status, name: Some(name.clone()), ..Reason::degraded("services", text, &advice) })
 }
 
-/// What the summary `fleet` counts beyond this agent's alarms and the `known` failed machines.
+/// The faults that the summary `fleet` counts, less this agent's alarms and `known` failures.
 fn faults_elsewhere(zones: &[ZoneInfo], known: usize) -> Option<Vec<Reason>> {
     let count = |row: &Map<String, Json>, name| row.get(name).and_then(Json::as_u64).unwrap_or(0);
     let (root, region) = (&zones.first()?.summary, zones.last()?);

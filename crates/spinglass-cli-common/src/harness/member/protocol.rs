@@ -19,8 +19,8 @@
 //!            ◀─ Tally ──────────────              all counts of this step
 //! ```
 //!
-//! A closed standard input ends the member. docs/lab/add-a-system.md says which part of the protocol
-//! other systems' members need.
+//! A closed standard input ends the member. docs/lab/add-a-system.md says which part of the
+//! protocol other systems' members need.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
