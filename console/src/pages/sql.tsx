@@ -1,7 +1,7 @@
 // Read-only queries on all tables.
 
 import type { VNode } from "preact";
-import { useEffect, useMemo, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Attributes } from "../api-types";
 import { api } from "../api";
 import { SegmentedControl } from "../components/segmented-control";
@@ -35,14 +35,16 @@ const keyOf = (row: IndexedRow): string => String(row.index);
 function View({ route: { parameters } }: { route: Route }): VNode {
   const { q = DEFAULT_QUERY, as, by, of, sort } = parameters;
   const [input, setInput] = useState(q);
-  useEffect(() => setInput(q), [q]);
+  // An effect that waits for the paint would overwrite what has been typed meanwhile.
+  useLayoutEffect(() => setInput(q), [q]);
   const [runs, setRuns] = useState(0);
   const { value, error } = useQuery((signal) => runQuery(q, signal), [q, runs]);
   /** Keeps the previous result while the next one loads. */
   const last = useRef<Result | undefined>(undefined);
   last.current = value ?? last.current;
   const result = last.current;
-  useEffect(() => {
+  // Saved before the result is shown, since the user may then leave the page.
+  useLayoutEffect(() => {
     if (value && parameters.q !== undefined) addToHistory(q);
   }, [value]);
   const { value: zones } = useQuery(api.ownZones, []);
