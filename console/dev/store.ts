@@ -8,7 +8,7 @@ const PAGE_KEYS = 200;
 const PREVIEW_BYTES = 128;
 const DETAILS = {
   available: "the store is available",
-  unused: "the store is not in use: the first call founds it",
+  unused: "the store is not in use: the first call creates it",
   no_quorum: "the store has no quorum: start its keepers, or see `spinglass kv recover`",
 };
 const VALUES = new Map<string, string | Buffer>([
