@@ -16,6 +16,11 @@ from browser import HANG_LIMIT, PAGES, PHONE, BrowserTest, Daemon, Page, expect,
 ROOT = Path(__file__).parent.parent
 
 
+def alarm(kind: str, says: str, *, severe: bool = False) -> dict[str, object]:
+    """An element of /v1/alarms."""
+    return {"kind": kind, "says": says, "advice": "check it", "severe": severe, "since": "2026-01-01T00:00:00Z"}
+
+
 class ConsoleTest(BrowserTest):
     """Tests that share a simulated agent, which restarts for each class."""
 
@@ -57,6 +62,14 @@ class ConsoleTest(BrowserTest):
         self.inject(what)
         return undoing.close
 
+    def open_with(self, address: str, responses: dict[str, object], **options: object) -> Page:
+        """Opens a page that gets the given JSON from some endpoints, such as `alarms` for /v1/alarms."""
+        page = self.open("v1/agent", **options)
+        for name, body in responses.items():
+            page.route(f"**/v1/{name}", lambda route, _, body=body: route.fulfill(json=body))
+        page.goto(self.site + address)
+        return page
+
     def failed_at(self, name: str) -> datetime:
         """The local time of a machine's failure."""
         events = json.loads(self.request("GET", "v1/history"))["events"]
@@ -64,4 +77,4 @@ class ConsoleTest(BrowserTest):
         return datetime.fromisoformat(at).astimezone()
 
 
-__all__ = ["PAGES", "PHONE", "ROOT", "ConsoleTest", "Page", "expect", "wait"]
+__all__ = ["PAGES", "PHONE", "ROOT", "ConsoleTest", "Page", "alarm", "expect", "wait"]

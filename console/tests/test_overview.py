@@ -1,8 +1,9 @@
 """The overview: fleet status, the map, and recent events."""
 
+import json
 import re
 
-from console import PHONE, ConsoleTest, expect
+from console import PHONE, ConsoleTest, alarm, expect
 
 
 class Overview(ConsoleTest):
@@ -25,6 +26,15 @@ class Overview(ConsoleTest):
         expect(page.get_by_role("heading", level=1)).to_contain_text("3 machines are down, the last")
         recover()
         expect(page.get_by_role("heading", level=1)).to_contain_text("2 machines")
+
+    def test_an_outage_outranks_machines_that_are_down_and_has_its_colour(self) -> None:
+        page = self.open()
+        expect(page.get_by_role("link", name="Degraded")).to_have_css("color", "rgb(138, 86, 0)")
+        self.inject_fault("store/no_quorum", undo="store/available")
+        page.reload()
+        expect(page.get_by_role("heading", level=1)).to_have_text("The store is unavailable")
+        for name in ("Failing", "No quorum"):
+            expect(page.get_by_role("link", name=name)).to_have_css("color", "rgb(192, 38, 45)")
 
     def test_the_map_zooms_by_keyboard(self) -> None:
         page = self.open()
@@ -67,6 +77,24 @@ class Small(ConsoleTest):
         page = self.open()
         expect(page.get_by_role("heading", level=1)).to_have_text("All 3 machines are up")
         expect(page.get_by_role("link", name="web-1").first).to_be_visible()
+
+    def test_a_reason_is_listed_if_nothing_else_explains_it(self) -> None:
+        text = "machines that other agents of this region report as down: 1"
+        reason = {"status": "degraded", "subject": "members", "name": None, "text": text, "advice": "ask them"}
+        page = self.open_with("", {"status": {"status": "degraded", "reasons": [reason]}})
+        issues = page.get_by_role("region", name="Needs attention").get_by_role("listitem")
+        expect(issues).to_have_text([f"{text.capitalize()}Ask them."])
+
+    def test_a_lost_quorum_is_listed_once(self) -> None:
+        self.inject_fault("store/no_quorum", undo="store/available")
+        self.inject_fault("alarm", undo="alarm")
+        status = json.loads(self.request("GET", "v1/status"))
+        says = "this agent reaches no quorum of the store's keepers"
+        next(it for it in status["reasons"] if it["subject"] == "alarm").update(name="store", text=says)
+        page = self.open_with("", {"status": status, "alarms": [alarm("store", says)]})
+        expect(page.get_by_role("link", name="Failing")).to_be_visible()
+        issues = page.get_by_role("region", name="Needs attention").get_by_role("listitem")
+        expect(issues).to_have_text([re.compile("^The store is unavailable")])
 
     def test_an_agent_without_samples_shows_no_empty_box(self) -> None:
         page = self.open()

@@ -76,31 +76,36 @@ export function listIssues(
   fleet: Zone,
   alarms: readonly Alarm[],
   agent: Agent | undefined,
+  reasons: readonly Reason[] = [],
 ): Issue[] {
   const regions = regionsOf(fleet);
-  return [
-    ...alarms.filter((alarm) => alarm.severe).map((alarm) => alarmIssue(alarm, agent)),
+  const isRepeated = (alarmKind: string | null): boolean =>
+    alarmKind === "store" && reasons.some(({ subject }) => subject === "store");
+  const own = alarms.filter((alarm) => !isRepeated(alarm.kind));
+  const details = [
+    ...own.filter((alarm) => alarm.severe).map((alarm) => alarmIssue(alarm, agent)),
     ...regions.flatMap(failureIssues),
     ...regions.flatMap(doubtfulIssues),
-    ...alarms.filter((alarm) => !alarm.severe).map((alarm) => alarmIssue(alarm, agent)),
+    ...own.filter((alarm) => !alarm.severe).map((alarm) => alarmIssue(alarm, agent)),
     ...regions.flatMap((region) => remoteAlarmIssues(region, agent, alarms.length > 0)),
   ];
+  // The details, if there are any, replace the reasons about members and alarms.
+  const others = reasons.filter(({ subject, name }) =>
+    subject === "members" || subject === "alarm" ? !details.length && !isRepeated(name) : true,
+  );
+  return [...others.map(reasonIssue), ...details];
 }
 
-/** The verdict's reasons, except those that `listIssues` describes in more detail. */
-export function reasonIssues(reasons: readonly Reason[]): Issue[] {
-  const others = reasons.filter(({ subject }) => subject !== "members" && subject !== "alarm");
-  return others.map(({ status, subject, name, text, advice }) => {
-    const service = pageUrl("services", [name ?? ""], { zone: "/" });
-    return {
-      kind: VERDICT_ICONS[status],
-      title: [toHeading(text)],
-      remedy: parseInlineCode(toSentence(advice)),
-      ...(subject !== "agent" && {
-        link: { href: subject === "store" ? pageUrl("store") : service, label: "Show" },
-      }),
-    };
-  });
+function reasonIssue({ status, subject, name, text, advice }: Reason): Issue {
+  const service = pageUrl("services", [name ?? ""], { zone: "/" });
+  return {
+    kind: VERDICT_ICONS[status],
+    title: [toHeading(text)],
+    remedy: parseInlineCode(toSentence(advice)),
+    ...((subject === "store" || subject === "services") && {
+      link: { href: subject === "store" ? pageUrl("store") : service, label: "Show" },
+    }),
+  };
 }
 
 export const toHeading = (text: string): string => toSentence(text).replace(/\.$/, "");

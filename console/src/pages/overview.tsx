@@ -29,7 +29,6 @@ import {
   alarmTitle,
   listIssues,
   machinesHeadline,
-  reasonIssues,
   timelineEntries,
   toHeading,
 } from "../fleet/status";
@@ -64,12 +63,7 @@ function View({ route }: { route: Route }): VNode {
       <div class="first">
         <Headline fleet={fleet} current={currentVerdict} />
         <Parts fleet={fleet} current={currentVerdict} />
-        <IssueList
-          issues={[
-            ...reasonIssues(currentVerdict?.reasons ?? []),
-            ...listIssues(fleet, activeAlarms, agentInfo),
-          ]}
-        />
+        <IssueList issues={listIssues(fleet, activeAlarms, agentInfo, currentVerdict?.reasons)} />
         <Regions
           fleet={fleet}
           path={path}
@@ -87,8 +81,9 @@ function View({ route }: { route: Route }): VNode {
 }
 
 function Headline({ fleet, current }: { fleet: Zone; current: Verdict | undefined }): VNode {
-  // Machines that are down come first, as the likely cause of the other faults.
-  const reason = fleet.counts.down === 0 ? current?.reasons[0] : undefined;
+  // Short of an outage, machines that are down come first, as the likely cause of other faults.
+  const worst = current?.reasons[0];
+  const reason = worst?.status === "failing" || fleet.counts.down === 0 ? worst : undefined;
   const text = reason?.subject === "alarm" ? alarmTitle(reason.text) : reason?.text;
   return (
     <h1>

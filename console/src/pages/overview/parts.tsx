@@ -16,19 +16,22 @@ export function Parts({ fleet, current }: { fleet: Zone; current: Verdict | unde
   const { up, doubtful } = fleet.counts;
   const suspects = doubtful > 0 ? `, ${formatCount(doubtful)} suspect` : "";
   const lost = activeAlarms?.some((alarm) => alarm.kind === "zone_lost") ? ", others lost" : "";
+  const outage = current?.reasons.find(
+    ({ subject, name }) => subject === "store" && name === store?.availability,
+  );
   const parts = [
-    ["Status", "health", current && toHeading(current.status)],
+    ["Status", "health", current && toHeading(current.status), current?.status],
     ["Machines", "machines", `${formatCount(up)} of ${formatCount(fleet.total)} up${suspects}`],
     ["Sites", "health", `${pluralise(regionsOf(fleet).length, "region")}${lost}`],
-    ["Store", "store", store && describeStore(store)],
+    ["Store", "store", store && describeStore(store), outage?.status],
     ["Services", "services", services && describeServices(services)],
   ] as const;
   return (
     <dl class="panel parts">
-      {parts.map(([title, page, text]) => (
+      {parts.map(([title, page, text, status]) => (
         <div key={title}>
           <dt>{title}</dt>
-          <dd>
+          <dd class={status}>
             {text === undefined ? (
               "–"
             ) : (
