@@ -1,9 +1,10 @@
 """The app shell: navigation, search, keys, themes, the token, and a lost connection."""
 
+import json
 import re
 import time
 
-from console import PHONE, ConsoleTest, expect
+from console import PHONE, ConsoleTest, alarm, expect
 
 PAGES = ("overview", "machines", "topics", "services", "sql", "summaries", "health")
 
@@ -100,6 +101,34 @@ class Header(ConsoleTest):
             page.set_viewport_size({"width": width, "height": 900})
             expect(page.get_by_role("button", name="frankfurt-broker-017")).to_be_in_viewport(ratio=1)
             expect(page.get_by_role("link", name="Experiment")).to_be_in_viewport(ratio=1)
+
+    def test_a_long_name_is_cut_on_a_phone_only(self) -> None:
+        info = json.loads(self.request("GET", "v1/agent"))
+        for name in ("n" * 63, "ip-10-1-0-4.eu-central-1.compute.internal"):
+            page = self.open_with("", {"agent": {**info, "name": name}}, viewport=PHONE)
+            label = page.get_by_role("button", name=name).locator("> span").last
+            expect(label).to_have_css("text-overflow", "ellipsis")
+            for shown in PAGES:
+                with self.subTest(name=name, page=shown):
+                    self.show(page, shown)
+                    self.assert_fits(page)
+        page.set_viewport_size({"width": 1280, "height": 900})
+        expect(label).to_be_in_viewport(ratio=1)
+        self.assertTrue(label.evaluate("it => it.scrollWidth <= it.clientWidth"))
+
+
+class LostSite(ConsoleTest):
+    options = ("--machines", "3", "--calm")
+
+    def test_one_banner_names_it_even_beside_a_worse_alarm(self) -> None:
+        lost = alarm("zone_lost", "contact with /b is lost: no agent there answers, and none has left")
+        for alarms in ([lost], [alarm("disk", "the disk is full", severe=True), lost]):
+            page = self.open_with("", {"alarms": alarms}, viewport=PHONE)
+            for name in ("machines", "mqtt", "services"):
+                self.show(page, name)
+                expect(page.locator(".bar", has_text="/b")).to_contain_text("missing from this page")
+                expect(page.locator(".bar")).to_have_count(len(alarms))
+                self.assert_fits(page)
 
 
 class Token(ConsoleTest):

@@ -19,11 +19,11 @@ export function AgentMenu(): VNode {
       <button type="button" popovertarget="agent">
         <StatusIcon kind={isDisconnected ? "doubtful" : "up"} size={12} />
         {isDisconnected ? (
-          <span>
+          <span class="cut">
             {name} <span class="words">does not answer</span>
           </span>
         ) : (
-          <span>
+          <span class="cut">
             <span class="words">Live from</span> {agentName(agentInfo)}
           </span>
         )}

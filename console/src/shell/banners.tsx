@@ -1,4 +1,4 @@
-// Banners for the most severe alarm and for a lost connection.
+// Banners for the most severe alarm, a lost site and a lost connection.
 
 import type { VNode } from "preact";
 import { Command } from "../components/command";
@@ -7,13 +7,13 @@ import { RichText } from "../components/rich-text";
 import { useData } from "../data";
 import { agentName } from "../fleet/names";
 import { agent, alarms } from "../fleet/sources";
-import { alarmIssue } from "../fleet/status";
+import { alarmIssue, alarmTitle, toHeading } from "../fleet/status";
 import { connection } from "../live";
 import { pageUrl } from "../router";
 import { formatClock } from "../units";
 
 export function AlarmBanner(): VNode | null {
-  const { value: all = [] } = useData(alarms);
+  const all = useData(alarms).value?.filter((alarm) => alarm.kind !== "zone_lost") ?? [];
   const { value: agentInfo } = useData(agent);
   const worst = all.find((alarm) => alarm.severe) ?? all[0];
   if (!worst) return null;
@@ -32,6 +32,20 @@ export function AlarmBanner(): VNode | null {
         )}
       </span>
       {all.length > 1 && <span>and {all.length - 1} more</span>}
+      <a href={pageUrl("health")}>Details</a>
+    </p>
+  );
+}
+
+export function LostSiteBanner(): VNode | null {
+  const lost = useData(alarms).value?.find((alarm) => alarm.kind === "zone_lost");
+  if (!lost) return null;
+  return (
+    <p class="bar" role="status">
+      <StatusIcon kind="alarm" label="Alarm" />
+      <span class="grow">
+        <b>{toHeading(alarmTitle(lost.says))}.</b> What runs there is missing from this page.
+      </span>
       <a href={pageUrl("health")}>Details</a>
     </p>
   );

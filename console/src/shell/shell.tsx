@@ -9,7 +9,7 @@ import { pages } from "../pages";
 import { route, pageUrl, type PageName } from "../router";
 import { EmptyState } from "../components/empty-state";
 import { AgentMenu } from "./agent-menu";
-import { AlarmBanner, DisconnectedBanner } from "./banners";
+import { AlarmBanner, DisconnectedBanner, LostSiteBanner } from "./banners";
 import { Shortcuts } from "./shortcuts";
 import { Login } from "./login";
 import { NAV_ITEMS, EXPERIMENT_ITEM, MORE_ICON } from "./navigation";
@@ -78,7 +78,12 @@ export function Shell(): VNode {
       {isDisconnected ? (
         <DisconnectedBanner />
       ) : (
-        !PAGES_WITH_ALARMS.has(activeRoute.page) && <AlarmBanner />
+        !PAGES_WITH_ALARMS.has(activeRoute.page) && (
+          <>
+            <AlarmBanner />
+            <LostSiteBanner />
+          </>
+        )
       )}
       <main
         id="main"
