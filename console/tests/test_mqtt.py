@@ -1,6 +1,6 @@
 """MQTT clients."""
 
-from console import ConsoleTest, expect
+from console import PHONE, ConsoleTest, expect
 
 
 class Mqtt(ConsoleTest):
@@ -19,3 +19,17 @@ class Mqtt(ConsoleTest):
         page = self.open("#/mqtt")
         expect(page.get_by_role("table", name="MQTT brokers").get_by_role("link")).to_have_count(2)
         expect(page.get_by_text("42 clients at 2 brokers in the fleet")).to_be_visible()
+
+    def test_a_session_without_a_connection_has_no_protocol(self) -> None:
+        page = self.open("#/mqtt")
+        for client, protocol in (("lamp", "5, tls"), ("thermostat", "")):
+            expect(page.get_by_role("row", name=client).get_by_role("cell").nth(3)).to_have_text(protocol)
+
+    def test_a_phone_labels_the_brokers_figures(self) -> None:
+        page = self.open("#/mqtt", viewport=PHONE)
+        row = page.get_by_role("table", name="MQTT brokers").get_by_role("row").last
+        expect(row).to_have_text("Broker web-2 Region /eu/paris 41 clients", use_inner_text=True)
+
+    def test_a_search_without_a_match_says_where_it_looked(self) -> None:
+        page = self.open("#/mqtt?q=fridge")
+        expect(page.get_by_role("main")).to_contain_text("Only this agent's sessions were searched")

@@ -40,7 +40,7 @@ const COLUMNS: readonly Column<MqttClient>[] = [
   {
     name: "protocol",
     title: "Protocol",
-    cell: (client) => `${client.version}, ${client.transport}`,
+    cell: (client) => [client.version, client.transport].filter(Boolean).join(", "),
   },
   {
     name: "state",
@@ -54,7 +54,7 @@ const COLUMNS: readonly Column<MqttClient>[] = [
       </span>
     ),
   },
-  countColumn("subscriptions", "Filters"),
+  { ...countColumn("subscriptions", "Subscriptions"), width: "100px" },
   countColumn("queued", "Queued"),
   countColumn("dropped", "Dropped"),
 ];
@@ -71,15 +71,35 @@ const BROKER_COLUMNS: readonly Column<Broker>[] = [
     name: "name",
     title: "Broker",
     narrow: "first",
-    cell: (broker) => <a href={machineUrl(broker)}>{displayName(broker)}</a>,
+    cell: (broker) => (
+      <>
+        <span class="noun">Broker </span>
+        <a href={machineUrl(broker)}>{displayName(broker)}</a>
+      </>
+    ),
   },
-  { name: "zone", title: "Region", narrow: "below", cell: (broker) => broker.zone },
+  {
+    name: "zone",
+    title: "Region",
+    narrow: "below",
+    cell: (broker) => (
+      <>
+        <span class="noun">Region </span>
+        {broker.zone}
+      </>
+    ),
+  },
   {
     name: "clients",
     title: "Connected clients",
     isNumber: true,
     narrow: "end",
-    cell: (broker) => formatCount(broker.clients),
+    cell: ({ clients }) => (
+      <>
+        {formatCount(clients)}
+        <span class="noun"> {clients === 1 ? "client" : "clients"}</span>
+      </>
+    ),
   },
 ];
 
@@ -147,7 +167,11 @@ function View({ route }: { route: Route }): VNode {
             empty={
               <EmptyState
                 kind="none"
-                message={prefix ? "No client matches." : "No client is connected."}
+                message={
+                  prefix
+                    ? "No client matches. Only this agent's sessions were searched."
+                    : "No client is connected."
+                }
               />
             }
           />
