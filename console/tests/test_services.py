@@ -13,7 +13,7 @@ class Services(ConsoleTest):
         expect(page).to_have_url(re.compile(r"#/services/api$"))
         instances = page.get_by_role("table", name="Instances of api")
         expect(instances).to_contain_text("10.0.0.5:8080")
-        expect(instances).to_contain_text("Not in use: HTTP 503")
+        expect(instances).to_contain_text("Not in rotation: HTTP 503")
         self.assert_accessible(page)
         page.keyboard.press("Escape")
         expect(instances).to_have_count(0)

@@ -70,7 +70,7 @@ class Topics(ConsoleTest):
         page.get_by_role("button", name="Publish", exact=True).click()
         expect(page.get_by_text("Headers are written as name=value")).to_be_visible()
         page.get_by_label("Headers", exact=True).fill('price=12.5 note="für alle"')
-        page.get_by_label("Keep the last").fill("2")
+        page.get_by_label("Retain the last").fill("2")
         with page.expect_request(re.compile(r"/v1/topics/news\?keep=2$")) as sent:
             page.get_by_role("button", name="Publish", exact=True).click()
         self.assertEqual(json.loads(sent.value.headers["spinglass-headers"]), {"price": 12.5, "note": "für alle"})

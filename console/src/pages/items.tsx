@@ -104,12 +104,12 @@ function FollowedTopics(): VNode {
   if (error) return <EmptyState kind="failed" message={error.message} />;
   if (!value) return <EmptyState kind="loading" message="Topics are loading" />;
   const emptyMessage =
-    "This agent follows no items. Enter a topic to fetch it, # for all, or put an item:";
+    "This agent watches no items. Enter a topic to fetch it, # for all, or put an item:";
   return (
     <>
       <Table
-        label="Followed topics"
-        columns={[{ name: "topic", title: "Followed topic", narrow: "first", cell: String }]}
+        label="Watched topics"
+        columns={[{ name: "topic", title: "Watched topic", narrow: "first", cell: String }]}
         rows={value.followed}
         keyOf={String}
         hrefOf={(topic) => pageUrl("items", [], { topic })}

@@ -94,7 +94,7 @@ const INSTANCE_COLUMNS: readonly Column<Instance>[] = [
     title: "Routing",
     width: "1.6fr",
     narrow: "below-end",
-    cell: (instance) => (instance.used ? "In use" : `Not in use: ${instance.why}`),
+    cell: (instance) => (instance.used ? "In rotation" : `Not in rotation: ${instance.why}`),
   },
 ];
 

@@ -65,9 +65,10 @@ const COLUMNS: readonly Column<TopicRow>[] = [
   },
   {
     name: "taken",
-    title: "Share received",
+    title: "Subscribed share",
     value: (topic) => topic.rating,
     isNumber: true,
+    width: "125px",
     cell: (topic) => (topic.subscribed ? formatPercent(topic.rating) : "–"),
   },
   {

@@ -13,7 +13,7 @@ import { groups } from "../../fleet/sources";
 import { formatCount } from "../../units";
 
 interface Row extends OrderedGroup {
-  /** The names of its keepers, the sequencer first. */
+  /** The names of its keepers, the leader first. */
   names: string[];
 }
 
@@ -92,7 +92,7 @@ export function Groups(): VNode | null {
     .filter((group) => showsInternal() || !isHidden(group))
     .map((group): Row => {
       const others = group.keepers.filter((keeper) => keeper !== group.sequencer).map(nameOf);
-      return { ...group, names: [`${nameOf(group.sequencer)} (sequencer)`, ...others] };
+      return { ...group, names: [`${nameOf(group.sequencer)} (leader)`, ...others] };
     });
   const paused = rows.filter((row) => row.paused);
   return (

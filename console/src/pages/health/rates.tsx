@@ -37,7 +37,7 @@ const CHARTS: readonly {
     ],
   },
   {
-    title: "Repairs and losses",
+    title: "Retransmissions and losses",
     unit: "per second",
     lines: [
       { name: "packets repaired", series: "repairs_sent" },

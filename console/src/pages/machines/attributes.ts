@@ -17,7 +17,7 @@ const BUILT_IN: Readonly<Record<string, AttributeFormat>> = {
   cpus: { title: "CPUs" },
   memory: { title: "Memory", format: inBytes },
   booted: {
-    title: "Started",
+    title: "Booted",
     format: (value) =>
       typeof value === "number"
         ? `${formatDuration(Date.now() / 1000 - value)} ago`

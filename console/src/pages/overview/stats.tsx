@@ -42,7 +42,7 @@ export function Stats({
   const [rate, busy, used] = [last(messages), last(load), last(memory)];
   // A new agent has no sample yet.
   if ((rate ?? busy ?? used) === undefined) return null;
-  const where = isOnlyRegion ? "" : ` in ${region?.name ?? agentInfo.region}`;
+  const where = isOnlyRegion ? "" : ` in ${agentInfo.region}`;
   const cores =
     region?.cpus === undefined
       ? "of all cores"

@@ -29,7 +29,13 @@ const COLUMNS: readonly Column<Row>[] = [
       </span>
     ),
   },
-  { name: "fence", title: "Fence", isNumber: true, width: "80px", cell: (row) => row.fence },
+  {
+    name: "fence",
+    title: "Fencing token",
+    isNumber: true,
+    width: "100px",
+    cell: (row) => row.fence,
+  },
   { name: "waiting", title: "Waiting", isNumber: true, width: "80px", cell: (row) => row.waiting },
 ];
 

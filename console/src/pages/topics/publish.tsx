@@ -79,14 +79,14 @@ export function Publish({ topic, onDone }: Props): VNode {
           class="named"
           title="Later subscribers get them first. Without a number nothing changes."
         >
-          Keep the last{" "}
+          Retain the last{" "}
           <input
             class="field"
             name="keep"
             type="number"
             min={0}
             max={KEEP_MAX}
-            placeholder="as before"
+            placeholder="unchanged"
           />
         </label>
         <button class="button main">Publish</button>
