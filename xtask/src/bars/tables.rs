@@ -15,7 +15,7 @@ use super::is_named;
 use super::results::{self, Recorded, Results};
 use crate::shell::{root, run_shown};
 
-pub(super) const PAGES: [&str; 2] = ["docs/lab/benchmarks.md", "docs/lab/research.md"];
+pub(super) const PAGES: [&str; 3] = ["README.md", "docs/lab/benchmarks.md", "docs/lab/research.md"];
 const TEMPLATES: &str = "xtask/tables.txt";
 const BEGIN: &str = "<!-- generated: ";
 const END: &str = "<!-- end -->";
