@@ -107,9 +107,7 @@ impl Host {
         let ask = |(agent, call)| async move { (agent, self.call(agent, &call).await) };
         let mut calls: FuturesUnordered<_> = calls.into_iter().map(ask).collect();
         let (mut copies, mut names) = (Vec::<SessionCopy>::new(), Vec::new());
-        while !copies.last().is_some_and(|it| it.is_current)
-            && let Some((agent, answer)) = calls.next().await
-        {
+        while let Some((agent, answer)) = calls.next().await {
             let Some((copy, name)) = answer else {
                 search.failed.push(agent);
                 continue;

@@ -99,6 +99,8 @@ impl State {
         wanted: Range<Stamp>,
         is_clean: bool,
     ) -> SessionCopy {
+        let was_current =
+            self.sessions.get(&client).is_some_and(|it| it.standing == Standing::Current);
         if let Some(session) = self.sessions.get_mut(&client).filter(|it| it.epoch < wanted.end) {
             if is_clean || session.will_delay.min(session.expiry) == 0 {
                 if session.link.is_some() {
@@ -109,7 +111,9 @@ impl State {
             }
             self.yield_session(client);
         }
-        self.copy_session(client, if is_clean { wanted.end } else { wanted.start }..wanted.end)
+        let start = if is_clean { wanted.end } else { wanted.start };
+        let copy = self.copy_session(client, start..wanted.end);
+        SessionCopy { is_current: was_current && !copy.records.is_empty(), ..copy }
     }
 
     /// Answers another agent's request for a client's session. If a copy is returned, the client is

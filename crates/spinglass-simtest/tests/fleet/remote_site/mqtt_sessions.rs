@@ -146,6 +146,30 @@ fn a_client_that_moves_before_its_replica_waits_for_its_agent_until_that_counts_
 }
 
 #[test]
+fn a_client_whose_agent_answers_does_not_wait_until_another_agent_counts_as_lost() {
+    let link = link(2, 100_000);
+    let cut_off = Rc::clone(&link.cut_off);
+    let admitted_at = simulation_with(1, 3, &link).block_on(async move {
+        for machine in [SEED, 2] {
+            drop(spawn(machine, async move {
+                let (_node, broker) = start_broker(machine).await;
+                let _client = broker.connect(login(machine)).unwrap();
+                sleep(600 * S).await;
+            }));
+        }
+        let moved = spawn(REMOTE, async move {
+            let (_node, broker) = start_broker(REMOTE).await;
+            sleep(20 * S - time()).await;
+            cut_off.set(Some(2));
+            assert!(broker.admit(login(SEED)).await.unwrap().session_present());
+            time()
+        });
+        moved.await.unwrap()
+    });
+    assert!(admitted_at < 22 * S, "{admitted_at:?}");
+}
+
+#[test]
 fn missed_mqtt_messages_cross_a_regions_link_only_once_for_all_of_its_agents() {
     const BYTES: usize = 4_000_000;
     let link = Link { further_machines: 2..5, ..link(50, 4_000) };
