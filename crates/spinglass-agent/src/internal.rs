@@ -1,6 +1,7 @@
 //! Items for this project's own crates, which may change in any release.
 
 use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
 use spinglass::internal::{
@@ -50,6 +51,13 @@ pub struct QueueList {
 pub async fn queues(agent: &Agent) -> Result<QueueList> {
     let QueueOverview { groups, is_complete } = queue_groups(&*agent.node()?).await?;
     Ok(QueueList { complete: is_complete, queues: groups.into_iter().map(Into::into).collect() })
+}
+
+/// Keeps the agent's list of failed machines in `file`, for as long as it runs.
+pub async fn persist_failures(agent: Agent, file: PathBuf) {
+    if let Ok(disk) = agent.node().map(|node| node.disk()) {
+        agent.history().persist(file, disk).await;
+    }
 }
 
 /// Returns a publisher that counts its own jobs, and a handle by which to wait for them.

@@ -54,10 +54,11 @@ impl Agent {
             let now = spinglass::env::wall().duration_since(UNIX_EPOCH).unwrap_or_default();
             return self.set_fact(FAILURES_CLEARED, Value::float(now.as_secs_f64())).await;
         } else if table.lost_zones().await?.iter().all(|lost| lost.path != path) {
-            let text = format!(
-                "{path} is not lost: `spinglass members --all` lists the zones that are, and \
-                 `--forget {region}` removes the failed machines of this region"
-            );
+            let advice = match path.is_within(&region) {
+                true => format!("`--forget {region}` removes all failed machines of this region"),
+                false => "`spinglass members --all` lists the zones that are".into(),
+            };
+            let text = format!("{path} is not lost: {advice}");
             return Err(Error::new(ErrorKind::NotFound, text));
         }
         Ok(table.remove_lost_zone(&path).await?)

@@ -1,7 +1,7 @@
 //! The log of events about machines and zones, and the machines that failed.
 //!
-//! Invariants: entries have ascending numbers; there are at most [`EVENTS_MAX`] entries and
-//! [`LOST_MAX`] lost machines, none older than [`KEPT_FOR`]. When full, the oldest is dropped.
+//! Invariants: entries have ascending numbers; there are at most [`EVENTS_MAX`] entries, and no
+//! entry or failed machine is older than [`KEPT_FOR`]. When full, the oldest is dropped.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::{Duration, SystemTime};
@@ -10,14 +10,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 use spinglass::{MemberId, Row};
 
-use crate::json::row_to_json;
+use super::failures::Failures;
 use crate::types::iso_8601;
 
 /// The maximum number of events in the agent's history, which take about 2 MB in the worst case.
 const EVENTS_MAX: usize = 4096;
-/// The maximum number of failed machines that are remembered, each with its last table row of up to
-/// 700 bytes.
-const LOST_MAX: usize = 256;
 /// How long events and records of failed machines are kept.
 const KEPT_FOR: Duration = Duration::from_secs(24 * 3600);
 /// The time within which a departed machine must rejoin for this to be logged as a restart. A
@@ -118,14 +115,6 @@ struct Entry {
     detail: String,
 }
 
-#[derive(Debug)]
-struct Lost {
-    subject: Subject,
-    member: MemberId,
-    since: SystemTime,
-    row: Row,
-}
-
 /// The bounded log of recent fleet events, and the machines that failed and have not returned.
 #[derive(Debug)]
 pub(super) struct Log {
@@ -134,7 +123,7 @@ pub(super) struct Log {
     entries: VecDeque<Entry>,
     /// The sequence number of the most recently added event.
     last: u64,
-    lost: VecDeque<Lost>,
+    pub(super) failures: Failures,
 }
 
 impl Subject {
@@ -161,8 +150,8 @@ impl Entry {
 }
 
 impl Log {
-    pub(super) const fn new(now: SystemTime) -> Self {
-        Self { begins: now, entries: VecDeque::new(), last: 0, lost: VecDeque::new() }
+    pub(super) fn new(now: SystemTime) -> Self {
+        Self { begins: now, entries: VecDeque::new(), last: 0, failures: Failures::default() }
     }
 
     /// Returns the sequence number of the most recently added event.
@@ -184,7 +173,7 @@ impl Log {
     /// Records that a machine came up. A recent `Left` or `Failed` event for it is replaced by
     /// `Restarted`; otherwise `Joined` is logged if `is_new` is set.
     pub(super) fn on_up(&mut self, now: SystemTime, who: Subject, is_new: bool) {
-        self.lost.retain(|lost| !lost.subject.is_same(&who));
+        self.failures.machines.retain(|it| !it.is_of(&who));
         let is_end = |kind| matches!(kind, EventKind::Left | EventKind::Failed);
         match self.take(now, |entry| is_end(entry.kind) && entry.subject.is_same(&who)) {
             Some(end) => {
@@ -218,13 +207,7 @@ impl Log {
         if let Some(joined) = self.take(now, is_heir) {
             return self.add(now, EventKind::Restarted, joined.subject, "");
         }
-        if let Some(member) = who.member {
-            if self.lost.len() == LOST_MAX {
-                self.lost.pop_front();
-            }
-            let (subject, row) = (who.clone(), row.clone());
-            self.lost.push_back(Lost { subject, member, since: now, row });
-        }
+        self.failures.add(now, who.clone(), row);
         self.add(now, EventKind::Failed, who, "it does not respond");
     }
 
@@ -241,7 +224,7 @@ impl Log {
         while self.entries.front().is_some_and(|entry| since(entry.at, now) > KEPT_FOR) {
             self.drop_first();
         }
-        self.lost.retain(|lost| since(lost.since, now) <= KEPT_FOR);
+        self.failures.machines.retain(|lost| since(lost.since, now) <= KEPT_FOR);
         self.begins = self.begins.max(now.checked_sub(KEPT_FOR).unwrap_or(self.begins));
     }
 
@@ -267,24 +250,12 @@ impl Log {
 
     /// Returns the machines that failed and have not come back, most recent failure first.
     pub(super) fn lost(&self) -> Vec<FailedMachineInfo> {
-        let info = |lost: &Lost| FailedMachineInfo {
-            name: lost.subject.name.clone(),
-            zone: lost.subject.zone.clone(),
-            member: lost.member.to_string(),
-            since: iso_8601(lost.since),
-            reason: EventKind::Failed,
-            attributes: row_to_json(&lost.row),
-        };
-        self.lost.iter().rev().map(info).collect()
-    }
-
-    pub(super) fn forget_lost(&mut self) {
-        self.lost.clear();
+        self.failures.machines.iter().rev().map(|it| it.machine.clone()).collect()
     }
 
     /// Returns how many machines failed in the period `within` before `now` and have not come back.
     pub(super) fn lost_within(&self, now: SystemTime, within: Duration) -> usize {
-        self.lost.iter().filter(|lost| since(lost.since, now) <= within).count()
+        self.failures.machines.iter().filter(|lost| since(lost.since, now) <= within).count()
     }
 }
 
@@ -343,6 +314,7 @@ impl Sizes {
 
 #[cfg(test)]
 mod tests {
+    use super::super::failures::FAILURES_MAX;
     use super::*;
 
     const BEGUN: SystemTime = SystemTime::UNIX_EPOCH;
@@ -402,7 +374,7 @@ mod tests {
             fail(&mut log, at(number), machine(&format!("m{number}"), 1));
         }
         let info = log.info(None);
-        assert_eq!((info.events.len(), log.lost().len()), (EVENTS_MAX, LOST_MAX));
+        assert_eq!((info.events.len(), log.lost().len()), (EVENTS_MAX, FAILURES_MAX));
         assert_eq!(info.begins, iso_8601(at(5000 - EVENTS_MAX as u64)));
         assert_eq!(log.lost()[0].name, "m4999", "the latest comes first");
         assert_eq!(log.info(Some(at(4990))).events.len(), 10);

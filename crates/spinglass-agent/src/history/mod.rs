@@ -1,11 +1,12 @@
 //! The recent past, as one agent saw it: events about machines, zones and alarms, the machines that
-//! failed, and values for charts. It is in memory only, and begins with the agent.
+//! failed, and values for charts. Only the failed machines outlast a restart.
 //!
 //! Events about members come as they happen. Everything else is read once every ten seconds, also
 //! for clients, which cost no poll of their own. Bounds: 4,096 events and 256 lost machines for a
 //! day, and an hour of values; some 20 KB in a quiet fleet, 3 MB at most.
 
 mod charts;
+mod failures;
 mod log;
 
 use std::collections::BTreeMap;
@@ -40,7 +41,7 @@ const WITNESSES: usize = 2;
 const ALARMS: &str = "alarms";
 /// The attribute with the names of agents that an agent cannot reach.
 const SILENT_PEERS: &str = "unheard";
-/// The attribute whose change makes the region's agents forget its failed machines.
+/// The attribute with the time until which the region's agents forget its failed machines.
 pub(crate) const FAILURES_CLEARED: &str = "failures_cleared";
 
 /// An agent's in-memory history of fleet events, failed machines and chart data. Clones share it.
@@ -115,9 +116,8 @@ impl Recorder {
                 }
                 () = refreshes.tick() => {
                     let Ok(rows) = watcher.table.rows().await else { return };
-                    if watcher.refresh(&rows) {
-                        self.change(Log::forget_lost);
-                    }
+                    self.change(|log| watcher.refresh(log, &rows));
+                    self.fetch_services(&watcher.table).await;
                 }
                 event = members.next() => {
                     let Some(event) = event else { return };
@@ -240,16 +240,20 @@ impl Watcher {
         self.known.extend(agents(rows));
     }
 
-    /// Copies the region's rows. Returns whether an agent has just cleared the failed machines.
-    fn refresh(&mut self, rows: &[PathRows]) -> bool {
-        let mut is_cleared = false;
+    /// Copies the region's rows, and drops the failures that they show to be over.
+    fn refresh(&mut self, log: &mut Log, rows: &[PathRows]) {
         for (member, row) in agents(rows) {
             let old = self.latest.insert(member, Arc::clone(&row));
-            let new = row.attributes().get(FAILURES_CLEARED);
-            is_cleared |=
-                new.is_some() && old.is_some_and(|it| it.attributes().get(FAILURES_CLEARED) != new);
+            let old_time = old.as_ref().and_then(|it| it.attributes().get(FAILURES_CLEARED));
+            let time = row.attributes().get(FAILURES_CLEARED).filter(|it| old_time != Some(it));
+            time.into_iter().for_each(|it| log.failures.clear_until(it));
+            // No event reports a machine that came back while this agent was down.
+            if log.failures.machines.front().is_some_and(|it| it.since < self.begun) {
+                let (zone, name) = (row.zone().to_string(), row.name().to_owned());
+                let who = Subject { zone, name, member: Some(member) };
+                log.failures.machines.retain(|it| it.since >= self.begun || !it.is_of(&who));
+            }
         }
-        is_cleared
     }
 
     /// Returns a member's last known table row, even if it vanished at the last poll.

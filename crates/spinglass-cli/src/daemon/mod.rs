@@ -246,6 +246,9 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     };
     let agent = agent.with_store(store.clone()).with_registry(registry.clone()).with_broker(broker);
     tasks.spawn(agent.clone().record_history());
+    if let Some(file) = options.join.state_sibling(".failed") {
+        tasks.spawn(spinglass_agent::internal::persist_failures(agent.clone(), file));
+    }
     let (has_seeds, datagram) = (options.join.has_seeds(), options.join.datagram);
     if let Some(listener) = http_listener {
         let mut api = http::Options::default();

@@ -103,6 +103,7 @@ scenarios! {
         machines_have_names_and_services_are_seen_everywhere
         one_failing_instance_gives_one_verdict_everywhere
         a_service_whose_machines_have_failed_is_failing_until_they_are_forgotten
+        a_machine_that_returns_while_an_agent_is_down_is_no_longer_failed_there
         check_config_refuses_what_a_start_refuses
         recv_waits_for_an_agent_with_a_key
         an_alarm_stays_while_the_store_is_not_on_disk

@@ -37,25 +37,39 @@ test_one_failing_instance_gives_one_verdict_everywhere() {
 
 test_a_service_whose_machines_have_failed_is_failing_until_they_are_forgotten() {
     agent a --region /eu
-    agent b --region /eu --seeds 127.0.0.1
+    agent b --region /eu --seeds 127.0.0.1 --data-dir b
     agent c --region /eu --seeds 127.0.0.1
     fleet_has 3
     spinglass service add web --port 1 --check none
-    for name in web pay; do at c service add $name --port 2 --check none; done
-    for name in a b; do eventually matches 'pay:2' at $name table show /eu --json; done
+    # So many do not fit in the row.
+    for name in web pay service-{10..39}; do at c service add "$name" --port 2 --check none; done
+    for name in a b; do eventually matches '32 registered' at $name status; done
     # An agent copies the rows once a second, for the case that their machines fail.
     sleep 2
     stop c KILL
     eventually matches 'reason +service pay has no healthy instance: c is down' spinglass status
     fails spinglass status
     fails matches 'service web' spinglass status
-    eventually matches 'c is down' at b status
+    eventually grep -q pay b/state.failed
     stop b
-    agent b --region /eu --seeds 127.0.0.1
-    eventually matches 'report as down: 1' at b status
+    agent b --region /eu --seeds 127.0.0.1 --data-dir b
+    eventually matches 'service pay has no healthy instance' at b status
+    agent d --region /eu --seeds 127.0.0.1
+    eventually matches 'report as down: 1' at d status
     matches 'forget /eu' spinglass members --forget /eu/c
     spinglass members --forget /eu
-    for name in a b; do eventually matches '^status +ok' at $name status; done
+    for name in a b d; do eventually matches '^status +ok' at $name status; done
+}
+
+test_a_machine_that_returns_while_an_agent_is_down_is_no_longer_failed_there() {
+    agent a --region /eu
+    for name in b c; do agent $name --region /eu --seeds 127.0.0.1 --data-dir $name; done
+    fleet_has 3
+    stop c KILL
+    eventually grep -q '"name":"c"' b/state.failed
+    stop b
+    for name in c b; do agent $name --region /eu --seeds 127.0.0.1 --data-dir $name; done
+    eventually prints '{"machines":[]}' cat b/state.failed
 }
 
 test_check_config_refuses_what_a_start_refuses() {

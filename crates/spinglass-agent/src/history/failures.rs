@@ -1,0 +1,122 @@
+//! The region's failed machines, and the file `state.failed` that keeps them over a restart.
+//!
+//! Invariant: there are at most [`FAILURES_MAX`]. When full, the oldest is dropped.
+
+use std::collections::VecDeque;
+use std::path::PathBuf;
+use std::time::{Duration, SystemTime};
+
+use serde::{Deserialize, Serialize};
+use spinglass::env::{self, Disk};
+use spinglass::{ObjectName, ObjectState, Row, SERVICES_ATTRIBUTE, Table, Value};
+
+use super::log::Subject;
+use super::{EventKind, FailedMachineInfo, REFRESH_INTERVAL, Recorder};
+use crate::atomic_file;
+use crate::json::row_to_json;
+use crate::types::iso_8601;
+
+/// Each failed machine has its last row, of up to 700 bytes, and its list of services.
+pub(super) const FAILURES_MAX: usize = 256;
+const FILE_MODE: u32 = 0o600;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(super) struct Failure {
+    pub(super) since: SystemTime,
+    pub(super) machine: FailedMachineInfo,
+    /// The object with its services, until that has replaced its name in the attributes.
+    #[serde(skip)]
+    services: Option<ObjectName>,
+}
+
+impl Failure {
+    /// Without a stored identity, an agent comes back as another member of the same name.
+    pub(super) fn is_of(&self, Subject { zone, name, member }: &Subject) -> bool {
+        member.is_some_and(|it| it.to_string() == self.machine.member)
+            || (zone, name) == (&self.machine.zone, &self.machine.name)
+    }
+}
+
+/// The machines that failed and have not come back, the oldest first.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(super) struct Failures {
+    pub(super) machines: VecDeque<Failure>,
+}
+
+impl Failures {
+    pub(super) fn add(&mut self, since: SystemTime, who: Subject, row: &Row) {
+        let Subject { zone, name, member: Some(member) } = who else { return };
+        let machine = FailedMachineInfo {
+            name,
+            zone,
+            member: member.to_string(),
+            since: iso_8601(since),
+            reason: EventKind::Failed,
+            attributes: row_to_json(row),
+        };
+        let services = row.get(SERVICES_ATTRIBUTE).and_then(ObjectName::of_value);
+        self.machines.push_back(Failure { since, machine, services });
+        self.machines.drain(..self.machines.len().saturating_sub(FAILURES_MAX));
+    }
+
+    /// Forgets the failures until the time in an agent's attribute `failures_cleared`.
+    pub(super) fn clear_until(&mut self, seconds: &Value) {
+        let Value::Float(seconds) = seconds else { return };
+        let Ok(time) = Duration::try_from_secs_f64(seconds.get()) else { return };
+        self.machines
+            .retain(|it| it.since.duration_since(SystemTime::UNIX_EPOCH).ok() > Some(time));
+    }
+}
+
+impl Recorder {
+    /// Fetches the lists of services that were too long for the failed machines' rows. The agents
+    /// that have looked for a service have them.
+    pub(super) async fn fetch_services(&self, table: &Table) {
+        let failures = |it: &super::Record| {
+            Vec::from_iter(it.log.failures.machines.iter().filter_map(|it| it.services))
+        };
+        let objects = failures(&self.0.borrow());
+        for object in objects {
+            match table.object_state(&object).await {
+                Ok(ObjectState::Held(list)) => self.change(|log| {
+                    let all = log.failures.machines.iter_mut();
+                    for it in all.filter(|it| it.services == Some(object)) {
+                        let list = String::from_utf8_lossy(&list);
+                        it.machine.attributes.insert(SERVICES_ATTRIBUTE.into(), list.into());
+                        it.services = None;
+                    }
+                }),
+                Ok(ObjectState::Absent) => drop(table.fetch_object(&object).await),
+                _ => (),
+            }
+        }
+    }
+
+    /// Restores the failed machines from `file`, and saves each change there. Never returns.
+    pub(crate) async fn persist(&self, file: PathBuf, disk: Disk) {
+        let path = file.clone();
+        let read = disk.run(move || env::fs::read(&path)).await;
+        let bytes = read.ok().and_then(Result::ok).flatten();
+        // Without its file, the agent knows only of later failures.
+        let mut saved: Failures =
+            bytes.and_then(|it| serde_json::from_slice(&it).ok()).unwrap_or_default();
+        self.change(|log| {
+            let later = std::mem::replace(&mut log.failures, saved.clone());
+            log.failures.machines.extend(later.machines);
+        });
+        loop {
+            env::sleep(REFRESH_INTERVAL).await;
+            if saved == self.0.borrow().log.failures {
+                continue;
+            }
+            saved = self.0.borrow().log.failures.clone();
+            let (path, json) = (file.clone(), serde_json::to_vec(&saved).unwrap_or_default());
+            let replace = |path: &_, json: &_| atomic_file::replace(path, json, FILE_MODE);
+            if let Ok(Err(error)) =
+                disk.run(move || env::fs::replace_by(&path, &json, replace)).await
+            {
+                tracing::warn!(%error, "cannot save the failed machines in {}", file.display());
+            }
+        }
+    }
+}
