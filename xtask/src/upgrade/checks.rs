@@ -242,13 +242,16 @@ fn shares(fleet: &Fleet<'_>, from: Version) -> Result<()> {
         thread::sleep(Duration::from_millis(5));
     }
     sender.door.publish(&topic, "?for_all=true", "end")?;
-    let (mut received, mut gaps) = (0, 0);
+    let (mut numbers, mut gaps, mut has_ended) = (Vec::new(), 0, false);
+    // Messages for all are a stream of their own, which may overtake the sample.
     let is_whole = taker.next(SPREAD, |event| {
         gaps += usize::from(event["event"] == "gap" || event["event"] == "lagged");
-        received += usize::from(event["text"].as_str().is_some_and(|it| it.parse::<u64>().is_ok()));
-        event["text"] == "end"
+        numbers.extend(event["text"].as_str().and_then(|it| it.parse::<usize>().ok()));
+        has_ended |= event["text"] == "end";
+        has_ended && numbers.last() >= Some(&(MESSAGES * 9 / 10))
     })?;
-    ensure!(is_whole, "the last message for all does not come");
+    let received = numbers.len();
+    ensure!(is_whole, "the last messages do not come, after {received}");
     ensure!(gaps == 0, "{gaps} gaps");
     let share = MESSAGES / 8..=MESSAGES / 2;
     ensure!(share.contains(&received), "{received} of {MESSAGES} messages came, not a quarter");
