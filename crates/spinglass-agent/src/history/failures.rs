@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 use spinglass::env::{self, Disk};
-use spinglass::{ObjectName, ObjectState, Row, SERVICES_ATTRIBUTE, Table, Value};
+use spinglass::{ObjectName, ObjectState, Row, SERVICES_ATTRIBUTE, SERVICES_MAX, Table, Value};
 
 use super::log::Subject;
 use super::{EventKind, FailedMachineInfo, REFRESH_INTERVAL, Recorder};
@@ -18,6 +18,8 @@ use crate::types::iso_8601;
 
 /// Each failed machine has its last row, of up to 700 bytes, and its list of services.
 pub(super) const FAILURES_MAX: usize = 256;
+/// A longer list of services is not fetched.
+const SERVICES_BYTES_MAX: usize = SERVICES_MAX * 256;
 const FILE_MODE: u32 = 0o600;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -55,6 +57,7 @@ impl Failures {
             attributes: row_to_json(row),
         };
         let services = row.get(SERVICES_ATTRIBUTE).and_then(ObjectName::of_value);
+        let services = services.filter(|it| it.bytes() <= SERVICES_BYTES_MAX);
         self.machines.push_back(Failure { since, machine, services });
         self.machines.drain(..self.machines.len().saturating_sub(FAILURES_MAX));
     }

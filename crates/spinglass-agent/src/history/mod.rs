@@ -3,7 +3,7 @@
 //!
 //! Events about members come as they happen. Everything else is read once every ten seconds, also
 //! for clients, which cost no poll of their own. Bounds: 4,096 events and 256 lost machines for a
-//! day, and an hour of values; some 20 KB in a quiet fleet, 3 MB at most.
+//! day, and an hour of values; some 20 KB in a quiet fleet.
 
 mod charts;
 mod failures;
