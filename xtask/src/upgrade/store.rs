@@ -283,10 +283,16 @@ fn late_store(fleet: &Fleet<'_>, mut settings: Settings) -> Result<()> {
     settings.options.extend(["--seeds".to_owned(), fleet.at(0)?.settings.bind.to_string()]);
     let late = fleet.start_agent(Version::Released, settings)?;
     fleet.settle(5)?;
-    // Until it learns of the fleet's store, it answers from its own.
+    // Until it learns of the fleet's store, it answers from its own. A read also fails before that
+    // has started, so one failure does not show that it has given way.
+    let mut answered_at = Instant::now();
     let gives_way = until("the released agent gives up its own store", RECOVERY, || {
+        let is_late = answered_at.elapsed() >= OBSERVATION;
         let value = late.door.get(CONSTANT.0).ok().flatten();
-        ensure!(value.as_deref() != Some("other"), "it still answers from it");
+        if value.as_deref() == Some("other") {
+            answered_at = Instant::now();
+        }
+        ensure!(is_late && answered_at.elapsed() >= OBSERVATION, "it has lately answered from it");
         Ok(())
     });
     same(&before, &agreed_listing(fleet)?)?;
