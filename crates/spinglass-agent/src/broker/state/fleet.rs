@@ -40,8 +40,8 @@ pub(super) struct Peer {
     listed: u32,
     has_other_orphans: bool,
     replicated: u64,
-    /// Whether subscribers know that messages may be lost with it, since it was last reachable.
-    is_loss_reported: bool,
+    /// When subscribers learned that messages may be lost with it, since it was last reachable.
+    loss_reported_tick: Option<u64>,
 }
 
 /// The record of an MQTT client that connected to another agent, or to this agent before it
@@ -213,7 +213,7 @@ impl State {
     /// Reports a gap for the messages that a lost run may have acknowledged and never sent. It may
     /// only be cut off, so that waits until one of its publishers has reconnected, or for minutes.
     fn report_lost_runs(&mut self) {
-        let silent = self.peers.iter().filter(|(_, it)| !it.is_loss_reported);
+        let silent = self.peers.iter().filter(|(_, it)| it.loss_reported_tick.is_none());
         let lost = silent.filter(|((run, agent), peer)| {
             let stream = self.streams.get(&(*agent, *run));
             let has_left = |((client, at), it): (&(ClientKey, AgentId), &Remote)| {
@@ -227,8 +227,18 @@ impl State {
                     || self.remotes.iter().any(has_left))
         });
         for id in lost.map(|(id, _)| *id).collect::<Vec<_>>() {
-            self.peers.entry(id).and_modify(|it| it.is_loss_reported = true);
+            self.peers.entry(id).and_modify(|it| it.loss_reported_tick = Some(self.ticks));
             self.report_gap(id.1, None);
+        }
+    }
+
+    /// Repeats the latest notices of lost runs for a session that has just arrived. Agents notice a
+    /// loss at different times, so it may have left its last one too early.
+    pub(super) fn repeat_loss_notices(&mut self, client: ClientKey) {
+        let is_recent = |tick| self.ticks < tick + REACHABLE_TICKS;
+        let lost = self.peers.iter().filter(|(_, it)| it.loss_reported_tick.is_some_and(is_recent));
+        for agent in Vec::from_iter(lost.map(|(id, _)| id.1)) {
+            self.report_gap_to(client, agent);
         }
     }
 
@@ -303,7 +313,7 @@ impl State {
             let peer = self.peers.entry((run, agent)).or_insert(new);
             (peer.last_seen_tick, peer.last_alive) = (self.ticks, peer.last_alive.max(stamp));
             if !was_reachable {
-                peer.is_loss_reported = false;
+                peer.loss_reported_tick = None;
                 self.hold_until_fetched((agent, run));
                 let clients = self.remotes.iter().filter(|(id, _)| id.1 == agent);
                 let with_will = clients.filter(|(_, it)| it.presence.will.is_some());

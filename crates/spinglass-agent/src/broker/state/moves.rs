@@ -247,6 +247,7 @@ impl State {
         self.announce(client, &checkpoint);
         self.discard_copy(client, own.is_some_and(|it| it.1 < session.stamps.connected));
         self.arrive((client, epoch), session, gaps);
+        self.repeat_loss_notices(client);
         true
     }
 

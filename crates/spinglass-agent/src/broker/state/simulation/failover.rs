@@ -60,6 +60,27 @@ fn a_session_of_a_dead_agent_resumes_after_its_last_acknowledged_message() {
 }
 
 #[test]
+fn a_session_that_moves_while_agents_notice_a_loss_gets_the_gap_notice() {
+    let (mut world, _) = World::with_device();
+    world.resume(1, "device");
+    world.publish_as_switch(0, &[("other", "on")]);
+    world.run(3_000);
+    // Agent 2 loses sight of agent 0 before agent 1 does.
+    world.machines[2].side = 1;
+    world.run(3_000);
+    (world.machines[0].process, world.machines[2].side) = (None, 0);
+    world.publish_as_switch(2, &[("other", "off")]);
+    (0..100).find(|_| {
+        world.run(100);
+        world.process(2).state.stats().gaps > 0
+    });
+    assert_eq!([1, 2].map(|at| world.process(at).state.stats().gaps), [0, 1]);
+    let link = world.resume(2, "device");
+    world.run(10_000);
+    assert_eq!(world.receive_all(2, &link).1, 1);
+}
+
+#[test]
 fn a_session_of_a_dead_agent_outlasts_restarts_of_all_others() {
     for keeps_disk in [true, false] {
         let (mut world, _) = World::with_device();
