@@ -123,3 +123,26 @@ impl Recorder {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use spinglass::MemberId;
+    use spinglass_core::table::{Name, RowBuilder};
+
+    use super::*;
+
+    #[test]
+    fn a_machine_with_an_oversized_list_of_services_is_kept_without_it() {
+        let mut failures = Failures::default();
+        for bytes in [SERVICES_BYTES_MAX, SERVICES_BYTES_MAX + 1] {
+            let object = ObjectName::new(Default::default(), bytes as u32).unwrap();
+            let mut row = RowBuilder::default();
+            row.set(Name::new(SERVICES_ATTRIBUTE).unwrap(), object.to_value());
+            let member = Some(MemberId::default());
+            let who = Subject { zone: "/".into(), name: "a".into(), member };
+            failures.add(SystemTime::UNIX_EPOCH, who, &row.build());
+        }
+        let is_fetched = Vec::from_iter(failures.machines.iter().map(|it| it.services.is_some()));
+        assert_eq!(is_fetched, [true, false]);
+    }
+}
