@@ -12,12 +12,19 @@ groups:
           description: "Look at its log, and run `spinglass doctor` there."
       # Problems that the agent itself detects: a wrong clock, a full disk, another group's key.
       - alert: SpinglassAlarm
-        expr: spinglass_alarms > 0
+        expr: spinglass_alarms > 0 unless spinglass_losses
         for: 1m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has a trouble of the kind {{ $labels.kind }}"
           description: "`spinglass doctor` there says what it is and what to do, and so does its /v1/alarms."
+      # One loss is enough. The agent reports it for an hour.
+      - alert: SpinglassLoss
+        expr: spinglass_losses > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has lost data: {{ $labels.kind }}"
+          description: "`spinglass doctor` there says what was lost, and `spinglass status --dismiss` ends this alert."
       - alert: SpinglassAlone
         expr: spinglass_members == 1
         for: 5m

@@ -8,7 +8,7 @@ use spinglass::env::{Instant, sleep};
 use spinglass::{Member, Node, PathStats, Topic, Traffic};
 
 use crate::types::{AlarmInfo, MemberInfo, PathInfo, TopicInfo};
-use crate::{Agent, Result};
+use crate::{Agent, Caller, Permission, Result};
 
 /// The polling interval while waiting for the first round-trip measurements to other regions.
 const PATHS_INTERVAL: Duration = Duration::from_millis(50);
@@ -22,6 +22,15 @@ impl Agent {
     /// The agent is shutting down.
     pub fn alarms(&self) -> Result<Vec<AlarmInfo>> {
         Ok(alarms(&*self.node()?))
+    }
+
+    /// Ends the alarms about losses, and returns how many there were.
+    ///
+    /// # Errors
+    /// The write is denied, or the agent is shutting down.
+    pub fn dismiss_losses(&self, caller: &Caller) -> Result<usize> {
+        caller.authorize(Permission::Write)?;
+        Ok(spinglass::internal::dismiss_losses(&*self.node()?))
     }
 
     /// Lists the members that this agent knows, sorted by region and id.

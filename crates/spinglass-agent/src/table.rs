@@ -95,7 +95,8 @@ impl Agent {
         function: NewFunction<'_>,
     ) -> Result<()> {
         caller.authorize(Permission::Write)?;
-        Ok(install(&*self.node()?, zone, name, function).await?)
+        install(&*self.node()?, zone, name, function).await?;
+        self.functions_saved().await
     }
 
     /// Uninstalls the summary function `name` from the zone where it was installed.
@@ -104,7 +105,13 @@ impl Agent {
     /// The write is denied, or as [`remove`].
     pub async fn remove_summary(&self, caller: &Caller, zone: &str, name: &str) -> Result<()> {
         caller.authorize(Permission::Write)?;
-        Ok(remove(&*self.node()?, zone, name).await?)
+        remove(&*self.node()?, zone, name).await?;
+        self.functions_saved().await
+    }
+
+    async fn functions_saved(&self) -> Result<()> {
+        let table = self.node()?.table();
+        spinglass::internal::functions_saved(&table).await.map_err(crate::attributes::unsaved)
     }
 }
 

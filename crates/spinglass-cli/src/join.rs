@@ -1,30 +1,31 @@
 //! The options for joining a group, and the node that they start.
 
+mod directory;
 pub(crate) mod forms;
 mod identity;
 mod own_member;
 
-use std::fs::{self, DirBuilder};
 use std::io::ErrorKind;
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, UdpSocket};
-use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
-use spinglass::internal::check_files;
+use spinglass::internal::{check_files, meeting_point, with_unsaved_key};
 use spinglass::{
-    Alarm, Builder, MULTICAST_GROUP, Node, PORT, PathChoice, RelayUrl, ReplyPorts, Seed, StartError,
+    Builder, MULTICAST_GROUP, Node, PORT, PathChoice, RelayUrl, ReplyPorts, Seed, StartError,
 };
-use spinglass_crypto::beside;
+use spinglass_crypto::{SigningKey, beside};
 use spinglass_relay::proxy_for;
 
 use self::forms::Seeds;
+use self::identity::Identity;
+use crate::error::Code;
 use crate::help::heading;
 
 /// Options for joining a group.
-#[derive(Debug, Args)]
+#[derive(Debug, Clone, Args)]
 pub(crate) struct Join {
     /// The address or interface name to listen on for UDP; the port defaults to 7710 [default: the
     /// --interface, or else 127.0.0.1, on port 7710, or on a free port if that is in use]
@@ -43,7 +44,7 @@ pub(crate) struct Join {
     #[arg(help_heading = heading::MEMBERSHIP)]
     seeds: Vec<Seeds>,
     /// The file with the shared key that encrypts traffic [default: with a certificate, the key is
-    /// received from another member; otherwise the public development key, on loopback only]
+    /// received from another member; otherwise this user's private key, on loopback only]
     #[arg(long, value_name = "FILE", help_heading = heading::SECURITY)]
     group_key: Option<PathBuf>,
     /// The file with this member's identity key [default: the key saved with the state, or else a
@@ -55,16 +56,19 @@ pub(crate) struct Join {
     #[arg(long, value_name = "FILE", help_heading = heading::STORAGE)]
     state: Option<PathBuf>,
     /// The directory for all persistent state, created if it is missing; an alternative to --state
-    /// [default: nothing is written to disk]
+    /// [default: for an agent, one in $STATE_DIRECTORY or ~/.local/state/spinglass]
     #[arg(long, value_name = "DIR", conflicts_with = "state")]
     #[arg(help_heading = heading::STORAGE)]
     data_dir: Option<PathBuf>,
+    /// Keep no state on disk: an agent is then a new member at each start, and a restart of all
+    /// agents loses the store
+    #[arg(long, conflicts_with_all = ["state", "data_dir"], help_heading = heading::STORAGE)]
+    in_memory: bool,
     /// Without --identity, generate a key at the first start and save it with the state, so that
-    /// the member keeps its id across restarts [default: on for agents with --state or --data-dir]
-    #[arg(long, requires = "state", help_heading = heading::STORAGE)]
+    /// the member keeps its id across restarts [default: on for agents]
+    #[arg(long, help_heading = heading::STORAGE)]
     keep_identity: bool,
-    /// Whether the member runs as an agent (daemon). An agent persists its identity key as with
-    /// `keep_identity`, but starts even if the key file is unusable, unless it has a store log.
+    /// Whether the member runs as an agent (daemon), which keeps its identity.
     #[arg(skip)]
     is_agent: bool,
     /// This member's certificate chain, from `spinglass ca issue`; members without a certificate
@@ -221,12 +225,18 @@ const BURST_MIN: u64 = 65_536;
 impl Join {
     /// Returns the state file's path with `suffix` appended, or `None` if no state is kept.
     pub(crate) fn state_sibling(&self, suffix: &str) -> Option<PathBuf> {
-        Some(beside(&identity::file_of(&self.state_path()?), suffix))
+        Some(beside(&self.state_path()?, suffix))
     }
 
-    /// The state file or its directory, from `--state` or `--data-dir`.
+    /// The state file, from `--state` or `--data-dir`.
     fn state_path(&self) -> Option<PathBuf> {
-        self.data_dir.clone().or_else(|| self.state.clone())
+        let is_directory =
+            |path: &PathBuf| path.is_dir() || path.as_os_str().as_encoded_bytes().ends_with(b"/");
+        match (&self.data_dir, &self.state) {
+            (Some(directory), _) => Some(directory.join(directory::STATE_FILE)),
+            (None, Some(state)) if is_directory(state) => Some(state.join(directory::STATE_FILE)),
+            (None, state) => state.clone(),
+        }
     }
 
     /// Creates any missing state directory, and starts a node that joins the fleet with these
@@ -236,30 +246,8 @@ impl Join {
     /// An option is invalid, or the machine lacks what it needs.
     pub(crate) async fn start(&self) -> Result<Node> {
         crate::logs::show_warnings();
-        if let Some(state) = &self.state {
-            create_parent_directory(state);
-        }
-        if let Some(directory) = &self.data_dir {
-            let parents = directory.parent().map_or(Ok(()), fs::create_dir_all);
-            let created =
-                parents.and_then(|()| private_directory().recursive(true).create(directory));
-            created.with_context(|| {
-                format!("cannot create the data directory {}", directory.display())
-            })?;
-        }
-        self.state_sibling("").iter().for_each(|state| warn_if_exposed(state));
-        let kept = match (&self.identity, &self.state_path()) {
-            (None, Some(state)) if self.keep_identity => identity::kept_beside(state)?,
-            (None, Some(state)) if self.is_agent => match identity::kept_beside(state) {
-                Err(error) if !error.is::<StartError>() => {
-                    tracing::warn!("the store is kept in memory only: {error:#}");
-                    None
-                }
-                kept => kept?,
-            },
-            _ => None,
-        };
-        let identity = self.identity.as_deref().or(kept.as_deref());
+        self.create_directory()?;
+        let identity = &self.choose_identity()?;
         let (default, seeds) = (self.address(), self.seeds());
         let builder = self.builder(default, &seeds, identity);
         let started = match self.bind {
@@ -278,23 +266,20 @@ impl Join {
             }
             other => other,
         };
-        let node = node.context("cannot join the group")?;
-        if self.is_agent && identity.is_none() && self.state_path().is_some() {
-            node.raise_alarm(Alarm::new(
-                "state_key",
-                "state.key could not be read or written, so this agent's store is in memory only",
-                "repair the state directory, save the store with `spinglass kv export`, and \
-                 restart the agent; if it is the only agent, then run `spinglass kv import`",
-            ));
+        node.context("cannot join the group")
+    }
+
+    fn choose_identity(&self) -> Result<Identity> {
+        if let Some(file) = &self.identity {
+            return Ok(Identity::File(file.clone()));
         }
-        if node.is_development() {
-            tracing::warn!(
-                "no --group-key: loopback only, under a key that everybody knows, so any local \
-                 user can join, change the store and trigger handlers, which run as this user \
-                 (make one with `spinglass keygen --group FILE`)"
-            );
+        match self.state_path() {
+            Some(state) if self.keep_identity || self.is_agent => identity::kept_beside(&state),
+            None if self.keep_identity && !self.is_agent => {
+                bail!(Code::Usage.with("--keep-identity needs --state or --data-dir"))
+            }
+            _ => Ok(Identity::New),
         }
-        Ok(node)
     }
 
     /// Whether `--seeds` lists at least one member to join through.
@@ -307,7 +292,7 @@ impl Join {
     /// # Errors
     /// A node would not start with them.
     pub(crate) fn check(&self) -> Result<(), StartError> {
-        self.builder(self.address(), &self.seeds(), None).check()
+        self.builder(self.address(), &self.seeds(), &Identity::New).check()
     }
 
     /// The files of keys, certificates and rules.
@@ -318,18 +303,29 @@ impl Join {
 
     /// Loads the [`files`](Self::files).
     pub(crate) fn check_files(&self) -> Result<(), StartError> {
-        check_files(self.builder(self.address(), &[], self.identity.as_deref()))
+        let identity = self.identity.clone().map_or(Identity::New, Identity::File);
+        check_files(self.builder(self.address(), &[], &identity))
     }
 
     fn address(&self) -> SocketAddr {
-        self.bind.unwrap_or_else(|| (self.interface.unwrap_or(Ipv4Addr::LOCALHOST), PORT).into())
+        let ip = self.interface.unwrap_or(Ipv4Addr::LOCALHOST).into();
+        match self.bind {
+            Some(address) => address,
+            None if self.has_key() => SocketAddr::new(ip, PORT),
+            None => meeting_point(ip),
+        }
+    }
+
+    /// Whether the options give a group key, or a certificate that brings one.
+    const fn has_key(&self) -> bool {
+        self.group_key.is_some() || self.certificate.is_some()
     }
 
     fn seeds(&self) -> Vec<Seed> {
         self.seeds.iter().flat_map(|seeds| seeds.0.clone()).collect()
     }
 
-    fn builder(&self, bind: SocketAddr, seeds: &[Seed], identity: Option<&Path>) -> Builder {
+    fn builder(&self, bind: SocketAddr, seeds: &[Seed], identity: &Identity) -> Builder {
         let mut builder = Node::builder()
             .bind(bind)
             .seeds(seeds.iter().cloned())
@@ -345,9 +341,11 @@ impl Join {
         if let Some(path) = &self.group_key {
             builder = builder.group_key_file(path);
         }
-        if let Some(path) = identity {
-            builder = builder.signing_key_file(path);
-        }
+        builder = match identity {
+            Identity::New => builder,
+            Identity::File(path) => builder.signing_key_file(path),
+            Identity::Unsaved(key) => with_unsaved_key(builder, SigningKey::clone(key)),
+        };
         if let Some(path) = &self.certificate {
             builder = builder.certificate_file(path);
         }
@@ -402,39 +400,6 @@ impl Join {
             builder = builder.record(path);
         }
         builder
-    }
-}
-
-/// Creates the missing parent directory of `file` with owner-only access. Errors are ignored, since
-/// writing the file reports them later.
-fn create_parent_directory(file: &Path) {
-    let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
-    if let Some(folder) = folder.filter(|folder| !folder.exists()) {
-        let _ = private_directory().create(folder);
-    }
-    // Such a path names a directory itself.
-    if file.as_os_str().as_encoded_bytes().ends_with(b"/") {
-        let _ = private_directory().create(file);
-    }
-}
-
-fn private_directory() -> DirBuilder {
-    let mut builder = DirBuilder::new();
-    builder.mode(0o700);
-    builder
-}
-
-/// Warns if the state file's directory is world-writable, which lets any user create state files
-/// before this member does.
-fn warn_if_exposed(state: &Path) {
-    let Ok(state) = std::path::absolute(state) else { return };
-    let is_exposed = |folder: &&Path| fs::metadata(folder).is_ok_and(|it| it.mode() & 0o002 != 0);
-    if let Some(folder) = state.parent().filter(is_exposed) {
-        tracing::warn!(
-            "every local user can write to {}, and so read or replace this member's state: give \
-             it a directory of its own",
-            folder.display()
-        );
     }
 }
 

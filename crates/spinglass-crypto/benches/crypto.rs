@@ -11,7 +11,7 @@ fn main() {
 }
 
 fn crypto() -> RealCrypto {
-    RealCrypto::new(SigningKey::from_seed([1; 32]), GroupKeys::development())
+    RealCrypto::new(SigningKey::from_seed([1; 32]), GroupKeys::from_key([7; 32]))
 }
 
 #[divan::bench]

@@ -54,7 +54,7 @@ fn member(index: u8, datagram_bytes: usize) -> Driver {
     config.multicast.dissemination = Dissemination::Multicast;
     config.multicast.send_rate = 1 << 34;
     config.multicast.send_burst_bytes = 1 << 30;
-    let crypto = RealCrypto::new(SigningKey::from_seed([index; 32]), GroupKeys::development());
+    let crypto = RealCrypto::new(SigningKey::from_seed([index; 32]), GroupKeys::from_key([7; 32]));
     let identity = Identity {
         incarnation: Incarnation(1),
         salt: Salt([index; 16]),

@@ -176,8 +176,11 @@ fn install(new: &Path, path: &Path, former: Former) -> io::Result<()> {
     }
 }
 
-/// Syncs the folder, so that the file's name is on the disk, too. Some systems don't allow this.
-fn sync_folder(path: &Path) -> io::Result<()> {
+/// Syncs the folder of the file `path`, so that the file's name, or its removal, is on the disk.
+///
+/// # Errors
+/// The disk has failed. A system that does not allow this is no error.
+pub fn sync_folder(path: &Path) -> io::Result<()> {
     let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
     let synced = File::open(folder.unwrap_or_else(|| Path::new("."))).and_then(|it| it.sync_all());
     match synced.as_ref().map_err(io::Error::kind) {

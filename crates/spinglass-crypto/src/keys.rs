@@ -261,13 +261,6 @@ impl GroupKeys {
         Self { keys: BTreeMap::from([(epoch, Zeroizing::new(key))]) }
     }
 
-    /// Returns the publicly known development group key, which separates groups but provides no
-    /// secrecy. Use it only on loopback.
-    #[must_use]
-    pub fn development() -> Self {
-        Self::from_key(blake3::derive_key("spinglass 2026-11 development group key", &[]))
-    }
-
     /// Reads a group key file: a line `spinglass-group-key v1 epoch=N HEX` for each epoch. It skips
     /// empty lines and lines that start with `#`.
     ///

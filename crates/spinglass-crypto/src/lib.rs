@@ -41,7 +41,7 @@ use zeroize::Zeroizing;
 
 use certificates::{Certificate, Revocations, Verifier};
 use exchange::Exchange;
-pub use files::{Former, beside, overwrite, replace_content, write_file};
+pub use files::{Former, beside, overwrite, replace_content, sync_folder, write_file};
 pub use hash::{hash, hash_many};
 pub use keys::{GroupKeys, KeyError, SigningKey, random};
 pub use marks::Marks;
@@ -323,7 +323,7 @@ mod tests {
                 .collect()
         };
         let own = SigningKey::from_seed(bytes(seed).try_into().unwrap());
-        let mut crypto = RealCrypto::new(own, GroupKeys::development());
+        let mut crypto = RealCrypto::new(own, GroupKeys::from_key([7; 32]));
         assert_eq!(crypto.public_key().0.to_vec(), bytes(public));
         assert_eq!(crypto.sign(&[]).0.to_vec(), bytes(signature));
     }

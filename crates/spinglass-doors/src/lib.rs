@@ -4,6 +4,7 @@
 //! A front end authenticates its client, decodes the request, calls `spinglass-agent` and maps the
 //! error. It does not keep the node alive, and closes when the task that serves it ends.
 
+mod account;
 mod compat;
 pub mod dns;
 pub mod http;

@@ -244,7 +244,7 @@ impl World {
             }
             return Box::new(RealCrypto::new(
                 SigningKey::from_seed(seed),
-                GroupKeys::development(),
+                GroupKeys::from_key([7; 32]),
             ));
         }
         let tamper = if Self::is_tamperer(index) { self.setup.tamper_ppm } else { 0 };

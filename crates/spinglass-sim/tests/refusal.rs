@@ -48,7 +48,7 @@ fn now(ms: u64) -> Now {
 }
 
 fn member(index: u8, seeds: Vec<SocketAddr>) -> Driver {
-    let crypto = RealCrypto::new(SigningKey::from_seed([index; 32]), GroupKeys::development());
+    let crypto = RealCrypto::new(SigningKey::from_seed([index; 32]), GroupKeys::from_key([7; 32]));
     let identity = Identity {
         incarnation: Incarnation(7),
         salt: Salt([index; 16]),
@@ -137,7 +137,7 @@ fn signature_checks_are_throttled_only_for_a_sender_of_invalid_signatures() {
     let (mut victim, genuine) = victim();
     victim.handle_timeout(now(3000));
     let before = victim.node().stats();
-    let mut crypto = RealCrypto::new(SigningKey::from_seed([9; 32]), GroupKeys::development());
+    let mut crypto = RealCrypto::new(SigningKey::from_seed([9; 32]), GroupKeys::from_key([7; 32]));
     for number in 1..=DATAGRAMS {
         let mut bytes = sealed_forgery(number, &mut crypto);
         let from = address(9);

@@ -4,6 +4,7 @@
 //! its folder, and the process behind it, belong to the caller. If another user has taken the
 //! folder's name, the agent uses a name with a random suffix, which clients find by its owner.
 
+use std::ffi::OsString;
 use std::fs::{self, Metadata};
 use std::io::{self, ErrorKind};
 use std::os::unix::fs::{FileTypeExt as _, MetadataExt as _};
@@ -61,6 +62,29 @@ impl AgentSocket {
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.path
+    }
+
+    /// A name for this socket that stays the same however its path is written. A user's default
+    /// socket has one name in a login session and outside it, although its path differs.
+    #[must_use]
+    pub fn lasting_name(&self) -> OsString {
+        let of_session = format!("/run/user/{}/spinglass.sock", getuid().as_raw());
+        let outside = own_folder(&std::env::temp_dir()).join("agent.sock");
+        if self.path == Path::new(&of_session) || self.path == outside {
+            return "default".into();
+        }
+        let path = std::path::absolute(&self.path).unwrap_or_else(|_| self.path.clone());
+        let folder = path.parent().and_then(|folder| fs::canonicalize(folder).ok());
+        match folder.zip(path.file_name()) {
+            Some((folder, name)) => folder.join(name).into(),
+            None => path.into(),
+        }
+    }
+
+    /// Whether this is the socket of the system service.
+    #[must_use]
+    pub fn is_of_service(&self) -> bool {
+        self.path == Path::new(SERVICE_SOCKET)
     }
 
     /// Whether the path has a socket that this user may trust, even if no process listens there.

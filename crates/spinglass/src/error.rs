@@ -51,15 +51,13 @@ pub enum StartError {
     /// The group key file or signing key file could not be loaded.
     #[error(transparent)]
     Key(#[from] KeyError),
-    /// The member would listen on a non-loopback address with only the publicly known development
-    /// key.
+    /// The member would listen on a non-loopback address without a group key.
     #[error(
         "{0} is beyond loopback, where a member needs a group key: run \
          `spinglass keygen` and give every member the same group key"
     )]
     NoGroupKey(SocketAddr),
-    /// The member would use a relay on another machine with only the publicly known development
-    /// key.
+    /// The member would use a relay on another machine without a group key.
     #[error(
         "a relay on another machine needs a group key: run \
          `spinglass keygen` and give every member the same group key"

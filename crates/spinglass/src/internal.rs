@@ -3,6 +3,13 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use spinglass_core::internal::functions_revision;
+use spinglass_crypto::{GroupKeys, KeyError, SigningKey};
+
+use crate::account::key::UserKey;
+pub use crate::account::{
+    create_private_directory, machine_directory, meeting_point, state_home, tcp_client_user,
+};
 pub use crate::builder::store_owner::check_store_owner;
 use crate::gateway::Gateway;
 pub use crate::member_names::MemberNames;
@@ -10,6 +17,7 @@ pub use crate::ordered::{Histogram, Measurements};
 pub use crate::pubsub::past::{StreamPosition, stream_key};
 pub use crate::pubsub::topics::id_of as topic_id;
 pub use crate::rpc::overview::{QueueGroup, QueueOverview, own_queue_groups, queue_groups};
+pub use crate::runtime::state_lock::is_held as is_state_in_use;
 pub use crate::security::directives::unsaved_directives;
 pub use crate::store::{KeeperState, LockSession, StoreDetails, is_stopping, store_details};
 use crate::{Builder, Group, Node, StartError, Table};
@@ -51,4 +59,38 @@ pub async fn current_member_names(table: &Table) -> Arc<MemberNames> {
 #[must_use]
 pub fn certificate_expiry(node: &Node) -> Option<u64> {
     Some(node.shared().certificate_expiry.load(Ordering::Relaxed)).filter(|expiry| *expiry > 0)
+}
+
+/// Returns the private key of this account's members, and makes it at first use.
+///
+/// # Errors
+/// Its file is damaged, or other accounts can read it.
+pub fn load_user_key() -> Result<GroupKeys, KeyError> {
+    Ok(UserKey::load()?.keys().clone())
+}
+
+/// Returns the key of a node that was given neither a group key nor a certificate.
+#[must_use]
+pub fn user_key(node: &Node) -> Option<&GroupKeys> {
+    node.shared().user_key.as_ref()
+}
+
+/// Waits until a member with a state file has saved its summary functions.
+///
+/// # Errors
+/// A text for the operator, if it cannot write them. It keeps trying.
+pub async fn functions_saved(table: &Table) -> Result<(), String> {
+    let Some(progress) = table.shared().functions_saved.clone() else { return Ok(()) };
+    let revision = table.inspect(functions_revision).await.map_err(|error| error.to_string())?;
+    progress.wait(revision).await
+}
+
+/// Ends a node's alarms about losses, and returns how many there were.
+pub fn dismiss_losses(node: &Node) -> usize {
+    node.shared().alarms.dismiss_losses()
+}
+
+/// Gives a member an identity that it must save beside its state file as soon as the disk has room.
+pub fn with_unsaved_key(builder: Builder, key: SigningKey) -> Builder {
+    builder.with_unsaved_key(key)
 }

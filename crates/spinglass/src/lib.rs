@@ -67,6 +67,7 @@
 //!  Subscription ◀── Queue ◀── └──────┘ ─▶ recording, if asked for
 //! ```
 
+mod account;
 pub mod adhoc;
 #[doc(hidden)]
 pub mod agent_socket;

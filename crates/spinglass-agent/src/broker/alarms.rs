@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use spinglass::Alarm;
 use spinglass::gateway::Gateway;
 
-/// An alarm stays for this long after the last occurrence of its problem.
+/// An alarm that reports no loss stays for this long after the last occurrence of its problem.
 const HOLD_MS: u64 = 60_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -84,7 +84,11 @@ impl Problem {
                 "Free space on the disk of --data-dir, or repair it.",
             ),
         };
-        Alarm::new(kind, says, advice)
+        let alarm = Alarm::new(kind, says, advice);
+        match self {
+            Self::Limit | Self::Disk | Self::Incomplete => alarm,
+            _ => alarm.loss(),
+        }
     }
 }
 
@@ -100,8 +104,9 @@ impl Alarms {
         gateway: &Gateway,
     ) {
         for (problem, detail) in problems {
-            if self.0.insert(problem, now_ms + HOLD_MS).is_none() {
-                gateway.raise_alarm(problem.alarm(&detail));
+            let alarm = problem.alarm(&detail);
+            if alarm.loss || self.0.insert(problem, now_ms + HOLD_MS).is_none() {
+                gateway.raise_alarm(alarm);
             }
         }
         self.0.retain(|problem, until| {

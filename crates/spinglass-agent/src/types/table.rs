@@ -126,7 +126,10 @@ pub struct AlarmInfo {
 }
 
 impl From<Alarm> for AlarmInfo {
-    fn from(Alarm { kind, says, advice, severe, since, .. }: Alarm) -> Self {
+    fn from(Alarm { kind, says, mut advice, severe, loss, since, .. }: Alarm) -> Self {
+        if loss {
+            advice += " (this alarm stays for an hour, or until `spinglass status --dismiss`)";
+        }
         Self { kind: kind.into(), says, advice, severe, since: iso_8601(since) }
     }
 }

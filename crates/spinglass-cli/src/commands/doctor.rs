@@ -113,14 +113,18 @@ const OVERLOAD_CAUSES: [(&str, &str, &str); 3] = [
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  spinglass doctor                                     this machine, and its agent if it has one
+  spinglass doctor                                     this machine, and its agent
+  spinglass doctor --no-agent                          before an agent is set up
   spinglass doctor --certificate me.crt --group-key group.key     its files, too
   spinglass doctor --json                              for scripts; the exit code is 1 if
                                                        a check is BAD
 
-A missing agent, and a store that is still being set up, are warnings. To monitor a running fleet,
-use the exit code of `spinglass status`.")]
+A store that is still being set up is a warning. To monitor a running fleet, use the exit code of
+`spinglass status`.")]
 pub(crate) struct Doctor {
+    /// Do not fail if no agent runs
+    #[arg(long)]
+    no_agent: bool,
     /// Check how long the certificates in this file are valid
     #[arg(long, value_name = "FILE")]
     certificate: Option<PathBuf>,
@@ -221,11 +225,12 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
             findings.push(Finding::bad("agent", format!("{error:#}"), advice));
         }
         Err(error) => {
-            findings.push(Finding::warning(
-                "agent",
-                format!("{error:#}"),
-                "if it should be running, read its log (`journalctl -u spinglass`) and restart it",
-            ));
+            let advice = "if it should be running, read its log (`journalctl -u spinglass`) and \
+                          restart it; if not, give --no-agent";
+            findings.push(match options.no_agent {
+                true => Finding::good("agent", "none runs"),
+                false => Finding::bad("agent", format!("{error:#}"), advice),
+            });
             findings.extend(free_ports());
         }
     }
@@ -488,7 +493,7 @@ fn store(status: &StoreStatus) -> Option<Finding> {
         Some(reason) => Finding::good(WHAT, reason),
         None if status.keepers == 0 => Finding::good(WHAT, "it is available"),
         None if status.durable_keepers < status.keepers => {
-            let advice = "keys can be lost if keepers stop together: give every agent --state";
+            let advice = "keys can be lost if keepers stop together: run no agent with --in-memory";
             Finding::warning(WHAT, facts, advice)
         }
         None if status.tolerated_failures == 0 => Finding::warning(

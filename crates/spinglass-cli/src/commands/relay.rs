@@ -11,7 +11,7 @@ use serde::Serialize;
 use spinglass::PolicyFile;
 use spinglass_core::identity::TrustDomain;
 use spinglass_crypto::certificates::{Certificate, Verifier, load_chain, load_revocations};
-use spinglass_crypto::{GroupKeys, Marks, RelayKeys};
+use spinglass_crypto::{Marks, RelayKeys};
 use spinglass_relay::{
     Door, Doorkeeper, Guard, Limits, Relay as Server, ServerTls, Settings, Watch,
 };
@@ -57,7 +57,7 @@ pub(crate) struct Relay {
     #[arg(long, value_name = "FILE")]
     tls_key: PathBuf,
     /// Admit members with the group key from which this relay key is derived [default on loopback:
-    /// the public development key]
+    /// this user's private key]
     #[arg(long, value_name = "FILE", conflicts_with = "trust")]
     relay_key: Option<PathBuf>,
     /// Admit members with a certificate of this root; may be repeated
@@ -251,10 +251,10 @@ impl Relay {
                 );
             }
             eprintln!(
-                "spinglass: no --relay-key and no --trust: loopback only, for the group whose key \
-                 everybody knows"
+                "spinglass: no --relay-key and no --trust: loopback only, for this user's members \
+                 without a group key"
             );
-            return Ok(Guard::Keys(GroupKeys::development().relay_keys()));
+            return Ok(Guard::Keys(spinglass::internal::load_user_key()?.relay_keys()));
         }
         let anchors = self.trust.iter().map(|path| load_chain(path));
         let anchors = anchors.collect::<Result<Vec<_>, _>>()?.concat();

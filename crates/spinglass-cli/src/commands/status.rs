@@ -31,6 +31,9 @@ The first line is one of the following, and the next lines give the reasons:
 The exit code is 1 if the status is `failing` or no agent answers, and otherwise 0.
 `spinglass doctor` also checks this machine's configuration, and suggests fixes.")]
 pub(crate) struct StatusCommand {
+    /// First end this agent's alarms about lost data, which otherwise stay for an hour
+    #[arg(long)]
+    dismiss: bool,
     #[command(flatten)]
     client: Client,
 }
@@ -53,7 +56,7 @@ struct Agent {
     name: String,
     address: String,
     region: String,
-    /// Whether the agent uses the public development key.
+    /// Whether the agent was given no group key.
     development: bool,
 }
 
@@ -66,6 +69,9 @@ struct Members {
 }
 
 pub(crate) async fn run(command: &StatusCommand, format: Format) -> Result<Verdict> {
+    if command.dismiss {
+        command.client.call(&Request::DismissLosses).await?;
+    }
     let report = Report::fetch(&command.client).await?;
     format.print(&report, Report::text)?;
     Ok(Verdict::from(report.verdict.status != Level::Failing))
@@ -120,7 +126,8 @@ impl Report {
 
     fn text(&self) -> String {
         let Self { verdict, agent, members, store, services, alarms } = self;
-        let key = if agent.development { " (development key, loopback only)" } else { "" };
+        let key =
+            if agent.development { " (no group key: this user and machine only)" } else { "" };
         let failed = members.failed.map(|count| format!(", {count} failed in this region"));
         let unknown = || String::from("unknown: the agent did not report it");
         let mut rows = vec![("status", verdict.status.name().into())];

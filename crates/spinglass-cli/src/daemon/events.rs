@@ -14,7 +14,7 @@ use spinglass::{
 };
 use spinglass_agent::events;
 use tokio::sync::mpsc;
-use tokio::task::{AbortHandle, JoinSet};
+use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
 
 use crate::socket::protocol::Hex;
@@ -291,13 +291,12 @@ async fn forward_messages(
     node: Weak<Node>,
 ) {
     let (mut follows_gap, mut last) = (false, BTreeMap::new());
-    let mut alarm = LossAlarm::new(node);
     let is_pattern = matches!(&kind, EventKind::Topic(text) if Pattern::has_wildcards(text));
     while let Some(event) = topic.next().await {
         let message = match event {
             Event::Message(message) => message,
             Event::Gap(Gap { stream, .. }) | Event::Lagged(Lagged { stream, .. }) => {
-                alarm.raise(&kind, &format!("a gap in the messages of {}", stream.sender));
+                report_loss(&node, &kind, &format!("a gap in the messages of {}", stream.sender));
                 follows_gap = true;
                 continue;
             }
@@ -328,31 +327,10 @@ async fn forward_messages(
     }
 }
 
-/// Raises the `handler` alarm when an event handler misses messages. A loss cannot be repaired, so
-/// the alarm clears a fixed time after the last one.
-pub(crate) struct LossAlarm {
-    node: Weak<Node>,
-    timer: Option<AbortHandle>,
-}
-
-impl LossAlarm {
-    const KIND: &str = "handler";
-    const DURATION: Duration = Duration::from_secs(600);
-
-    pub(crate) const fn new(node: Weak<Node>) -> Self {
-        Self { node, timer: None }
-    }
-
-    pub(crate) fn raise(&mut self, kind: &EventKind, cause: &str) {
-        let Some(node) = self.node.upgrade() else { return };
-        let text = format!("a handler of {kind} has lost messages: {cause}");
-        let advice = "repeat them if they matter; its next run has SPINGLASS_GAP=1";
-        node.raise_alarm(Alarm::new(Self::KIND, text, advice));
-        let node = Weak::clone(&self.node);
-        let timer = tokio::spawn(async move {
-            tokio::time::sleep(Self::DURATION).await;
-            node.upgrade().inspect(|node| node.clear_alarm(Self::KIND));
-        });
-        self.timer.replace(timer.abort_handle()).inspect(AbortHandle::abort);
-    }
+/// Raises the `handler` alarm, since an event handler has missed messages.
+pub(crate) fn report_loss(node: &Weak<Node>, kind: &EventKind, cause: &str) {
+    let Some(node) = node.upgrade() else { return };
+    let text = format!("a handler of {kind} has lost messages: {cause}");
+    let advice = "repeat them if they matter; its next run has SPINGLASS_GAP=1";
+    node.raise_alarm(Alarm::new("handler", text, advice).loss());
 }

@@ -20,7 +20,7 @@ use spinglass_agent::child::{Child, Cleanup, shell};
 use tokio::process::Command;
 use tokio::task::JoinSet;
 
-use super::events::{EventKind, EventSource, HandlerEvent, LossAlarm, Machine};
+use super::events::{EventKind, EventSource, HandlerEvent, Machine, report_loss};
 
 /// Maximum run time of a handler.
 const RUN_WITHIN: Duration = Duration::from_secs(30);
@@ -71,7 +71,7 @@ pub(super) fn serve(
         let (handler, node, socket) = (handler.clone(), Arc::clone(node), socket.clone());
         tasks.spawn(async move {
             let begun = EventSource::new(&node, handler.kinds.clone(), true).await;
-            let mut alarm = LossAlarm::new(Arc::downgrade(&node));
+            let weak_node = Arc::downgrade(&node);
             drop(node);
             let Ok(mut source) = begun else { return };
             let (mut queue, mut running) = (Queue::default(), JoinSet::new());
@@ -81,7 +81,7 @@ pub(super) fn serve(
                         let Some(event) = event else { return };
                         let event = as_declared(event, &handler.kinds);
                         if let Some(kind) = queue.add(event) {
-                            alarm.raise(&kind, "it is too slow");
+                            report_loss(&weak_node, &kind, "it is too slow");
                         }
                     }
                     Some(_) = running.join_next() => (),

@@ -25,14 +25,14 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use futures_util::future::OptionFuture;
 use serde::Serialize;
 use spinglass::{Node, StartError, Store, Table, Value};
+use spinglass_agent::Agent;
 use spinglass_agent::broker::Broker;
 use spinglass_agent::events::{keep_logging_with_names, subscribe};
 use spinglass_agent::services::{Registry, RegistryError};
-use spinglass_agent::{Agent, Caller};
 use spinglass_doors::dns::Counts;
 use spinglass_doors::{http, sql, traces};
 use tokio::net::TcpListener;
@@ -130,6 +130,11 @@ pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verd
         return Ok(Verdict::Good);
     }
     options.check()?;
+    if let Some(directory) = options.config.as_deref().and_then(settings::directory_of) {
+        // Commands in the settings then mean the same wherever the agent was started.
+        std::env::set_current_dir(&directory)
+            .with_context(|| format!("cannot work in {}", directory.display()))?;
+    }
     if options.check_config {
         if let Some(file) = options.check_files()? {
             eprintln!("spinglass: cannot open {}, so no file was checked", file.display());
@@ -159,7 +164,6 @@ pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verd
         never = server.refuse() => match never {},
         never = ending::keep_postponing() => match never {},
     }
-    // A socket that is left behind means a crash.
     server.unlink();
     std::mem::forget(server);
     verdict
@@ -209,11 +213,16 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     let mqtt = mqtt::Bound::open(&options.mqtt_options)?;
     let mqtt_endpoint = mqtt.as_ref().map(|mqtt| mqtt.endpoint.clone());
     let shared_keys = SharedKeys::new(keys);
-    let node = Arc::new(options.join.start().await?);
+    let join = options.join.with_default_directory(&socket.0)?;
+    let node = Arc::new(join.start().await?);
+    crate::socket::marker::leave(&socket.0, !join.is_in_memory());
     let table = node.table();
     let agent = Agent::new(Arc::downgrade(&node));
     let attributes = options.attributes.iter().map(|(name, it)| (name.as_str(), it.clone()));
-    agent.set_attributes(&Caller::owner(), attributes.collect()).await?;
+    agent.configure_attributes(attributes.collect()).await?;
+    if let Some(file) = join.state_sibling(".attributes") {
+        agent.keep_attributes(file).await?;
+    }
     let at = |listener: &Option<TcpListener>| {
         let address = listener.as_ref().and_then(|listener| listener.local_addr().ok());
         address.map(|address| address.to_string())
@@ -238,15 +247,15 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     }
     node.probe_absent_seeds();
     let (store, counts) = (Store::with_options(&node, options.store_options()), Counts::default());
-    let registry = Registry::new(&node, store.clone(), options.join.state_sibling(".services"));
-    let (file, limits) = (options.join.state_sibling(".mqtt"), options.mqtt_options.limits());
+    let registry = Registry::new(&node, store.clone(), join.state_sibling(".services"));
+    let (file, limits) = (join.state_sibling(".mqtt"), options.mqtt_options.limits());
     let broker = match mqtt {
         Some(_) => Some(Broker::start_with(&node, file, limits).await?),
         None => None,
     };
     let agent = agent.with_store(store.clone()).with_registry(registry.clone()).with_broker(broker);
     tasks.spawn(agent.clone().record_history());
-    if let Some(file) = options.join.state_sibling(".failed") {
+    if let Some(file) = join.state_sibling(".failed") {
         tasks.spawn(spinglass_agent::internal::persist_failures(agent.clone(), file));
     }
     let (has_seeds, datagram) = (options.join.has_seeds(), options.join.datagram);

@@ -29,7 +29,7 @@ Examples:
   spinglass agent --region /usa/boston --name web2 --socket /tmp/web2.sock        a second one
   spinglass table                                           what the first one knows, and
   spinglass table --socket /tmp/web2.sock                   what the second one does
-  spinglass agent --join agents.example.org --bind 10.0.0.5 --group-key group.key --data-dir data
+  spinglass agent --join agents.example.org --bind 10.0.0.5 --group-key group.key
   spinglass agent --interface 10.0.0.5 --group-key group.key     no seeds: finds agents on this LAN
   spinglass agent --print-config > agent.toml               all settings, explained, to edit, and
   spinglass agent --config agent.toml                       an agent with these settings
@@ -44,7 +44,7 @@ reach it through its socket: --socket, or else $SPINGLASS_SOCKET, or else one pe
 Each option is also a key of the settings file (rotate_every) and an environment variable
 (SPINGLASS_ROTATE_EVERY). The command line overrides the environment, which overrides the file.")]
 pub(crate) struct AgentOptions {
-    /// Read settings from this TOML file
+    /// Read settings from this TOML file; relative paths and commands in it start at its directory
     #[arg(long, value_name = "FILE", env = "SPINGLASS_CONFIG", hide_env = true)]
     pub(super) config: Option<PathBuf>,
     /// Print a settings file that explains every setting, and exit
@@ -69,8 +69,9 @@ pub(crate) struct AgentOptions {
     /// Disable the HTTP API and the console
     #[arg(long, help_heading = heading::HTTP)]
     pub(super) no_http: bool,
-    /// A file whose first line is the token that HTTP clients need for writes [default: with the
-    /// development key no token is needed; otherwise HTTP is read-only]
+    /// A file whose first line is the token that HTTP clients need for writes and other accounts
+    /// for reads [default: root, the agent's user and its group may read; without a group key the
+    /// first two may also write]
     #[arg(long, value_name = "FILE", conflicts_with = "no_http")]
     #[arg(help_heading = heading::HTTP)]
     pub(super) http_token: Option<PathBuf>,
@@ -92,8 +93,8 @@ pub(crate) struct AgentOptions {
     /// Disable SQL
     #[arg(long, help_heading = heading::SQL)]
     pub(super) no_sql: bool,
-    /// The file of SQL users and passwords, from `spinglass keygen --sql-password` [default: every
-    /// local user may read, and with the development key also write]
+    /// The file of SQL users and passwords, from `spinglass keygen --sql-password` [default: root,
+    /// the agent's user and its group may read; without a group key the first two may also write]
     #[arg(long, value_name = "FILE", conflicts_with = "no_sql")]
     #[arg(help_heading = heading::SQL)]
     pub(super) sql_users: Option<PathBuf>,
@@ -137,7 +138,7 @@ pub(crate) struct AgentOptions {
     #[arg(help_heading = heading::STORAGE)]
     machine: Option<String>,
     /// Act as a witness for ordered groups of two members in this region, so that they survive the
-    /// loss of one; this agent then receives their messages [default: on with the development key]
+    /// loss of one; this agent then receives their messages [default: on without a group key]
     #[arg(long, conflicts_with = "no_lend_keeper")]
     #[arg(help_heading = heading::STORAGE)]
     pub(super) lend_keeper: bool,

@@ -5,7 +5,7 @@
 
 use anyhow::{Result, bail, ensure};
 use spinglass::Value;
-use spinglass_agent::{Agent, Caller};
+use spinglass_agent::Agent;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 use super::access::{Keys, SharedKeys};
@@ -117,6 +117,6 @@ impl Reload {
         let is_gone = |name: &String| !new.iter().any(|(kept, _)| kept == name);
         let gone = self.attributes.iter().filter(|(name, _)| is_gone(name));
         let gone = gone.map(|(name, _)| (name.as_str(), Value::Null));
-        Ok(self.agent.set_attributes(&Caller::owner(), gone.chain(changed).collect()).await?)
+        Ok(self.agent.configure_attributes(gone.chain(changed).collect()).await?)
     }
 }

@@ -4,14 +4,20 @@
 //! is `rotate_every = "12h"` and `SPINGLASS_ROTATE_EVERY=12h`. The parser's table of options
 //! defines them all: `--help` shows it, `--print-config` writes it, and the file's keys are checked
 //! against it. The command line overrides the environment, which overrides the file.
+//!
+//! An agent with a settings file works in that file's directory. Paths in the file start there, and
+//! those of the command line and the environment where the agent was started.
 
+use std::any::TypeId;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fmt::Write as _;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
+use std::sync::LazyLock;
 
 use anyhow::{Context as _, Result, bail};
+use clap::builder::{BoolishValueParser, PathBufValueParser, TypedValueParser as _};
 use clap::error::ErrorKind;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command};
@@ -36,6 +42,10 @@ const LIKENESS_MIN: f64 = 0.7;
 /// The maximum width of comments in the settings file that `--print-config` prints, in columns.
 const COMMENT_COLUMNS: usize = 90;
 
+/// The directory in which the process was started. A reload needs it after the agent has left it.
+static STARTED_IN: LazyLock<PathBuf> =
+    LazyLock::new(|| std::env::current_dir().unwrap_or_default());
+
 /// An agent's settings after merging the command line, the environment and the settings file.
 #[derive(Debug)]
 pub(crate) struct Completed {
@@ -59,10 +69,14 @@ fn place_in(arguments: &[OsString]) -> Option<usize> {
 /// also a setting.
 pub(crate) fn with_variables(command: Command) -> Command {
     command.mut_subcommand(NAMES[0], |agent| {
-        agent.mut_args(|argument| match key_of(&argument) {
+        agent.mut_args(|mut argument| match key_of(&argument) {
             // clap keeps the name for the lifetime of the process.
             Some(key) => {
                 let name: &str = variable(&key).leak();
+                if matches!(argument.get_action(), ArgAction::SetTrue) {
+                    // Variables are also switched on by `1` or `yes`.
+                    argument = argument.value_parser(BoolishValueParser::new());
+                }
                 argument.env(name).hide_env(true)
             }
             None => argument,
@@ -86,11 +100,11 @@ pub(crate) fn complete(command: &Command, arguments: &[OsString]) -> Result<Comp
     let given = looked.subcommand_matches(NAMES[0]);
     let file = given.and_then(|given| given.get_one::<PathBuf>("config"));
     let read = match (given, file) {
-        (Some(given), Some(file)) => {
-            read(file, settings, given).with_context(|| file.display().to_string())?
-        }
+        (Some(given), Some(file)) => read(&STARTED_IN.join(file), settings, given)
+            .with_context(|| file.display().to_string())?,
         _ => FromFile::default(),
     };
+    let command = &if file.is_some() { with_absolute_paths(command) } else { command.clone() };
     let place = place_in(arguments).context("the command is named")?;
     let (before, after) = arguments.split_at(place + 1);
     let all = |but: Option<usize>| {
@@ -120,6 +134,39 @@ pub(crate) fn complete(command: &Command, arguments: &[OsString]) -> Result<Comp
     }
 }
 
+/// The directory of a settings file; `None` if the settings come through a pipe.
+pub(super) fn directory_of(file: &Path) -> Option<PathBuf> {
+    Some(file.parent().filter(|_| file.is_file() && !file.starts_with("/dev"))?.into())
+}
+
+fn is_path(argument: &Arg) -> bool {
+    argument.get_value_parser().type_id() == TypeId::of::<PathBuf>()
+}
+
+/// Makes the agent's relative paths start where it was started, even after it has left there.
+fn with_absolute_paths(command: &Command) -> Command {
+    let absolute = PathBufValueParser::new().map(|path| STARTED_IN.join(path));
+    command.clone().mut_subcommand(NAMES[0], |agent| {
+        agent.mut_args(|it| if is_path(&it) { it.value_parser(absolute.clone()) } else { it })
+    })
+}
+
+/// Resolves a path of a settings file in `directory`.
+///
+/// # Errors
+/// It exists only in the directory of the start. An agent that went on would begin with an empty
+/// state, for example, beside the one that was meant.
+fn resolve(path: &str, directory: &Path) -> Result<OsString> {
+    let (resolved, at_start) = (directory.join(path), STARTED_IN.join(path));
+    if !resolved.exists() && at_start.exists() {
+        bail!(
+            "{path:?} starts at this file's directory, but exists only as {}: write an absolute path",
+            at_start.display()
+        );
+    }
+    Ok(resolved.into())
+}
+
 /// Parses the command line while ignoring errors, since the settings file may still supply required
 /// options.
 fn look_at(command: &Command, arguments: &[OsString]) -> ArgMatches {
@@ -139,7 +186,11 @@ fn without_overridden_variables(
     let overrides = |one: &Arg, other: &Arg| match given.value_source(one.get_id().as_str()) {
         Some(ValueSource::CommandLine) => conflict(one, other, agent),
         // The container image sets `SPINGLASS_STATE`, and its users cannot unset that.
-        Some(ValueSource::EnvVariable) => one.get_id() == "data_dir" && other.get_id() == "state",
+        Some(ValueSource::EnvVariable) => {
+            let is_on = || given.try_get_one::<bool>("in_memory").is_ok_and(|it| it == Some(&true));
+            let is_place = one.get_id() == "data_dir" || one.get_id() == "in_memory" && is_on();
+            is_place && other.get_id() == "state"
+        }
         _ => false,
     };
     let is_overridden = |other: &Arg| agent.get_arguments().any(|one| overrides(one, other));
@@ -275,7 +326,8 @@ fn read(file: &Path, agent: &Command, given: &ArgMatches) -> Result<FromFile> {
         if is_given(argument, given) || is_excluded(argument, agent, given) {
             continue;
         }
-        let arguments = options(argument, key, value).with_context(|| format!("line {line}"))?;
+        let arguments = options(argument, key, value, directory_of(file).as_deref())
+            .with_context(|| format!("line {line}"))?;
         read.options.push(FileOption { key: key.clone(), line, arguments });
     }
     Ok(read)
@@ -320,7 +372,12 @@ fn is_list(argument: &Arg) -> bool {
 }
 
 /// Converts a settings file entry into the equivalent command-line arguments.
-fn options(argument: &Arg, key: &str, value: &Toml) -> Result<Vec<OsString>> {
+fn options(
+    argument: &Arg,
+    key: &str,
+    value: &Toml,
+    directory: Option<&Path>,
+) -> Result<Vec<OsString>> {
     let long = argument.get_long().unwrap_or_default();
     if matches!(argument.get_action(), ArgAction::SetTrue) {
         let Toml::Boolean(is_on) = value else { bail!("{key} is true or false") };
@@ -342,7 +399,12 @@ fn options(argument: &Arg, key: &str, value: &Toml) -> Result<Vec<OsString>> {
                 bail!("{key} takes a text, a number, or a list of these")
             }
         };
-        Ok(format!("--{long}={text}").into())
+        let mut option = OsString::from(format!("--{long}="));
+        match directory.filter(|_| is_path(argument) && !text.is_empty()) {
+            Some(directory) => option.push(resolve(&text, directory)?),
+            None => option.push(text),
+        }
+        Ok(option)
     });
     given.collect()
 }

@@ -20,9 +20,9 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::{Map, Value as Json};
 use spinglass::Value;
+use spinglass_agent::Agent;
 use spinglass_agent::child::{Child, Cleanup};
 use spinglass_agent::json::of_json;
-use spinglass_agent::{Agent, Caller};
 use spinglass_crypto::text_of;
 use tokio::io::AsyncReadExt as _;
 use tokio::process::Command;
@@ -58,7 +58,7 @@ pub(super) async fn run(agent: Agent, folder: PathBuf, every: Duration) {
         let changed = now.iter().filter(|(name, value)| values.get(*name) != Some(*value));
         let changed = changed.map(|(name, value)| (name.clone(), value.clone()));
         for (name, value) in gone.into_iter().chain(changed) {
-            if let Err(error) = agent.set_attributes(&Caller::owner(), vec![(&name, value)]).await {
+            if let Err(error) = agent.configure_attributes(vec![(&name, value)]).await {
                 tracing::warn!("{}: {error}", folder.display());
             }
         }

@@ -8,22 +8,27 @@ use anyhow::{Context as _, Result};
 use spinglass::internal::check_store_owner;
 use spinglass_crypto::{KeyError, SigningKey, beside};
 
-/// Resolves `state` to the state file: the path itself, or the file `state` inside it if it is a
-/// directory.
-pub(crate) fn file_of(state: &Path) -> PathBuf {
-    if state.is_dir() { state.join("state") } else { state.to_owned() }
+use super::directory::{is_disk_full, unusable};
+
+/// Where a member's signing key comes from.
+#[derive(Debug)]
+pub(super) enum Identity {
+    /// Each start makes another.
+    New,
+    File(PathBuf),
+    /// A key that a full disk has refused. The member saves it as soon as it can.
+    Unsaved(Box<SigningKey>),
 }
 
-/// Returns the identity key file next to `state`, generating the key if it is missing. If it cannot
-/// be written, logs a warning and returns `None`, so each start gets a new identity.
+/// Returns the identity beside the state file `state`, and generates it if it is missing.
 ///
 /// # Errors
-/// The file exists and can't be read, or the key with which the store's log was written is gone.
-pub(crate) fn kept_beside(state: &Path) -> Result<Option<PathBuf>> {
-    let state = file_of(state);
-    let path = beside(&state, ".key");
-    let Err(error) = SigningKey::load(&path) else { return Ok(Some(path)) };
-    check_store_owner(&state, None).with_context(|| match &error {
+/// The file can't be read, or can't be written although the disk has room; or the key with which
+/// the store's log was written is gone.
+pub(super) fn kept_beside(state: &Path) -> Result<Identity> {
+    let path = beside(state, ".key");
+    let Err(error) = SigningKey::load(&path) else { return Ok(Identity::File(path)) };
+    check_store_owner(state, None).with_context(|| match &error {
         // Their advice is to make a new key.
         KeyError::Empty(_) | KeyError::Line { .. } => format!("{} holds no key", path.display()),
         KeyError::Io { source, .. } => format!("{error}: {source}"),
@@ -33,14 +38,29 @@ pub(crate) fn kept_beside(state: &Path) -> Result<Option<PathBuf>> {
         KeyError::Io { source, .. } if source.kind() == io::ErrorKind::NotFound => (),
         // The disk was full when the file was written.
         KeyError::Empty(_) => tracing::warn!("{} is empty: it gets a new key", path.display()),
-        error => return Err(error).context("this member's kept identity can't be used"),
+        error => {
+            return Err(error).with_context(|| {
+                format!(
+                    "this member's kept identity can't be used; to get a new one, remove {}",
+                    path.display()
+                )
+            });
+        }
     }
-    if let Err(error) = SigningKey::generate().store(&path, true) {
-        let error = anyhow::Error::from(error);
-        tracing::warn!("no identity is kept, so that a restart makes a new member: {error:#}");
-        return Ok(None);
+    let key = SigningKey::generate();
+    match key.store(&path, true) {
+        Ok(()) => Ok(Identity::File(path)),
+        // The directory is missing if there was no room for that either.
+        Err(KeyError::Io { source, .. })
+            if is_disk_full(&source) || source.kind() == io::ErrorKind::NotFound =>
+        {
+            Ok(Identity::Unsaved(Box::new(key)))
+        }
+        Err(KeyError::Io { source, .. }) => {
+            Err(unusable(&format!("write {} in the data directory", path.display()), &source))
+        }
+        Err(error) => Err(error.into()),
     }
-    Ok(Some(path))
 }
 
 #[cfg(test)]
@@ -48,20 +68,18 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_identity_key_persists_and_an_unwritable_path_is_not_fatal() {
-        let folder = std::env::temp_dir().join(format!("spinglass-kept-{}", std::process::id()));
-        std::fs::create_dir_all(&folder).unwrap();
-        let first = kept_beside(&folder).unwrap().unwrap();
-        assert_eq!(first, folder.join("state.key"));
-        let key = SigningKey::load(&first).unwrap().public_key();
-        assert_eq!(kept_beside(&folder.join("state")).unwrap().as_ref(), Some(&first));
-        assert_eq!(SigningKey::load(&first).unwrap().public_key(), key);
-        std::fs::write(&first, "").unwrap();
-        assert_eq!(kept_beside(&folder).unwrap().as_ref(), Some(&first));
-        assert_ne!(SigningKey::load(&first).unwrap().public_key(), key);
-        std::fs::write(&first, "spinglass-identity-key v1 12").unwrap();
-        assert!(kept_beside(&folder).is_err(), "a key is never lost for a bad line");
-        assert_eq!(kept_beside(&folder.join("nowhere/state")).unwrap(), None);
-        std::fs::remove_dir_all(&folder).unwrap();
+    fn the_identity_key_persists_and_only_an_empty_file_is_replaced() {
+        let directory = tempfile::tempdir().unwrap();
+        let (state, file) = (directory.path().join("state"), directory.path().join("state.key"));
+        let kept = || match kept_beside(&state).unwrap() {
+            Identity::File(path) => SigningKey::load(&path).unwrap().public_key(),
+            other => panic!("{other:?}"),
+        };
+        let key = kept();
+        assert_eq!(kept(), key);
+        std::fs::write(&file, "").unwrap();
+        assert_ne!(kept(), key);
+        std::fs::write(&file, "spinglass-identity-key v1 12").unwrap();
+        assert!(kept_beside(&state).is_err(), "a key is never lost for a bad line");
     }
 }

@@ -56,6 +56,7 @@ impl Join {
             reply_ports,
             record,
             keep_identity,
+            in_memory: _,
             is_agent: _,
         } = self;
         let files = [group_key, identity, state, data_dir, certificate, policy, record];

@@ -66,10 +66,11 @@ impl Client {
         Ok(self.connect().await?.map_or_else(|| self.socket(), |(_, socket)| Socket(socket)))
     }
 
-    /// Returns the stale socket file of a crashed agent, if any. An agent that stops cleanly
-    /// removes its socket.
-    pub(crate) fn stale_socket(&self) -> Option<PathBuf> {
-        self.places().iter().find(|socket| socket.exists()).map(|socket| socket.path().into())
+    /// Returns the socket at which an agent has run, if any. The command must then not become a
+    /// member itself.
+    pub(crate) fn used_socket(&self) -> Option<PathBuf> {
+        let used = self.places().into_iter().find(super::marker::is_set);
+        used.map(|socket| socket.path().into())
     }
 
     /// Connects to the agent, if there is one.

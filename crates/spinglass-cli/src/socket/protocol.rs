@@ -146,6 +146,10 @@ pub(crate) enum Request {
     Mqtt,
     /// List the agent's active alarms: faults that an operator can fix.
     Alarms,
+    /// End the alarms about losses.
+    DismissLosses,
+    /// The key of an agent that was given none, for a program that joins it.
+    UserKey,
     /// Get the state of the network paths to other regions.
     Paths,
     /// List the machines in the agent's region that have failed and not recovered.
@@ -363,7 +367,7 @@ pub(crate) struct Hex(pub(crate) String);
 pub(crate) struct AgentInfo {
     pub(crate) region: String,
     pub(crate) address: String,
-    /// Whether the agent's group uses the public development key.
+    /// Whether the agent was given no group key.
     pub(crate) development: bool,
     /// Members that the agent knows, itself included.
     pub(crate) members: usize,
@@ -410,6 +414,7 @@ pub(crate) enum Answer {
     Starting,
     Counters(BTreeMap<String, u64>),
     Alarms(Vec<AlarmInfo>),
+    UserKey(Option<String>),
     Lost(Vec<FailedMachineInfo>),
     Warning(Option<String>),
     Place(AgentInfo),

@@ -13,6 +13,10 @@ pub(crate) const RECONNECT_INTERVAL: Duration = Duration::from_millis(250);
 /// How long a command that cannot work without the agent waits for it to restart.
 const RECONNECT_TIMEOUT: Duration = Duration::from_secs(60);
 
+/// The advice for a command that fails since its agent is away.
+pub(crate) const WHILE_AWAY: &str = "start it again, or join without it by --group-key and \
+                                     --seeds, or on this machine alone by --region /";
+
 /// Tracks how long a command has been without its agent.
 #[derive(Debug, Default)]
 pub(crate) struct Outage {

@@ -11,7 +11,7 @@ without_session() {
 start_strangers_agent() {
     stranger mkdir -p -m 777 tmp/spinglass-0
     job theirs stranger spinglass agent --bind 127.0.0.1:7799 --no-http --no-sql --no-dns \
-        --socket "$PWD/tmp/spinglass-0/agent.sock"
+        --in-memory --socket "$PWD/tmp/spinglass-0/agent.sock"
     eventually theirs members
 }
 theirs() { SPINGLASS_SOCKET=$PWD/tmp/spinglass-0/agent.sock spinglass "$@"; }
@@ -77,11 +77,6 @@ test_pages_of_other_sites_cannot_load_the_api() {
     done
     prints 'secret()' curl -s -H 'Sec-Fetch-Site: same-origin' $key
     matches 'x-content-type-options: nosniff' curl -si $key
-}
-
-test_the_development_key_warns_of_handlers() {
-    agent a --on 'user:deploy=true'
-    matches 'any local user can.*trigger handlers' cat a.log
 }
 
 test_a_flag_overrides_the_images_environment() {

@@ -66,6 +66,28 @@ macro_rules! scenarios {
 }
 
 scenarios! {
+    accounts ["psql", "setpriv"] {
+        two_accounts_do_not_become_one_fleet
+        commands_without_an_agent_reach_only_their_own_account
+        another_account_gets_only_health_metrics_and_discovery
+        the_agents_group_reads_and_root_writes
+        the_token_admits_another_account
+    }
+    defaults ["mosquitto_pub", "prometheus"] {
+        all_that_commands_have_confirmed_outlasts_a_crash
+        the_later_of_a_setting_and_a_command_holds
+        an_agent_that_was_away_brings_back_no_removed_summary
+        three_agents_each_find_their_own_directory
+        the_directory_follows_whether_there_is_a_key_but_not_its_content
+        systemd_and_xdg_choose_the_place
+        memory_alone_takes_an_option_or_a_variable
+        an_agent_that_cannot_create_its_directory_names_both_ways_out
+        a_full_disk_raises_an_alarm_and_refused_writes_are_tried_again
+        paths_in_a_settings_file_start_at_its_directory
+        commands_wait_for_an_agent_that_is_away
+        doctor_fails_while_the_agent_is_down
+        one_loss_fires_an_alert_and_stays_until_it_is_dismissed
+    }
     dns ["dig"] {
         names_of_consul_and_their_parents_exist
         a_silent_region_is_a_server_failure
@@ -78,14 +100,13 @@ scenarios! {
         another_user_cannot_take_the_agents_socket
         other_users_can_neither_read_nor_lock_the_agents_files
         pages_of_other_sites_cannot_load_the_api
-        the_development_key_warns_of_handlers
         a_flag_overrides_the_images_environment
         the_remote_api_needs_the_token_for_every_request
     }
     messages ["curl", "nft"] {
         each_reader_gets_the_latest_value_of_each_key
         a_short_lived_sender_reaches_a_new_reader_after_many_departures
-        send_fails_after_a_crash_but_not_after_a_clean_stop
+        send_works_without_an_agent_only_where_none_has_run
         handlers_get_each_message_in_their_format
         a_once_handler_runs_after_the_program_was_replaced
         a_handler_learns_of_a_gap
@@ -106,7 +127,6 @@ scenarios! {
         a_machine_that_returns_while_an_agent_is_down_is_no_longer_failed_there
         check_config_refuses_what_a_start_refuses
         recv_waits_for_an_agent_with_a_key
-        an_alarm_stays_while_the_store_is_not_on_disk
         all_front_ends_report_a_lost_quorum_as_unavailable
         send_fails_for_lines_from_before_an_agent_with_a_key
         failures_have_codes_and_a_frozen_agent_is_reported

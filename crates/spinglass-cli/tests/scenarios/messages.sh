@@ -44,13 +44,14 @@ test_a_short_lived_sender_reaches_a_new_reader_after_many_departures() {
     eventually prints "$(seq 200)" grep -x '[0-9]*' reader.log
 }
 
-test_send_fails_after_a_crash_but_not_after_a_clean_stop() {
-    agent a
-    spinglass leave
+test_send_works_without_an_agent_only_where_none_has_run() {
     echo 1 | send t
     agent a
-    stop a KILL
+    stop a
     echo 2 | fails send t
+    agent a
+    stop a KILL
+    echo 3 | fails send t
 }
 
 test_handlers_get_each_message_in_their_format() {

@@ -222,19 +222,6 @@ test_recv_waits_for_an_agent_with_a_key() {
     eventually receives after
 }
 
-test_an_alarm_stays_while_the_store_is_not_on_disk() {
-    mkdir data
-    mount -t tmpfs -o ro tmpfs data
-    agent a --data-dir data
-    mount -o remount,rw data
-    eventually test -s data/state
-    matches '"state_key"' alarms
-    matches degraded spinglass status
-    stop a
-    agent a --data-dir data
-    fails matches '"state_key"' alarms
-}
-
 test_all_front_ends_report_a_lost_quorum_as_unavailable() {
     agent a --store-expect 2
     agent b --store-expect 2

@@ -14,6 +14,7 @@ mkdir -p /run/test/bin
 touch /run/test/bin/spinglass
 mount --bind "$1" /run/test/bin/spinglass
 cd /run/test
+unset XDG_STATE_HOME STATE_DIRECTORY
 export HOME=$PWD XDG_RUNTIME_DIR=$PWD PATH=$PWD/bin:$PATH:/usr/sbin SPINGLASS_SOCKET=$PWD/a.sock
 declare -A pids
 trap '[ $? = 0 ] || tail -n 15 ./*.log' EXIT

@@ -155,6 +155,8 @@ calls! {
         },
         19 SendTagged { address: SocketAddr, payload: Cow<'a, [u8]> }
             => |node, now| node.send_as(now, (address, Traffic::Requests), &payload),
+        30 RestoreFunctions { saved: Cow<'a, [u8]> }
+            => |node, now| node.restore_functions(now, &saved),
         60 SealSignal { bytes: usize, payload: Cow<'a, [u8]> }
             => |node, now| node.seal_signal(now, &payload, bytes),
         61 SealCertificate => |node, now| node.seal_certificate(now),

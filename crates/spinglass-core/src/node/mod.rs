@@ -118,6 +118,7 @@ pub mod record;
 mod reply;
 mod revocations;
 pub(crate) mod saved;
+pub(crate) mod saved_functions;
 mod sealer;
 mod signal;
 mod table;

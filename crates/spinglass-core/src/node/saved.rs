@@ -60,7 +60,7 @@ pub fn restore_directives(driver: &mut Driver, now: Now, saved: &[u8], has_key: 
     driver.make(now, Call::RestoreDirectives { has_key, saved: saved.into() });
 }
 
-fn field<'a>(reader: &mut Reader<'a>) -> Result<&'a [u8], Malformed> {
+pub(super) fn field<'a>(reader: &mut Reader<'a>) -> Result<&'a [u8], Malformed> {
     let length = usize::try_from(reader.varint()?).map_err(|_| Malformed)?;
     reader.bytes(length)
 }

@@ -165,10 +165,12 @@ impl Table {
         for (level, height) in self.levels.iter_mut().zip(heights) {
             let silent = self.config.silent_rounds.saturating_mul(height);
             level.forget_gone(round);
+            let kept = super::lasting::kept_removals(level);
             let is_silent = |line: &&Line| {
                 let patience = match (line.row.kind(), line.row.is_removed()) {
                     (Kind::Function, false) | (Kind::Order, _) => return false,
                     // Agents that missed the removal of a function still hold it.
+                    (Kind::Function, true) if kept.contains(&line.key()) => return false,
                     (Kind::Function, true) => gone,
                     (Kind::Zone, _) | (Kind::Agent, true) => silent,
                     (Kind::Agent, false) => agents_silent,

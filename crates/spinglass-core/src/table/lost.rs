@@ -124,6 +124,9 @@ fn path_of(line: &Line) -> Option<ZonePath> {
     line.row.zone().child(line.row.name()).ok()
 }
 
+/// The start of the name of a function whose tombstone removes a lost zone.
+pub(super) const REMOVAL_PREFIX: &str = "lost.";
+
 fn removal(zone: RowKey) -> String {
-    format!("lost.{:016x}", zone.0)
+    format!("{REMOVAL_PREFIX}{:016x}", zone.0)
 }

@@ -33,6 +33,7 @@ mod equivocation;
 mod functions;
 mod gossip;
 mod joining;
+mod lasting;
 mod level;
 mod listing;
 mod lost;

@@ -246,10 +246,15 @@ pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
     registry.register("buffered_bytes", "Bytes of packets kept for repair", buffered);
     registry.register("members", "Agents known, this one included", gauge(members as f64));
     let standing = Family::<AlarmKind, Gauge>::default();
-    for Alarm { kind, .. } in alarms {
+    let losses = Family::<AlarmKind, Gauge>::default();
+    for Alarm { kind, loss, .. } in alarms {
         standing.get_or_create(&AlarmKind { kind }).set(1);
+        if *loss {
+            losses.get_or_create(&AlarmKind { kind }).set(1);
+        }
     }
     registry.register("alarms", "Active alarms, by kind", standing);
+    registry.register("losses", "Active alarms that report lost data, by kind", losses);
     for (name, help, value) in GROUP_GAUGES {
         let of_groups = Family::<GroupTopic, Gauge>::default();
         for group in groups {

@@ -2,8 +2,8 @@
 //! that uses nothing else.
 //!
 //! The server listens on loopback. It answers programs on this machine, and requests that come
-//! through a proxy that the operator has configured (`guard`). Reading needs no permission: every
-//! account on the machine may know what the agent knows. The rules for changes are in `auth`.
+//! through a proxy that the operator has configured (`guard`). The rules for which accounts may
+//! read and write are in `auth`.
 //! Beyond loopback every request needs the token ([`Options::remote`]), except for health and
 //! metrics ([`serve_health`]).
 //!
@@ -62,10 +62,11 @@ use tokio::sync::{Semaphore, watch};
 
 pub use self::adhoc::serve_adhoc;
 pub use self::standalone::{Settings, serve, serve_behind, serve_metrics, serve_recorded};
+use crate::account::Ends;
 use crate::dns::Counts;
 use crate::listener::accept;
 use crate::sql::reader::Reader;
-use auth::Authenticated;
+use auth::{Admitted, HasToken, Peer};
 use experiment::Experiment;
 #[doc(hidden)]
 pub use guard::InvalidOrigin as NoOrigin;
@@ -101,7 +102,7 @@ pub struct Options {
     /// The API token that HTTP clients need for write requests. It may be replaced while the server
     /// runs.
     pub token: watch::Receiver<Option<String>>,
-    /// Whether unauthenticated write requests are allowed when no token is configured.
+    /// Whether root and the agent's user may write when no token is configured.
     pub is_open: bool,
     /// The origins at which proxies serve the console.
     pub proxied: Vec<Origin>,
@@ -216,12 +217,14 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, mut options: Optio
     };
     let serve_remote = async {
         let Some(listener) = remote else { return };
-        let with_token = middleware::from_extractor_with_state::<Authenticated, _>(api.clone());
+        let with_token = middleware::from_extractor_with_state::<HasToken, _>(api.clone());
         let router = finish(router.clone().layer(with_token));
         serve_within(LIMITS, listener, router, Arc::default()).await;
     };
     let local = middleware::from_fn_with_state(Arc::clone(&proxied), guard::only_known_callers);
-    let serve_local = serve_within(LIMITS, listener, finish(router.clone().layer(local)), proxied);
+    let admitted = middleware::from_extractor_with_state::<Admitted, _>(api.clone());
+    let local = finish(router.clone().layer(admitted).layer(local));
+    let serve_local = serve_within(LIMITS, listener, local, proxied);
     tokio::join!(serve_local, serve_remote, reader.record_events());
 }
 
@@ -272,6 +275,7 @@ async fn serve_connection(
     server.timer(TokioTimer::new()).header_read_timeout(request_within);
     let routed = TowerToHyperService::new(router);
     let hangup = hangup::Hangup::of(&stream);
+    let Ok(peer) = Ends::of(&stream).map(Peer::new) else { return };
     // Corrects the address before the router reads it.
     let service = service_fn(move |mut request: Request<Incoming>| {
         if let Some(address) = guard::own_address(request.uri(), &proxied) {
@@ -280,6 +284,7 @@ async fn serve_connection(
         if let Some(hangup) = &hangup {
             request.extensions_mut().insert(hangup.clone());
         }
+        request.extensions_mut().insert(peer.clone());
         routed.call(request).map_ok(|mut response| {
             guard::restrict_use(response.headers_mut());
             response

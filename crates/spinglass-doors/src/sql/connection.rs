@@ -25,6 +25,7 @@ use super::login::{self, Login};
 use super::session::{Client, Session};
 use super::settings::Settings;
 use super::{Access, Server};
+use crate::account::{Account, Ends, WHO_IS_ADMITTED};
 
 /// How long a client may take to log in.
 const LOGIN_WITHIN: Duration = Duration::from_secs(10);
@@ -63,6 +64,11 @@ async fn come_in(stream: TcpStream, server: &Arc<Server>) -> io::Result<Option<(
     let is_afar = !stream.peer_addr()?.ip().is_loopback();
     let hangup = Hangup::of(&stream)?;
     let Access { users, tls } = server.access.borrow().clone();
+    // With a file of users, the login alone decides.
+    let account = match users {
+        Some(_) => None,
+        None => Some(Ends::of(&stream)?.account().await),
+    };
     let Some(socket) = negotiate_tls::<()>(stream, tls).await? else { return Ok(None) };
     let certificate = socket.client_certificates().and_then(<[_]>::first);
     let certificate = certificate.map(AsRef::as_ref);
@@ -87,6 +93,9 @@ async fn come_in(stream: TcpStream, server: &Arc<Server>) -> io::Result<Option<(
         };
         let done = if in_the_clear {
             Err(PgError::new("28000", "from another machine this server speaks TLS only").into())
+        } else if account == Some(Account::Other) {
+            let text = format!("{WHO_IS_ADMITTED}: join that group, or start it with --sql-users");
+            Err(PgError::new("28000", &text).into())
         } else if let Some(fault) = refused {
             Err(fault.into())
         } else {
@@ -99,7 +108,7 @@ async fn come_in(stream: TcpStream, server: &Arc<Server>) -> io::Result<Option<(
     }
     let may_change = match users {
         Some(users) => users.may_change(login::name(&socket)),
-        None => server.is_open,
+        None => server.is_open && account == Some(Account::Owner),
     };
     let caller = Caller::client(login::name(&socket), may_change);
     let (pid, _) = socket.pid_and_secret_key();

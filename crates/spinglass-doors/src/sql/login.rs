@@ -1,7 +1,7 @@
 //! Logins by SQL, and what their users may do.
 //!
-//! Without a file of users, every client on this machine may read, and may change something only if
-//! the agent uses the development key, which keeps nothing secret. With such a file, a user logs in
+//! Without a file of users, root, the agent's user and its group may read. The first two may also
+//! change something if the agent was given no group key. With such a file, a user logs in
 //! by a password, for which the file has a verifier (SCRAM-SHA-256, RFC 7677), or by a certificate
 //! with the user's name from a certifier in the agent's settings.
 

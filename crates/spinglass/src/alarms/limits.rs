@@ -21,6 +21,8 @@ struct Counted {
     counter: fn(&LimitStats) -> u64,
     says: &'static str,
     advice: &'static str,
+    /// Whether each increase is a loss, whose alarm ends by itself.
+    is_loss: bool,
 }
 
 const COUNTED: [Counted; 6] = [
@@ -30,18 +32,21 @@ const COUNTED: [Counted; 6] = [
         says: "more streams are in use than this member tracks: lost packets of the quietest ones \
                become gaps",
         advice: "raise --streams-max, or use fewer topics at a time",
+        is_loss: false,
     },
     Counted {
         kind: "positions_full",
         counter: |stats| stats.positions_evicted,
         says: "the oldest idle streams were forgotten: one that continues may begin with a gap",
         advice: "raise --streams-max, unless those topics are no longer used",
+        is_loss: false,
     },
     Counted {
         kind: "retained_full",
         counter: |stats| stats.retained_dropped,
         says: "the oldest retained messages were dropped, so later subscribers get gaps",
         advice: "raise --buffer-max, retain fewer messages, or publish them as items",
+        is_loss: true,
     },
     Counted {
         kind: "topic_unnamed",
@@ -49,18 +54,21 @@ const COUNTED: [Counted; 6] = [
         says: "messages arrived on a topic whose name no member told in time, so patterns got \
                gaps",
         advice: "check the network and the load of their senders",
+        is_loss: true,
     },
     Counted {
         kind: "members_full",
         counter: |stats| stats.records_evicted,
         says: "more members send to this one than it keeps records of, which delays their messages",
         advice: "raise --members-max",
+        is_loss: false,
     },
     Counted {
         kind: "repairs_full",
         counter: |stats| stats.claims_dropped,
         says: "too many streams lack their last packets at once, and some of those may stay lost",
         advice: "check the network, and whether this member keeps up with its subscriptions",
+        is_loss: true,
     },
 ];
 
@@ -87,12 +95,17 @@ pub(crate) struct LimitAlarms([(u64, Option<Instant>); COUNTED.len()]);
 
 impl LimitAlarms {
     pub(crate) fn update(&mut self, usage: &Usage, alarms: &Alarms) {
-        for (Counted { kind, counter, says, advice }, (last, rose_at)) in
+        for (Counted { kind, counter, says, advice, is_loss }, (last, rose_at)) in
             COUNTED.iter().zip(&mut self.0)
         {
             if std::mem::replace(last, counter(&usage.stats)) < *last {
-                *rose_at = Some(Instant::now());
-                alarms.raise(Alarm::new(kind, *says, *advice));
+                let alarm = Alarm::new(kind, *says, *advice);
+                if *is_loss {
+                    alarms.raise(alarm.loss());
+                } else {
+                    *rose_at = Some(Instant::now());
+                    alarms.raise(alarm);
+                }
             } else if rose_at.take_if(|at| !env::is_within(Some(*at), RAISED_FOR)).is_some() {
                 alarms.clear(kind);
             }

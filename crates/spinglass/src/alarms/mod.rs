@@ -1,16 +1,21 @@
 //! Alarms: problems that a person can solve. The code that notices a problem raises the alarm here,
 //! and clears it when the problem is over. The log, `spinglass doctor`, `/readyz`, the metrics and
 //! the console all read this list.
+//!
+//! A loss is never over, so its alarm ends in another way: see [`losses`].
 
 pub(crate) mod limits;
 pub(crate) mod link;
+pub(crate) mod losses;
 pub(crate) mod mismatch;
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
-use crate::env;
+use self::losses::Losses;
+use crate::env::{self, Disk};
 use crate::member_names::MemberNames;
 
 /// A problem at this member that a person can solve.
@@ -26,6 +31,9 @@ pub struct Alarm {
     pub advice: String,
     /// Whether this member can't do its work until the problem is over, and so is not ready.
     pub severe: bool,
+    /// Whether it reports that data was lost. It then stays for an hour after it was last raised,
+    /// or until it is dismissed.
+    pub loss: bool,
     /// When the alarm was first raised.
     pub since: SystemTime,
 }
@@ -36,13 +44,19 @@ impl Alarm {
     #[must_use]
     pub fn new(kind: &'static str, says: impl Into<String>, advice: impl Into<String>) -> Self {
         let (says, advice) = (says.into(), advice.into());
-        Self { kind, says, advice, severe: false, since: env::wall() }
+        Self { kind, says, advice, severe: false, loss: false, since: env::wall() }
     }
 
     /// Marks the alarm as severe: this member can't do its work until the problem is over.
     #[must_use]
     pub fn severe(self) -> Self {
         Self { severe: true, ..self }
+    }
+
+    /// Marks the alarm as the report of a loss, which ends by itself.
+    #[must_use]
+    pub fn loss(self) -> Self {
+        Self { loss: true, ..self }
     }
 }
 
@@ -52,6 +66,7 @@ pub(crate) struct Alarms {
     active: Mutex<BTreeMap<&'static str, Alarm>>,
     /// The number of live `AlarmGuard`s for each alarm kind.
     holders: Mutex<BTreeMap<&'static str, usize>>,
+    losses: Mutex<Losses>,
     pub(crate) member_names: Arc<MemberNames>,
 }
 
@@ -73,6 +88,9 @@ impl Alarms {
     /// new or its text has changed. Member ids in its text are replaced by names.
     pub(crate) fn raise(&self, alarm: Alarm) {
         let alarm = Alarm { says: self.member_names.substitute(&alarm.says), ..alarm };
+        if alarm.loss {
+            return self.losses().raise(alarm, env::wall());
+        }
         let Alarm { kind, says, advice, .. } = &alarm;
         let mut active = self.lock();
         let former = active.get(kind);
@@ -94,6 +112,7 @@ impl Alarms {
 
     /// Clears the alarm of this kind, if it is active.
     pub(crate) fn clear(&self, kind: &str) {
+        self.losses().dismiss(|alarm| alarm.kind == kind);
         let ended = self.lock().remove(kind);
         if let Some(Alarm { says, .. }) = ended {
             tracing::info!(alarm = kind, "over: {says}");
@@ -101,7 +120,36 @@ impl Alarms {
     }
 
     pub(crate) fn active(&self) -> Vec<Alarm> {
-        self.lock().values().cloned().collect()
+        let mut active: Vec<Alarm> = self.lock().values().cloned().collect();
+        active.extend(self.losses().active(env::wall()));
+        active.sort_by_key(|alarm| alarm.kind);
+        active
+    }
+
+    /// Ends the alarms about losses, and returns how many there were.
+    pub(crate) fn dismiss_losses(&self) -> usize {
+        let mut losses = self.losses();
+        let count = losses.active(env::wall()).len();
+        losses.dismiss(|_| true);
+        count
+    }
+
+    /// Raises the alarms about losses that an earlier run has saved, and saves further ones.
+    pub(crate) fn save_losses(self: &Arc<Self>, state: &Path) {
+        let losses = Losses::open(state, Disk::new(self));
+        self.losses().merge(losses);
+    }
+
+    /// Waits for the last write of the losses. It also frees the saver, which refers to this list.
+    pub(crate) async fn finish_saving(&self) {
+        let saver = self.losses().take_saver();
+        if let Some(saver) = saver {
+            saver.finish().await;
+        }
+    }
+
+    fn losses(&self) -> MutexGuard<'_, Losses> {
+        self.losses.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn is_raised(&self, kind: &str) -> bool {

@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use serde::Deserialize;
+use spinglass_crypto::GroupKeys;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
 use tokio::time::timeout;
@@ -28,9 +29,10 @@ pub(super) struct Agent {
     pub(super) region: String,
     /// The member addresses through which to join the local agent's fleet.
     pub(super) seeds: Vec<SocketAddr>,
-    /// Whether the agent's group uses the public development key; `None` if the agent is too old to
-    /// report it.
+    /// Whether the agent was given no group key; `None` if the agent is too old to report it.
     pub(super) development: Option<bool>,
+    /// The key that such an agent uses instead.
+    pub(super) user_key: Option<GroupKeys>,
     /// The path of the agent's command socket, for log and alarm messages.
     pub(super) socket: String,
 }
@@ -40,6 +42,7 @@ pub(super) struct Agent {
 #[serde(rename_all = "snake_case")]
 enum Answer {
     Place { region: String, address: SocketAddr, development: bool },
+    UserKey(Option<String>),
     Zones(Vec<Zone>),
     Members(Vec<Member>),
     Error(#[expect(dead_code, reason = "an older agent says that it does not understand")] String),
@@ -76,7 +79,11 @@ async fn ask(socket: &AgentSocket) -> Option<Agent> {
     let stream = &mut BufReader::new(connected.ok()?);
     if let Answer::Place { region, address, development } = exchange(stream, "place").await? {
         let seeds = vec![address];
-        return Some(Agent { region, seeds, development: Some(development), socket });
+        let user_key = match exchange(stream, "user_key").await {
+            Some(Answer::UserKey(Some(text))) => GroupKeys::parse(&text, socket.as_ref()).ok(),
+            _ => None,
+        };
+        return Some(Agent { region, seeds, development: Some(development), user_key, socket });
     }
     // The agent is an older one, and does not know `place`.
     let Answer::Zones(zones) = exchange(stream, "zones").await? else { return None };
@@ -86,7 +93,7 @@ async fn ask(socket: &AgentSocket) -> Option<Agent> {
     let seeds: Vec<SocketAddr> = here.take(SEEDS_MAX).collect();
     // An agent without a group key is on loopback only.
     let development = seeds.is_empty().then_some(false);
-    Some(Agent { region, seeds, development, socket })
+    Some(Agent { region, seeds, development, user_key: None, socket })
 }
 
 async fn exchange(stream: &mut BufReader<UnixStream>, request: &str) -> Option<Answer> {

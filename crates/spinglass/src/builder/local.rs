@@ -8,6 +8,8 @@ use std::net::{IpAddr, SocketAddr};
 
 use super::Builder;
 use super::agent::{self, Agent};
+use crate::account::key::UserKey;
+use crate::account::meeting_point;
 use crate::alarms::Alarm;
 use crate::error::StartError;
 use crate::net::borrowed_port::{self, Bound};
@@ -18,13 +20,30 @@ use crate::net::socket::route_to;
 pub(crate) const AGENT_KEY: &str = "agent_key";
 
 impl Builder {
+    /// Replaces the usual port on loopback by this account's own, if another account has it. A
+    /// member without a group key could not talk to that account's members.
+    pub(super) fn avoid_other_accounts(&mut self) {
+        if self.group_key.is_some() || self.credentials.is_certified() {
+            return;
+        }
+        for seed in &mut self.seeds {
+            if let Seed::Address(address) = seed
+                && address.ip().is_loopback()
+                && address.port() == PORT
+            {
+                *address = meeting_point(address.ip());
+                self.usual_port = address.port();
+            }
+        }
+    }
+
     /// Adopts the region and address of this machine's agent, unless the settings select another
     /// fleet or region. Returns an alarm if joining the agent needs a group key.
     pub(super) async fn join_agent(&mut self) -> Option<Alarm> {
         if !self.is_of_this_machine() {
             return None;
         }
-        let Agent { region, seeds, development, socket } = agent::find().await?;
+        let Agent { region, seeds, development, user_key, socket } = agent::find().await?;
         if development == Some(false) {
             let says = format!("the agent at {socket} has a group key, and this member has not");
             let advice = "give this member the same key (`group_key_file`, or --group-key)";
@@ -32,6 +51,7 @@ impl Builder {
         }
         tracing::info!(region, socket, "joining through this machine's agent");
         self.region = region;
+        self.user_key = user_key.map(UserKey::of_agent);
         let known = std::mem::take(&mut self.seeds);
         let seeds = seeds.into_iter().map(Seed::Address).filter(|seed| !known.contains(seed));
         self.seeds = seeds.collect();
@@ -67,7 +87,7 @@ impl Builder {
             bound.loan.take_if(|_| !can_move || address.ip().is_unspecified());
             Ok(bound)
         };
-        let usual = SocketAddr::new(self.bind.ip(), PORT);
+        let usual = SocketAddr::new(self.bind.ip(), self.usual_port);
         let is_met_there = !self.is_bound && self.seeds.contains(&Seed::Address(usual));
         match is_met_there.then(|| borrow(usual)) {
             Some(Ok(borrowed)) => Ok(borrowed),

@@ -18,6 +18,7 @@ use spinglass_crypto::internal::{Mirror, Saved};
 use spinglass_crypto::{GroupKeys, KeyError, RealCrypto, SigningKey};
 
 pub(crate) use self::local::AGENT_KEY;
+use crate::account::key::UserKey;
 use crate::alarms::Alarms;
 use crate::connection::{ConnectionLayer, Connections};
 use crate::env::{self, Scoped};
@@ -43,10 +44,12 @@ use crate::runtime::clock::{self, Clock};
 use crate::runtime::directive_file::Found;
 use crate::runtime::exchange::Exchange;
 use crate::runtime::faults::Dropper;
+use crate::runtime::function_file::FunctionFile;
 use crate::runtime::host::RuntimeHost;
 use crate::runtime::hub::Hub;
 use crate::runtime::identity_lock::{self, IdentityLock};
 use crate::runtime::incarnation::{self, Chosen};
+use crate::runtime::key_file;
 use crate::runtime::record::{Log, RecordingCrypto};
 use crate::runtime::state_file::StateFile;
 use crate::runtime::state_lock;
@@ -90,13 +93,19 @@ pub struct Builder {
     is_bound: bool,
     /// Whether the bind address is held only until another member on this machine claims it.
     is_borrowed: bool,
+    /// The port on loopback at which members without an agent meet.
+    usual_port: u16,
     advertise: Option<SocketAddr>,
     seeds: Vec<Seed>,
     bad_seed: Option<SeedError>,
     region: String,
     name: String,
     group_key: Option<Source<GroupKeys>>,
+    /// The key that stands in for a group key. It is set during the start.
+    user_key: Option<UserKey>,
     signing_key: Option<Source<SigningKey>>,
+    /// Whether the signing key has yet to be written beside the state file.
+    is_key_unsaved: bool,
     state: Option<PathBuf>,
     config: Config,
     datagram_bytes: Option<usize>,
@@ -119,13 +128,16 @@ impl Default for Builder {
             bind: (Ipv4Addr::LOCALHOST, 0).into(),
             is_bound: false,
             is_borrowed: false,
+            usual_port: crate::PORT,
             advertise: None,
             seeds: Vec::new(),
             bad_seed: None,
             region: String::new(),
             name: String::new(),
             group_key: None,
+            user_key: None,
             signing_key: None,
+            is_key_unsaved: false,
             state: None,
             config: Config::default(),
             datagram_bytes: None,
@@ -216,8 +228,9 @@ impl Builder {
 
     // --- identity
 
-    /// Sets the shared secret keys that encrypt the fleet's traffic. Default: a publicly known key
-    /// on loopback, and none elsewhere.
+    /// Sets the shared secret keys that encrypt the fleet's traffic. Default: on loopback, a
+    /// private key that this user's programs share, which is made at first use in
+    /// `$XDG_STATE_HOME/spinglass`; elsewhere none.
     pub fn group_key(mut self, keys: GroupKeys) -> Self {
         self.group_key = Some(Source::Value(keys));
         self
@@ -282,6 +295,8 @@ impl Builder {
     /// A second file, with `.peers` after its name, stores the members that this one knew: agents
     /// of its region and representatives of other zones, at most 576 addresses. They serve as
     /// seeds, so that a system that was down as a whole forms again by itself.
+    ///
+    /// The files with `.functions` and `.losses` keep summary functions, and alarms about losses.
     ///
     /// With a [certificate](Self::certificate_file), the file with `.directives` has the
     /// [directives](crate::Directives) in force and the current link key, which apply from the
@@ -478,6 +493,11 @@ impl Builder {
         Ok(())
     }
 
+    pub(crate) fn with_unsaved_key(mut self, key: SigningKey) -> Self {
+        self.is_key_unsaved = true;
+        self.signing_key(key)
+    }
+
     pub(crate) fn check_files(mut self) -> Result<(), StartError> {
         self.load_signing_key()?;
         self.load_credentials()?;
@@ -493,6 +513,7 @@ impl Builder {
         if let Some(error) = self.bad_seed.take() {
             return Err(error.into());
         }
+        self.avoid_other_accounts();
         let agent_alarm = self.join_agent().await;
         let development = self.group_key.is_none() && !self.credentials.is_certified();
         let is_ephemeral = self.signing_key.is_none();
@@ -502,12 +523,8 @@ impl Builder {
         let store_file = store_file.map(store_owner::log_beside);
         let dropper = self.dropper()?;
         self.choose_path()?;
-        if development {
-            tracing::warn!(
-                "DEVELOPMENT MODE: no group key was given, so a key that everybody knows keeps \
-                 nothing secret and nobody out: any local user can send messages and trigger \
-                 handlers; run `spinglass keygen` for a real one"
-            );
+        if development && self.user_key.is_none() {
+            self.user_key = Some(UserKey::load()?);
         }
         let signing_key = self.load_signing_key()?;
         let state_lock = match &self.state {
@@ -582,6 +599,13 @@ impl Builder {
         let (directive_file, directives_saved) = found
             .map(|(found, mirror)| found.restore((&mut driver, clock.now()), mirror, &alarms))
             .unzip();
+        let function_file = self
+            .state
+            .as_deref()
+            .map(|state| FunctionFile::restore(state, &mut driver, clock.now(), &alarms));
+        if let Some(state) = &self.state {
+            alarms.save_losses(state);
+        }
         let exchange = Arc::new(Exchange::new(rules, Names::new(self.topic_names_max), alarms));
         let shared = Shared {
             exchange: Arc::clone(&exchange),
@@ -592,6 +616,8 @@ impl Builder {
             services: services::Shared::default(),
             store_file,
             directives_saved,
+            functions_saved: function_file.as_ref().map(FunctionFile::progress),
+            user_key: self.user_key.as_ref().map(|key| key.keys().clone()),
             remembered: known_before,
             seeds: other_seeds,
             rejoin_users: Arc::default(),
@@ -617,7 +643,7 @@ impl Builder {
         host.wants_relay = host.tunnel.is_some();
         let prober = Prober::new(driver.node(), self.addressing(), seed);
         let (task, node_status) = Task::new(driver, host, clock, exchange, dropper, prober);
-        let task = task.with_directive_file(directive_file);
+        let task = task.with_directive_file(directive_file).with_function_file(function_file);
         let task = task.with_layer(ConnectionLayer::new(&shared.connections, &shared.signer));
         let task = task.with_layer(rpc::RpcLayer(Arc::clone(&shared)));
         let seeds = (self.seeds.clone(), names);
@@ -635,6 +661,13 @@ impl Builder {
                 holds,
                 Arc::clone(&shared),
             )));
+        }
+        if let Some(state) = self.state.as_deref().filter(|_| self.is_key_unsaved) {
+            let (key, disk) = (Arc::clone(&shared.signer), env::Disk::new(&shared.alarms));
+            background.push(Scoped::spawn(key_file::save(state.into(), key, disk)));
+        }
+        if let Some(key) = self.user_key.take() {
+            background.push(Scoped::spawn(key.keep_trying(Arc::clone(&shared.alarms))));
         }
         if let Some(loan) = loan {
             background.push(Scoped::spawn(loan.serve(self.multicast, Arc::clone(&shared))));
@@ -754,8 +787,8 @@ impl Builder {
         Ok(match self.group_key.take() {
             Some(Source::Value(keys)) => keys,
             Some(Source::File(path)) => GroupKeys::load(&path)?,
-            None if self.credentials.is_certified() => GroupKeys::generate(),
-            None => GroupKeys::development(),
+            // With a certificate, the member receives the group's key from another one.
+            None => self.user_key.as_ref().map_or_else(GroupKeys::generate, |it| it.keys().clone()),
         })
     }
 

@@ -22,6 +22,10 @@ impl Disk {
         Self(Arc::clone(alarms))
     }
 
+    pub(super) fn alarms(&self) -> &Alarms {
+        &self.0
+    }
+
     /// Runs a blocking file operation on another thread, and raises the `disk` alarm while it
     /// hangs.
     ///

@@ -5,7 +5,7 @@ use std::io::{self, ErrorKind, Read as _};
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
-use spinglass_crypto::{Former, write_file};
+use spinglass_crypto::{Former, sync_folder, write_file};
 pub use spinglass_crypto::{beside, replace_content};
 
 #[cfg(any(test, feature = "simulation"))]
@@ -62,7 +62,7 @@ pub(crate) fn exists(path: &Path) -> bool {
 }
 
 /// Writes a whole file atomically and durably. Only its owner may read it.
-pub(crate) fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
+pub fn replace(path: &Path, bytes: &[u8]) -> io::Result<()> {
     replace_by(path, bytes, |path, bytes| write_file(path, bytes, 0o600, Former::IsReplaced))
 }
 
@@ -87,21 +87,26 @@ pub(crate) fn overwrite(path: &Path, bytes: &[u8]) -> io::Result<()> {
     spinglass_crypto::overwrite(path, bytes)
 }
 
-pub(crate) fn rename(from: &Path, to: &Path) -> io::Result<()> {
+/// Renames a file within its directory, durably.
+pub fn rename(from: &Path, to: &Path) -> io::Result<()> {
     if_simulated!({
         with_disk(|disk| disk.rename(from, to));
         Ok(())
     });
-    fs::rename(from, to)
+    fs::rename(from, to)?;
+    sync_folder(to)
 }
 
-/// Removes a file, if it exists.
-pub(crate) fn remove(path: &Path) -> io::Result<()> {
+/// Removes a file durably, if it exists.
+pub fn remove(path: &Path) -> io::Result<()> {
     if_simulated!({
         with_disk(|disk| disk.remove(path));
         Ok(())
     });
-    unless_missing(fs::remove_file(path)).map(drop)
+    match unless_missing(fs::remove_file(path))? {
+        Some(()) => sync_folder(path),
+        None => Ok(()),
+    }
 }
 
 fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {

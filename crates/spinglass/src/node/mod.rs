@@ -30,6 +30,7 @@ use crate::alarms::Alarm;
 use crate::builder::Builder;
 use crate::connection::Connections;
 use crate::env::Disk;
+use crate::env::SaveProgress;
 use crate::error::{Closed, StartError, Unsent};
 use crate::gateway::{Gateway, ItemSpace};
 use crate::items::Items;
@@ -45,7 +46,6 @@ use crate::pubsub::sightings::Sightings;
 use crate::pubsub::subscription::Limits;
 use crate::pubsub::topics::Topic;
 use crate::rpc::{self, RpcStats};
-use crate::runtime::directive_file::Outcome;
 use crate::runtime::exchange::Exchange;
 use crate::runtime::faults::Dropper;
 use crate::runtime::inbox::{Act, Command, Inspect};
@@ -77,7 +77,10 @@ pub(crate) struct Shared {
     /// The file for the fleet's store, if this node has a persistent identity.
     pub(crate) store_file: Option<PathBuf>,
     /// The result of the last write of the directives, if this member saves them.
-    pub(crate) directives_saved: Option<watch::Receiver<Outcome>>,
+    pub(crate) directives_saved: Option<SaveProgress>,
+    pub(crate) functions_saved: Option<SaveProgress>,
+    /// The account's key, if the member was given no group key.
+    pub(crate) user_key: Option<spinglass_crypto::GroupKeys>,
     /// How many members this node knew before its start.
     pub(crate) remembered: usize,
     /// Tracks whether any configured seed is a member other than this node.
@@ -319,7 +322,8 @@ impl Node {
         self.node_status.borrow().address
     }
 
-    /// Whether the node runs under the development key, which keeps nothing secret.
+    /// Whether the node was given neither a group key nor a certificate. It then runs on loopback
+    /// alone, under a private key that its user's programs share.
     #[must_use]
     pub const fn is_development(&self) -> bool {
         self.known.development

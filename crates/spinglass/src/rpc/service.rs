@@ -28,7 +28,6 @@ use crate::runtime::layer::{Layer, Next, Turn};
 use crate::{Alarm, Subscription, Table, env};
 
 const LOSS_ALARM: &str = "queue_messages_lost";
-const LOSS_ALARM_TIME: Duration = Duration::from_secs(60);
 /// How long a publisher that is shutting down keeps reassigning queued jobs to idle workers. It
 /// then has `DETACH_TIME` to permit workers to start the remaining jobs on their own.
 const BALANCE_TIME: Duration = Duration::from_millis(250);
@@ -60,9 +59,8 @@ pub(super) struct State {
     pub(super) unsaved_bytes: usize,
     pub(super) names: Names,
     pub(super) is_publisher_waiting: bool,
-    /// The count of lost queue group messages when the loss alarm was last raised, and the time at
-    /// which to clear the alarm.
-    reported: (u64, Option<Instant>),
+    /// The count of lost queue group messages when the loss alarm was last raised.
+    reported: u64,
     /// Whether a request or worker handle has modified this state since the last event-loop
     /// iteration.
     is_changed: bool,
@@ -101,7 +99,7 @@ impl Service {
             unsaved_bytes: 0,
             names: Names::default(),
             is_publisher_waiting: false,
-            reported: (0, None),
+            reported: 0,
             is_changed: false,
             is_blocked: false,
             due: None,
@@ -296,7 +294,7 @@ impl Service {
                 shared.rpc.change(|state, now| state.discovery.on_result(result, now));
             });
         }
-        state.notify(shared, cx.now);
+        state.notify(shared);
         let (due, out) = (state.due, cx.out);
         state.advertise_backlog(driver, now);
         drop(state);
@@ -360,7 +358,7 @@ impl State {
 
     /// Delivers finished requests to their callers, wakes workers and blocked publishers, and
     /// updates the alarm for lost queue group messages.
-    fn notify(&mut self, shared: &Shared, now: Instant) {
+    fn notify(&mut self, shared: &Shared) {
         let Endpoint { client, server, .. } = &mut self.endpoint;
         for (id, result) in client.finished.drain(..) {
             // The caller may have stopped waiting.
@@ -372,13 +370,11 @@ impl State {
         if std::mem::take(&mut self.is_publisher_waiting) {
             shared.inbox.wake_publishers();
         }
-        if client.stats.queued_lost > self.reported.0 {
-            self.reported = (client.stats.queued_lost, Some(now + LOSS_ALARM_TIME));
+        if client.stats.queued_lost > self.reported {
+            self.reported = client.stats.queued_lost;
             let says = "messages that were published here were not finished by their queue group";
             let advice = "check that its workers run and keep up, or use requests with retry";
-            shared.alarms.raise(Alarm::new(LOSS_ALARM, says, advice));
-        } else if self.reported.1.take_if(|until| now >= *until).is_some() {
-            shared.alarms.clear(LOSS_ALARM);
+            shared.alarms.raise(Alarm::new(LOSS_ALARM, says, advice).loss());
         }
     }
 }

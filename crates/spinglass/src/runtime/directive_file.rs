@@ -8,7 +8,6 @@
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use spinglass_core::crypto::{Epoch, Hash};
 use spinglass_core::internal::{directives_revision, restore_directives, save_directives};
@@ -16,25 +15,13 @@ use spinglass_core::{Driver, Node as CoreNode, Now};
 use spinglass_crypto::certificates::Verifier;
 use spinglass_crypto::internal::{Mirror, Saved, SavedError, Secret};
 use spinglass_crypto::{GroupKeys, beside};
-use tokio::sync::watch;
 
-use super::state_file::advice_for;
-use crate::alarms::{Alarm, Alarms};
-use crate::env::{self, Disk, Scoped, timeout};
+use crate::alarms::Alarms;
+use crate::env::{self, Disk, SaveProgress, SavedFile, Saver};
 use crate::error::StartError;
 
-const ALARM: &str = "directives_file";
-const RETRY_AFTER: Duration = Duration::from_secs(5);
 /// No more of a file is read. A member accepts too few directives and revocations to fill that.
 const FILE_BYTES_MAX: u64 = 2 << 30;
-
-/// The result of the latest attempt to write the file.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Outcome {
-    /// The core's revision of the directives that were to be written.
-    pub(crate) revision: u64,
-    pub(crate) error: Option<String>,
-}
 
 /// The file as a starting member has found it.
 #[derive(Debug)]
@@ -47,28 +34,22 @@ pub(crate) struct Found {
 }
 
 /// Saves the directives of a running member.
-#[derive(Debug)]
 pub(crate) struct DirectiveFile {
     configured: Option<Hash>,
     mirror: Mirror,
     /// Whether the member has ever had anything to save.
     is_needed: bool,
-    /// The core's revision of the directives in the last snapshot.
+    /// The core's revision of the directives in `content`.
     revision: u64,
-    snapshots: watch::Sender<Snapshot>,
-    writer: Scoped,
-}
-
-#[derive(Clone, Default)]
-struct Snapshot {
-    revision: u64,
-    /// `None` while the member has never had anything to save.
+    /// What the saver was last given.
     content: Option<Arc<Secret>>,
+    saver: Saver,
 }
 
-impl std::fmt::Debug for Snapshot {
+impl std::fmt::Debug for DirectiveFile {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        formatter.debug_struct("Snapshot").field("revision", &self.revision).finish_non_exhaustive()
+        let mut shown = formatter.debug_struct("DirectiveFile");
+        shown.field("revision", &self.revision).finish_non_exhaustive()
     }
 }
 
@@ -105,7 +86,7 @@ impl Found {
         (driver, now): (&mut Driver, Now),
         mirror: Mirror,
         alarms: &Arc<Alarms>,
-    ) -> (DirectiveFile, watch::Receiver<Outcome>) {
+    ) -> (DirectiveFile, SaveProgress) {
         let Self { path, configured, saved, is_key_replaced } = self;
         if let Some(saved) = &saved {
             for list in &saved.lists {
@@ -115,19 +96,15 @@ impl Found {
             }
             restore_directives(driver, now, &saved.directives, !is_key_replaced);
         }
-        let (snapshots, pending) = watch::channel(Snapshot::default());
-        let (outcome, outcomes) = watch::channel(Outcome::default());
-        let writer = Scoped::spawn(write(path, pending, outcome, Arc::clone(alarms)));
-        let mut file = DirectiveFile {
-            configured,
-            mirror,
-            is_needed: saved.is_some(),
-            revision: 0,
-            snapshots,
-            writer,
-        };
+        let risk = "a restart of the whole fleet may forget recent directives and the link key";
+        let saver =
+            Saver::spawn(Disk::new(alarms), SavedFile { path, alarm: "directives_file", risk });
+        let progress = saver.progress();
+        let is_needed = saved.is_some();
+        let mut file =
+            DirectiveFile { configured, mirror, is_needed, revision: 0, content: None, saver };
         file.save(driver.node());
-        (file, outcomes)
+        (file, progress)
     }
 }
 
@@ -141,8 +118,7 @@ impl DirectiveFile {
 
     /// Waits until the last changes are written, or that has failed.
     pub(crate) async fn finish(self) {
-        drop(self.snapshots);
-        self.writer.join().await;
+        self.saver.finish().await;
     }
 
     fn save(&mut self, node: &CoreNode) {
@@ -154,7 +130,14 @@ impl DirectiveFile {
         let encode = || self.mirror.encode(self.configured, rotated, &save_directives(node));
         let content = self.is_needed.then(encode).map(Arc::new);
         self.revision = directives_revision(node);
-        self.snapshots.send_replace(Snapshot { revision: self.revision, content });
+        match content.filter(|content| self.content.as_ref() != Some(content)) {
+            Some(content) => {
+                self.content = Some(Arc::clone(&content));
+                let write = move |path: &Path| env::fs::replace(path, &content);
+                self.saver.save(self.revision, Arc::new(write));
+            }
+            None => self.saver.skip(self.revision),
+        }
     }
 }
 
@@ -162,46 +145,4 @@ fn read(path: &Path) -> io::Result<Option<Saved>> {
     let Some(bytes) = env::fs::read_start(path, FILE_BYTES_MAX)? else { return Ok(None) };
     let invalid = |error: SavedError| io::Error::new(io::ErrorKind::InvalidData, error);
     Saved::parse(&Secret::new(bytes)).map(Some).map_err(invalid)
-}
-
-/// Writes the latest snapshot whenever there is a new one, until their sender is dropped.
-async fn write(
-    path: PathBuf,
-    mut snapshots: watch::Receiver<Snapshot>,
-    outcome: watch::Sender<Outcome>,
-    alarms: Arc<Alarms>,
-) {
-    let (disk, mut written) = (Disk::new(&alarms), None);
-    loop {
-        let Snapshot { revision, content } = snapshots.borrow_and_update().clone();
-        let mut result = Ok(());
-        if let Some(content) = content.filter(|it| written.as_ref() != Some(it)) {
-            let (path, bytes) = (path.clone(), Arc::clone(&content));
-            let replace = disk.run(move || env::fs::replace(&path, &bytes));
-            result = replace.await.unwrap_or_else(|error| Err(io::Error::other(error)));
-            written = result.is_ok().then_some(content);
-        }
-        let alarm = result.err().map(|error| alarm_for(&path, &error));
-        let error = alarm.as_ref().map(|alarm| format!("{}; {}", alarm.says, alarm.advice));
-        let has_failed = alarm.is_some();
-        alarm.map_or_else(|| alarms.clear(ALARM), |alarm| alarms.raise(alarm));
-        outcome.send_replace(Outcome { revision, error });
-        let changed = if has_failed {
-            timeout(RETRY_AFTER, snapshots.changed()).await.unwrap_or(Ok(()))
-        } else {
-            snapshots.changed().await
-        };
-        if changed.is_err() {
-            return;
-        }
-    }
-}
-
-fn alarm_for(path: &Path, error: &io::Error) -> Alarm {
-    let says = format!(
-        "{} can't be written, so a restart of the whole fleet may forget recent directives and \
-         the link key: {error}",
-        path.display()
-    );
-    Alarm::new(ALARM, says, advice_for(error))
 }

@@ -23,7 +23,7 @@ use spinglass_crypto::beside;
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use crate::alarms::{Alarm, Alarms};
-use crate::env;
+use crate::env::{self, advice_for};
 use crate::runtime::incarnation;
 
 /// The prefix of the first line of the saved peer list. A 32-digit checksum follows it.
@@ -167,20 +167,6 @@ impl Content {
             }
         }
     }
-}
-
-/// Returns the advice for a file of the member's state that can't be written.
-pub(super) fn advice_for(error: &io::Error) -> String {
-    let advice = match error.kind() {
-        io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => "free space on its disk",
-        io::ErrorKind::NotFound => "create its folder, or give --state another path",
-        io::ErrorKind::PermissionDenied => "let the user that the agent runs as write there",
-        io::ErrorKind::ReadOnlyFilesystem => {
-            "mount its disk for writing, or give --state another path"
-        }
-        _ => "check its disk, or give --state another path",
-    };
-    format!("{advice}: it is tried again every few seconds")
 }
 
 /// The alarm about a file that can't be written.

@@ -56,7 +56,8 @@ pub(crate) async fn acquire(state: &Path) -> Result<Option<Arc<File>>, StartErro
 }
 
 /// Whether a process holds the lock on `STATE.lock`. Unlike [`acquire`], it changes no file.
-pub(crate) fn is_held(state: &Path) -> bool {
+#[must_use]
+pub fn is_held(state: &Path) -> bool {
     let file = File::open(beside(state, ".lock"));
     file.is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
 }

@@ -21,6 +21,7 @@ use spinglass_core::{
 use spinglass_relay::{Incoming, Tunnel};
 use tokio::sync::{oneshot, watch};
 
+use crate::alarms::losses;
 use crate::env::{self, Scoped, Sleep, timeout};
 use crate::net::probing::Prober;
 use crate::net::relay;
@@ -32,6 +33,7 @@ use crate::runtime::clock::Clock;
 use crate::runtime::directive_file::DirectiveFile;
 use crate::runtime::exchange::Exchange;
 use crate::runtime::faults::Dropper;
+use crate::runtime::function_file::FunctionFile;
 use crate::runtime::host::RuntimeHost;
 use crate::runtime::hub::Router;
 use crate::runtime::identity_lock::IdentityLock;
@@ -73,6 +75,7 @@ pub(crate) struct Task {
     /// Saves the member's incarnation and known peers to disk, if a state file is configured.
     state_file: Option<StateFile>,
     directive_file: Option<DirectiveFile>,
+    function_file: Option<FunctionFile>,
     _locks: Locks,
     /// Background tasks that are cancelled when the event loop ends.
     _beside: Vec<Scoped>,
@@ -163,6 +166,7 @@ impl Task {
             dropper,
             state_file: None,
             directive_file: None,
+            function_file: None,
             _locks: (None, None),
             _beside: Vec::new(),
             emptied: None,
@@ -201,6 +205,11 @@ impl Task {
     }
 
     /// Has the event loop save the directives, and shares the rules that were restored from them.
+    pub(crate) fn with_function_file(mut self, file: Option<FunctionFile>) -> Self {
+        self.function_file = file;
+        self
+    }
+
     pub(crate) fn with_directive_file(mut self, file: Option<DirectiveFile>) -> Self {
         self.directive_file = file;
         self.publish_rules();
@@ -232,12 +241,21 @@ impl Task {
         if let Some(state_file) = self.state_file.take() {
             let mut directives = self.directive_file.take();
             directives.iter_mut().for_each(|file| file.on_turn(self.node()));
+            let mut functions = self.function_file.take();
+            if let Some(file) = &mut functions {
+                file.on_turn(self.node());
+            }
+            let alarms = Arc::clone(&self.exchange.alarms);
             let state = state_file.finish(self.node().incarnation(), self.node().acquaintances());
             let last = async {
                 state.await;
                 if let Some(file) = directives {
                     file.finish().await;
                 }
+                if let Some(file) = functions {
+                    file.finish().await;
+                }
+                alarms.finish_saving().await;
             };
             if timeout(LAST_WRITE_TIME, last).await.is_none() {
                 tracing::warn!("the disk is too slow: the member stops before its state is stored");
@@ -390,6 +408,9 @@ impl Task {
             state_file.on_turn(self.driver.node(), now.monotonic);
         }
         if let Some(file) = &mut self.directive_file {
+            file.on_turn(self.driver.node());
+        }
+        if let Some(file) = &mut self.function_file {
             file.on_turn(self.driver.node());
         }
         self.publish_progress(now)
@@ -665,6 +686,14 @@ impl Task {
         let (has_events, dropped) = self.router(now).dispatch();
         self.owes_yield |= has_events;
         self.host.stats.messages_lagged += dropped;
+        if dropped > 0 {
+            self.exchange.alarms.raise(losses::lagged());
+        }
+        for topic in self.host.hub.take_gaps() {
+            if let Some(alarm) = losses::gap(self.driver.node().topic_text(topic).map(|it| &**it)) {
+                self.exchange.alarms.raise(alarm);
+            }
+        }
     }
 
     /// Publishes the node's status, completes finished flushes, and advances a graceful shutdown.

@@ -12,10 +12,8 @@ use crate::env::{sleep, timeout};
 use crate::error::{Closed, DirectiveError};
 use crate::node::{NodeStatus, Shared};
 
-/// How long the issuer of a directive waits for the disk before it warns.
-const SAVE_WITHIN: Duration = Duration::from_secs(5);
-/// How long it waits for the lists and rules of earlier directives. The wait has a bound so that a
-/// member can be banned whose list never arrives.
+/// How long the issuer of a directive waits for the lists and rules of earlier ones. The wait has a
+/// bound so that a member can be banned whose list never arrives.
 const FETCH_WITHIN: Duration = Duration::from_secs(5);
 const FETCH_POLL: Duration = Duration::from_millis(20);
 
@@ -144,21 +142,14 @@ impl Directives {
 
 /// Waits until a member has saved its directives. Returns a warning for the operator if it has not.
 pub async fn unsaved_directives(directives: &Directives) -> Option<String> {
-    let Some(mut outcomes) = directives.shared.directives_saved.clone() else {
+    let Some(progress) = directives.shared.directives_saved.clone() else {
         return Some(String::from(
-            "this member has no state, so a restart of the whole fleet would forget the \
-             directive, unless other agents run with --state",
+            "this member runs in memory alone, so a restart of the whole fleet would forget the \
+             directive, unless other agents have a data directory",
         ));
     };
-    let attempt = async {
-        let revision = directives.inspect(directives_revision).await.ok()?;
-        let outcome = outcomes.wait_for(|outcome| outcome.revision >= revision).await;
-        Some(outcome.ok()?.error.clone())
-    };
-    timeout(SAVE_WITHIN, attempt).await.flatten().unwrap_or_else(|| {
-        Some(String::from(
-            "this member has not saved the directive yet, so a restart of the whole fleet may \
-             forget it: check its disk",
-        ))
-    })
+    match directives.inspect(directives_revision).await {
+        Ok(revision) => progress.wait(revision).await.err(),
+        Err(Closed) => Some("this member has stopped before it saved the directive".into()),
+    }
 }

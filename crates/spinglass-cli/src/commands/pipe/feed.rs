@@ -1,5 +1,5 @@
-//! The source of `recv`'s events: this machine's agent or, if no agent runs, a member in the
-//! command.
+//! The source of `recv`'s events: this machine's agent or, where no agent has run, a member in
+//! the command.
 //!
 //! When an agent starts, the command switches to it. For some seconds it listens to both, since
 //! senders need as long to switch. Until then, its member stays the source for each sender that it
@@ -26,8 +26,6 @@ use crate::socket::subscription::SubscribeOptions;
 /// How long the command's embedded node keeps receiving after an agent has started. Senders switch
 /// to the agent after half of this time.
 pub(super) const OVERLAP: Duration = Duration::from_secs(4);
-/// How long the command keeps trying to reconnect after losing the local agent.
-pub(super) const RECONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long the command's embedded node may find no peers before the command checks for a region
 /// conflict.
 const ALONE: Duration = Duration::from_secs(3);
@@ -58,10 +56,6 @@ pub(super) struct Feed<'a> {
     resumes: bool,
     poll_at: Instant,
     outage: Outage,
-    /// Whether `recv` may start its own node if the local agent disappears. False if the agent used
-    /// a secret group key, since the new node would take its port with the public development key
-    /// and accept any local user's messages.
-    may_fall_back: bool,
 }
 
 /// A channel of event batches from the agent or the embedded node, and the position that it has
@@ -110,7 +104,8 @@ impl Source {
 }
 
 impl<'a> Feed<'a> {
-    /// Subscribes through the local agent or, failing that, through a node started in this process.
+    /// Subscribes through the local agent, or waits for it if it is away. Where none has run, starts
+    /// a node in this process.
     ///
     /// # Errors
     /// The agent refuses, or its socket can't be opened; or the member does not start.
@@ -133,12 +128,16 @@ impl<'a> Feed<'a> {
             resumes: false,
             poll_at: Instant::now(),
             outage: Outage::default(),
-            may_fall_back: true,
         };
         if feed.seeks_agent {
             feed.find_agent().await?;
         }
-        if feed.agent.is_none() {
+        if feed.agent.is_some() {
+            return Ok(feed);
+        }
+        if feed.seeks_agent && client.used_socket().is_some() {
+            feed.lose_agent();
+        } else {
             feed.start_own().await?;
         }
         Ok(feed)
@@ -175,9 +174,6 @@ impl<'a> Feed<'a> {
                             self.seeks_agent = false;
                         }
                         result => result?,
-                    }
-                    if self.agent.is_none() && self.own.is_none() && self.is_given_up() {
-                        self.start_own().await?;
                     }
                     Vec::new()
                 }
@@ -219,8 +215,6 @@ impl<'a> Feed<'a> {
             missing = "; what came in between may be missing";
         }
         let Connected::Agent(subscription) = connected else { return Ok(()) };
-        let info = self.client.agent_info().await?;
-        self.may_fall_back = info.is_some_and(|agent| agent.development);
         let path = subscription.path().display();
         if self.outage.end() {
             eprintln!("spinglass: the agent at {path} is back{missing}");
@@ -237,10 +231,6 @@ impl<'a> Feed<'a> {
 
     /// Starts a node embedded in this process and subscribes through it, for use without an agent.
     async fn start_own(&mut self) -> Result<()> {
-        if let Some(socket) = self.client.stale_socket().filter(|_| self.seeks_agent) {
-            let socket = socket.display();
-            eprintln!("spinglass: the agent at {socket} is gone: its fleet's messages are missed");
-        }
         let node = Arc::new(self.join.start().await?);
         let source = Source::new(self.options().subscribe(&Agent::new(Arc::downgrade(&node)))?);
         let checks_at = Some(Instant::now() + ALONE);
@@ -278,10 +268,6 @@ impl<'a> Feed<'a> {
         self.own.iter_mut().for_each(|own| own.until = None);
         self.held.clear();
         Vec::new()
-    }
-
-    fn is_given_up(&self) -> bool {
-        self.may_fall_back && !self.outage.is_shorter_than(RECONNECT_TIMEOUT)
     }
 
     /// Stops the embedded node. Returns its remaining events, followed by the agent's events that

@@ -43,7 +43,7 @@ they occur: `gap: 3 messages of ...`. With --json every event is an object on a 
 bytes that are not UTF-8 are also in `hex`.
 
 It receives through this machine's agent, also one that starts later, and resumes when that
-restarts. If no agent runs, or an option from Membership onwards is given, the command joins as a
+restarts. Where no agent has run, or with an option from Membership onwards, the command joins as a
 member itself.")]
 pub(crate) struct Recv {
     /// Topics or patterns; in a pattern, + matches one level and # all remaining levels

@@ -1,18 +1,18 @@
-//! `spinglass send`: sends standard input to a topic, through this machine's agent or, if no agent
-//! runs, as a member itself.
+//! `spinglass send`: sends standard input to a topic, through this machine's agent or, where no
+//! agent has run, as a member itself.
 
 use std::ffi::OsString;
 use std::ops::Range;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
 use clap::Args;
 use serde::Serialize;
 use spinglass::{Draft, Keep, Pattern, Row, Value};
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::feed::{OVERLAP, RECONNECT_TIMEOUT};
+use super::feed::OVERLAP;
 use super::input::Input;
 use super::subject::hint_if_nats_subject;
 use super::{jobs, ordered, separator};
@@ -22,7 +22,7 @@ use crate::join::{Join, check_region_conflict, meet};
 use crate::output::{Format, Verdict};
 use crate::socket::client::{Ack, Client, Connected, Publisher};
 use crate::socket::protocol::AgentInfo;
-use crate::socket::reconnect::{Outage, RECONNECT_INTERVAL};
+use crate::socket::reconnect::{Outage, RECONNECT_INTERVAL, WHILE_AWAY};
 use crate::socket::requests::Jobs;
 use crate::socket::server::streams::{Kept, Publication};
 use crate::values::assignment;
@@ -41,9 +41,9 @@ Examples:
   spinglass send --header symbol=IBM --header price=12.5 trades < trade
   spinglass send --group-key g.key --bind 10.0.0.5:7710 --seeds 10.0.0.9:7710 logs < lines
 
-Messages are published through this machine's agent. If no agent runs, or if an option from
-Membership onwards is given, the command joins as a member itself; without --group-key it then
-reaches only members on this machine.")]
+Messages are published through this machine's agent. If that is away, the command waits 10 s
+and fails. Where no agent has run, or with an option from Membership onwards, it joins as a member
+itself; without --group-key it then reaches only this user's members on this machine.")]
 pub(crate) struct Send {
     /// The topic, such as logs or orders/new
     topic: String,
@@ -113,6 +113,8 @@ enum End {
 /// How often `send` polls for a local agent, and for the number of members that the agent knows.
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
+/// How long the command waits for an agent that is away.
+const RECONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long the command's embedded node may take to learn the members of its region before sending.
 const LEARN_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long the embedded node waits at exit to flush its last messages over a slow link that is
@@ -330,26 +332,20 @@ impl Sending<'_> {
     /// # Errors
     /// It has not come back, and a member of this command might not reach its fleet.
     fn awaits_agent(&self, outage: &mut Outage) -> Result<bool> {
-        let stale = self.options.client.stale_socket();
-        if stale.is_none() && self.agent.is_none() {
+        if self.options.client.used_socket().is_none() && self.agent.is_none() {
             return Ok(false);
         }
         if outage.begin() {
             eprintln!("spinglass: the agent is gone: waiting for it to come back");
         }
-        let sent = self.sent.messages;
-        match stale {
-            _ if outage.is_shorter_than(RECONNECT_TIMEOUT) => Ok(true),
-            Some(socket) => bail!(Code::Unavailable.with(format!(
-                "the agent at {} has crashed ({sent} messages were sent): start it again, or \
-                 remove that socket to send without an agent",
-                socket.display()
-            ))),
-            None if self.agent.as_ref().is_some_and(|agent| agent.development) => Ok(false),
-            None => bail!(Code::Unavailable.with(format!(
-                "the agent has stopped ({sent} messages were sent): start it again"
-            ))),
-        }
+        ensure!(
+            outage.is_shorter_than(RECONNECT_TIMEOUT),
+            Code::Unavailable.with(format!(
+                "the agent has stopped or crashed ({} messages were sent): {WHILE_AWAY}",
+                self.sent.messages
+            ))
+        );
+        Ok(true)
     }
 
     /// Waits until the agent knows the number of members given by `--members`, or until the timeout

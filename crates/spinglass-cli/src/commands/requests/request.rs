@@ -22,6 +22,7 @@ use crate::output::{Format, Verdict, write};
 use crate::socket::client::Client;
 use crate::socket::endpoint::{ANSWER_TIMEOUT, unexpected};
 use crate::socket::protocol::{Answer, Hex, Request, Wire};
+use crate::socket::reconnect::WHILE_AWAY;
 use crate::socket::requests::Call;
 use crate::values::assignment;
 
@@ -86,9 +87,9 @@ pub(crate) async fn request(options: &RequestCommand, format: Format) -> Result<
     if let Some(link) = to_agent(client, join, &request).await? {
         return print_answer(link, limit, format).await;
     }
-    if let Some(socket) = client.stale_socket().filter(|_| !join.configures_member()) {
+    if let Some(socket) = client.used_socket().filter(|_| !join.configures_member()) {
         bail!(Code::NoAgent.with(format!(
-            "the agent at {} has crashed: start it again, or remove that socket",
+            "the agent at {} has stopped or crashed: {WHILE_AWAY}",
             socket.display()
         )));
     }

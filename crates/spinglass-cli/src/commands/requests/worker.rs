@@ -63,7 +63,7 @@ where
             }
         }
         // An own member might not reach the fleet of an agent that has run here.
-        let mut needs_agent = !join.configures_member() && client.stale_socket().is_some();
+        let mut needs_agent = !join.configures_member() && client.used_socket().is_some();
         let mut outage = Outage::default();
         loop {
             let mut signal = stopping.clone();

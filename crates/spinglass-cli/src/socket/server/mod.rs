@@ -352,6 +352,10 @@ async fn answer(
             Answer::Counters(all)
         }
         Request::Alarms => Answer::Alarms(agent.alarms()?),
+        Request::DismissLosses => agent.dismiss_losses(owner).map(|_| Answer::Done)?,
+        Request::UserKey => {
+            Answer::UserKey(spinglass::internal::user_key(node).map(|keys| keys.text().to_string()))
+        }
         Request::Paths => Answer::Paths(agent.paths(Duration::from_secs(2)).await?),
         Request::Mqtt => Answer::Mqtt(agent.broker().map(Broker::stats)),
         Request::Bans => Answer::Bans(agent.guard_counters().map(|_| agent.bans()).transpose()?),

@@ -48,6 +48,8 @@ pub(crate) struct Hub {
     /// counts the messages dropped since then.
     gathered: bool,
     dropped: u64,
+    /// The topics whose subscribers got a gap since the last [`take_gaps`](Self::take_gaps).
+    gaps: BTreeSet<TopicId>,
     /// The fraction of each topic's messages that the application has asked to receive.
     shares: BTreeMap<TopicId, Rating>,
     /// Topics that have lost subscribers since the last [`take_deserted`](Self::take_deserted).
@@ -184,8 +186,13 @@ impl Hub {
         for Reader { queue, .. } in readers.filter(|it| start == Start::Live || it.start == start) {
             if served.insert(Arc::as_ptr(queue)) {
                 queue.extend_named([Event::Gap(gap)].into_iter(), name.as_ref());
+                self.gaps.insert(gap.stream.topic.plain());
             }
         }
+    }
+
+    pub(crate) fn take_gaps(&mut self) -> BTreeSet<TopicId> {
+        std::mem::take(&mut self.gaps)
     }
 
     /// Takes the topics that patterns have matched since the last call.
@@ -277,6 +284,9 @@ impl Hub {
             if topic.delay != self.delay {
                 self.dropped += topic.hand_over(id, &mut self.deserted);
                 topic.delay = self.delay;
+            }
+            if matches!(delivery, Delivery::One(Event::Gap(_))) {
+                self.gaps.insert(id);
             }
             topic.events.push(delivery);
             self.pending.extend((!std::mem::replace(&mut topic.is_pending, true)).then_some(id));

@@ -168,6 +168,8 @@ impl Cluster {
             connections: Connections::new(clock, env::random()),
             state_lock: Weak::new(),
             directives_saved: Default::default(),
+            functions_saved: None,
+            user_key: None,
         });
         let id = shared.id();
         // Wall clocks, from which incarnations come, are up to some days apart.

@@ -1,0 +1,32 @@
+//! What the programs of one account on this machine share, and how they recognise other accounts.
+
+mod directory;
+pub(crate) mod key;
+mod sockets;
+
+use std::net::{IpAddr, SocketAddr};
+
+use rustix::process::geteuid;
+
+pub use self::directory::{create_private_directory, machine_directory, state_home};
+pub use self::sockets::tcp_client_user;
+use self::sockets::udp_user;
+use crate::net::seed::PORT;
+
+/// The ports at which accounts meet whose usual port is another account's. They lie below the
+/// ephemeral ports.
+const SPARE_PORTS_FIRST: u16 = 17_710;
+const SPARE_PORTS: u32 = 10_000;
+
+/// The address on `ip` at which this account's members find each other without an agent.
+///
+/// It is the usual port, unless another account has that. Members with different keys cannot form
+/// a fleet, so the later account then meets at a port that follows from its user id.
+#[must_use]
+pub fn meeting_point(ip: IpAddr) -> SocketAddr {
+    let own = geteuid().as_raw();
+    let usual = SocketAddr::new(ip, PORT);
+    let spare = SocketAddr::new(ip, SPARE_PORTS_FIRST + (own % SPARE_PORTS) as u16);
+    let is_taken = udp_user(usual).is_some_and(|user| user != own);
+    if is_taken || udp_user(spare) == Some(own) { spare } else { usual }
+}
