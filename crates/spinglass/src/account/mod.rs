@@ -18,6 +18,12 @@ use crate::net::seed::PORT;
 const SPARE_PORTS_FIRST: u16 = 17_710;
 const SPARE_PORTS: u32 = 10_000;
 
+/// Whether `$SPINGLASS_IN_MEMORY` is on, by the rule that also holds for an agent's settings.
+pub(crate) fn is_in_memory() -> bool {
+    let value = std::env::var("SPINGLASS_IN_MEMORY").unwrap_or_default().to_lowercase();
+    ["1", "true", "t", "yes", "y", "on"].contains(&value.as_str())
+}
+
 /// The address on `ip` at which this account's members find each other without an agent.
 ///
 /// It is the usual port, unless another account has that. Members with different keys cannot form

@@ -521,6 +521,7 @@ impl Builder {
         // A node whose identity changes at each start cannot resume from its stored log.
         let store_file = self.state.as_deref().filter(|_| self.signing_key.is_some());
         let store_file = store_file.map(store_owner::log_beside);
+        let fleet_name = self.fleet_name();
         let dropper = self.dropper()?;
         self.choose_path()?;
         if development && self.user_key.is_none() {
@@ -615,6 +616,7 @@ impl Builder {
             causes: Causes::default(),
             services: services::Shared::default(),
             store_file,
+            fleet_name,
             directives_saved,
             functions_saved: function_file.as_ref().map(FunctionFile::progress),
             user_key: self.user_key.as_ref().map(|key| key.keys().clone()),
@@ -677,6 +679,23 @@ impl Builder {
     }
 
     // --- steps of a start
+
+    /// Names the fleet by the place of its key where there is one, since keys are rotated.
+    fn fleet_name(&self) -> Option<Vec<u8>> {
+        env::if_simulated!(None);
+        if crate::account::is_in_memory() {
+            return None;
+        }
+        let of_file = |path: &Path| {
+            let path = std::path::absolute(path).unwrap_or_else(|_| path.into());
+            path.into_os_string().into_encoded_bytes()
+        };
+        Some(match (self.credentials.trust.first(), &self.group_key) {
+            (Some(file), _) | (None, Some(Source::File(file))) => of_file(file),
+            (None, Some(Source::Value(keys))) => keys.text().as_bytes().into(),
+            (None, None) => Vec::new(),
+        })
+    }
 
     async fn lock_identity(&self) -> Result<Option<IdentityLock>, StartError> {
         let Some(Source::File(key)) = &self.signing_key else { return Ok(None) };

@@ -18,6 +18,7 @@ pub(crate) use if_simulated;
 pub(crate) mod crypto;
 mod disk;
 pub mod fs;
+mod locked_file;
 mod log_file;
 mod saver;
 #[cfg(any(test, feature = "simulation"))]
@@ -28,6 +29,7 @@ pub(crate) mod udp;
 
 pub(crate) use self::crypto::random;
 pub use self::disk::Disk;
+pub(crate) use self::locked_file::LockedFile;
 pub use self::log_file::LogFile;
 pub(crate) use self::saver::advice_for;
 pub use self::saver::{SaveProgress, SavedFile, Saver, Write};

@@ -76,6 +76,9 @@ pub(crate) struct Shared {
     pub(crate) services: services::Shared,
     /// The file for the fleet's store, if this node has a persistent identity.
     pub(crate) store_file: Option<PathBuf>,
+    /// A name by which this user's programs know the fleet from start to start; `None` if they are
+    /// to keep no store on disk.
+    pub(crate) fleet_name: Option<Vec<u8>>,
     /// The result of the last write of the directives, if this member saves them.
     pub(crate) directives_saved: Option<SaveProgress>,
     pub(crate) functions_saved: Option<SaveProgress>,

@@ -27,6 +27,7 @@
 //! crate elects the leader, called the sequencer, in `protocol/election.rs`.
 
 mod application;
+mod applied_log;
 mod builder;
 mod calls;
 mod control;
@@ -65,6 +66,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use self::application::{Answer, Application};
 pub use self::application::{OrderedEvent, OrderedMessage, OrderedView};
+pub(crate) use self::applied_log::{Applied, AppliedLog};
 pub(crate) use self::builder::LOG;
 pub use self::builder::OrderedBuilder;
 pub(crate) use self::control::ControlMessage;

@@ -3,11 +3,14 @@
 //! An operator can recover the store from it. When the agent is in a group again, the copy is
 //! compared with that store: if it has writes that the store lacks, they are saved aside.
 
+use std::sync::Arc;
+
 use bytes::{Buf as _, Bytes};
 use spinglass_order::Generation;
 
 use super::codec;
 use super::identity::{Absorbed, Identity, StoreId};
+use super::signals::Signals;
 use super::snapshot::Snapshot;
 use super::state::State;
 
@@ -23,11 +26,45 @@ pub(super) struct Copy {
     pub(super) generation: StoreId,
     /// Whether the consensus group that this copy came from was superseded by another one.
     pub(super) is_displaced: bool,
+    pub(super) origin: Origin,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Origin {
+    /// This agent's own replica.
+    Replica,
+    /// The log of a program that has ended. Its store may live on at other members.
+    ProgramLog,
 }
 
 impl Copy {
     pub(super) fn id(&self) -> StoreId {
         self.state.identity.as_ref().map_or(self.generation, |identity| identity.id)
+    }
+
+    /// The id by which another store records that it has accounted for this copy. The agents of a
+    /// store leave it when they find its own id there, and no program's log may cause that.
+    fn recorded_id(&self) -> StoreId {
+        match self.origin {
+            Origin::Replica => self.id(),
+            Origin::ProgramLog => StoreId(!self.id().0),
+        }
+    }
+
+    /// Whether this copy includes all writes of `other`.
+    pub(super) fn covers(&self, other: &Self) -> bool {
+        let identity = self.state.identity.as_ref();
+        let kept = match identity.and_then(|it| it.find(other.recorded_id())) {
+            _ if self.id() == other.id() => self.state.writes(),
+            Some(former) => former.writes_kept,
+            None => 0,
+        };
+        other.state.writes() <= kept
+    }
+
+    /// Returns the initial state of the new store `id`, which continues this copy.
+    pub(super) fn resume(&self, id: StoreId, signals: Arc<Signals>) -> State {
+        State::resumed(id, self.recorded_id(), &self.state, signals)
     }
 
     pub(super) fn keys(&self) -> Snapshot {
@@ -63,7 +100,8 @@ impl Copy {
             }
             (self.generation, kept)
         } else if own.is_some() || self.is_displaced {
-            (self.id(), identity.and_then(|it| it.find(self.id())).map_or(0, |it| it.writes_kept))
+            let id = self.recorded_id();
+            (id, identity.and_then(|it| it.find(id)).map_or(0, |it| it.writes_kept))
         } else {
             // A legacy store has no id that would outlive a recovery.
             return None;
@@ -95,6 +133,6 @@ impl Copy {
         let (generation, applied) = (rest.try_get_u64_le().ok()?, codec::position(&mut rest)?);
         let (is_displaced, mut state) = (codec::flag(&mut rest)?, codec::read_state(rest)?);
         state.applied = applied;
-        Some(Self { state, generation: StoreId(generation), is_displaced })
+        Some(Self { state, generation: StoreId(generation), is_displaced, origin: Origin::Replica })
     }
 }

@@ -9,7 +9,7 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use serde::{Deserialize, Serialize};
 use spinglass_crypto::beside;
@@ -55,6 +55,8 @@ pub(super) struct Found {
 #[derive(Debug, Clone)]
 pub(super) struct Files {
     pub(super) log: Option<PathBuf>,
+    /// The path beside which a member without a log saves the keys of a store that gave way.
+    displaced_beside: Arc<OnceLock<PathBuf>>,
     disk: Disk,
     /// The keys rescued from superseded stores, held in memory when they can't be saved to a file.
     displaced: Arc<Mutex<Option<Snapshot>>>,
@@ -62,7 +64,7 @@ pub(super) struct Files {
 
 impl Files {
     pub(super) fn new(log: Option<PathBuf>, disk: Disk) -> Self {
-        Self { log, disk, displaced: Arc::default() }
+        Self { log, displaced_beside: Arc::default(), disk, displaced: Arc::default() }
     }
 
     /// Runs blocking file I/O on another thread, passing it the log's path. Returns `None` without
@@ -124,7 +126,14 @@ impl Files {
     }
 
     pub(super) fn displaced_file(&self, store: StoreId) -> Option<PathBuf> {
-        self.log.as_deref().map(|log| beside(log, &format!(".displaced-{store}.json")))
+        let path = self.log.as_ref().or_else(|| self.displaced_beside.get())?;
+        Some(beside(path, &format!(".displaced-{store}.json")))
+    }
+
+    pub(super) fn save_displaced_beside(&self, path: Option<PathBuf>) {
+        if let Some(path) = path {
+            self.displaced_beside.get_or_init(|| path);
+        }
     }
 
     pub(super) fn displaced(&self) -> MutexGuard<'_, Option<Snapshot>> {
@@ -134,13 +143,16 @@ impl Files {
     /// Backs up the keys of a store that another one has superseded: to a file if possible, or else
     /// in memory.
     pub(super) async fn save_displaced(&self, store: StoreId, mut snapshot: Snapshot) {
-        let (file, content) = (self.displaced_file(store).unwrap_or_default(), snapshot.clone());
-        let save = move |_: &Path| {
+        let (file, content) = (self.displaced_file(store), snapshot.clone());
+        let save = move || {
+            let file = file?;
             let mut json = Vec::new();
-            content.write_json(&mut json)?;
-            fs::replace(&file, &json)
+            let saved = content.write_json(&mut json).and_then(|()| fs::replace(&file, &json));
+            saved
+                .inspect_err(|error| tracing::warn!(%error, "cannot write {}", file.display()))
+                .ok()
         };
-        if self.work(save).await.is_none() {
+        if self.disk.run(save).await.ok().flatten().is_none() {
             let mut displaced = self.displaced();
             // Of two stores with the same key, the later one's value stays.
             snapshot.entries.extend(displaced.take().into_iter().flat_map(|it| it.entries));

@@ -30,6 +30,7 @@ mod locks;
 mod monitor;
 mod options;
 mod placement;
+mod program_log;
 mod replica;
 mod report;
 mod route;

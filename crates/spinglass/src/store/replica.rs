@@ -100,7 +100,10 @@ impl Replica {
                 Err(OrderedError::Closed) => return Err(OrderedError::Unknown),
                 result => {
                     let commits = &self.gate.measurements().commits;
-                    return result.inspect(|_| commits.observe(start.elapsed()));
+                    let changed = result?;
+                    self.signals.recorder.flush().await?;
+                    commits.observe(start.elapsed());
+                    return Ok(changed);
                 }
             }
         }

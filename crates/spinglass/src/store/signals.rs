@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use tokio::sync::{Notify, watch};
 
 use super::identity::StoreId;
+use super::program_log::Recorder;
 use crate::ordered::Position;
 
 /// The notifications by which a replica's state machine wakes the tasks that wait for changes.
@@ -23,6 +24,8 @@ pub(super) struct Signals {
     pub(super) identity: Notify,
     /// Notified when the replicated expiry clock has ticked, or a new timer needs an earlier tick.
     pub(super) timers: Notify,
+    /// Collects the applied commands for the task that writes a program's log.
+    pub(super) recorder: Recorder,
     /// The active watches on store keys, by key prefix.
     watchers: Mutex<BTreeMap<String, Vec<Arc<Slot>>>>,
 }

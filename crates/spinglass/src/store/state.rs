@@ -20,7 +20,7 @@ use super::lease_length::{Lease, Renewal};
 use super::locks::{Holder, Locks};
 use super::signals::Signals;
 use super::timers::{Tick, Timer, Timers};
-use crate::ordered::{BadState, Position, StateMachine};
+use crate::ordered::{Applied, BadState, Position, StateMachine};
 
 /// The longest key of the store, and the longest name of a lock, in bytes.
 pub const KEY_BYTES_MAX: usize = 512;
@@ -117,6 +117,38 @@ impl State {
         }
         state.upgrade(identity);
         state
+    }
+
+    /// Creates the initial state of a new store that continues where `copy` has ended.
+    pub(super) fn resumed(
+        id: StoreId,
+        former: StoreId,
+        copy: &Self,
+        signals: Arc<Signals>,
+    ) -> Self {
+        let lost = Lost { id: former, revision: copy.highest(), copy: Some(copy) };
+        let mut state = Self::founded(id, Some(lost), signals);
+        // This is no recovery, of which a store can have only 65,535.
+        state.applied = copy.highest();
+        state.history = History::starting(state.applied);
+        if let Some(identity) = &mut state.identity {
+            (identity.base, identity.is_open) = (state.applied.0, false);
+        }
+        for (timer, (_, duration_ms)) in &state.timers.pending.clone() {
+            // A lock's holder may live on another machine, so only a key keeps its elapsed time.
+            let left = copy.timers.time_left(timer).filter(|_| matches!(timer, Timer::Key(_)));
+            let duration = left.unwrap_or(Duration::from_millis(*duration_ms));
+            state.timers.arm(timer.clone(), state.applied.0, duration);
+        }
+        state
+    }
+
+    /// Applies the commands that follow this snapshot in a log.
+    pub(super) fn replay(&mut self, commands: &[Applied]) {
+        self.index();
+        for Applied { at, from, command } in commands {
+            self.apply(*at, *from, command);
+        }
     }
 
     /// The store's write count, which helps decide which of two rival stores survives.
@@ -461,6 +493,7 @@ impl StateMachine for State {
 
     fn apply(&mut self, at: Position, from: MemberId, command: &[u8]) -> Changed {
         let Some(change) = codec::read_change(command) else { return Changed::Unknown };
+        self.signals.recorder.on_command(at, from, command);
         if !self.advance(at) {
             return Changed::Replaced;
         }
@@ -503,6 +536,7 @@ impl StateMachine for State {
             self.history = History::starting(Position(u64::MAX));
         }
         self.index();
+        self.signals.recorder.require_snapshot();
         Ok(())
     }
 }

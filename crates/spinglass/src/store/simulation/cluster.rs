@@ -155,6 +155,7 @@ impl Cluster {
             registry: Default::default(),
             causes: Default::default(),
             services: Default::default(),
+            fleet_name: None,
             store_file: machine.is_durable.then(|| PathBuf::from(LOG)),
             remembered: 0,
             seeds: Seeds::new(

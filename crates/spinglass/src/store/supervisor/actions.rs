@@ -11,7 +11,7 @@ use super::timing::{FRESH, SETTLE, SILENCE};
 use crate::env::{self, Instant, Scoped};
 use crate::ordered::{Founders, OrderedError, Position, Replicated, Survivors};
 use crate::store::command::Extended;
-use crate::store::copy::Copy;
+use crate::store::copy::{Copy, Origin};
 use crate::store::files::Record;
 use crate::store::gate::StoreGate;
 use crate::store::identity::{Absorbed, StoreId};
@@ -25,6 +25,7 @@ use crate::store::{StoreError, expiry, legacy};
 pub(super) struct Running {
     pub(super) replica: Replica,
     pub(super) proposal: Option<Scoped>,
+    pub(super) log_writer: Option<Scoped>,
     /// The tasks that serve other agents' requests, and expire keys and locks.
     tasks: Vec<Scoped>,
 }
@@ -60,6 +61,8 @@ impl Supervisor {
                 facts.enter(Phase::Active);
                 self.remove_copy().await;
             }
+            Action::BeginProgramLog => self.begin_program_log()?,
+            Action::EndProgramLog => self.end_program_log().await,
             Action::Resign => {
                 self.running.as_ref()?.replica.group().resign().await;
                 facts.member.as_mut()?.has_resigned = true;
@@ -186,7 +189,8 @@ impl Supervisor {
         if let Some((running, member)) = self.running.as_ref().zip(facts.inside()) {
             if !facts.has_foreign_copy() {
                 let (state, generation) = (running.replica.read(State::copy), member.generation());
-                facts.copy = Some(Copy { state, generation, is_displaced });
+                facts.copy =
+                    Some(Copy { state, generation, is_displaced, origin: Origin::Replica });
             }
             facts.enter(Phase::Joining);
         }
@@ -199,6 +203,7 @@ impl Supervisor {
         if self.facts.copy.take().is_some() {
             self.link.files.remove_copy().await;
         }
+        self.remove_former_logs().await;
     }
 
     /// Deletes the log if its state is saved elsewhere, and otherwise renames it.
@@ -209,6 +214,7 @@ impl Supervisor {
     }
 
     async fn stop(&mut self, log: Log) {
+        self.close_program_log().await;
         self.facts.member = None;
         self.facts.enter(Phase::Outside);
         if let Some(Running { replica, .. }) = self.running.take() {
@@ -286,7 +292,13 @@ impl Supervisor {
         let (state, builder) = match start {
             Start::Join | Start::Rejoin => (legacy(), self.group.ordered(Founders::none())),
             Start::FoundLegacy => (legacy(), self.group.ordered(Founders::of(1))),
-            Start::Found => (founded(None), self.group.ordered(Founders::of(1)).found_now()),
+            Start::Found => {
+                let state = match &facts.copy {
+                    Some(copy) => copy.resume(StoreId::random(), Arc::clone(&signals)),
+                    None => founded(None),
+                };
+                (state, self.group.ordered(Founders::of(1)).found_now())
+            }
             Start::Recover => {
                 let copy = facts.copy.as_ref().map(|copy| &copy.state);
                 let revision = facts.revision.max(copy.map(State::highest).unwrap_or_default());
@@ -301,6 +313,6 @@ impl Supervisor {
         let replica = Replica { own: facts.own, run, state, signals, gate, lease_terms };
         let server = Scoped::spawn(Server::new(&self.node, replica.clone()).run());
         let tasks = vec![server, Scoped::spawn(expiry::run(replica.clone()))];
-        Ok(Running { replica, proposal: None, tasks })
+        Ok(Running { replica, proposal: None, log_writer: None, tasks })
     }
 }

@@ -15,6 +15,7 @@ use super::health::Health;
 use super::leader::Leadership;
 use super::links::Links;
 use super::profiles::Profiles;
+use super::program_log::ProgramLog;
 use super::readiness::Readiness;
 use super::timing::{FRESH, POLL, SETTLE, SILENCE};
 use crate::env::Instant;
@@ -139,6 +140,7 @@ pub(super) struct Facts {
     pub(super) live_at: Option<Instant>,
     pub(super) health: Health,
     pub(super) log: Log,
+    pub(super) program_log: ProgramLog,
     pub(super) copy: Option<Copy>,
     /// Replaced stores that the known store has not recorded, which a legacy store never does.
     pub(super) formers: Vec<Absorbed>,

@@ -5,6 +5,7 @@
 //! class is seen. The new store then serves only once `--store-expect` agents have noted its id;
 //! each notes one id at most.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -90,11 +91,14 @@ impl Facts {
         }
     }
 
-    /// Whether this agent may found a store, and sees none of a better class that should.
+    /// Whether this agent may found a store, and sees none that should instead: one of a better
+    /// class, or of its own class with a later copy.
     pub(super) fn may_found(&self) -> bool {
         let mut staying = self.beacons(SILENCE).map(|(_, it)| it).filter(|it| !it.is_leaving);
+        let own = (self.host.class(), Reverse(self.copied_revision().0));
         self.host.may_keep
-            && !staying.any(|it| it.traits.may_keep && it.traits.class() < self.host.class())
+            && !staying
+                .any(|it| it.traits.may_keep && (it.traits.class(), Reverse(it.revision)) < own)
     }
 
     /// How many agents, this one included, must note a new store before it serves.

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! Each turn starts from the present facts, so a missed event does no harm. Only `observe`,
-//! `actions`, `routing`, `alarms` and `announcements` do I/O; the other files are functions of
+//! `actions`, `program_log`, `routing`, `alarms` and `announcements` do I/O; the other files are functions of
 //! [`Facts`].
 //!
 //! A *keeper* is a voting replica. A *released* agent runs an older version, and a *legacy* store
@@ -29,6 +29,7 @@ mod leader;
 mod links;
 mod observe;
 pub(super) mod profiles;
+mod program_log;
 mod readiness;
 mod recovery;
 mod report;
@@ -53,6 +54,7 @@ use self::rules::Action;
 use self::timing::{BEAT, SILENCE, TICK};
 use super::beacon::{Query, WANTED};
 use super::files::Record;
+use super::program_log::Directory;
 use super::rpc::{ANSWERS, CALLS};
 use super::{Link, Route, STORE, StoreError, StoreOptions};
 use crate::env::{self, Instant};
@@ -91,6 +93,7 @@ pub(super) struct Supervisor {
     link: Arc<Link>,
     route: watch::Sender<Route>,
     running: Option<Running>,
+    program_logs: Option<Directory>,
     /// The group's control messages, while this agent listens from outside for released agents.
     listener: Option<Subscription>,
     fleet_at: Option<Instant>,
@@ -119,6 +122,7 @@ impl Supervisor {
             link,
             route,
             running: None,
+            program_logs: None,
             listener: None,
             fleet_at: None,
             recorded: Default::default(),
@@ -140,6 +144,7 @@ impl Supervisor {
         let (mut beacons, mut events) = (self.beacons.subscribe(), Vec::new());
         self.skip_stale().await;
         self.restore().await;
+        self.claim_program_log().await;
         while self.turn().await.is_some() {
             let pause = env::sleep(self.pause());
             let status = self.facts.member.as_ref().map(|member| &member.status);
@@ -160,6 +165,10 @@ impl Supervisor {
                 () = pause => (),
             }
             events.drain(..).for_each(|event| self.on_event(event));
+        }
+        self.close_program_log().await;
+        if let Some(directory) = &self.program_logs {
+            directory.release();
         }
         self.close(OrderedError::Closed);
     }

@@ -51,6 +51,7 @@ pub(super) fn first_facts(node: &NodeHandle, options: StoreOptions, is_durable: 
         live_at: None,
         health: Default::default(),
         log: Log::Absent,
+        program_log: Default::default(),
         copy: None,
         formers: Vec::new(),
         phase: Phase::Outside,

@@ -56,6 +56,11 @@ impl Profiles {
         self.agents.get(&member).copied()
     }
 
+    /// The traits that a member has reported itself.
+    pub(super) fn reported(&self, member: MemberId) -> Option<Traits> {
+        self.sent.get(&member).copied()
+    }
+
     pub(super) fn agents(&self) -> Vec<Agent> {
         self.agents.iter().map(|(id, traits)| (*id, *traits)).collect()
     }

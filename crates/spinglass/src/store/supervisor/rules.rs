@@ -31,6 +31,8 @@ pub(super) enum Action {
     SetAside(Absorbed),
     /// Delete the copy, and become active.
     Activate,
+    BeginProgramLog,
+    EndProgramLog,
     Resign,
     Exit,
     /// Answer the operator's request for a recovery, and carry it out if it is confirmed.
@@ -63,6 +65,7 @@ pub(super) fn next_action(facts: &Facts) -> Option<Action> {
     let rules = [
         Facts::follow_replica,
         Facts::learn_store,
+        Facts::keep_program_log,
         Facts::recover,
         Facts::shut_down,
         Facts::start_replica,
