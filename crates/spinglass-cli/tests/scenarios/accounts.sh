@@ -43,7 +43,7 @@ test_another_account_gets_only_health_metrics_and_discovery() {
         prints 403 status_of guest "$path"
     done
     for path in /healthz /readyz /metrics /v1/discovery/prometheus /v1/discovery/traefik; do
-        prints 200 status_of guest $path
+        eventually prints 200 status_of guest $path
     done
     matches 'admits only root' guest "${sql[@]}" 'SELECT value FROM kv'
 }

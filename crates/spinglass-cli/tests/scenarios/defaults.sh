@@ -38,13 +38,13 @@ test_all_that_commands_have_confirmed_outlasts_a_crash() {
 }
 
 test_the_later_of_a_setting_and_a_command_holds() {
-    agent a --attribute role=web
+    agent a --set role=web
     spinglass table set role db
     stop a
-    agent a --attribute role=web
+    agent a --set role=web
     prints db spinglass table get role
     stop a
-    agent a --attribute role=cache
+    agent a --set role=cache
     prints cache spinglass table get role
 }
 
@@ -188,7 +188,7 @@ END
     eventually matches '"alertname":"SpinglassLoss"[^}]*mqtt_queue_full.*"state":"firing"' alerts
     stop a
     agent a
-    matches mqtt_queue_full spinglass status
-    fails matches mqtt_queue_full spinglass status --dismiss
+    matches 'messages are dropped' spinglass status
+    fails matches 'messages are dropped' spinglass status --dismiss
     eventually fails matches SpinglassLoss alerts
 }
