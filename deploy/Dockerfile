@@ -16,8 +16,7 @@ COPY --from=build /programs/ /usr/bin/
 # A new volume starts as a copy of this folder, with its owner: the image's user.
 COPY --from=build --chown=65532:65532 /state /var/lib/spinglass
 ENV SPINGLASS_SOCKET=/tmp/spinglass.sock \
-    SPINGLASS_STATE=/var/lib/spinglass \
-    SPINGLASS_KEEP_IDENTITY=true
+    SPINGLASS_STATE=/var/lib/spinglass
 VOLUME /var/lib/spinglass
 # Gossip; SQL and HTTP are on loopback.
 EXPOSE 7710/udp

@@ -8,6 +8,8 @@ tests:
       - {series: 'up{job="spinglass", instance="well"}', values: '1x60'}
       - {series: 'up{job="spinglass", instance="ill"}', values: '0x60'}
       - {series: 'spinglass_alarms{job="spinglass", instance="ill", kind="clock"}', values: '1x60'}
+      - {series: 'spinglass_alarms{job="spinglass", instance="ill", kind="handler"}', values: '1x60'}
+      - {series: 'spinglass_losses{job="spinglass", instance="ill", kind="handler"}', values: '1x60'}
       - {series: 'spinglass_members{job="spinglass", instance="well"}', values: '40x60'}
       - {series: 'spinglass_members{job="spinglass", instance="ill"}', values: '1x60'}
       - {series: 'spinglass_packets_lost_total{job="spinglass", instance="well"}', values: '7x60'}
@@ -32,6 +34,13 @@ tests:
             exp_annotations:
               summary: "ill has a trouble of the kind clock"
               description: "`spinglass doctor` there says what it is and what to do, and so does its /v1/alarms."
+      - eval_time: 0m
+        alertname: SpinglassLoss
+        exp_alerts:
+          - exp_labels: {severity: critical, job: spinglass, instance: ill, kind: handler}
+            exp_annotations:
+              summary: "ill has lost data: handler"
+              description: "`spinglass doctor` there says what was lost, and `spinglass status --dismiss` ends this alert."
       - eval_time: 29m
         alertname: SpinglassAlone
         exp_alerts:

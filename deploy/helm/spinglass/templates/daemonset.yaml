@@ -88,8 +88,6 @@ spec:
               value: "{{ .Release.Name }}.{{ .Release.Namespace }}.svc:{{ .Values.port }}"
             - {name: SPINGLASS_GROUP_KEY, value: /etc/spinglass-key/group.key}
             - {name: SPINGLASS_STATE, value: /var/lib/spinglass}
-            # The agent stays the same member after a restart: its key is in the state folder.
-            - {name: SPINGLASS_KEEP_IDENTITY, value: "true"}
             - {name: SPINGLASS_SOCKET, value: /run/spinglass/agent.sock}
           livenessProbe:
             httpGet: {host: 127.0.0.1, port: 7780, path: /healthz}

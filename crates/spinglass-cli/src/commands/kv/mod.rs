@@ -37,8 +37,8 @@ Examples:
   spinglass kv export > backup.json          and later: spinglass kv import < backup.json
   spinglass kv status                        where the store is kept, and what it survives
 
-All machines see the same values in the same order. A few agents (the keepers) replicate them, on
-disk if they have --data-dir or --state.")]
+All machines see the same values in the same order. A few agents (the keepers) replicate them on
+their disks.")]
 pub(crate) enum KvCommand {
     /// Print a key's value
     Get {

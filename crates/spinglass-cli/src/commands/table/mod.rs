@@ -72,10 +72,10 @@ enum Action {
         #[command(flatten)]
         client: Client,
     },
-    /// Set an attribute of the agent's own row until the agent restarts; null removes it
+    /// Set an attribute of the agent's own row; null removes it
     #[command(after_help = "\
-The attribute is lost when the agent restarts, even with --state. One that lasts comes from the
-agent's --set NAME=VALUE, from [attributes] in its settings file, or from --attributes-from.")]
+The attribute outlasts a restart of the agent. It overrides the value of the agent's --set, its
+settings file or --attributes-from, until that value changes.")]
     Set {
         /// The attribute's name, of a-z, 0-9, '_', '.' and '&'
         name: String,

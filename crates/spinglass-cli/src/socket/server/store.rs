@@ -177,7 +177,7 @@ async fn send_snapshot(
 
 fn displaced_keys(store: &Store, prefix: &str) -> Result<Snapshot> {
     let mut snapshot = store.displaced().context(
-        "this agent holds no displaced store in memory. An agent with --state saves it as a file \
+        "this agent holds no displaced store in memory. An agent with a disk saves it as a file \
          beside its state: `spinglass doctor` shows the alarm that says where it is",
     )?;
     snapshot.entries.retain(|(key, _)| key.starts_with(prefix));

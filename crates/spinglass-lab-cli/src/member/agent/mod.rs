@@ -107,8 +107,8 @@ pub(super) async fn run(
 ) -> Result<()> {
     let (index, address) = (setup.index, setup.bind.context("an agent needs an address")?);
     let folder = setup.state.as_ref().context("an agent needs a directory")?;
-    let [socket, key, token] =
-        ["sock", "key", "token"].map(|end| folder.join(format!("{index}.{end}")));
+    let [socket, key, token, data] =
+        ["sock", "key", "token", "data"].map(|end| folder.join(format!("{index}.{end}")));
     GroupKeys::from_key(setup.group_key).store(&key, false)?;
     let mut file =
         tokio::fs::File::options().write(true).create_new(true).mode(0o600).open(&token).await?;
@@ -117,7 +117,7 @@ pub(super) async fn run(
     let (children, unread) = (Vec::new(), Vec::new());
     let mut client = AgentClient { program, options, index, socket, children, input: None, unread };
     let mut agent = client.command(&["agent", "--log-level", "error", "--http", http::ADDRESS]);
-    agent.arg("--group-key").arg(key).arg("--http-token").arg(token);
+    agent.arg("--group-key").arg(key).arg("--http-token").arg(token).arg("--data-dir").arg(data);
     agent.args([format!("--bind={address}"), format!("--name=n{index}")]);
     agent.args(setup.seeds.iter().map(|seed| format!("--seeds={seed}")));
     if let Some(group) = setup.multicast {
