@@ -389,6 +389,40 @@ async fn running_members_reload_trusted_roots_and_admit_or_drop_peers_accordingl
 }
 
 #[tokio::test]
+async fn a_subscription_by_pattern_skips_the_topics_that_a_pattern_denies() {
+    let papers = Papers::new("wildcards");
+    let policy = papers.folder.join("policy.toml");
+    let rules = r#"
+        [[rule]]
+        who = "spiffe://example.org/usa/guest"
+        deny = ["subscribe news/secret/#", "subscribe +/pay", "publish news/+"]
+        [[rule]]
+        who = "spiffe://example.org/**"
+        allow = ["join /**", "publish #", "subscribe #"]"#;
+    fs::write(&policy, rules).unwrap();
+    let office = papers.member("/usa/office").policy_file(&policy).start().await.unwrap();
+    let guest = papers.member("/usa/guest").policy_file(&policy).seeds([office.local_addr()]);
+    let guest = guest.start().await.unwrap();
+    assert!(guest.topic("news/open").may_publish().is_err());
+    assert!(guest.topic("news/secret").may_subscribe().is_err());
+    assert!(guest.topic("&store").may_subscribe().is_err(), "# skips internal topics");
+    let since = spinglass::Wanted::live().since(Duration::from_secs(3600));
+    let mut news = guest.groups("news/#").unwrap().subscribe_to(since);
+    patiently(office.wait_for_members(2)).await.unwrap();
+    patiently(guest.wait_until_synchronized()).await.unwrap();
+    // A pattern keeps the sender's order within a first level, so a leak would arrive first.
+    for topic in ["news/secret/a", "news/pay", "news/open"] {
+        office.topic(topic).publish(topic).await.unwrap();
+    }
+    let first = loop {
+        if let Event::Message(message) = patiently(news.next()).await.unwrap() {
+            break message.payload;
+        }
+    };
+    assert_eq!(first, "news/open");
+}
+
+#[tokio::test]
 async fn both_ends_apply_the_access_rules_to_a_history() {
     let papers = Papers::new("history");
     let policy = papers.folder.join("policy.toml");

@@ -23,7 +23,8 @@ action decides; if no rule matches, the action is denied. In TOML:
 
 Actions: join ZONE, write ATTRIBUTE in ZONE, publish TOPIC, subscribe TOPIC, keep TOPIC,
 recover TOPIC, install FUNCTION in ZONE [below LEVEL], rotate, respond, govern, door NAME.
-* is one name between slashes; ** at the end is any rest. See docs/reference/access-rules.md.")]
+* is one name between slashes; ** at the end is any rest. In topics, + and # mean what they
+mean in subscriptions. See docs/reference/access-rules.md.")]
 pub(crate) enum PolicyCommand {
     /// Check whether a member may do something, and show the rule that decides
     Check(Check),

@@ -16,7 +16,9 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
-use spinglass_core::rules::{ActionPattern, Effect, NamePattern, Policy, Rule, RuleError};
+use spinglass_core::rules::{
+    ActionPattern, Effect, NamePattern, OverriddenDeny, Policy, Rule, RuleError,
+};
 use spinglass_crypto::text_of;
 use toml::Spanned;
 
@@ -38,7 +40,7 @@ pub enum PolicyError {
     /// The file exceeds the size limit for policies.
     #[error("{0} has more than 65536 bytes: a policy has at most 256 rules")]
     TooLarge(PathBuf),
-    /// The access policy file is not valid TOML, or contains unknown keys.
+    /// The access policy file is not valid TOML, has unknown keys, or has a misplaced rule.
     #[error("{path}, line {line}: {what}")]
     Syntax {
         /// The path of the policy file with the syntax error.
@@ -48,7 +50,7 @@ pub enum PolicyError {
         /// A description of the syntax error.
         what: String,
     },
-    /// A rule has a malformed member name pattern or action pattern.
+    /// A rule has a pattern of members or actions that is malformed or can never match.
     #[error("{path}, line {line}: {what}: {error}")]
     Rule {
         /// The path of the policy file with the malformed rule.
@@ -140,7 +142,15 @@ impl PolicyFile {
             document.rule.iter().map(|one| source.rule(one)).collect();
         let policy = Policy::new(rules?)
             .map_err(|error| PolicyError::Policy { path: path.into(), error })?;
-        let lines = document.rule.iter().map(|one| line_of(text, one.span())).collect();
+        let lines: Vec<_> = document.rule.iter().map(|one| line_of(text, one.span())).collect();
+        if let Some(OverriddenDeny { deny, allow }) = policy.overridden_deny() {
+            let what = format!(
+                "this rule can never deny, since the first rule that matches decides: move it \
+                 above the rule in line {}",
+                lines[allow]
+            );
+            return Err(PolicyError::Syntax { path: path.into(), line: lines[deny], what });
+        }
         Ok(Self { policy, lines })
     }
 
@@ -176,8 +186,8 @@ impl Source<'_> {
                 return Err(PolicyError::Syntax { path: self.path.into(), line, what });
             }
         };
-        let who = self.patterns(who, NamePattern::parse)?;
-        let what = self.patterns(what, ActionPattern::parse)?;
+        let who = self.patterns(who, NamePattern::parse_strict)?;
+        let what = self.patterns(what, |text| ActionPattern::parse_strict(text, effect))?;
         Ok(Rule { effect, who, what })
     }
 
@@ -245,5 +255,68 @@ mod tests {
         check(&format!("[[rule]]\n{who}\nallow = 3"), 3, "a text, or a list of texts");
         let empty = parse(&format!("[[rule]]\n{who}\nallow = []")).unwrap_err().to_string();
         assert!(empty.contains("at least one member and one action"), "{empty}");
+    }
+
+    /// Returns a rule of three lines for the members below `spiffe://example.org`.
+    fn rule(who: &str, effect: &str, what: &str) -> String {
+        format!("[[rule]]\nwho = 'spiffe://example.org{who}'\n{effect} = ['{what}']\n")
+    }
+
+    #[test]
+    fn a_rule_that_can_never_match_is_refused() {
+        for (who, what) in [
+            ("/**", "subscribe secret/#/pay"),
+            ("/**", "publish #/pay"),
+            ("/**", "keep a+/#"),
+            ("/**", "write net.# in /**"),
+            ("/**", "write Load in /**"),
+            ("/**", "install + in /**"),
+            ("/**", "install * in /usa below 1"),
+            ("/**", "join /usa/#"),
+            ("/**", "door #"),
+            ("/USA/**", "rotate"),
+            ("/usa/+", "rotate"),
+        ] {
+            for effect in ["allow", "deny"] {
+                let error = parse(&rule(who, effect, what)).expect_err(what);
+                assert!(matches!(error, PolicyError::Rule { .. }), "{error}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_deny_that_only_seems_to_protect_is_refused() {
+        for what in ["subscribe secret#", "publish secret/pay+", "door http"] {
+            parse(&rule("/**", "deny", what)).expect_err(what);
+            parse(&rule("/**", "allow", what)).expect(what);
+        }
+    }
+
+    #[test]
+    fn a_deny_behind_a_rule_that_allows_all_of_it_is_refused() {
+        let deny = rule("/dc1/guest", "deny", "subscribe secret/#");
+        for what in ["subscribe **", "subscribe #", "subscribe +/#", "subscribe secret/**"] {
+            let allow = rule("/dc1/*", "allow", what);
+            let error = parse(&format!("{allow}{deny}")).expect_err(what).to_string();
+            assert!(error.contains("line 4: ") && error.ends_with("in line 1"), "{error}");
+            parse(&format!("{deny}{allow}")).unwrap();
+        }
+        for earlier in [
+            rule("/**", "allow", "subscribe secret/+"),
+            rule("/**", "allow", "publish **"),
+            rule("/dc2/**", "allow", "subscribe **"),
+            rule("/**", "deny", "subscribe **"),
+        ] {
+            parse(&format!("{earlier}{deny}")).unwrap();
+        }
+        let suspended = rule("/**", "deny", "publish **") + &rule("/n1", "allow", "publish a");
+        parse(&suspended).unwrap();
+    }
+
+    #[test]
+    fn both_spellings_of_a_pattern_give_the_same_signed_policy() {
+        let policy = |what| parse(&rule("/**", "deny", what)).unwrap();
+        assert_eq!(policy("subscribe secret/+/a/#"), policy("subscribe secret/*/a/**"));
+        assert_ne!(policy("subscribe #"), policy("subscribe **"));
     }
 }

@@ -27,10 +27,10 @@ use crate::zone::{DEPTH_MAX, ZonePath};
 
 /// Prefix of the pseudo-topics on which a publish right encodes the right to be a voting replica of
 /// an ordered group.
-const KEEP: &str = "&order/&keep/";
+pub(super) const KEEP: &str = "&order/&keep/";
 /// Prefix of the pseudo-topics on which a publish right encodes the right to recover an ordered
 /// group after quorum loss.
-const RECOVER: &str = "&order/&recover/";
+pub(super) const RECOVER: &str = "&order/&recover/";
 
 /// An action that a member wants to take.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -107,7 +107,7 @@ pub enum ActionPattern {
 }
 
 /// Splits an access rule's action into its verb, such as `publish`, and its arguments.
-fn split(text: &str) -> (&str, &str) {
+pub(super) fn split(text: &str) -> (&str, &str) {
     let text = text.trim();
     text.split_once(char::is_whitespace).map_or((text, ""), |(verb, rest)| (verb, rest.trim()))
 }
@@ -241,6 +241,24 @@ impl ActionPattern {
             | (Self::Govern, Action::Govern) => true,
             (Self::Door(pattern), Action::Door(name)) => pattern.matches(name),
             _ => false,
+        }
+    }
+
+    /// Whether the pattern matches every action that `other` matches.
+    pub(super) fn covers(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Join(wide), Self::Join(narrow)) => wide.covers(narrow),
+            (Self::Write { attribute, zone }, Self::Write { attribute: word, zone: path }) => {
+                attribute.covers(word) && zone.covers(path)
+            }
+            (Self::Publish(wide), Self::Publish(narrow))
+            | (Self::Subscribe(wide), Self::Subscribe(narrow)) => wide.covers(narrow),
+            (
+                Self::Install { function, zone, below },
+                Self::Install { function: word, zone: path, below: level },
+            ) => below <= level && function.covers(word) && zone.covers(path),
+            (Self::Door(wide), Self::Door(narrow)) => wide.covers(narrow),
+            _ => self == other,
         }
     }
 }

@@ -16,6 +16,7 @@
 
 mod action;
 mod pattern;
+mod strict;
 
 use alloc::string::ToString as _;
 use alloc::vec::Vec;
@@ -26,6 +27,7 @@ use crate::wire::{Malformed, Put, Reader};
 
 pub use action::{Action, ActionPattern};
 pub use pattern::{NamePattern, PATTERN_BYTES_MAX, TopicPattern, WordPattern, ZonePattern};
+pub use strict::OverriddenDeny;
 
 /// Maximum number of rules in a policy.
 pub const RULES_MAX: usize = 256;
@@ -68,6 +70,16 @@ pub enum RuleError {
     Empty,
     /// Too many rules, or too many patterns in one, or too many bytes in all.
     TooMany,
+    /// A `+` or `#` is only part of a level of a topic, or a `#` is not at the end.
+    Wildcard,
+    /// No certificate can have a name that the pattern matches.
+    NoMember,
+    /// No attribute, function or front end can have this name.
+    NoName,
+    /// No zone that the pattern matches is deeper than the level after `below`.
+    NoZone,
+    /// The rule denies a front end that does not check the rules.
+    UncheckedDoor,
 }
 
 impl fmt::Display for RuleError {
@@ -86,7 +98,10 @@ impl fmt::Display for RuleError {
                 "* stands alone between slashes, ** at the end; only words such as attributes may \
                  end with a star, as in net.*"
             }
-            Self::Segment => "a name between slashes is empty, or has forbidden characters",
+            Self::Segment => {
+                "a name between slashes is empty, or has forbidden characters; the wildcards of \
+                 members and zones are * and **"
+            }
             Self::Zone => "a zone is written with a slash in front, such as /usa/ithaca",
             Self::Topic => "a topic is missing, or has blanks at its ends: say publish trades/**",
             Self::Word => "a name is missing, or has blanks or stars in it",
@@ -95,6 +110,24 @@ impl fmt::Display for RuleError {
             Self::Rest => "something follows that does not belong there",
             Self::TooLong => "it is longer than any name",
             Self::Empty => "a rule needs at least one member and one action",
+            Self::Wildcard => {
+                "write + and # alone between slashes, and # at the end, as in grid/+/hz and grid/#"
+            }
+            Self::NoMember => {
+                "it can never match: write the member's zone in small letters, with at most 8 names"
+            }
+            Self::NoName => {
+                "it can never match: names have small letters, digits, _ and dots, those of \
+                 functions also -; their only wildcard is a star at the end, as in net.*"
+            }
+            Self::NoZone => {
+                "it can never match: none of these zones is below that level; end the zone with \
+                 /**, or lower the level"
+            }
+            Self::UncheckedDoor => {
+                "it would deny nothing, since only `door relay` is checked: remove it, and close \
+                 that front end in the agent's settings"
+            }
             Self::TooMany => {
                 return write!(
                     formatter,

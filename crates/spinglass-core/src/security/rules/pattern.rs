@@ -5,8 +5,10 @@ use core::fmt;
 
 use crate::config::REGION_BYTES_MAX;
 use crate::id::NAME_BYTES_MAX;
+use crate::interest::pattern::INNER;
 use crate::security::identity::{SpiffeId, TrustDomain, is_segment};
 use crate::security::rules::RuleError;
+use crate::security::rules::action::{KEEP, RECOVER};
 use crate::zone::{DEPTH_MAX, ZonePath};
 
 /// Maximum length of an access rule's pattern, in bytes, since it is encoded with a one-byte length
@@ -14,9 +16,13 @@ use crate::zone::{DEPTH_MAX, ZonePath};
 pub const PATTERN_BYTES_MAX: usize = 255;
 
 /// Matches any one segment.
-const ONE: &str = "*";
+pub(super) const ONE: &str = "*";
 /// Matches all segments that follow.
-const TAIL: &str = "**";
+pub(super) const TAIL: &str = "**";
+/// A subscription's spelling of [`ONE`], for topics.
+pub(super) const LEVEL: &str = "+";
+/// A subscription's spelling of [`TAIL`], for topics.
+pub(super) const REST: &str = "#";
 
 /// Whether `text` matches `pattern` segment by segment. A trailing `**` matches `tail_min` or more
 /// segments.
@@ -35,6 +41,24 @@ fn matches<'a>(
         }
     }
     text.next().is_none()
+}
+
+/// Whether `wide` matches all that the pattern `narrow` matches.
+fn covers<'a>(
+    wide: impl Iterator<Item = &'a str>,
+    mut narrow: impl Iterator<Item = &'a str>,
+    tail_min: usize,
+) -> bool {
+    for wanted in wide {
+        if wanted == TAIL {
+            return narrow.count() >= tail_min;
+        }
+        let Some(got) = narrow.next() else { return false };
+        if got == TAIL || (wanted != ONE && wanted != got) {
+            return false;
+        }
+    }
+    narrow.next().is_none()
 }
 
 /// Checks that each wildcard is a whole segment, that `**` comes only last, and that all other
@@ -91,6 +115,13 @@ impl NamePattern {
         let domain = front.strip_prefix("spiffe://").and_then(|rest| rest.strip_suffix('/'));
         domain == Some(name.domain().as_str()) && matches(path.split('/'), name.segments(), 1)
     }
+
+    /// Whether the pattern matches every member that `other` matches.
+    pub(super) fn covers(&self, other: &Self) -> bool {
+        let (front, path) = self.text.split_at(self.path);
+        let (other_front, other_path) = other.text.split_at(other.path);
+        front == other_front && covers(path.split('/'), other_path.split('/'), 1)
+    }
 }
 
 /// A pattern that matches zone paths, such as `/`, `/usa`, `/usa/*` or `/usa/**`.
@@ -125,14 +156,30 @@ impl ZonePattern {
     /// Whether the pattern matches this zone.
     #[must_use]
     pub fn matches(&self, zone: &ZonePath) -> bool {
-        matches(self.0.split('/').filter(|name| !name.is_empty()), zone.names(), 0)
+        matches(self.names(), zone.names(), 0)
+    }
+
+    /// Whether the pattern matches every zone that `other` matches.
+    pub(super) fn covers(&self, other: &Self) -> bool {
+        covers(self.names(), other.names(), 0)
+    }
+
+    /// The depth of the deepest zone that the pattern matches.
+    pub(super) fn depth_max(&self) -> usize {
+        if self.0.ends_with(TAIL) { DEPTH_MAX } else { self.names().count() }
+    }
+
+    fn names(&self) -> impl Iterator<Item = &str> {
+        self.0.split('/').filter(|name| !name.is_empty())
     }
 }
 
 /// A pattern that matches topic names in an access rule, such as `grid/ny`, `grid/*` or `grid/**`.
 ///
 /// A topic is any text; slashes separate its segments. `*` is one of them; `**`, at the end, is any
-/// number, none included: `grid/**` is `grid` and all below it.
+/// number, none included: `grid/**` is `grid` and all below it. `+` and a final `#` mean what they
+/// mean in a subscription: the same as the stars, except that a first level of them skips internal
+/// topics.
 #[derive(Clone, PartialEq, Eq)]
 pub struct TopicPattern(Arc<str>);
 
@@ -155,8 +202,43 @@ impl TopicPattern {
     /// Whether the pattern matches this topic.
     #[must_use]
     pub fn matches(&self, topic: &str) -> bool {
-        matches(self.0.split('/'), topic.split('/'), 0)
+        let (pattern, topic) = without_right(&self.0, topic);
+        let is_skipped = skips_internal(pattern) && topic.starts_with(INNER);
+        !is_skipped && matches(levels(pattern), topic.split('/'), 0)
     }
+
+    /// Whether the pattern matches every topic that `other` matches.
+    pub(super) fn covers(&self, other: &Self) -> bool {
+        let (wide, narrow) = without_right(&self.0, &other.0);
+        let misses_internal = skips_internal(wide) && narrow.starts_with([INNER, '*']);
+        !misses_internal && covers(levels(wide), levels(narrow), 0)
+    }
+
+    /// Whether the pattern can match other topics than the one that it spells.
+    pub(crate) fn has_wildcards(&self) -> bool {
+        levels(&self.0).any(|level| level == ONE || level == TAIL)
+    }
+}
+
+/// Splits a pattern of topics into its levels, with stars for all wildcards.
+fn levels(pattern: &str) -> impl Iterator<Item = &str> {
+    let last = pattern.matches('/').count();
+    pattern.split('/').enumerate().map(move |(index, level)| match level {
+        LEVEL => ONE,
+        REST if index == last => TAIL,
+        _ => level,
+    })
+}
+
+fn skips_internal(pattern: &str) -> bool {
+    pattern == REST || pattern.split('/').next() == Some(LEVEL)
+}
+
+/// Removes the prefix that stands for `keep` or `recover`, if both texts have it. The first level
+/// is then the one that the rule's author wrote.
+fn without_right<'a>(pattern: &'a str, topic: &'a str) -> (&'a str, &'a str) {
+    let strip = |prefix: &str| pattern.strip_prefix(prefix).zip(topic.strip_prefix(prefix));
+    strip(KEEP).or_else(|| strip(RECOVER)).unwrap_or((pattern, topic))
 }
 
 /// A pattern that matches the name of an attribute, function or front end, such as `load`, `net.*`
@@ -192,6 +274,16 @@ impl WordPattern {
             Some(front) => word.starts_with(front),
             None => word == &*self.0,
         }
+    }
+
+    /// Whether the pattern matches every name that `other` matches.
+    pub(super) fn covers(&self, other: &Self) -> bool {
+        self.matches(&other.0)
+    }
+
+    /// The pattern without its star.
+    pub(super) fn stem(&self) -> &str {
+        self.0.strip_suffix('*').unwrap_or(&self.0)
     }
 }
 

@@ -72,6 +72,18 @@ fn non_canonical_policy_encodings_are_rejected() {
     assert_eq!(Policy::parse(&[VERSION]), Ok(Policy::default()));
 }
 
+#[test]
+fn a_signed_policy_is_read_even_if_a_file_may_not_have_its_rules() {
+    let texts = ["subscribe a/#/b", "subscribe c#", "write Load in /", "subscribe secret/#"];
+    let rules = texts.map(|what| rule(Effect::Deny, "/**", what));
+    let mut bytes = Vec::new();
+    Policy::new(rules.into()).unwrap().encode(&mut bytes);
+    let policy = Policy::parse(&bytes).unwrap();
+    let deciding = |action| decide(&policy, "spiffe://example.org/n1", action).rule;
+    let actions = ["subscribe a/x/b", "subscribe c#", "subscribe secret/pay"];
+    assert_eq!(actions.map(deciding), [None, Some(1), Some(3)]);
+}
+
 fn any_action() -> impl Strategy<Value = String> {
     let zone = "(/|(/[a-c*]){1,3}(/\\*\\*)?)";
     prop_oneof![
@@ -90,6 +102,35 @@ fn any_action() -> impl Strategy<Value = String> {
 }
 
 proptest! {
+    #[test]
+    fn plus_and_hash_match_the_same_topics_as_in_a_subscription(
+        topics in "((a|&a|\\+)/){0,3}(a|&a|\\+|#)",
+        topic in "((a|b|&a|)/){0,3}(a|b|&a)",
+    ) {
+        let expected = crate::Pattern::new(&topics).unwrap().matches(&topic);
+        for verb in ["publish", "subscribe", "keep", "recover"] {
+            let (text, action) = (format!("{verb} {topics}"), format!("{verb} {topic}"));
+            let action = Action::parse(&action).unwrap();
+            let written = ActionPattern::parse_strict(&text, Effect::Deny).unwrap();
+            prop_assert_eq!(written.matches(&action), expected, "{}", written);
+            prop_assert_eq!(ActionPattern::parse(&text).unwrap().matches(&action), expected);
+        }
+    }
+
+    #[test]
+    fn a_pattern_that_covers_another_matches_all_of_its_actions(
+        wide in "(publish|keep) ((a|&a|\\+|\\*)/)?(a|\\+|#|\\*|\\*\\*)",
+        narrow in "(publish|keep) ((a|&a|\\+|\\*)/)?(a|\\+|#|\\*|\\*\\*)",
+    ) {
+        let [wide, narrow] = [wide, narrow].map(|text| ActionPattern::parse(&text).unwrap());
+        for topic in ["a", "b", "&a", "a/a", "a/b", "b/a", "&a/a", "&a/b", "a/a/a", "b/a/a"] {
+            for action in [Action::Publish(topic), Action::Keep(topic)] {
+                let is_missed = narrow.matches(&action) && !wide.matches(&action);
+                prop_assert!(!(wide.covers(&narrow) && is_missed), "{}", action);
+            }
+        }
+    }
+
     #[test]
     fn access_policies_round_trip(
         rules in proptest::collection::vec((any::<bool>(), any_action(), "(/[a-c*]){1,3}"), 0..9),

@@ -1,6 +1,6 @@
 //! Rights to publish on topics, which a member may only know by the hash of their text.
 //!
-//! A rule that names a topic without stars can be checked by the hash. A pattern with stars can
+//! A rule that names a topic in full can be checked by the hash. A pattern with wildcards can
 //! only be checked by members that know the text: those that publish or subscribe. All others
 //! assume that such a pattern might match the topic, so it can allow but not deny; only `**`
 //! matches every topic. So a relay that does not know the text passes on everything that some rule
@@ -13,7 +13,7 @@ use alloc::vec::Vec;
 use crate::id::{MemberId, TopicId};
 use crate::security::crypto::Crypto;
 use crate::security::identity::SpiffeId;
-use crate::security::rules::{Action, ActionPattern, Effect, Policy, Rule};
+use crate::security::rules::{Action, ActionPattern, Effect, Policy, Rule, TopicPattern};
 
 /// Maximum number of cached publish decisions. A full cache is cleared, and refilled on demand.
 const DECISIONS_MAX: usize = 16_384;
@@ -48,8 +48,8 @@ impl Topics {
     pub(super) fn heed(&mut self, policy: Option<&Policy>, crypto: &mut dyn Crypto) {
         let rules = policy.map_or(&[][..], Policy::rules);
         let mut exact = |rule: &Rule| -> Vec<TopicId> {
-            let topics = patterns(rule).filter(|topic| !topic.contains('*'));
-            topics.map(|text| TopicId::of_text(text, crypto)).collect()
+            let topics = patterns(rule).filter(|topic| !topic.has_wildcards());
+            topics.map(|topic| TopicId::of_text(topic.as_str(), crypto)).collect()
         };
         self.exact = rules.iter().map(&mut exact).collect();
         self.forget_decisions();
@@ -104,18 +104,18 @@ impl Topics {
 }
 
 fn about(rule: &Rule, exact: &[TopicId], topic: TopicId) -> About {
-    if exact.contains(&topic) || patterns(rule).any(|pattern| pattern == "**") {
+    if exact.contains(&topic) || patterns(rule).any(|pattern| pattern.as_str() == "**") {
         About::This
-    } else if patterns(rule).any(|pattern| pattern.contains('*')) {
+    } else if patterns(rule).any(TopicPattern::has_wildcards) {
         About::Perhaps
     } else {
         About::Other
     }
 }
 
-fn patterns(rule: &Rule) -> impl Iterator<Item = &str> {
+fn patterns(rule: &Rule) -> impl Iterator<Item = &TopicPattern> {
     rule.what.iter().filter_map(|what| match what {
-        ActionPattern::Publish(topic) => Some(topic.as_str()),
+        ActionPattern::Publish(topic) => Some(topic),
         ActionPattern::Join(_)
         | ActionPattern::Write { .. }
         | ActionPattern::Subscribe(_)
@@ -167,6 +167,18 @@ mod tests {
         for name in ["/usa/bad", "/eu/n1", "/asia/n1"] {
             let may = may_know(&mut topics, name, other, Some("b/c"));
             assert!(!may, "{name}: the text decides");
+        }
+    }
+
+    #[test]
+    fn a_topic_with_an_unknown_name_is_forwarded_under_the_wildcards_of_subscriptions() {
+        let name = SpiffeId::parse("spiffe://example.org/n1").unwrap();
+        for what in ["publish #", "publish +/hz", "publish grid/#"] {
+            let who = vec![NamePattern::parse("spiffe://example.org/**").unwrap()];
+            let what = vec![ActionPattern::parse(what).unwrap()];
+            let policy = Policy::new(vec![Rule { effect: Effect::Allow, who, what }]).unwrap();
+            let topics = Topics { exact: vec![vec![]], ..Topics::default() };
+            assert!(topics.might_publish(&policy, &name, TopicId([1; 8])), "{policy:?}");
         }
     }
 }
