@@ -219,3 +219,26 @@ async fn an_item_filter_reads_built_in_columns_unless_a_field_has_the_same_name(
         assert!(found.items.iter().map(|it| it.key()).eq([key]), "{condition}");
     }
 }
+
+#[tokio::test]
+async fn a_watch_on_a_node_that_stops_ends_without_reporting_deletions() {
+    let node = Node::builder().start().await.unwrap();
+    // The subscriptions of a stopping node end in no particular order, so one topic proves little.
+    let mut watches = Vec::new();
+    for number in 0..32 {
+        let topic = format!("orders/{number}");
+        node.items().put(&topic, "a", ship(1), HOUR).await.unwrap();
+        watches.push(node.items().watch(&topic, None).await.unwrap());
+    }
+    let mut readers = tokio::task::JoinSet::new();
+    for mut watch in watches {
+        assert_eq!([next(&mut watch).await, next(&mut watch).await], ["entered a", "synced"]);
+        readers.spawn(async move {
+            while let Ok(event) = watch.next().await {
+                assert!(!matches!(event, ItemEvent::Left(_)), "{event:?}");
+            }
+        });
+    }
+    node.leave(HOUR).await.unwrap();
+    patiently(readers.join_all()).await;
+}

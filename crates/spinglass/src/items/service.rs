@@ -143,8 +143,12 @@ impl Service {
             let (service, pattern) = (Arc::clone(self), pattern.clone());
             Scoped::spawn(async move {
                 service.receive_all(service.subscribe(&carrier(pattern.as_str()))).await;
-                // The node has stopped, or has no room for another pattern.
-                let _ = service.with(|state, _| state.follows.end(&pattern, &mut state.replica));
+                // The items of a node that stops are not deleted, so no watch may report that.
+                let has_stopped = service.shared.inspect(|_| ()).await.is_none();
+                if !has_stopped {
+                    // The node has no room for another pattern.
+                    let _ = service.with(|it, _| it.follows.end(&pattern, &mut it.replica));
+                }
             })
         })
     }
