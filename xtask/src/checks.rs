@@ -1,4 +1,4 @@
-//! `cargo xtask check`: tidiness, formatting, lints and the released API.
+//! `cargo xtask check`: tidiness, formatting and lints.
 
 use std::process::Command;
 
@@ -20,20 +20,18 @@ const LINTED_PYTHON: &[&str] = &[
     "tests/released/13de4b8a",
     "tests/released/49de5fac",
     "tests/released/be049dba",
+    "tests/released/dff61fb9",
     "tests/scale",
     "tests/testbed",
 ];
 
-/// Clippy's arguments. `--all-targets` would omit `api`, the test target that uses the released API
-/// and has nothing to run. Unit tests are among `--benches`.
-const CLIPPY: &str =
-    "clippy --workspace --keep-going --lib --bins --examples --benches --test * -- -D warnings";
+const CLIPPY: &str = "clippy --workspace --keep-going --all-targets -- -D warnings";
 
 /// Runs every check and prints `N passed, N failed, N skipped`.
 pub(crate) fn all() -> bool {
     let mut count = Count::default();
     count.stage("tidiness", tidy_into);
-    for (name, words) in [("formatting", "fmt --all --check"), ("lints and released API", CLIPPY)] {
+    for (name, words) in [("formatting", "fmt --all --check"), ("lints", CLIPPY)] {
         let mut command = cargo(&Vec::from_iter(words.split(' ')));
         announce(name, &command);
         count.check(name, || Ok(run_shown(&mut command)?.success));

@@ -10,7 +10,6 @@ mod clients;
 mod console;
 mod count;
 mod deb;
-mod exhaustive;
 mod macos;
 mod nightly;
 mod pages;
@@ -39,7 +38,7 @@ usage: cargo xtask test              every test of Rust, Python and the console;
                                      the tests of one crate, or those with a FILTER in their
                                      name; installs nothing; --lib: only the unit tests;
                                      --nocapture: one at a time, with their output
-       cargo xtask check             tidiness, formatting, lints and the released API
+       cargo xtask check             tidiness, formatting and lints
        cargo xtask nightly [seeds] [rustdoc] [macos] [packages] [upgrades] [threats]
                                      the checks that take long; by default all of them
        cargo xtask nightly seeds [CRATE] [--lib] [--nocapture] [FILTER ...]
@@ -60,8 +59,7 @@ usage: cargo xtask test              every test of Rust, Python and the console;
        cargo xtask threats [--list] [T-01 ...]
                                      test the defence against each attacker, with and
                                      without it
-       cargo xtask upgrade [8424810] [13de4b8a] [be049dba] [49de5fac]
-                           [plain] [certified] [store] [messaging]
+       cargo xtask upgrade [dff61fb9] [plain] [certified] [store] [messaging]
                            [--released COMMIT=PROGRAM]... [--today PROGRAM]
                                      run agents of a released commit and of this tree in
                                      one fleet, and upgrade them under traffic; by default

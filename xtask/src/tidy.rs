@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
 use crate::shell::{cargo, root};
-use crate::{bars, exhaustive, pages, supply};
+use crate::{bars, pages, supply};
 
 /// The name of a source tidiness check, and the violations that it found.
 pub(crate) type Checked = (&'static str, Vec<String>);
@@ -79,9 +79,6 @@ const TEST_EDGES: &[(&str, &str)] = &[
     ("spinglass-agent", "spinglass-core"),
     ("spinglass-doors", "spinglass-core"),
     ("spinglass-core", "spinglass-sim"),
-    ("spinglass-cli", "spinglass-summary"),
-    ("spinglass-cli", "spinglass-order"),
-    ("spinglass-cli", "spinglass-lab"),
     ("spinglass-guard", "spinglass-core"),
     ("spinglass-cli", "spinglass-sim"),
     ("spinglass-simtest", "spinglass"),
@@ -185,7 +182,6 @@ pub(crate) fn all() -> Result<Vec<Checked>> {
         ("every setting is explained", settings_in_operating()?),
         ("every test is run", forgotten_tests(&files)),
         ("no test is retried", retries()?),
-        ("new public types can grow", exhaustive::faults(&files)?),
         ("dependencies are known", supply::faults()?),
         ("documents hang together", pages::faults()?),
         ("tables show the recorded results", bars::stale_tables()?),
@@ -304,7 +300,7 @@ fn count_word(text: &str, word: &str) -> usize {
 
 /// The names of a crate's integration test binaries. Tests that count allocations have a binary of
 /// their own.
-const TEST_PROGRAMS: [&str; 4] = ["all", "allocations", "api", "fleet"];
+const TEST_PROGRAMS: [&str; 3] = ["all", "allocations", "fleet"];
 
 /// Finds test files that no test program of their crate contains: cargo would ignore them.
 fn forgotten_tests(files: &[Source]) -> Vec<String> {

@@ -12,10 +12,11 @@ use serde_json::Value;
 use super::{measurements, verdicts};
 use crate::profile::Profile;
 use crate::shell::{Finished, cargo, root, run_quietly, run_shown};
-use crate::upgrade::programs::{RELEASES, Released};
+use crate::upgrade::programs::Released;
 
 /// The folder in which [`prepare`] builds the release `be049dba`, for comparisons.
 const BASELINE: &str = "target/baseline-be049dba";
+const BASELINE_COMMIT: &str = "be049dbac7276dfcc66dfc508bf0dea783ffdffa";
 /// The word for the folder of the built programs, in a script's arguments.
 const PROGRAMS: &str = "$PROGRAMS";
 
@@ -199,8 +200,7 @@ pub(super) fn prepare<'a>(programs: impl Iterator<Item = (&'a Program, Build)>) 
         ensure!(built.success, "{} does not build", folder.display());
     }
     if needs_baseline && !root().join(BASELINE).join("release/spinglass").exists() {
-        let [_, _, baseline, ..] = RELEASES;
-        let released = Released::below(&root().join("target"), baseline);
+        let released = Released::below(&root().join("target"), BASELINE_COMMIT);
         released.unpack()?;
         let mut command = release();
         command.arg(root().join(BASELINE)).args(["--package", "spinglass-cli", "--bins"]);

@@ -17,7 +17,6 @@ use spinglass_testbed::Process;
 
 use super::agent::{Member, Settings};
 use super::fleet::{Fleet, free_address};
-use super::options::Scenario;
 use super::programs::Version;
 use super::relay::Relay;
 use super::{Mode, Report, until};
@@ -162,20 +161,12 @@ fn requests(fleet: &Fleet<'_>) -> Result<()> {
         ensure!(subscription.receives("order", REPEAT)?, "the subscriber has none");
         Ok(())
     })?;
-    if fleet.programs.release.scenarios.contains(&Scenario::Messaging) {
-        return until("a released agent gets a reply", SPREAD, || {
-            let words = ["request", "upper", "hello"];
-            let reply = released.command_of(fleet.programs, Version::Today, &words)?;
-            ensure!(reply == "HELLO", "{reply}");
-            Ok(())
-        });
-    }
-    for words in [&["request", "upper", "hello"][..], &["serve", "upper", "--", "cat"]] {
-        let result = released.command_of(fleet.programs, Version::Today, words);
-        let asks = result.as_ref().is_err_and(|it| it.to_string().contains("upgrade and restart"));
-        ensure!(asks, "{result:?}");
-    }
-    Ok(())
+    until("a released agent gets a reply", SPREAD, || {
+        let words = ["request", "upper", "hello"];
+        let reply = released.command_of(fleet.programs, Version::Today, &words)?;
+        ensure!(reply == "HELLO", "{reply}");
+        Ok(())
+    })
 }
 
 /// Checks that an SQL query at an agent of version `from` finds all hosts by an attribute that they

@@ -142,7 +142,7 @@ impl<'a> Fleet<'a> {
         let settings = agent.stop()?;
         let agent = self.start_agent(version, settings)?;
         self.watch.restarted(place, agent.door.clone(), begun.elapsed());
-        self.traffic.resume(place, version, &agent.door);
+        self.traffic.resume(place, &agent.door);
         if let Some(place) = self.agents.get_mut(place) {
             *place = Some(agent);
         }
@@ -155,7 +155,7 @@ impl<'a> Fleet<'a> {
         for (place, agent) in self.agents.iter().enumerate() {
             if let Some(agent) = agent {
                 self.watch.watch(place, agent.door.clone());
-                self.traffic.resume(place, agent.version, &agent.door);
+                self.traffic.resume(place, &agent.door);
             }
         }
     }

@@ -3,8 +3,8 @@
 //! Under [traffic](super::messaging_traffic) the agents are upgraded one by one, and then one goes
 //! back. No operation may fail, and whatever was acknowledged must arrive at every agent.
 //!
-//! A restart of be049dba ends its MQTT sessions, and may lose the queued jobs of its workers. So a
-//! subscriber counts only while its agent runs, and the queue group is checked between restarts.
+//! A subscriber has no lasting session, so it counts only while its agent runs. The queue group is
+//! checked between restarts.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;

@@ -5,8 +5,8 @@
 //! fleet must do everything that the released one does, in both directions. Then the other agents
 //! follow, and at last all go back to the released program, one by one. This runs twice: with a
 //! group key, and with certificates. A third fleet is upgraded while it serves keys, locks and
-//! services, and a fourth while it serves items, requests and MQTT, if the release has them: see
-//! [`store`] and [`messaging`].
+//! services, and a fourth while it serves items, requests and MQTT: see [`store`] and
+//! [`messaging`].
 //!
 //! Each check prints a line in the form of the bars. The traffic counts gaps, and the watch counts
 //! members that were missing for longer than their restart takes. Every wait has a limit, and its
@@ -98,10 +98,10 @@ impl Report {
 pub(crate) fn upgrade(words: &[&str]) -> Result<bool> {
     let options = Options::parse(words)?;
     let mut is_good = true;
-    for (release, scenarios) in &options.runs {
+    for release in &options.releases {
         let released = options.released.get(release.name).map(PathBuf::as_path);
         let programs = Programs::new(*release, released, options.today.as_deref())?;
-        for scenario in scenarios {
+        for scenario in &options.scenarios {
             let prefix = format!("{}.{}", release.name, scenario.name());
             let mut report = Report { prefix, is_good: true };
             run(&programs, *scenario, &mut report)?;
@@ -122,11 +122,7 @@ fn run(programs: &Programs, scenario: Scenario, report: &mut Report) -> Result<(
         Scenario::Messaging => messaging::run(&mut fleet, report)?,
     }
     let tally = fleet.end_traffic();
-    let early = match tally.early {
-        0 => String::new(),
-        early => format!("; {early} reported by released agents that had just started"),
-    };
-    let received = format!("{} messages heard{early}", tally.received);
+    let received = format!("{} messages heard", tally.received);
     report.count("gaps", tally.gaps.len(), with_faults(received, &tally.gaps));
     let missing = fleet.missing();
     let longest = format!("longest {:.1}s more than the restart", missing.longest.as_secs_f64());

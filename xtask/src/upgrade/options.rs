@@ -4,13 +4,12 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, bail};
 
 use super::programs::{RELEASES, Release};
 
-const USAGE: &str = "usage: cargo xtask upgrade [8424810] [13de4b8a] [be049dba] [49de5fac] \
-                     [plain] [certified] [store] [messaging] [--released COMMIT=PROGRAM]... \
-                     [--today PROGRAM]";
+const USAGE: &str = "usage: cargo xtask upgrade [dff61fb9] [plain] [certified] [store] [messaging] \
+                     [--released COMMIT=PROGRAM]... [--today PROGRAM]";
 
 /// A test scenario that upgrades one fleet from an earlier version to the current one.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,8 +41,9 @@ impl Scenario {
 /// The parsed arguments of `cargo xtask upgrade`: the scenarios to run, and any prebuilt binaries.
 #[derive(Debug, Default)]
 pub(super) struct Options {
-    /// The earlier releases to upgrade from, each with at least one scenario to run.
-    pub(super) runs: Vec<(Release, Vec<Scenario>)>,
+    /// The releases to upgrade from.
+    pub(super) releases: Vec<Release>,
+    pub(super) scenarios: Vec<Scenario>,
     /// The paths of prebuilt binaries given with `--released`, by release name.
     pub(super) released: BTreeMap<&'static str, PathBuf>,
     pub(super) today: Option<PathBuf>,
@@ -51,7 +51,7 @@ pub(super) struct Options {
 
 impl Options {
     pub(super) fn parse(words: &[&str]) -> Result<Self> {
-        let (mut options, mut releases, mut scenarios) = (Self::default(), Vec::new(), Vec::new());
+        let mut options = Self::default();
         let release = |name: &str| RELEASES.into_iter().find(|release| release.name == name);
         let mut words = words.iter().copied();
         while let Some(word) = words.next() {
@@ -59,32 +59,24 @@ impl Options {
                 options.today = Some(program(words.next().context(USAGE)?)?);
             } else if word == "--released" {
                 let value = words.next().context(USAGE)?;
-                // A program without a commit is that of the first release.
-                let (name, path) = value.split_once('=').unwrap_or((RELEASES[0].name, value));
+                let (name, path) = value.split_once('=').context(USAGE)?;
                 let release =
                     release(name).with_context(|| format!("no release {name}\n{USAGE}"))?;
                 options.released.insert(release.name, program(path)?);
             } else if let Some(release) = release(word) {
-                releases.push(release);
+                options.releases.push(release);
             } else if let Some(scenario) = Scenario::ALL.iter().find(|it| it.name() == word) {
-                scenarios.push(*scenario);
+                options.scenarios.push(*scenario);
             } else {
                 bail!("unknown argument {word}\n{USAGE}");
             }
         }
-        for release in
-            RELEASES.into_iter().filter(|it| releases.is_empty() || releases.contains(it))
-        {
-            let mut chosen = release.scenarios.to_vec();
-            chosen.retain(|it| scenarios.is_empty() || scenarios.contains(it));
-            if !chosen.is_empty() {
-                options.runs.push((release, chosen));
-            }
+        if options.releases.is_empty() {
+            options.releases = RELEASES.into();
         }
-        ensure!(
-            !options.runs.is_empty(),
-            "nothing to run: this release lacks the features of this scenario"
-        );
+        if options.scenarios.is_empty() {
+            options.scenarios = Scenario::ALL.into();
+        }
         Ok(options)
     }
 }
@@ -98,22 +90,13 @@ fn program(path: &str) -> Result<PathBuf> {
 mod tests {
     use super::*;
 
-    fn runs(words: &[&str]) -> Result<Vec<(&'static str, usize)>> {
-        let runs = Options::parse(words)?.runs.into_iter();
-        Ok(runs.map(|(release, scenarios)| (release.name, scenarios.len())).collect())
-    }
-
     #[test]
     fn upgrade_command_arguments_select_releases_and_scenarios() {
-        assert_eq!(
-            runs(&[]).unwrap(),
-            [("8424810", 2), ("13de4b8a", 3), ("be049dba", 4), ("49de5fac", 4)]
-        );
-        assert_eq!(runs(&["store"]).unwrap(), [("13de4b8a", 1), ("be049dba", 1), ("49de5fac", 1)]);
-        assert_eq!(runs(&["messaging"]).unwrap(), [("be049dba", 1), ("49de5fac", 1)]);
-        assert_eq!(runs(&["plain", "8424810"]).unwrap(), [("8424810", 1)]);
-        for words in [&["8424810", "store"][..], &["stor"], &["--today"], &["--released", "a=b"]] {
-            assert!(runs(words).is_err(), "{words:?}");
+        let all = Options::parse(&[]).unwrap();
+        assert_eq!((all.releases, all.scenarios), (RELEASES.into(), Scenario::ALL.into()));
+        assert_eq!(Options::parse(&["store", "dff61fb9"]).unwrap().scenarios, [Scenario::Store]);
+        for words in [&["49de5fac"][..], &["stor"], &["--today"], &["--released", "a=b"]] {
+            assert!(Options::parse(words).is_err(), "{words:?}");
         }
     }
 }

@@ -7,42 +7,19 @@ use std::process::{Command, Stdio};
 use anyhow::{Context as _, Result, bail, ensure};
 use serde_json::Value;
 
-use super::options::Scenario;
 use crate::profile::Profile;
 use crate::shell::{cargo, root, run_quietly, run_shown};
 
 /// The earlier releases from which upgrades are tested, oldest first.
-pub(crate) const RELEASES: [Release; 4] = [
-    Release {
-        name: "8424810",
-        commit: "84248102379c403a1c04ca3d8ef9c81f5cc8c623",
-        scenarios: &[Scenario::Plain, Scenario::Certified],
-    },
-    Release {
-        name: "13de4b8a",
-        commit: "13de4b8a5ed99ee2bc7878a7e3b29abce9e4b6b3",
-        scenarios: &[Scenario::Plain, Scenario::Certified, Scenario::Store],
-    },
-    Release {
-        name: "be049dba",
-        commit: "be049dbac7276dfcc66dfc508bf0dea783ffdffa",
-        scenarios: &Scenario::ALL,
-    },
-    Release {
-        name: "49de5fac",
-        commit: "49de5fac5f8d95c241530cfa67bdc01f8c063dea",
-        scenarios: &Scenario::ALL,
-    },
-];
+pub(super) const RELEASES: [Release; 1] =
+    [Release { name: "dff61fb9", commit: "dff61fb983d25c6cc371d2dcef0f5c8f18c77c54" }];
 
 /// An earlier release from which upgrades are tested, identified by its git commit.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Release {
+pub(super) struct Release {
     /// The release's short hash.
     pub(super) name: &'static str,
     commit: &'static str,
-    /// The upgrade scenarios whose features this release supports.
-    pub(super) scenarios: &'static [Scenario],
 }
 
 /// Selects one of the two `spinglass` binaries in an upgrade test.
@@ -68,7 +45,6 @@ impl Version {
 /// The paths of the `spinglass` binaries of the earlier and the current version.
 #[derive(Debug)]
 pub(super) struct Programs {
-    pub(super) release: Release,
     released: PathBuf,
     today: PathBuf,
 }
@@ -89,7 +65,7 @@ impl Programs {
             Some(program) => program.to_owned(),
             None => build_today(&target()?)?,
         };
-        Ok(Self { release, released, today })
+        Ok(Self { released, today })
     }
 
     /// Creates a command for the given version's binary, with all `SPINGLASS_` environment
@@ -145,7 +121,7 @@ fn build_today(target: &Path) -> Result<PathBuf> {
 
 /// Builds the earlier release's binary from its commit, unless a previous run has already built it.
 fn build_released(target: &Path, release: Release) -> Result<PathBuf> {
-    let released = Released::below(target, release);
+    let released = Released::below(target, release.commit);
     let program = released.target.join("debug/spinglass");
     if program.exists() {
         return Ok(program);
@@ -172,7 +148,7 @@ pub(crate) struct Released {
 impl Released {
     /// Computes a release's source and build paths below this tree's target folder, without
     /// creating them.
-    pub(crate) fn below(target: &Path, Release { commit, .. }: Release) -> Self {
+    pub(crate) fn below(target: &Path, commit: &'static str) -> Self {
         let folder = target.join("released").join(commit);
         Self { source: folder.join("source"), target: folder.join("target"), commit }
     }

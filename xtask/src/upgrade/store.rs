@@ -231,8 +231,7 @@ fn work_is_done(fleet: &Fleet<'_>, agent: &Member, must_answer: bool) -> Result<
     Ok(())
 }
 
-/// Checks that an agent of the earlier release gives no wrong answers in an upgraded fleet, while
-/// the fleet uses store commands that the release does not know.
+/// Checks that an agent of the earlier release gives no wrong answers in an upgraded fleet.
 fn probe(fleet: &Fleet<'_>, late: &Member) -> Result<()> {
     let (upgraded, name) = (fleet.at(0)?, &late.settings.name);
     let held = until("an upgraded agent takes a lock", RECOVERY, || {
@@ -277,7 +276,7 @@ fn late_agent(fleet: &Fleet<'_>) -> Result<()> {
 }
 
 /// Checks that an agent of the earlier version abandons its own, older store when it joins the
-/// upgraded fleet, although that version normally lets the older store win.
+/// upgraded fleet.
 fn late_store(fleet: &Fleet<'_>, mut settings: Settings) -> Result<()> {
     let before = agreed_listing(fleet)?;
     settings.options.extend(["--seeds".to_owned(), fleet.at(0)?.settings.bind.to_string()]);

@@ -18,7 +18,6 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, anyhow};
 
 use super::door::{Door, Event, Subscription};
-use super::programs::Version;
 
 /// The URL-encoded topic on which every agent publishes numbered test messages.
 const TOPIC: &str = "upgrade%2Ftraffic";
@@ -58,7 +57,6 @@ struct Stream {
 #[derive(Debug)]
 struct Session {
     place: usize,
-    version: Version,
     begun: Instant,
     ended: Option<Instant>,
     streams: BTreeMap<MemberIncarnation, Stream>,
@@ -72,9 +70,6 @@ struct Ledger {
     sent: BTreeMap<MemberIncarnation, Sent>,
     sessions: Vec<Session>,
     faults: Vec<String>,
-    /// The number of gaps that agents of the earlier release reported soon after their start, which
-    /// are tolerated.
-    early: usize,
 }
 
 /// The threads that publish to an agent and receive from it.
@@ -104,9 +99,6 @@ pub(super) struct Tally {
     pub(super) received: u64,
     /// A description of each delivery gap and each refused publish.
     pub(super) gaps: Vec<String>,
-    /// The number of gaps that agents of the earlier release reported soon after their start, which
-    /// are tolerated.
-    pub(super) early: usize,
 }
 
 fn lock(ledger: &Mutex<Ledger>) -> MutexGuard<'_, Ledger> {
@@ -120,12 +112,12 @@ impl Traffic {
     }
 
     /// Starts the test publisher and subscriber for a newly started agent.
-    pub(super) fn resume(&mut self, place: usize, version: Version, door: &Door) {
+    pub(super) fn resume(&mut self, place: usize, door: &Door) {
         let (is_silent, is_over) = (Arc::default(), Arc::default());
         let receiver = {
             let (ledger, door) = (Arc::clone(&self.ledger), door.clone());
             let is_over = Arc::clone(&is_over);
-            thread::spawn(move || receive(place, version, &door, &ledger, &is_over))
+            thread::spawn(move || receive(place, &door, &ledger, &is_over))
         };
         let publisher = {
             let (ledger, door) = (Arc::clone(&self.ledger), door.clone());
@@ -167,7 +159,7 @@ impl Traffic {
             let ledger = lock(&self.ledger);
             let streams = ledger.sessions.iter().flat_map(|session| session.streams.values());
             let received = streams.map(|it| it.received).sum();
-            Tally { received, gaps: ledger.gaps(), early: ledger.early }
+            Tally { received, gaps: ledger.gaps() }
         };
         for (receiver, is_over) in receivers {
             is_over.store(true, Ordering::Relaxed);
@@ -252,14 +244,13 @@ fn publish(place: usize, door: &Door, ledger: &Mutex<Ledger>, is_silent: &Atomic
 /// `is_over` is set.
 fn receive(
     place: usize,
-    version: Version,
     door: &Door,
     ledger: &Mutex<Ledger>,
     is_over: &AtomicBool,
 ) {
     let subscription = door.subscribe(TOPIC);
     let (begun, streams) = (Instant::now(), BTreeMap::new());
-    let session = Session { place, version, begun, ended: None, streams, reported: Vec::new() };
+    let session = Session { place, begun, ended: None, streams, reported: Vec::new() };
     let at = {
         let mut ledger = lock(ledger);
         ledger.sessions.push(session);
@@ -284,11 +275,8 @@ fn read(
     while !is_over.load(Ordering::Relaxed) {
         let Some(event) = stream.next(INTERVAL)? else { continue };
         let mut ledger = lock(ledger);
-        let Ledger { sessions, early, .. } = &mut *ledger;
-        let Some(session) = sessions.get_mut(at) else { continue };
-        let is_early = session.version == Version::Released && session.begun.elapsed() < KNOWN;
+        let Some(session) = ledger.sessions.get_mut(at) else { continue };
         match event {
-            Event::Missed(_) if is_early => *early += 1,
             Event::Missed(count) => {
                 let (place, after) = (session.place, session.begun.elapsed().as_secs_f64());
                 let senders: Vec<&MemberIncarnation> = session.streams.keys().collect();

@@ -1,10 +1,10 @@
-//! Everything that users of the released commits rely on works today: `tests/released/` has the
-//! commands, settings, answers, tables, metrics and files of those commits, and files that their
-//! programs stored. `api.rs` checks their public Rust items.
+//! What users of the latest release rely on works today, and the files of every release open.
+//! `tests/released/` has those files, and the release's commands, settings, answers, tables and
+//! metrics.
 //!
 //! The lists of names were written by these tests, run with the released program in
 //! `SPINGLASS_RELEASED`: see `tests/released/README.md`. A later tree may add to each list, and
-//! take nothing away.
+//! takes a name away only with an upgrade step in the changelog.
 
 mod answers;
 mod commands;
@@ -15,6 +15,7 @@ pub(crate) mod running;
 mod settings;
 mod store_answers;
 mod stored;
+mod stored_agent;
 mod stored_state;
 
 use std::collections::BTreeSet;
@@ -30,16 +31,8 @@ const RECORDED: &str = "SPINGLASS_RELEASED";
 
 /// The fixture directories, named by commit, of the releases that have a key-value store. The first
 /// release's files are in their parent.
-const FOLDERS: [&str; 3] = ["13de4b8a", "be049dba", LATEST];
-const LATEST: &str = "49de5fac";
-
-/// Suffixes of recorded interface entries that were bugs in earlier releases, and are exempt from
-/// the compatibility check.
-const CORRECTED: [&str; 1] = [
-    // Traefik 2 refuses the whole answer for it. The scenario `traefik_applies_weights` covers the
-    // current form.
-    ".loadBalancer.servers[].weight number",
-];
+const FOLDERS: [&str; 4] = ["13de4b8a", "be049dba", "49de5fac", LATEST];
+const LATEST: &str = "dff61fb9";
 
 /// Runs `test` for the release `first` and for each later one, in parallel.
 fn for_releases_since(first: &str, test: fn(&str)) {
@@ -71,9 +64,9 @@ fn read_all(name: &str) -> String {
     texts.join("\n")
 }
 
-/// Returns the lines of the fixture `name` from all releases, without comments and blank lines.
+/// Returns the lines of the fixture `name` of the latest release, without comments and blank lines.
 fn lines(name: &str) -> Vec<String> {
-    let text = read_all(name);
+    let text = read(&format!("{LATEST}/{name}"));
     let lines = text.lines().map(str::trim_end);
     lines.filter(|line| !line.is_empty() && !line.starts_with('#')).map(str::to_owned).collect()
 }
@@ -98,9 +91,8 @@ fn said(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr].concat()).into_owned()
 }
 
-/// Asserts backward compatibility: `found` must contain every interface entry of earlier releases
-/// in the baseline file `name`. In recording mode, first saves `found` as the latest release's
-/// baseline.
+/// Asserts backward compatibility: `found` must contain every interface entry in the latest
+/// release's baseline file `name`. In recording mode, first saves `found` as that baseline.
 fn hold(name: &str, about: &str, found: &BTreeSet<String>) {
     if std::env::var_os(RECORDED).is_some() {
         let text: String = found.iter().map(|line| format!("{line}\n")).collect();
@@ -110,15 +102,14 @@ fn hold(name: &str, about: &str, found: &BTreeSet<String>) {
     compare(name, found);
 }
 
-/// Asserts that the current build's interface entries, `found`, include all those of earlier
-/// releases in the baseline file `name`.
+/// Asserts that the current build's interface entries, `found`, include all those in the latest
+/// release's baseline file `name`.
 fn compare(name: &str, found: &BTreeSet<String>) {
     // A value that is null in one run has a type in another.
     let nulls = |line: &str| line.rsplit_once(' ').map(|(place, _)| format!("{place} null"));
     let places: BTreeSet<_> = found.iter().filter_map(|line| nulls(line)).collect();
     let is_there = |line: &String| {
         found.contains(line)
-            || CORRECTED.iter().any(|end| line.ends_with(end))
             || places.contains(line)
             || nulls(line).is_some_and(|it| found.contains(&it))
     };

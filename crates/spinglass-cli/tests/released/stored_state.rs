@@ -15,7 +15,7 @@ use crate::machines::identities::files_in;
 
 /// A copy of the on-disk state of a fleet run by an earlier release, with the responses that its
 /// agents gave before stopping.
-struct Stored {
+pub(super) struct Stored {
     /// The directory in `tests/released/` that holds this saved fleet state.
     name: String,
     expected: Json,
@@ -24,7 +24,7 @@ struct Stored {
 }
 
 impl Stored {
-    fn restore(release: &str, name: &str, test: &str) -> Self {
+    pub(super) fn restore(release: &str, name: &str, test: &str) -> Self {
         let name = format!("{release}/stored/{name}");
         let expected = read(&format!("{name}/expected.json"));
         let expected: Json = serde_json::from_str(&expected).expect("valid JSON");
@@ -50,12 +50,22 @@ impl Stored {
         Self { name, expected, folders }
     }
 
+    /// What the release's agents answered before they stopped.
+    pub(super) const fn expected(&self) -> &Json {
+        &self.expected
+    }
+
+    /// The state directory of the first agent.
+    pub(super) fn folder(&self) -> &Folder {
+        &self.folders[0].1
+    }
+
     /// Starts an agent of the current build on each restored state directory.
-    fn start(&self) -> Vec<HttpAgent> {
+    pub(super) fn start(&self) -> Vec<HttpAgent> {
         self.start_with(&[])
     }
 
-    fn start_with(&self, more: &[&str]) -> Vec<HttpAgent> {
+    pub(super) fn start_with(&self, more: &[&str]) -> Vec<HttpAgent> {
         let mut agents: Vec<HttpAgent> = Vec::new();
         for (name, folder) in &self.folders {
             let path = |file: &str| folder.0.join(file).display().to_string();
@@ -78,11 +88,13 @@ impl Stored {
     }
 
     /// Checks that no agent has set a file aside, as it does if it cannot read every record.
-    fn assert_undamaged(&self) {
+    pub(super) fn assert_undamaged(&self) {
         for (_, folder) in &self.folders {
             for entry in fs::read_dir(&folder.0).expect("the folder is listed") {
                 let name = entry.expect("the entry is readable").file_name();
-                assert!(!name.to_string_lossy().contains("damaged"), "{}: {name:?}", self.name);
+                let name = name.to_string_lossy();
+                let is_set_aside = name.contains(".damaged") || name.contains(".old");
+                assert!(!is_set_aside, "{}: {name}", self.name);
             }
         }
     }
@@ -100,7 +112,7 @@ impl Stored {
     }
 
     /// Checks that an agent has all keys with their values, revisions and TTLs, and no others.
-    fn assert_keys(&self, agent: &HttpAgent) {
+    pub(super) fn assert_keys(&self, agent: &HttpAgent) {
         let mut listing = (0, String::new());
         wait_for("the store serves", || {
             listing = agent.http("GET", "/v1/kv", "");
@@ -190,6 +202,8 @@ fn open_lone_agent(release: &str) {
         agent.http("GET", "/v1/services/orders/route?key=ada", "").0 == 200
     });
 
+    stored.assert_undamaged();
+
     // Today's agent has written to the files since. They must open again.
     drop(agents);
     let agents = stored.start();
@@ -206,6 +220,7 @@ fn open_fleet(release: &str) {
     let stored = Stored::restore(release, "fleet", "power");
     let agents = stored.start();
     agents.iter().for_each(|agent| stored.assert_keys(agent));
+    stored.assert_undamaged();
     stored.assert_continues(&agents[1]);
     wait_for("the key with a short TTL expires", || {
         agents[2].http("GET", "/v1/kv/expires", "").0 == 404

@@ -107,6 +107,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn names_saved_by_an_earlier_release_load() {
+        let state = "../../tests/released/dff61fb9/stored/failures/f1/state";
+        let names = Arc::<MemberNames>::default();
+        NamesFile::open(&Path::new(env!("CARGO_MANIFEST_DIR")).join(state), &names).unwrap();
+        let mut loaded: Vec<_> = names.all().into_iter().map(|(_, name)| name).collect();
+        loaded.sort();
+        assert_eq!(loaded, ["f1", "f2"]);
+    }
+
+    #[test]
     fn saved_names_load_a_damaged_file_is_replaced_and_a_later_one_is_kept() {
         let state = std::env::temp_dir().join(format!("spinglass-names-{}", std::process::id()));
         let (member, names) = (MemberId([7; 16]), Arc::<MemberNames>::default());
