@@ -8,6 +8,7 @@ use spinglass::{Node, Store};
 use crate::attributes::UserAttributes;
 use crate::bans::GuardSlot;
 use crate::broker::Broker;
+use crate::guard_items::GuardItems;
 use crate::history::Recorder;
 use crate::services::Registry;
 use crate::{Error, ErrorKind, Result};
@@ -26,6 +27,7 @@ pub struct Agent {
     history: Recorder,
     pub(crate) user_attributes: UserAttributes,
     pub(crate) guard: GuardSlot,
+    pub(crate) guard_items: Option<Arc<GuardItems>>,
 }
 
 impl fmt::Debug for Agent {
@@ -39,7 +41,16 @@ impl Agent {
     #[must_use]
     pub fn new(node: Weak<Node>) -> Self {
         let (history, user_attributes, guard) = Default::default();
-        Self { node, store: None, registry: None, broker: None, history, user_attributes, guard }
+        Self {
+            node,
+            store: None,
+            registry: None,
+            broker: None,
+            history,
+            user_attributes,
+            guard,
+            guard_items: None,
+        }
     }
 
     /// Sets the key-value store that the agent serves to its callers.

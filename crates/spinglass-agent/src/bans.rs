@@ -2,12 +2,21 @@
 //! agent only holds its report, for as long as it is connected.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::UNIX_EPOCH;
 
 use serde::{Deserialize, Serialize};
 
+use crate::guard_items::GuardItems;
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
+
+/// The topic on which login guards publish failed logins, under keys of the form `RULE ADDRESS
+/// SERIES`.
+pub const EVIDENCE_TOPIC: &str = "guard/evidence";
+/// The topic on which operators' manual bans and pardons are published. Its item keys are `ban
+/// ADDRESS` and `pardon ADDRESS`.
+pub const ORDERS_TOPIC: &str = "guard/orders";
 
 /// The maximum number of address bans that the agent accepts from the guard process.
 pub const BANS_MAX: usize = 50_000;
@@ -105,6 +114,19 @@ impl Drop for GuardHandle {
 }
 
 impl Agent {
+    /// Saves the items that this agent puts on the guard's topics.
+    #[must_use]
+    pub fn with_guard_items(mut self, guard_items: Option<Arc<GuardItems>>) -> Self {
+        self.guard_items = guard_items;
+        self
+    }
+
+    /// The file with this agent's bans, pardons and evidence; `None` if it runs in memory.
+    #[must_use]
+    pub fn guard_file(&self) -> Option<&Path> {
+        self.guard_items.as_deref().map(GuardItems::path)
+    }
+
     /// Lists the active address bans of this machine's guard process, sorted by rule and address.
     /// Empty if no guard is connected.
     ///

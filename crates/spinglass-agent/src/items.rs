@@ -9,6 +9,7 @@ use spinglass::items::{
 };
 use spinglass::{Draft, Filter, Name, Row};
 
+use crate::guard_items::GuardItems;
 use crate::json::{of_json, row_to_json};
 use crate::types::ValueInfo;
 use crate::{Agent, Caller, Error, Permission, Result};
@@ -69,7 +70,10 @@ impl Agent {
         ttl: Duration,
     ) -> Result<()> {
         caller.authorize(Permission::Write)?;
-        Ok(self.items()?.put(topic, key, value, ttl).await?)
+        match &self.guard_items {
+            Some(saved) if GuardItems::covers(topic) => saved.put(topic, key, value, ttl).await,
+            _ => Ok(self.items()?.put(topic, key, value, ttl).await?),
+        }
     }
 
     /// Deletes the item that this agent has published under `topic` and `key`. Returns whether the
@@ -79,7 +83,10 @@ impl Agent {
     /// As [`put_item`](Self::put_item).
     pub async fn delete_item(&self, caller: &Caller, topic: &str, key: &str) -> Result<bool> {
         caller.authorize(Permission::Write)?;
-        Ok(self.items()?.delete(topic, key).await?)
+        match &self.guard_items {
+            Some(saved) if GuardItems::covers(topic) => saved.delete(topic, key).await,
+            _ => Ok(self.items()?.delete(topic, key).await?),
+        }
     }
 
     /// Returns the replicated items on `topics` that match `condition`. If a topic must first be

@@ -20,6 +20,7 @@ mod echoes;
 mod error;
 pub mod escape;
 pub mod events;
+pub mod guard_items;
 pub mod hex;
 pub mod history;
 #[doc(hidden)]

@@ -71,10 +71,14 @@ impl Config {
     pub fn read(path: &Path) -> Result<Self> {
         let text = std::fs::read_to_string(path);
         let text = text.with_context(|| format!("cannot read {}", path.display()))?;
-        Self::parse(&text).with_context(|| format!("invalid settings in {}", path.display()))
+        let mut directory = std::path::absolute(path)?;
+        directory.pop();
+        let config = Self::parse(&text, &directory);
+        config.with_context(|| format!("invalid settings in {}", path.display()))
     }
 
-    pub(crate) fn parse(text: &str) -> Result<Self> {
+    /// Parses settings whose relative paths start at `directory`.
+    pub(crate) fn parse(text: &str, directory: &Path) -> Result<Self> {
         let FileSettings { allow, operators, guard } = toml::from_str(text)?;
         let has_rules = (1..=RULES_MAX).contains(&guard.len());
         ensure!(has_rules, "expected 1 to {RULES_MAX} rules, such as [guard.ssh]");
@@ -82,14 +86,14 @@ impl Config {
         ensure!(!operators.concat().contains('*'), "`operators` takes full names, not patterns");
         let allow: Vec<_> = allow.iter().map(|text| network(text)).collect::<Result<_>>()?;
         let rule = |(name, settings): (String, _)| {
-            Rule::new(&name, settings, &allow).with_context(|| format!("[guard.{name}]"))
+            Rule::new(&name, settings, &allow, directory).with_context(|| format!("[guard.{name}]"))
         };
         Ok(Self { operators, rules: guard.into_iter().map(rule).collect::<Result<_>>()? })
     }
 }
 
 impl Rule {
-    fn new(name: &str, settings: RuleSettings, allow: &[IpNet]) -> Result<Self> {
+    fn new(name: &str, settings: RuleSettings, allow: &[IpNet], directory: &Path) -> Result<Self> {
         // The name becomes part of nft's input.
         let is_plain = name.bytes().all(|it| it.is_ascii_alphanumeric() || b"-_".contains(&it));
         ensure!(
@@ -99,8 +103,10 @@ impl Rule {
         let threshold = threshold(&settings)?;
         let source = match (settings.file, settings.command, settings.stdin) {
             (None, None, false) => None,
-            (Some(path), None, false) => Some(Source::File(path)),
-            (None, Some(script), false) => Some(Source::Command(script)),
+            (Some(path), None, false) => Some(Source::File(directory.join(path))),
+            (None, Some(script), false) => {
+                Some(Source::Command { script, directory: directory.into() })
+            }
             (None, None, true) => Some(Source::Stdin),
             _ => bail!("set only one of `file`, `command` and `stdin`"),
         };
@@ -147,10 +153,14 @@ fn network(text: &str) -> Result<IpNet> {
 mod tests {
     use super::*;
 
+    fn parse(text: &str) -> Result<Config> {
+        Config::parse(text, Path::new("/"))
+    }
+
     #[test]
     fn the_login_guards_packaged_and_default_settings_do_not_enforce_bans() {
         for text in [include_str!("../../../deploy/guard.toml"), "[guard.a]\nports = [22]"] {
-            assert!(Config::parse(text).unwrap().rules.iter().all(|rule| !rule.enforce));
+            assert!(parse(text).unwrap().rules.iter().all(|rule| !rule.enforce));
         }
     }
 
@@ -173,7 +183,7 @@ mod tests {
             ("file = 'a'\nregex = ['.*? <ADDRESS>']", "lazy"),
             ("[guard.'a; flush ruleset']", "name"),
         ] {
-            let error = format!("{:#}", Config::parse(&format!("[guard.a]\n{text}")).unwrap_err());
+            let error = format!("{:#}", parse(&format!("[guard.a]\n{text}")).unwrap_err());
             assert!(error.contains(named), "{text}: {error}");
         }
     }

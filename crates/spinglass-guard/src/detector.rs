@@ -3,6 +3,7 @@
 //! Bans are a function of the live items, the own failures and the time, so the order of arrival
 //! does not matter. Times are milliseconds of the fleet's corrected clock.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -16,6 +17,7 @@ use crate::config::Config;
 use crate::items::{self, Content, OrderKind};
 use crate::ledger::Ledger;
 use crate::orders::{Order, Orders};
+use crate::pardons::Pardon;
 use crate::protocol::Reporter;
 use crate::verdict::Ban;
 
@@ -90,13 +92,25 @@ pub(crate) struct Detector {
     reporters: BTreeSet<Arc<Reporter>>,
     claim_bytes: usize,
     bans: BTreeMap<Key, Ban>,
+    have_pardons_changed: bool,
     pub(crate) counters: GuardCounters,
 }
 
 impl Detector {
     pub(crate) fn new(config: Arc<Config>, own: Reporter) -> Self {
         let (ledger, orders, cases, reporters, bans, counters) = Default::default();
-        Self { config, own, ledger, orders, cases, reporters, claim_bytes: 0, bans, counters }
+        Self {
+            config,
+            own,
+            ledger,
+            orders,
+            cases,
+            reporters,
+            claim_bytes: 0,
+            bans,
+            have_pardons_changed: false,
+            counters,
+        }
     }
 
     pub(crate) const fn bans(&self) -> &BTreeMap<Key, Ban> {
@@ -171,15 +185,49 @@ impl Detector {
     /// Records a pardon (unban) of `address` that came over the control socket because the command
     /// could not publish it through the agent.
     pub(crate) fn on_pardon(&mut self, address: Address, now: u64) {
-        let (kind, expires_ms) = (OrderKind::Pardon, now + TTL_MAX.as_millis() as u64);
-        self.orders.insert((kind, address), Order { given_ms: now, expires_ms, publisher: None });
-        // Without a member id, the item of an earlier pardon does not replace this one.
-        let own = Arc::new(Reporter { machine: self.own.machine.clone(), id: String::new() });
+        let (machine, expires_ms) = (self.own.machine.clone(), now + TTL_MAX.as_millis() as u64);
+        self.add_pardon(Pardon { address, machine, given_ms: now, expires_ms });
+    }
+
+    /// Applies a pardon that has not come as an item, if this machine obeys its giver.
+    pub(crate) fn add_pardon(&mut self, Pardon { address, machine, given_ms, expires_ms }: Pardon) {
+        // Under an id that no member has, the item of an earlier pardon does not replace this one.
+        let giver = Arc::new(Reporter { id: format!("unpublished {machine}"), machine });
+        if !self.obeys(&giver) {
+            return;
+        }
+        let kind = OrderKind::Pardon;
+        if giver.machine == self.own.machine {
+            self.orders.insert((kind, address), Order { given_ms, expires_ms, publisher: None });
+        }
         for rule in 0..self.config.rules.len() {
-            let (reporter, order, times) = (Arc::clone(&own), Some(kind), [now].into());
+            let (reporter, order, times) = (Arc::clone(&giver), Some(kind), [given_ms].into());
             let claim = Claim { reporter, order, series: 0, times, expires_ms, is_stale: false };
             self.replace(Key { rule, address }, claim, true);
         }
+    }
+
+    /// Whether a pardon has come or gone since the last call.
+    pub(crate) fn take_pardons_changed(&mut self) -> bool {
+        std::mem::take(&mut self.have_pardons_changed)
+    }
+
+    /// Returns each machine's latest pardon of each address.
+    pub(crate) fn pardons(&self) -> Vec<Pardon> {
+        let mut pardons = Vec::new();
+        for (key, case) in &self.cases {
+            for claim in case.claims.iter().filter(|it| it.order == Some(OrderKind::Pardon)) {
+                pardons.push(Pardon {
+                    address: key.address,
+                    machine: claim.reporter.machine.clone(),
+                    given_ms: claim.times[0],
+                    expires_ms: claim.expires_ms,
+                });
+            }
+        }
+        pardons.sort_by_cached_key(|it| (it.address, it.machine.clone(), Reverse(it.given_ms)));
+        pardons.dedup_by(|one, other| one.address == other.address && one.machine == other.machine);
+        pardons
     }
 
     /// Shifts the expiry of active bans by a clock jump of `step_ms`, so that their remaining
@@ -196,6 +244,7 @@ impl Detector {
     }
 
     fn replace(&mut self, key: Key, claim: Claim, is_live: bool) {
+        self.have_pardons_changed |= claim.order == Some(OrderKind::Pardon);
         let case = self.cases.entry(key).or_default();
         case.due_ms = 0;
         if is_live && claim.order.is_some() {

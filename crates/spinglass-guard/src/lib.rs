@@ -3,8 +3,8 @@
 //! `source` reads lines, `pattern` finds the address, and `replay` and `seen` drop old lines.
 //! `detector`, a state machine without I/O, keeps this machine's failures (`ledger`) and `orders`,
 //! joins them with other machines' items, and applies the pure function in `verdict`. `run`
-//! connects it to the agent (`protocol`) and to nftables (`firewall`). The command
-//! `spinglass guard` provides the sockets, and is the only user of the hidden modules.
+//! connects it to the agent (`protocol`), nftables (`firewall`) and the disk (`pardons`). The
+//! command `spinglass guard` provides the sockets, and is the only user of the hidden modules.
 
 #[doc(hidden)]
 pub mod address;
@@ -16,6 +16,7 @@ mod firewall;
 pub mod items;
 mod ledger;
 mod orders;
+mod pardons;
 #[doc(hidden)]
 pub mod pattern;
 mod prefix;

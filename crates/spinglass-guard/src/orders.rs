@@ -1,4 +1,4 @@
-//! This machine's orders. Agents hold items only in memory, so the guard puts lost ones again.
+//! This machine's orders. An agent may come back without them, so the guard puts lost ones again.
 
 use std::collections::BTreeMap;
 

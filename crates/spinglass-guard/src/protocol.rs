@@ -1,16 +1,12 @@
 //! The messages between a guard and its agent. Evidence and orders travel as ordinary items.
 
+use std::path::PathBuf;
+
 use anyhow::{Error, Result};
 use serde::{Deserialize, Serialize};
 use spinglass_agent::bans::{BanInfo, GuardCounters};
+pub use spinglass_agent::bans::{EVIDENCE_TOPIC, ORDERS_TOPIC};
 use spinglass_agent::items::{ItemInfo, ItemUpdate, ItemWrite};
-
-/// The topic on which login guards publish failed logins, under keys of the form `RULE ADDRESS
-/// SERIES`.
-pub const EVIDENCE_TOPIC: &str = "guard/evidence";
-/// The topic on which operators' manual bans and pardons are published. Its item keys are `ban
-/// ADDRESS` and `pardon ADDRESS`.
-pub const ORDERS_TOPIC: &str = "guard/orders";
 
 /// The machine and member id that published a failure report, ban or pardon. Several member ids may
 /// belong to one machine.
@@ -50,11 +46,13 @@ pub struct GuardAck {
     pub own: Reporter,
     /// The fleet's corrected time minus this machine's system time.
     pub clock_offset_ms: i64,
+    /// The absolute path of the agent's `state.guard`; `None` if the agent runs in memory.
+    pub guard_file: Option<PathBuf>,
 }
 
 impl GuardAck {
-    pub const fn new(own: Reporter, clock_offset_ms: i64) -> Self {
-        Self { own, clock_offset_ms }
+    pub const fn new(own: Reporter, clock_offset_ms: i64, guard_file: Option<PathBuf>) -> Self {
+        Self { own, clock_offset_ms, guard_file }
     }
 }
 

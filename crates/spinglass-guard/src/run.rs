@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
+use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use anyhow::{Error, Result};
 use futures_util::future::OptionFuture;
 use spinglass_agent::bans::BanInfo;
 use spinglass_agent::items::ItemUpdate;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep_until};
 use tracing::{info, warn};
@@ -19,6 +20,7 @@ use crate::address::Address;
 use crate::config::Config;
 use crate::detector::Detector;
 use crate::firewall::Firewall;
+use crate::pardons::PardonFile;
 use crate::protocol::{AgentLink, GuardAck, GuardReport, ORDERS_TOPIC, Reporter};
 use crate::source::{Batch, Collector};
 
@@ -46,13 +48,25 @@ enum Problem {
     Firewall,
     Write,
     Limit,
+    DamagedFile,
+    UnsavedPardons,
     Source(usize),
+}
+
+/// A pardon that an operator gives while the agent is down.
+#[derive(Debug)]
+pub struct PardonRequest {
+    pub address: Address,
+    /// Signalled once the guard has taken the pardon, and tried to save it.
+    pub done: oneshot::Sender<()>,
 }
 
 struct Guard<Link> {
     config: Arc<Config>,
     detector: Detector,
     firewall: Option<Firewall>,
+    /// `None` beside an agent that runs in memory.
+    pardon_file: Option<PardonFile>,
     link: Option<Link>,
     /// Whether the next report to the agent must list all bans, not only the changed ones.
     reports_all: bool,
@@ -75,7 +89,7 @@ pub async fn run<Link: AgentLink, Attempt>(
     config: Arc<Config>,
     (link, ack): (Link, GuardAck),
     reconnect: impl Fn() -> Attempt,
-    mut pardons: mpsc::Receiver<Address>,
+    mut pardons: mpsc::Receiver<PardonRequest>,
 ) -> Result<Infallible>
 where
     Attempt: Future<Output = Result<(Link, GuardAck)>> + Send + 'static,
@@ -84,6 +98,7 @@ where
         firewall: Firewall::start(Arc::clone(&config)).await?,
         detector: Detector::new(Arc::clone(&config), ack.own.clone()),
         config,
+        pardon_file: None,
         link: Some(link),
         reports_all: false,
         clock_offset_ms: ack.clock_offset_ms,
@@ -92,6 +107,7 @@ where
         write_at: Instant::now(),
         dropped: (0, Instant::now()),
     };
+    guard.open_pardon_file(ack.guard_file.as_deref()).await;
     let (sender, mut batches) = mpsc::channel(BATCHES_MAX);
     let (mut inputs, mut connecting) = (JoinSet::new(), JoinSet::new());
     for (index, rule) in guard.config.rules.iter().enumerate() {
@@ -107,14 +123,14 @@ where
         }
         tokio::select! {
             Some(batch) = batches.recv() => guard.on_batch(batch),
-            Some(address) = pardons.recv() => guard.on_pardon(address),
+            Some(request) = pardons.recv() => guard.on_pardon(request).await,
             Some(update) = OptionFuture::from(guard.link.as_mut().map(Link::next)) => match update {
                 Ok(update) => guard.on_update(update),
                 Err(error) if Link::is_denied(&error) => return Err(error),
                 Err(error) => guard.disconnect(&error),
             },
             Some(opened) = connecting.join_next() => match opened? {
-                Ok((link, ack)) => guard.reconnect(link, ack),
+                Ok((link, ack)) => guard.reconnect(link, ack).await,
                 Err(error) => guard.disconnect(&error),
             },
             Some(ended) = inputs.join_next() => ended?,
@@ -158,10 +174,11 @@ impl<Link: AgentLink> Guard<Link> {
         self.set_problem(Problem::Agent, Some(format!("no connection to the agent: {error:#}")));
     }
 
-    fn reconnect(&mut self, link: Link, ack: GuardAck) {
+    async fn reconnect(&mut self, link: Link, ack: GuardAck) {
         (self.link, self.reports_all, self.clock_offset_ms) =
             (Some(link), true, ack.clock_offset_ms);
         self.detector.on_reconnect(ack.own);
+        self.open_pardon_file(ack.guard_file.as_deref()).await;
         self.set_problem(Problem::Agent, None);
     }
 
@@ -175,10 +192,40 @@ impl<Link: AgentLink> Guard<Link> {
         self.set_problem(Problem::Source(rule), problem);
     }
 
-    fn on_pardon(&mut self, address: Address) {
+    async fn on_pardon(&mut self, PardonRequest { address, done }: PardonRequest) {
         info!(%address, "pardoned without the agent");
         let now = self.now();
         self.detector.on_pardon(address, now);
+        self.save_pardons().await;
+        // The command may have given up.
+        let _ = done.send(());
+    }
+
+    /// Loads the pardons beside `agent_file`, unless they are loaded. An agent may come back with
+    /// another data directory.
+    async fn open_pardon_file(&mut self, agent_file: Option<&Path>) {
+        let file = agent_file.map(PardonFile::beside);
+        if file.as_ref().map(PardonFile::path) == self.pardon_file.as_ref().map(PardonFile::path) {
+            return;
+        }
+        self.pardon_file = file;
+        self.set_problem(Problem::UnsavedPardons, None);
+        let Some(file) = &mut self.pardon_file else { return };
+        let loaded = file.load().await;
+        for pardon in loaded.iter().flatten() {
+            self.detector.add_pardon(pardon.clone());
+        }
+        file.set(self.detector.pardons());
+        self.set_problem(Problem::DamagedFile, loaded.err());
+    }
+
+    async fn save_pardons(&mut self) {
+        let Some(file) = &mut self.pardon_file else { return };
+        if self.detector.take_pardons_changed() {
+            file.set(self.detector.pardons());
+        }
+        let problem = file.save().await.err();
+        self.set_problem(Problem::UnsavedPardons, problem);
     }
 
     fn on_update(&mut self, update: ItemUpdate) {
@@ -207,6 +254,7 @@ impl<Link: AgentLink> Guard<Link> {
         let may_decide = self.link.as_ref().is_none_or(Link::has_orders);
         let changed = if may_decide { self.decide(now) } else { Vec::new() };
         self.enforce(&changed, now).await;
+        self.save_pardons().await;
         if self.detector.counters.dropped > self.dropped.0 {
             self.dropped = (self.detector.counters.dropped, Instant::now());
             self.set_problem(Problem::Limit, Some(AT_LIMIT.into()));

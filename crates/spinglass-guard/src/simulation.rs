@@ -32,7 +32,7 @@ fn reporter(machine: &str, id: u64) -> Reporter {
 }
 
 fn detector(own: Reporter) -> Detector {
-    Detector::new(Arc::new(Config::parse(SETTINGS).unwrap()), own)
+    Detector::new(Arc::new(Config::parse(SETTINGS, std::path::Path::new("/")).unwrap()), own)
 }
 
 fn here() -> Detector {
@@ -163,6 +163,32 @@ fn a_republished_unban_does_not_cancel_later_login_failures() {
         report(&mut other, &["a", "b", "c"], CLIENT.address, time);
         assert_eq!(bans(&mut other, later), expected);
     }
+}
+
+#[test]
+fn a_restarted_guard_obeys_its_saved_pardons_before_any_agent_has_them() {
+    let mut guard = here();
+    give(&mut guard, "ops", OrderKind::Pardon, key(1).address, NOW);
+    give(&mut guard, "here", OrderKind::Pardon, key(2).address, NOW - BAN / 2);
+    guard.on_pardon(key(2).address, NOW);
+    give(&mut guard, "other", OrderKind::Pardon, key(3).address, NOW);
+    assert!(guard.take_pardons_changed() && !guard.take_pardons_changed());
+    let saved = guard.pardons();
+    assert_eq!(saved.len(), 2);
+
+    let mut guard = detector(reporter("here", 1));
+    for pardon in saved {
+        guard.add_pardon(pardon);
+    }
+    for number in 1..=3 {
+        report(&mut guard, &["a", "b", "c"], key(number).address, NOW);
+    }
+    guard.on_complete(NOW);
+    guard.update(NOW + REPUBLISH_MS);
+    assert_eq!(Vec::from_iter(guard.bans().keys()), [&key(3)]);
+    assert_eq!(guard.orders().missing(NOW).count(), 1, "only its own pardon is published");
+    report(&mut guard, &["a", "b", "c"], key(1).address, NOW + WITHIN);
+    assert_eq!(bans(&mut guard, NOW + WITHIN), 2, "later failures count");
 }
 
 #[test]

@@ -33,7 +33,11 @@ const UNTIMELY: &str =
 #[non_exhaustive]
 pub enum Source {
     File(PathBuf),
-    Command(String),
+    /// A shell command, and the directory in which it runs.
+    Command {
+        script: String,
+        directory: PathBuf,
+    },
     Stdin,
 }
 
@@ -119,8 +123,8 @@ impl Collector {
     pub(crate) async fn run(mut self, source: Source) {
         match source {
             Source::File(path) => self.follow_file(&path).await,
-            Source::Command(script) => loop {
-                let error = match self.follow_command(&script).await {
+            Source::Command { script, directory } => loop {
+                let error = match self.follow_command(&script, &directory).await {
                     Ok(status) => format!("its command has ended ({status})"),
                     Err(error) => format!("cannot run its command: {error}"),
                 };
@@ -162,8 +166,9 @@ impl Collector {
         }
     }
 
-    async fn follow_command(&mut self, script: &str) -> io::Result<ExitStatus> {
+    async fn follow_command(&mut self, script: &str, directory: &Path) -> io::Result<ExitStatus> {
         let mut command = shell(script);
+        command.current_dir(directory);
         let mut child = command.stdout(Stdio::piped()).process_group(0).spawn()?;
         let group = ProcessGroup::of(&child);
         self.restart(false);

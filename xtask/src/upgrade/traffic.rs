@@ -242,12 +242,7 @@ fn publish(place: usize, door: &Door, ledger: &Mutex<Ledger>, is_silent: &Atomic
 
 /// Subscribes at one agent and records its messages in the ledger, until the agent stops or
 /// `is_over` is set.
-fn receive(
-    place: usize,
-    door: &Door,
-    ledger: &Mutex<Ledger>,
-    is_over: &AtomicBool,
-) {
+fn receive(place: usize, door: &Door, ledger: &Mutex<Ledger>, is_over: &AtomicBool) {
     let subscription = door.subscribe(TOPIC);
     let (begun, streams) = (Instant::now(), BTreeMap::new());
     let session = Session { place, begun, ended: None, streams, reported: Vec::new() };

@@ -32,6 +32,7 @@ use spinglass::{Node, StartError, Store, Table, Value};
 use spinglass_agent::Agent;
 use spinglass_agent::broker::Broker;
 use spinglass_agent::events::{keep_logging_with_names, subscribe};
+use spinglass_agent::guard_items::GuardItems;
 use spinglass_agent::services::{Registry, RegistryError};
 use spinglass_doors::dns::Counts;
 use spinglass_doors::{http, sql, traces};
@@ -254,6 +255,12 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
         None => None,
     };
     let agent = agent.with_store(store.clone()).with_registry(registry.clone()).with_broker(broker);
+    let mut guard_items = None;
+    if let Some(file) = join.state_sibling(".guard") {
+        let restored = guard_items.insert(GuardItems::restore(&node, file).await);
+        tasks.spawn(Arc::clone(restored).keep_saved());
+    }
+    let agent = agent.with_guard_items(guard_items.clone());
     tasks.spawn(agent.clone().record_history());
     if let Some(file) = join.state_sibling(".failed") {
         tasks.spawn(spinglass_agent::internal::persist_failures(agent.clone(), file));
@@ -299,7 +306,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     }
     tasks.spawn(notify_ready(store.clone(), agent.broker().cloned()));
     let server = Server::new(Arc::clone(&node), agent, listener, datagram);
-    Ok((server, shutdown::Parts { node, store, registry, mqtt, tasks }))
+    Ok((server, shutdown::Parts { node, store, registry, mqtt, guard_items, tasks }))
 }
 
 fn print_started(started: &Started, format: Format) {

@@ -1,5 +1,6 @@
 """The guard through restarts and reloads. Usage, as root: recovery.py PROGRAM [CASE...]"""
 
+import json
 import sys
 from pathlib import Path
 
@@ -94,6 +95,80 @@ def a_pardon_needs_no_agent(operator: Machine, other: Machine) -> None:
     wait_for_all([other], client, refused=False)
 
 
+def restart(machines: list[Machine]) -> None:
+    for machine in machines:
+        machine.start_agent(new_key=False)
+        machine.start_guard()
+
+
+def cut_power(*machines: Machine) -> None:
+    for machine in machines:
+        kill_guard(machine)
+        kill_agent(machine)
+        machine.nft("flush ruleset")
+
+
+def bans_and_pardons_outlive_the_whole_fleet(operator: Machine, other: Machine) -> None:
+    clients = [f"198.18.7.{number}" for number in (1, 2, 3, 4)]
+    manual, detected, pardoned, pardoned_offline = clients
+    other.pipe([pardoned, detected] * 10)
+    for client in (manual, pardoned_offline):
+        operator.ask(f"guard ban {client}")
+    for client in clients:
+        wait_for_all([other], client)
+    operator.ask(f"guard pardon {pardoned}")
+    wait_for_all([other], pardoned, refused=False)
+    given = orders(operator, pardoned)
+    wait(lambda: pardoned in Path(f"{other.name}.state.guard.pardons").read_text())
+    wait(lambda: saved_failures(other, detected), 10)
+    kill_agent(operator)
+    assert not operator.ask(f"guard pardon {pardoned_offline}")["published"]
+    cut_power(operator, other)
+
+    # The failures are back before the machine that has pardoned them.
+    restart([other])
+    wait(lambda: detected in other.bans())
+    assert failures(other, pardoned) == 10 and pardoned not in other.bans()
+    restart([operator])
+    wait_for_all([operator, other], manual)
+    assert pardoned_offline not in operator.bans()
+    wait(lambda: len(orders(other, pardoned_offline)), 2)
+    wait(lambda: [it for it in clients if it in other.bans()], [manual, detected])
+    assert orders(other, pardoned) == given
+
+
+def saved_failures(machine: Machine, client: str) -> int:
+    items = json.loads(Path(f"{machine.name}.state.guard").read_text())["items"]
+    own = [it for it in items if f" {client} " in it["key"]]
+    return sum(len(it["payload"]["failures_ms"]) for it in own)
+
+
+def paths_in_settings_start_at_their_file(machine: Machine, _: Machine) -> None:
+    in_file, by_command = "198.18.8.1", "198.18.8.2"
+    settings = Path("elsewhere/guard.toml")
+    settings.parent.mkdir()
+    settings.write_text(
+        '[guard.file]\nfile = "file.log"\npattern = "address"\n'
+        '[guard.command]\ncommand = "tail -f command.log"\npattern = "address"\n'
+    )
+    logs = {in_file: settings.with_name("file.log"), by_command: settings.with_name("command.log")}
+    for path in logs.values():
+        path.touch()
+    kill_guard(machine)
+    machine.guard = machine.spawn("guard", f"./spinglass guard --config {settings}", is_daemon=True)
+
+    def is_counted(client: str) -> bool:
+        # Lines from before the guard has opened its source do not count.
+        with logs[client].open("a") as file:
+            file.write(f"{client}\n")
+        return failures(machine, client) > 0
+
+    wait(lambda: is_counted(in_file))
+    wait(lambda: is_counted(by_command))
+    kill_guard(machine)
+    machine.start_guard()
+
+
 def an_isolated_restart_keeps_evidence(other: Machine, machine: Machine) -> None:
     client = "198.18.6.1"
     machine.pipe([client] * 4)
@@ -130,6 +205,8 @@ CASES = [
     a_restored_ruleset_is_repaired,
     orders_outlive_all_agents,
     a_pardon_needs_no_agent,
+    bans_and_pardons_outlive_the_whole_fleet,
+    paths_in_settings_start_at_their_file,
     an_isolated_restart_keeps_evidence,
     a_reporting_guard_deletes_a_leftover_table,
 ]

@@ -89,14 +89,16 @@ class Machine:
         wait(lambda: text in Path(f"{self.name}.{suffix}").read_text())
 
     def start_agent(self, new_key: bool = True) -> None:
-        """Starts an agent. A new key gives it a new member id."""
+        """Starts an agent. A new key gives it a new member id, and an empty disk."""
         name = self.name
         if new_key:
+            for file in Path().glob(f"{name}.state*"):
+                file.unlink()
             run(f"./spinglass ca issue /lab/{name} --ca ca --out {name} --force")
         options = (
             f"--bind {self.v4}:7700 --seeds 192.0.2.1:7700,192.0.2.2:7700 "
             f"--group-key group.key --identity {name}.key --certificate {name}.crt "
-            "--trust ca/ca.crt --no-http --no-sql --no-dns --no-facts"
+            f"--state {name}.state --trust ca/ca.crt --no-http --no-sql --no-dns --no-facts"
         ).split()
         log = self.empty_log("agent")
         self.agent = Agent(self.namespace, "./spinglass", f"{name}.sock", options, log)

@@ -8,9 +8,11 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 use spinglass_guard::address::Address;
 use spinglass_guard::config::Config;
+use spinglass_guard::run::PardonRequest;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::mpsc::Sender;
+use tokio::sync::oneshot;
 use tokio::time::{sleep, timeout};
 
 use crate::socket::client::Client;
@@ -18,7 +20,8 @@ use crate::socket::endpoint::Socket;
 
 const SUFFIX: &str = ".guard";
 const REQUEST_BYTES_MAX: u64 = 128;
-const SERVE_TIMEOUT: Duration = Duration::from_secs(1);
+/// Long enough for the guard to save a pardon on a slow disk.
+const SERVE_TIMEOUT: Duration = Duration::from_secs(4);
 const ASK_TIMEOUT: Duration = Duration::from_secs(5);
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_secs(1);
 
@@ -37,7 +40,7 @@ impl Control {
 
     /// Answers allow-list queries and unban (pardon) requests on the control socket, one connection
     /// at a time.
-    pub(super) async fn serve(self, config: Arc<Config>, pardons: Sender<Address>) {
+    pub(super) async fn serve(self, config: Arc<Config>, pardons: Sender<PardonRequest>) {
         loop {
             let Ok((stream, _)) = self.listener.accept().await else {
                 sleep(ACCEPT_RETRY_DELAY).await;
@@ -55,13 +58,21 @@ impl Drop for Control {
     }
 }
 
-async fn answer(mut stream: UnixStream, config: &Config, pardons: &Sender<Address>) -> Result<()> {
+async fn answer(
+    mut stream: UnixStream,
+    config: &Config,
+    pardons: &Sender<PardonRequest>,
+) -> Result<()> {
     let mut request = String::new();
     (&mut stream).take(REQUEST_BYTES_MAX).read_to_string(&mut request).await?;
     let (verb, address) = request.split_once(' ').context("no address")?;
     let is_yes = match (verb, address.parse()) {
         ("allows", Ok(address)) => config.rules.iter().any(|rule| rule.allows(address)),
-        ("pardon", Ok(address)) => pardons.send(address).await.is_ok(),
+        ("pardon", Ok(address)) => {
+            let (done, is_done) = oneshot::channel();
+            pardons.send(PardonRequest { address, done }).await?;
+            is_done.await.is_ok()
+        }
         _ => bail!("invalid request"),
     };
     Ok(stream.write_u8(is_yes.into()).await?)

@@ -41,9 +41,11 @@ async fn take_reports(
     guard: &mut BufReader<UnixStream>,
 ) -> Result<()> {
     let (own, mut alarms) = (probe(agent).await?, Vec::new());
+    // The guard has another working directory.
+    let file = agent.guard_file().map(std::path::absolute).transpose()?;
     loop {
         let offset = DateTime::<Utc>::from(agent.node()?.items().now()) - Utc::now();
-        let ack = GuardAck::new(own.clone(), offset.num_milliseconds());
+        let ack = GuardAck::new(own.clone(), offset.num_milliseconds(), file.clone());
         reply(guard, &Answer::Guard(ack)).await?;
         let mut line = String::new();
         if guard.take(LINE_BYTES_MAX).read_line(&mut line).await? == 0 {
