@@ -222,7 +222,9 @@ async fn an_item_filter_reads_built_in_columns_unless_a_field_has_the_same_name(
 
 #[tokio::test]
 async fn a_watch_on_a_node_that_stops_ends_without_reporting_deletions() {
-    let node = Node::builder().start().await.unwrap();
+    // Watches go on running while a stopping node writes its state file.
+    let directory = tempfile::tempdir().unwrap();
+    let node = Node::builder().state_file(directory.path().join("state")).start().await.unwrap();
     // The subscriptions of a stopping node end in no particular order, so one topic proves little.
     let mut watches = Vec::new();
     for number in 0..32 {

@@ -175,6 +175,8 @@ def an_isolated_restart_keeps_evidence(other: Machine, machine: Machine) -> None
     wait(lambda: failures(other, client), 4)
     kill_guard(machine)
     kill_agent(machine)
+    # Without its file, only the other machine has the earlier failures.
+    Path(f"{machine.name}.state.guard").unlink(missing_ok=True)
     run(f"ip link set {machine.name} nomaster")
     machine.start_agent(new_key=False)
     machine.start_guard()

@@ -1,6 +1,5 @@
-//! What users of the latest release rely on works today, and the files of every release open.
-//! `tests/released/` has those files, and the release's commands, settings, answers, tables and
-//! metrics.
+//! Checks that the latest release's commands, settings, answers, tables and metrics work today, and
+//! that the files of every version open. `tests/released/` has them all.
 //!
 //! The lists of names were written by these tests, run with the released program in
 //! `SPINGLASS_RELEASED`: see `tests/released/README.md`. A later tree may add to each list, and

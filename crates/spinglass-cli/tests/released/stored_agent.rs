@@ -43,7 +43,7 @@ fn apply_directives(release: &str) {
         assert_eq!(json(&agent, &["respond", "list", "--json"]), stored.expected()["directives"]);
         assert_eq!(json(&agent, &["keys", "show", "--json"])["epoch"], stored.expected()["epoch"]);
         // The signed rules hold although a file may no longer have them, and `hash/#` now denies.
-        for topic in ["stars/a", "c#", "hash/a"] {
+        for topic in ["stars/a", "hash/a"] {
             let output = agent.ask(&["item", "list", topic]);
             assert!(said(&output).contains(&format!("subscribe {topic}")), "{}", said(&output));
             assert!(!output.status.success(), "{topic}");

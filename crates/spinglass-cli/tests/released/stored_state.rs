@@ -50,7 +50,7 @@ impl Stored {
         Self { name, expected, folders }
     }
 
-    /// What the release's agents answered before they stopped.
+    /// The responses that the release's agents gave before they stopped.
     pub(super) const fn expected(&self) -> &Json {
         &self.expected
     }

@@ -286,7 +286,7 @@ mod tests {
 
     #[test]
     fn a_deny_that_only_seems_to_protect_is_refused() {
-        for what in ["subscribe secret#", "publish secret/pay+", "door http"] {
+        for what in ["subscribe secret#", "publish secret/pay+", "door http", "write id in /"] {
             parse(&rule("/**", "deny", what)).expect_err(what);
             parse(&rule("/**", "allow", what)).expect(what);
         }

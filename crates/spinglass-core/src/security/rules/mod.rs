@@ -80,6 +80,8 @@ pub enum RuleError {
     NoZone,
     /// The rule denies a front end that does not check the rules.
     UncheckedDoor,
+    /// The rule denies an attribute that the agent sets itself, without regard to the rules.
+    ReservedAttribute,
 }
 
 impl fmt::Display for RuleError {
@@ -99,8 +101,8 @@ impl fmt::Display for RuleError {
                  end with a star, as in net.*"
             }
             Self::Segment => {
-                "a name between slashes is empty, or has forbidden characters; the wildcards of \
-                 members and zones are * and **"
+                "a name between slashes is empty, or has forbidden characters: write zones in \
+                 small letters, and * or ** as the wildcards of members and zones"
             }
             Self::Zone => "a zone is written with a slash in front, such as /usa/ithaca",
             Self::Topic => "a topic is missing, or has blanks at its ends: say publish trades/**",
@@ -123,6 +125,9 @@ impl fmt::Display for RuleError {
             Self::NoZone => {
                 "it can never match: none of these zones is below that level; end the zone with \
                  /**, or lower the level"
+            }
+            Self::ReservedAttribute => {
+                "it would deny nothing, since only the agent itself sets this attribute: remove it"
             }
             Self::UncheckedDoor => {
                 "it would deny nothing, since only `door relay` is checked: remove it, and close \

@@ -14,6 +14,7 @@ use super::pattern::{LEVEL, ONE, REST, TAIL};
 use super::{ActionPattern, Effect, NamePattern, Policy, Rule, RuleError, WordPattern};
 use crate::interest::pattern::Pattern;
 use crate::security::identity::SpiffeId;
+use crate::table::is_reserved;
 
 /// The only front end that checks `door`.
 const CHECKED_DOOR: &str = "relay";
@@ -54,7 +55,12 @@ impl ActionPattern {
                 check_wildcards(topics, effect)?;
                 return Self::parse(&format!("{verb} {}", with_stars(topics)));
             }
-            Self::Write { attribute, .. } => check_attribute(attribute)?,
+            Self::Write { attribute, .. } => {
+                check_attribute(attribute)?;
+                if effect == Effect::Deny && is_reserved(attribute.as_str()) {
+                    return Err(RuleError::ReservedAttribute);
+                }
+            }
             Self::Install { function, zone, below } => {
                 check_word(function)?;
                 if below.is_some_and(|level| zone.depth_max() <= usize::from(level)) {
