@@ -682,9 +682,11 @@ impl Node {
             | Frame::Inventory(_)
             | Frame::Want(_)
             | Frame::List(_)
-            | Frame::Page(_) => {
+            | Frame::Page(_)
+            | Frame::LostRequest(_) => {
                 return self.on_table_frame(frame, from, now);
             }
+            Frame::LostRow(row) => return self.on_lost_row(row, from.id, now),
             // `on_frame` handles these, whether the sender is known or not.
             Frame::Spread(_)
             | Frame::SpreadToLeaf(_)

@@ -262,9 +262,21 @@ impl Node {
                 self.table.on_list((to, &region), (asker, cursor), is_silent, cx);
             }
             Frame::Page(page) => self.table.on_page(to, page, cx),
+            Frame::LostRequest(request) => self.table.on_lost_request(to, &region, &request, cx),
             _ => (),
         }
         Ok(())
+    }
+
+    /// Verifies and keeps a row that tells of a lost zone.
+    pub(super) fn on_lost_row(
+        &mut self,
+        row: UnverifiedRow<'_>,
+        from: MemberId,
+        now: Now,
+    ) -> Result<(), Reject> {
+        self.check_row(&row, from, now)?;
+        self.table.on_lost_row(row, &mut table_cx!(self, now.wall_ms))
     }
 
     /// Verifies a table row, from any sender, merges it into the table, and applies any directive

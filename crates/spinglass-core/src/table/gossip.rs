@@ -116,6 +116,7 @@ impl Table {
         self.pass_on(cx);
         let partners = self.choose_partners();
         self.retry_listing(&partners, cx);
+        self.request_lost(&partners, cx);
         for to in partners.into_iter().filter(|_| !self.is_being_listed()) {
             cx.outbox.later(to, Content::TableDigest);
         }

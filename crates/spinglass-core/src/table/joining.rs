@@ -8,6 +8,7 @@ use core::time::Duration;
 
 use super::gossip::Use;
 use super::listing::Listing;
+use super::lost_exchange::Exchanges;
 use super::{Table, TableCx};
 use crate::interest;
 
@@ -40,6 +41,7 @@ pub(super) struct Join {
     /// The last round in which a full table refused a member: either this agent refused another, or
     /// was itself refused.
     pub(super) refused_round: Option<u32>,
+    pub(super) exchanges: Exchanges,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

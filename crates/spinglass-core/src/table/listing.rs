@@ -20,7 +20,7 @@ use crate::wire::frame::types::Frame;
 use crate::wire::outbox::Content;
 use crate::wire::table::listing::{Cursor, PAGE_ROWS_MAX, Page};
 
-const PAGE_BYTES_MAX: usize = 8 << 10;
+pub(super) const PAGE_BYTES_MAX: usize = 8 << 10;
 /// The per-round byte budget for serving table downloads to joining agents, as a multiple of the
 /// gossip budget.
 pub(super) const BUDGET_TIMES: usize = 16;

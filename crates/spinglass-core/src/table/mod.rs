@@ -37,6 +37,7 @@ mod lasting;
 mod level;
 mod listing;
 mod lost;
+mod lost_exchange;
 mod news;
 pub mod object;
 mod objects;
@@ -278,7 +279,7 @@ pub struct Table {
     /// Addresses of agents that the region lost, with the round of the loss, oldest first. Each
     /// remaining agent tries one of them now and then.
     absent: Vec<(SocketAddr, u32)>,
-    /// The last rows of the zones that fell silent, oldest first.
+    /// The last rows of the zones that fell silent, and their removals, oldest first.
     lost: Vec<lost::Lost>,
     /// Counts changes of the rows held.
     revision: u64,
@@ -482,6 +483,7 @@ impl Table {
         }
         self.forget_news();
         self.events = Vec::new();
+        self.join.exchanges = lost_exchange::Exchanges::SETTLED;
     }
 
     pub(crate) fn share(&mut self, pool: Box<dyn RowPool>) {

@@ -21,6 +21,7 @@ use crate::wire::multicast::packet::PacketRef;
 use crate::wire::multicast::position::Position;
 use crate::wire::table::gossip::{Inventory, TableDigest, Want};
 use crate::wire::table::listing::{Cursor, Page};
+use crate::wire::table::lost::LostRequest;
 use crate::wire::table::object::{self, Ask, PieceRef};
 use crate::wire::table::object_name::ObjectName;
 use crate::wire::table::query::{self, Message};
@@ -170,6 +171,10 @@ frames! {
         SIGNAL = 60: Signal(SignedSignal<'a>),
         /// A request to a publisher about its history, or the answer.
         HISTORY = 61: History(HistoryMessage),
+        /// A request for the rows that tell of lost zones.
+        LOST_REQUEST = 62: LostRequest(LostRequest),
+        /// The last row of a lost zone, or the tombstone that has removed one, not yet verified.
+        LOST_ROW = 63: LostRow(UnverifiedRow<'a>),
     }
     others {
         /// A fleet query, its acknowledgment, a fragment of its response, or a request for

@@ -2,6 +2,7 @@
 
 pub(crate) mod gossip;
 pub(crate) mod listing;
+pub(crate) mod lost;
 pub(crate) mod object;
 pub(crate) mod object_name;
 pub(crate) mod query;

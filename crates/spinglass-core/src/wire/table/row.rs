@@ -403,6 +403,10 @@ impl<'a> UnverifiedRow<'a> {
         self.draft.kind == Kind::Order
     }
 
+    pub(crate) const fn is_removed(&self) -> bool {
+        self.draft.is_removed
+    }
+
     pub(crate) const fn zone(&self) -> &ZonePath {
         &self.draft.zone
     }

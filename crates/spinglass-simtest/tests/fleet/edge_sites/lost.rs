@@ -36,6 +36,84 @@ fn a_lost_site_raises_an_alarm_until_it_returns_or_is_removed() {
     });
 }
 
+async fn forget(machine: &Machine) {
+    let remove = async |node: &spinglass::Node| {
+        node.table().remove_lost_zone(&ZonePath::parse("/site1").unwrap()).await
+    };
+    machine.run(remove).await.unwrap().unwrap();
+}
+
+#[test]
+fn restarted_agents_learn_of_a_lost_site_and_can_remove_it() {
+    simulate(Gateway::Nat, (2, 1), async |machines, state| {
+        state.borrow_mut().cut_off.insert(CENTRE);
+        sleep(100 * S).await;
+        // In the end only the other site has seen the loss, and then nobody.
+        let mut alive = Vec::new();
+        for index in (0..CENTRE).chain([CENTRE + 1]) {
+            alive.push(machines[index].restart(index, 1).await);
+            sleep(15 * S).await;
+            assert_eq!(alarmed(&alive), alive.len());
+        }
+        let zones = alive[0].run(async |node| node.table().lost_zones().await).await;
+        assert!(zones.unwrap().unwrap()[0].silent_for > 200 * S, "a restart prolongs no alarm");
+        forget(&alive[3]).await;
+        sleep(10 * S).await;
+        assert_eq!(alarmed(&alive), 0);
+    });
+}
+
+#[test]
+fn an_agent_that_restarts_while_a_site_is_suspected_learns_of_its_loss() {
+    for delay in [2, 6, 10, 14] {
+        simulate(Gateway::Nat, (1, 1), async move |machines, state| {
+            state.borrow_mut().cut_off.insert(CENTRE);
+            sleep(delay * S).await;
+            let restarted = [machines[4].restart(4, 1).await];
+            sleep(60 * S).await;
+            assert_eq!(alarmed(&restarted), 1, "after {delay} s");
+        });
+    }
+}
+
+#[test]
+fn an_agent_that_has_missed_a_removal_does_not_bring_the_lost_site_back() {
+    simulate(Gateway::Routed, (1, 1), async |machines, state| {
+        state.borrow_mut().cut_off.insert(CENTRE);
+        sleep(30 * S).await;
+        state.borrow_mut().cut_off.insert(5);
+        forget(&machines[0]).await;
+        // The tables drop the tombstone.
+        sleep(900 * S).await;
+        assert_eq!(alarmed(&machines[5..CENTRE]), 1);
+        state.borrow_mut().cut_off.remove(&5);
+        let mut centre = machines[..CENTRE].to_vec();
+        centre[4] = machines[4].restart(4, 1).await;
+        sleep(120 * S).await;
+        assert_eq!(alarmed(&centre), 0);
+
+        state.borrow_mut().cut_off.clear();
+        sleep(90 * S).await;
+        state.borrow_mut().cut_off.insert(CENTRE);
+        sleep(40 * S).await;
+        centre[3] = machines[3].restart(3, 1).await;
+        sleep(15 * S).await;
+        assert_eq!(alarmed(&centre), CENTRE, "a removal holds for one loss");
+    });
+}
+
+#[test]
+fn a_restarted_agent_learns_of_more_lost_sites_than_one_answer_holds() {
+    simulate(Gateway::Routed, (50, 1), async |machines, state| {
+        state.borrow_mut().cut_off = (CENTRE..machines.len()).collect();
+        sleep(60 * S).await;
+        let restarted = machines[4].restart(4, 1).await;
+        sleep(15 * S).await;
+        let zones = restarted.run(async |node| node.table().lost_zones().await).await;
+        assert_eq!(zones.unwrap().unwrap().len(), 50);
+    });
+}
+
 #[test]
 fn a_site_that_sends_but_receives_nothing_is_lost() {
     simulate(Gateway::Routed, (1, 1), async |machines, state| {

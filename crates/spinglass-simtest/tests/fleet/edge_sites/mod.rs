@@ -99,6 +99,13 @@ impl Machine {
         Self { process, node: Rc::new(within(process, builder.start()).await.unwrap().unwrap()) }
     }
 
+    /// Ends the machine's agent at once, and starts it again with its state.
+    async fn restart(&self, machine: usize, site_size: usize) -> Self {
+        self.process.kill();
+        sleep(S).await;
+        Self::start(machine, site_size).await
+    }
+
     fn run<T: 'static>(
         &self,
         work: impl AsyncFnOnce(&Node) -> T + 'static,
