@@ -21,6 +21,13 @@ pub(crate) enum Gateway {
     Nat,
     /// Gives it another port for each destination.
     SymmetricNat,
+    /// A firewall that lets in any port of a host that was sent to: the address-dependent filtering
+    /// of RFC 4787.
+    AddressFirewall,
+    /// A NAT with one port for all destinations, and that filtering.
+    AddressNat,
+    /// A NAT with one port for all destinations, which lets in everybody.
+    OpenNat,
 }
 
 /// The state of all sites' routers.
@@ -29,7 +36,7 @@ pub(crate) struct Gateways {
     kind: Gateway,
     /// The outer address of a socket, perhaps for one destination, and its last use.
     mappings: BTreeMap<(SocketAddr, Option<SocketAddr>), (SocketAddr, Duration)>,
-    /// The last use of each flow from an outer address to a destination.
+    /// The last use of each flow from an outer address to a [destination](Self::filtered).
     flows: BTreeMap<(SocketAddr, SocketAddr), Duration>,
     /// The socket behind each outer address. No port is used twice.
     sockets: BTreeMap<SocketAddr, SocketAddr>,
@@ -67,8 +74,18 @@ impl Gateways {
             return (source == 0 || target == 0).then_some((from, to));
         }
         let outer = if source == 0 { from } else { self.map(now, (from, to), source) };
-        let is_open = self.flows.get(&(to, outer)).is_some_and(|at| now < *at + FLOW_TTL);
+        let is_open =
+            self.flows.get(&(to, self.filtered(outer))).is_some_and(|at| now < *at + FLOW_TTL);
         (target == 0 || is_open).then(|| (outer, self.inner(to)))
+    }
+
+    /// The part of a peer's address by which the routers filter. The rest is zero.
+    fn filtered(&self, peer: SocketAddr) -> SocketAddr {
+        match self.kind {
+            Gateway::AddressFirewall | Gateway::AddressNat => SocketAddr::new(peer.ip(), 0),
+            Gateway::OpenNat => ([0; 4], 0).into(),
+            _ => peer,
+        }
     }
 
     fn map(
@@ -79,7 +96,7 @@ impl Gateways {
     ) -> SocketAddr {
         let key = (from, (self.kind == Gateway::SymmetricNat).then_some(to));
         let outer = match self.mappings.get(&key) {
-            _ if self.kind == Gateway::Firewall => from,
+            _ if matches!(self.kind, Gateway::Firewall | Gateway::AddressFirewall) => from,
             Some((outer, at)) if now < *at + FLOW_TTL => *outer,
             _ => {
                 let count = self.sockets.len();
@@ -89,7 +106,7 @@ impl Gateways {
         };
         self.sockets.insert(outer, from);
         self.mappings.insert(key, (outer, now));
-        self.flows.insert((outer, to), now);
+        self.flows.insert((outer, self.filtered(to)), now);
         outer
     }
 }

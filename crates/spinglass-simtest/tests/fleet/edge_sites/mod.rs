@@ -1,6 +1,7 @@
 //! Chosen histories of a centre, and of sites that not everybody can reach.
 
 mod batching;
+mod filtering;
 mod lost;
 mod quiet;
 mod reach;

@@ -9,8 +9,15 @@ use spinglass::{Locked, Node, Store, StoreOptions, VotingRole};
 use super::{CENTRE, Machine, ROUND_TRIP, S, simulate};
 use crate::gateway::Gateway;
 
-const NATS: [Gateway; 2] = [Gateway::Nat, Gateway::SymmetricNat];
-const ALL: [Gateway; 4] = [Gateway::Star, Gateway::Firewall, Gateway::Nat, Gateway::SymmetricNat];
+const NATS: [Gateway; 3] = [Gateway::Nat, Gateway::AddressNat, Gateway::SymmetricNat];
+const ALL: [Gateway; 6] = [
+    Gateway::Star,
+    Gateway::Firewall,
+    Gateway::AddressFirewall,
+    Gateway::Nat,
+    Gateway::AddressNat,
+    Gateway::SymmetricNat,
+];
 
 fn serve_echo(machine: &Machine) {
     drop(machine.run(async |node| {

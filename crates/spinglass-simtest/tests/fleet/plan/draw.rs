@@ -118,7 +118,14 @@ impl Plan {
         let centre = (0..self.machines).filter(|machine| self.site_of(*machine) == 0).count();
         if self.sites > 1 && self.layout != Layout::OneRegion && centre >= 2 && chance(0.4) {
             let star = if self.sites > 2 { Gateway::Star } else { Gateway::Nat };
-            let kinds = [star, Gateway::Firewall, Gateway::Nat, Gateway::SymmetricNat];
+            let kinds = [
+                star,
+                Gateway::Firewall,
+                Gateway::AddressFirewall,
+                Gateway::Nat,
+                Gateway::AddressNat,
+                Gateway::SymmetricNat,
+            ];
             self.gateway = kinds[dice::index(kinds.len())];
             self.faults.new_ports = self.gateway != Gateway::Star && chance(0.4);
             (self.round_trip, self.jitter) =

@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 
 use spinglass_core::wire::{Malformed, Put as _, Reader};
 
+use super::filtering::Hosts;
 use super::routes::{Hop, Path};
 
 /// A message that tests a path. In each, `local` is its sender's address on its own network.
@@ -25,6 +26,12 @@ pub(super) enum Message {
     DialBack { nonce: u64 },
     /// Sent to a member's advertised address from a port that it has never sent to.
     Knock { nonce: u64 },
+    /// Asks to have a member on none of the `contacted` hosts send a `Knock`.
+    PassDialBack { nonce: u64, contacted: Hosts },
+    /// Asks for a `Knock` at the member that advertises `target`, and for a `Knocked`.
+    KnockFor { nonce: u64, target: SocketAddr },
+    /// Reports that `Knock`. Its receiver passes it on to the target.
+    Knocked { nonce: u64, target: SocketAddr },
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -58,6 +65,9 @@ impl Message {
             Self::SizeAck { .. } => 5,
             Self::DialBack { .. } => 6,
             Self::Knock { .. } => 7,
+            Self::PassDialBack { .. } => 8,
+            Self::KnockFor { .. } => 9,
+            Self::Knocked { .. } => 10,
         }];
         match self {
             Self::Offer { local } => out.put_address(local),
@@ -91,6 +101,14 @@ impl Message {
                 out.put_u32(bytes);
             }
             Self::DialBack { nonce } | Self::Knock { nonce } => out.put_u64(nonce),
+            Self::PassDialBack { nonce, contacted } => {
+                out.put_u64(nonce);
+                out.put(&contacted.0);
+            }
+            Self::KnockFor { nonce, target } | Self::Knocked { nonce, target } => {
+                out.put_u64(nonce);
+                out.put_address(target);
+            }
         }
         out
     }
@@ -119,6 +137,9 @@ impl Message {
             5 => Self::SizeAck { nonce: reader.u64()?, bytes: reader.u32()? },
             6 => Self::DialBack { nonce: reader.u64()? },
             7 => Self::Knock { nonce: reader.u64()? },
+            8 => Self::PassDialBack { nonce: reader.u64()?, contacted: Hosts(reader.array()?) },
+            9 => Self::KnockFor { nonce: reader.u64()?, target: reader.address()? },
+            10 => Self::Knocked { nonce: reader.u64()?, target: reader.address()? },
             _ => return Err(Malformed),
         })
     }
@@ -156,6 +177,8 @@ pub(super) enum Outgoing {
     Routed(SocketAddr, Message),
     /// Sent to an advertised address from a new port.
     Fresh(SocketAddr, Message),
+    /// Likewise, after this member's certificate, which the receiver may not have.
+    FreshToStranger(SocketAddr, Message),
     /// Sent by one hop to the member that advertises an address.
     Over(Hop, SocketAddr, Message, Size),
 }
@@ -190,13 +213,16 @@ mod tests {
             Message::Challenge { nonce: 7, local, terms: None },
             Message::Response { nonce: 7, local, report },
             Message::Response { nonce: 7, local, report: None },
+            Message::PassDialBack { nonce: 7, contacted: Hosts([5; _]) },
+            Message::KnockFor { nonce: 7, target: local },
+            Message::Knocked { nonce: 7, target: local },
         ] {
             let padded = [message.encode(), vec![0; 30]].concat();
             assert_eq!([&message.encode(), &padded].map(|it| Message::parse(it)), [Ok(message); 2]);
             for _ in 0..5_000 {
                 let mut bytes = padded[..=rng.index(padded.len())].to_vec();
                 let at = rng.index(bytes.len());
-                bytes[at] = rng.index(8) as u8;
+                bytes[at] = rng.index(11) as u8;
                 if let Ok(parsed) = Message::parse(&bytes) {
                     assert_eq!(Message::parse(&parsed.encode()), Ok(parsed));
                 }

@@ -4,11 +4,13 @@
 //! |---|---|
 //! | [`peers`] | where each member can be reached |
 //! | [`reach`] | whether this member can be, and its forwarders |
+//! | [`filtering`] | whether hosts that it has not sent to can, too |
 //! | [`mtu`] | the paths that drop large datagrams |
 //!
 //! The core knows members only by their advertised addresses. The host substitutes [`routes`] when
 //! it sends, and does the [`forwarding`].
 
+mod filtering;
 mod forwarding;
 mod message;
 mod mtu;
@@ -27,6 +29,7 @@ use spinglass_core::members::MemberRecord;
 use spinglass_core::table::{Kind, Name, VIA, Value, ZonePath};
 use spinglass_core::{Datagram, Driver, Instant, Node as CoreNode, Now, Prng, Signal, internal};
 
+use self::filtering::{Hosts, choose_stranger};
 use self::forwarding::Forwarding;
 use self::message::{Message, Outgoing, Size};
 use self::mtu::BlackHoles;
@@ -266,7 +269,14 @@ impl Prober {
             Message::parse(&signal.payload).ok().filter(|_| signal.sender.id() != node.id())?;
         match message {
             Message::Response { .. } => return Some((signal, message)),
-            Message::Knock { nonce } => self.reach.on_knock(nonce, now),
+            Message::Knock { nonce } => {
+                let contacted = || Hosts::contacted(node, &host.traffic, now);
+                self.reach.filtering.on_knock(nonce, signal.source, contacted, now);
+                self.reach.on_knock(nonce, now);
+            }
+            Message::Knocked { nonce, target } if target == canonical(node.address()) => {
+                self.reach.filtering.on_knocked(nonce);
+            }
             Message::SizeAck { nonce, bytes } => {
                 self.black_holes.on_ack(
                     advertised,
@@ -283,13 +293,34 @@ impl Prober {
                     out.push(Outgoing::Routed(target, Message::Offer { local }));
                 }
             }
-            Message::DialBack { .. } if signal.bytes < CHALLENGE_BYTES => (),
+            Message::DialBack { .. } | Message::PassDialBack { .. } | Message::KnockFor { .. }
+                if signal.bytes < CHALLENGE_BYTES => {}
             // Behind a relay, this member's own port may be blocked, which would prove nothing.
             Message::DialBack { nonce } if host.by_relay => {
                 out.push(Outgoing::Routed(advertised, Message::Knock { nonce }));
             }
             Message::DialBack { nonce } => {
                 out.push(Outgoing::Fresh(advertised, Message::Knock { nonce }));
+            }
+            Message::PassDialBack { nonce, contacted } => {
+                let request = Message::KnockFor { nonce, target: canonical(advertised) };
+                out.extend(
+                    choose_stranger(node, &contacted).map(|to| Outgoing::Routed(to, request)),
+                );
+            }
+            // Only for a member of this region, and only if this member's own port is open.
+            Message::KnockFor { nonce, target } => {
+                let is_near = signal.sender.region == *node.table().region();
+                if is_near && !host.by_relay && is_routable(target.ip()) {
+                    out.push(Outgoing::FreshToStranger(target, Message::Knock { nonce }));
+                    out.push(Outgoing::Routed(advertised, Message::Knocked { nonce, target }));
+                }
+            }
+            Message::Knocked { target, .. } => {
+                // Only to addresses that this member sends to anyway.
+                if host.traffic.get(target).is_some() || host.routes.path(target).is_some() {
+                    out.push(Outgoing::Routed(target, message));
+                }
             }
             Message::SizeProbe { nonce, bytes } => {
                 out.push(Outgoing::Routed(advertised, Message::SizeAck { nonce, bytes }));
@@ -357,7 +388,7 @@ impl Prober {
                 }
             }
             if matches!(own.addressing, Addressing::Automatic | Addressing::Given) {
-                finding = Some(reach.step(peers, cx));
+                finding = Some(reach.step(peers, node, cx, out));
             }
         }
         peers.run_rounds(cx, out);
@@ -403,8 +434,18 @@ fn origin(sender: &MemberRecord, source: SocketAddr, bytes: usize) -> Origin {
 fn send(outgoing: Outgoing, driver: &mut Driver, host: &mut RuntimeHost, now: Now) {
     match outgoing {
         Outgoing::Routed(to, message) => {
-            let bytes = if let Message::SizeProbe { bytes, .. } = message { bytes } else { 0 };
-            host.send_routed(to, &driver.seal_signal(now, &message.encode(), bytes as usize));
+            let bytes = match message {
+                Message::SizeProbe { bytes, .. } => bytes as usize,
+                Message::PassDialBack { .. } | Message::KnockFor { .. } => CHALLENGE_BYTES,
+                _ => 0,
+            };
+            host.send_routed(to, &driver.seal_signal(now, &message.encode(), bytes));
+        }
+        Outgoing::FreshToStranger(to, message) => {
+            if let Some(certificate) = driver.seal_certificate(now) {
+                host.send_fresh(to, &certificate);
+            }
+            host.send_fresh(to, &driver.seal_signal(now, &message.encode(), 0));
         }
         Outgoing::Fresh(to, message) => {
             host.send_fresh(to, &driver.seal_signal(now, &message.encode(), 0));

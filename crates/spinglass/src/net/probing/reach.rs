@@ -4,6 +4,10 @@
 //! keeps responding while that never arrives, a NAT or firewall is in the way. This member then
 //! advertises the address that they see, and names them in its row. It names them too if it needs
 //! a forwarder itself, as the sites of a star do.
+//!
+//! A dial-back that arrives shows only that hosts get through which this member has sent to. Whether
+//! others do is a matter of [`filtering`](super::filtering). Until that is known, a NAT is assumed
+//! to drop their datagrams, as most do.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -12,6 +16,7 @@ use std::time::Duration;
 use spinglass_core::table::{FORWARDERS, ZonePath};
 use spinglass_core::{Instant, Node as CoreNode, internal};
 
+use super::filtering::{Filtering, Verdict};
 use super::message::{Message, Outgoing, Size};
 use super::peer::Validated;
 use super::peers::{KEEPALIVE, Peers};
@@ -21,9 +26,9 @@ use crate::env;
 use crate::net::interfaces::is_local;
 
 /// The number of dial-backs that must get lost, each between two responses.
-const DIAL_BACKS: u32 = 5;
+pub(super) const DIAL_BACKS: u32 = 5;
 /// How long the result of a test holds, and the finding that a peer needs a forwarder.
-const RESULT_TTL: Duration = Duration::from_secs(600);
+pub(super) const RESULT_TTL: Duration = Duration::from_secs(600);
 const CANDIDATES_MAX: usize = 16;
 
 /// The origin of a member's advertised address.
@@ -49,6 +54,8 @@ struct Test {
     stage: Stage,
     /// The last result; `None` if the member has not responded.
     is_blocked: Option<bool>,
+    /// The member's region, once it has responded.
+    region: Option<ZonePath>,
 }
 
 #[derive(Debug, Default)]
@@ -57,6 +64,7 @@ pub(super) struct Reach {
     /// one NAT learn their addresses from one host, towards which their ports differ.
     pub(super) candidates: Vec<SocketAddr>,
     tests: BTreeMap<SocketAddr, Test>,
+    pub(super) filtering: Filtering,
 }
 
 /// The address and the forwarders that this member should publish.
@@ -100,14 +108,22 @@ impl Reach {
     /// Repeats the tests, since they were of another address.
     pub(super) fn restart(&mut self) {
         self.tests.values_mut().for_each(|test| test.stage = Stage::new());
+        self.filtering = Filtering::default();
     }
 
     /// Tests with the first candidates that respond, and keeps the paths to them open if needed.
-    pub(super) fn step(&mut self, peers: &mut Peers, cx: &Cx<'_>) -> Finding {
+    pub(super) fn step(
+        &mut self,
+        peers: &mut Peers,
+        node: &CoreNode,
+        cx: &Cx<'_>,
+        out: &mut Vec<Outgoing>,
+    ) -> Finding {
         let is_blocked = self.tests.values().any(|test| test.is_blocked == Some(true));
-        let is_edge =
-            is_blocked || peers.forwarded_at.is_some_and(|at| cx.now.since(at) < RESULT_TTL);
         let is_learned = cx.own.addressing == Addressing::Automatic && cx.is_translated();
+        let is_filtered = self.filtering.verdict().map_or(is_learned, |it| it == Verdict::Drops);
+        let is_forwarded = peers.forwarded_at.is_some_and(|at| cx.now.since(at) < RESULT_TTL);
+        let is_edge = is_blocked || is_filtered || is_forwarded;
         let keeps_paths = is_edge || is_learned;
         let (mut tests, mut chosen, mut pending) = (BTreeMap::new(), Vec::<Validated>::new(), 0);
         let mut working = 0;
@@ -115,7 +131,7 @@ impl Reach {
             if working == FORWARDERS {
                 break;
             }
-            let new = || Test { stage: Stage::new(), is_blocked: None };
+            let new = || Test { stage: Stage::new(), is_blocked: None, region: None };
             let test = tests
                 .entry(address)
                 .or_insert_with(|| self.tests.remove(&address).unwrap_or_else(new));
@@ -149,11 +165,25 @@ impl Reach {
             working += 1;
         }
         self.tests = tests;
+        if !is_blocked {
+            out.extend(self.filtering.step(self.helper(cx), node, cx));
+        }
         let may_move = cx.own.addressing == Addressing::Automatic && (is_blocked || is_learned);
         Finding {
             address: seen_by(&chosen, cx.region, cx.own).filter(|_| may_move && pending == 0),
             forwarders: is_edge.then(|| chosen.iter().map(|it| it.name).collect()),
         }
+    }
+
+    /// The first candidate in another region whose dial-back has arrived. The members of this region
+    /// might be on this side of the router.
+    fn helper(&self, cx: &Cx<'_>) -> Option<SocketAddr> {
+        let helps = |test: &Test| {
+            let is_open =
+                test.is_blocked == Some(false) && matches!(test.stage, Stage::Over { .. });
+            is_open && test.region.as_ref().is_some_and(|region| region != cx.region)
+        };
+        self.candidates.iter().copied().find(|it| self.tests.get(it).is_some_and(helps))
     }
 
     /// Asks a candidate that has just responded to dial back, or concludes that it cannot.
@@ -166,12 +196,13 @@ impl Reach {
         let (test, best) = (self.tests.get_mut(&asked)?, peers.get(asked)?.best(asked)?);
         let hop =
             best.path.hop().filter(|_| best.observed.is_some() && best.confirmed == Some(now))?;
+        test.region = Some(best.region.clone());
         if test.is_blocked.is_none() && matches!(test.stage, Stage::Over { .. }) {
             test.stage = Stage::new();
         }
         let Stage::Running { nonce, sent } = &mut test.stage else { return None };
         if *sent == DIAL_BACKS {
-            *test = Test { stage: Stage::Over { at: now }, is_blocked: Some(true) };
+            (test.stage, test.is_blocked) = (Stage::Over { at: now }, Some(true));
             return None;
         }
         *sent += 1;
@@ -181,7 +212,7 @@ impl Reach {
     pub(super) fn on_knock(&mut self, expected: u64, now: Instant) {
         for test in self.tests.values_mut() {
             if matches!(test.stage, Stage::Running { nonce, .. } if nonce == expected) {
-                *test = Test { stage: Stage::Over { at: now }, is_blocked: Some(false) };
+                (test.stage, test.is_blocked) = (Stage::Over { at: now }, Some(false));
             }
         }
     }
