@@ -249,7 +249,7 @@ impl Join {
         self.create_directory()?;
         let identity = &self.choose_identity()?;
         let (default, seeds) = (self.address(), self.seeds());
-        let builder = self.builder(default, &seeds, identity);
+        let builder = self.builder(Some(default), &seeds, identity);
         let started = match self.bind {
             Some(_) => builder.start().await,
             None if !self.is_agent => builder.borrow(default).start().await,
@@ -262,7 +262,9 @@ impl Join {
         let node = match started {
             Err(StartError::AddressInUse(_)) if self.bind.is_none() => {
                 let seeds = if seeds.is_empty() { vec![Seed::Address(default)] } else { seeds };
-                self.builder((default.ip(), 0).into(), &seeds, identity).start().await
+                // Without an address, the member follows its seeds from loopback to their network.
+                let bind = self.interface.map(|ip| (ip, 0).into());
+                self.builder(bind, &seeds, identity).start().await
             }
             other => other,
         };
@@ -292,7 +294,7 @@ impl Join {
     /// # Errors
     /// A node would not start with them.
     pub(crate) fn check(&self) -> Result<(), StartError> {
-        self.builder(self.address(), &self.seeds(), &Identity::New).check()
+        self.builder(Some(self.address()), &self.seeds(), &Identity::New).check()
     }
 
     /// The files of keys, certificates and rules.
@@ -304,7 +306,7 @@ impl Join {
     /// Loads the [`files`](Self::files).
     pub(crate) fn check_files(&self) -> Result<(), StartError> {
         let identity = self.identity.clone().map_or(Identity::New, Identity::File);
-        check_files(self.builder(self.address(), &[], &identity))
+        check_files(self.builder(Some(self.address()), &[], &identity))
     }
 
     fn address(&self) -> SocketAddr {
@@ -325,13 +327,15 @@ impl Join {
         self.seeds.iter().flat_map(|seeds| seeds.0.clone()).collect()
     }
 
-    fn builder(&self, bind: SocketAddr, seeds: &[Seed], identity: &Identity) -> Builder {
+    fn builder(&self, bind: Option<SocketAddr>, seeds: &[Seed], identity: &Identity) -> Builder {
         let mut builder = Node::builder()
-            .bind(bind)
             .seeds(seeds.iter().cloned())
             .region(self.region.as_str())
             .name(self.name.as_str())
             .reply_ports(self.reply_ports.into());
+        if let Some(address) = bind {
+            builder = builder.bind(address);
+        }
         if self.wan {
             builder = builder.wan();
         }

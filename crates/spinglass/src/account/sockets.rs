@@ -34,6 +34,12 @@ pub(super) fn udp_user(address: SocketAddr) -> Option<u32> {
     list("udp").into_iter().find(receives).map(|entry| entry.user)
 }
 
+/// The local addresses of the UDP sockets that are not connected to a peer.
+pub(crate) fn udp_listeners() -> Vec<SocketAddr> {
+    let unconnected = list("udp").into_iter().filter(|entry| entry.remote.port() == 0);
+    unconnected.map(|entry| entry.local).collect()
+}
+
 fn canonical(address: SocketAddr) -> SocketAddr {
     SocketAddr::new(address.ip().to_canonical(), address.port())
 }

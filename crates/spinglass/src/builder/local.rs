@@ -118,7 +118,7 @@ impl Builder {
 
 /// Whether `address` belongs to this machine: it is loopback, or the route to it has the same
 /// source IP.
-fn is_of_this_machine(address: SocketAddr) -> bool {
+pub(super) fn is_of_this_machine(address: SocketAddr) -> bool {
     let ip: IpAddr = address.ip();
     ip.is_loopback() || route_to(address).is_ok_and(|route| route.ip() == ip)
 }

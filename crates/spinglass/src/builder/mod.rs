@@ -2,6 +2,7 @@
 
 mod agent;
 mod local;
+mod local_seeds;
 pub(crate) mod store_owner;
 
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
@@ -160,6 +161,7 @@ impl Builder {
 
     /// Sets the UDP address to bind. Default: 127.0.0.1 at any port, or at [`PORT`](crate::PORT) if
     /// that is a [seed](Self::seeds) and free, held temporarily as with [`borrow`](Self::borrow).
+    /// A member with a key leaves that default for the network if its fleet has other machines.
     pub const fn bind(mut self, address: SocketAddr) -> Self {
         self.bind = address;
         (self.is_bound, self.is_borrowed) = (true, false);
@@ -189,6 +191,8 @@ impl Builder {
     /// ([`multicast`](Self::multicast)).
     ///
     /// A name is looked up once the node runs, and again while no member answers at its addresses.
+    /// For a member with a key, a seed on loopback stands for the agent that has this port on this
+    /// machine, at whichever address. The member takes that agent's region unless it sets one.
     pub fn seeds<S: Into<Seed>>(mut self, seeds: impl IntoIterator<Item = S>) -> Self {
         self.seeds.extend(seeds.into_iter().map(Into::into));
         self
@@ -522,6 +526,7 @@ impl Builder {
         let store_file = self.state.as_deref().filter(|_| self.signing_key.is_some());
         let store_file = store_file.map(store_owner::log_beside);
         let fleet_name = self.fleet_name();
+        let loopback = self.resolve_local_seeds().await;
         let dropper = self.dropper()?;
         self.choose_path()?;
         if development && self.user_key.is_none() {
@@ -671,9 +676,8 @@ impl Builder {
         if let Some(key) = self.user_key.take() {
             background.push(Scoped::spawn(key.keep_trying(Arc::clone(&shared.alarms))));
         }
-        if let Some(loan) = loan {
-            background.push(Scoped::spawn(loan.serve(self.multicast, Arc::clone(&shared))));
-        }
+        let loan = loan.map(|loan| Scoped::spawn(loan.serve(self.multicast, Arc::clone(&shared))));
+        background.push(Scoped::spawn(loopback.run(loan, Arc::clone(&shared))));
         env::spawn(task.with(state_file, (state_lock, identity_lock), background).run());
         Ok(Node::new(shared, node_status, known))
     }
@@ -882,7 +886,7 @@ impl Builder {
             return Err(StartError::NothingToAdvertise(bound));
         }
         let (addresses, names) = self.split_seeds();
-        Ok(address_monitor::choose(bound, self.multicast, (addresses.first(), names.first())).await)
+        Ok(address_monitor::choose(bound, self.multicast, (&addresses, names.first())).await)
     }
 
     fn choose_incarnation(&self) -> Result<Chosen, StartError> {

@@ -23,6 +23,11 @@ pub(crate) fn bind(name: &str) -> io::Result<UnixDatagram> {
     Ok(socket)
 }
 
+/// Whether a socket holds `name`.
+pub(crate) fn exists(name: &str) -> bool {
+    address(name).and_then(|address| UnixDatagram::unbound()?.connect_addr(&address)).is_ok()
+}
+
 /// Sends a one-byte datagram to the abstract Unix socket `name`. Returns whether such a socket
 /// exists.
 pub(crate) fn notify(name: &str) -> bool {

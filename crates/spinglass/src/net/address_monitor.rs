@@ -85,21 +85,22 @@ struct Observed {
 
 /// Chooses the initial address to advertise for a socket bound to a wildcard: the IP multicast
 /// interface's address, else the source address of the route to the first seed, or of the default
-/// route if no seed name resolves. Without a network, returns `bound`.
+/// route if no seed name resolves. Seeds on loopback come last. Without a network, returns `bound`.
 pub(crate) async fn choose(
     bound: SocketAddr,
     multicast: Option<MulticastPath>,
-    (seed, name): (Option<&SocketAddr>, Option<&HostPort>),
+    (seeds, name): (&[SocketAddr], Option<&HostPort>),
 ) -> SocketAddr {
     let at_port = |ip| SocketAddr::new(ip, bound.port());
     if let Some(path) = multicast {
         return at_port(path.interface.into());
     }
-    let mut peer = seed.copied();
+    let mut peer = seeds.iter().copied().find(|seed| !seed.ip().is_loopback());
     if let (None, Some(name)) = (peer, name) {
         peer = resolver::look_up_once(name, bound).await;
     }
-    let peers = peer.into_iter().chain(external_addresses(bound));
+    let peers =
+        peer.or_else(|| seeds.first().copied()).into_iter().chain(external_addresses(bound));
     let routes = peers.filter_map(|peer| route_to(peer).ok()).map(|route| route.ip());
     let mut routes = routes.filter(|ip| !ip.is_unspecified());
     routes.next().map_or(bound, at_port)
@@ -107,7 +108,7 @@ pub(crate) async fn choose(
 
 /// Returns documentation addresses (RFC 5737, RFC 3849) for looking up the default route; nothing
 /// is sent to them. An IPv6 socket gets both families, since it also receives IPv4.
-fn external_addresses(bound: SocketAddr) -> impl Iterator<Item = SocketAddr> {
+pub(crate) fn external_addresses(bound: SocketAddr) -> impl Iterator<Item = SocketAddr> {
     let wide = SocketAddr::from((Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1), bound.port()));
     let narrow = SocketAddr::from((Ipv4Addr::new(192, 0, 2, 1), bound.port()));
     Some(wide).filter(|_| bound.is_ipv6()).into_iter().chain([narrow])
@@ -203,7 +204,8 @@ impl AddressMonitor {
     }
 
     /// Chooses the local address to advertise: that of the IP multicast interface, else that on a
-    /// backup network in use, else the source address of the route to a seed or another member.
+    /// backup network in use, else the source address of the route to a seed or another member. Those
+    /// on loopback count only while there are no others.
     async fn find_local(&self, seen: &Observed, shared: &Shared) -> Option<Option<IpAddr>> {
         if let Some(interface) = seen.interface {
             return Some(Some(interface.ip).filter(|ip| is_local(*ip)));
@@ -217,7 +219,7 @@ impl AddressMonitor {
             let mut routes = peers.filter_map(|peer| {
                 let ip = route_to(*peer).ok()?.ip();
                 // The route to an address of this machine leads nowhere else.
-                (is_routable(ip) && ip != peer.ip() || peer.ip().is_loopback()).then_some(ip)
+                (is_routable(ip) && ip != peer.ip()).then_some(ip)
             });
             routes.next()
         };
@@ -225,10 +227,17 @@ impl AddressMonitor {
         if let Some(ip) = lead(&seeds) {
             return Some(Some(ip));
         }
-        let members: Vec<_> = members.into_iter().take(MEMBERS_CHECKED_MAX).collect();
+        let (on_loopback, others): (Vec<_>, Vec<_>) =
+            members.into_iter().partition(|member| member.ip().is_loopback());
+        if let Some(ip) = lead(others.get(..MEMBERS_CHECKED_MAX).unwrap_or(&others)) {
+            return Some(Some(ip));
+        }
         // Without a route, the current address stays, or any address will do that others could
         // reach.
-        Some(lead(&members).or_else(|| seen.local.filter(|ip| is_local(*ip))).or_else(|| {
+        let current = seen.local.filter(|ip| is_local(*ip));
+        let on_loopback = seeds.iter().filter(|seed| seed.ip().is_loopback()).chain(&on_loopback);
+        let loopback = || on_loopback.filter(is_of_family).find_map(|it| route_to(*it).ok());
+        Some(current.or_else(|| Some(loopback()?.ip())).or_else(|| {
             let is_fit = |entry: &InterfaceAddress| {
                 is_routable(entry.ip) && entry.ip.is_ipv4() == self.bound.is_ipv4()
             };

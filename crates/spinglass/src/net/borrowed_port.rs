@@ -58,6 +58,11 @@ pub(crate) fn borrow(
     Ok(Bound { socket, loan, had_borrower: false })
 }
 
+/// Whether a member holds `address` only until another one claims it.
+pub(crate) fn is_borrowed(address: SocketAddr) -> bool {
+    abstract_socket::exists(&name(address))
+}
+
 /// Binds a socket to `address`, first asking any local member that holds it temporarily to move to
 /// another port.
 pub(crate) async fn claim(

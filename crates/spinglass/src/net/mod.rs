@@ -5,6 +5,8 @@ pub(crate) mod address_monitor;
 mod backup;
 pub(crate) mod borrowed_port;
 pub(crate) mod interfaces;
+pub(crate) mod listeners;
+pub(crate) mod loopback;
 pub(crate) mod monitors;
 #[cfg(target_os = "linux")]
 mod netlink;

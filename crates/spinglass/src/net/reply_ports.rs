@@ -77,6 +77,11 @@ impl ReplySockets {
         }
     }
 
+    /// Binds further reply sockets to `host`, to which the member's own socket has moved.
+    pub(crate) const fn move_to(&mut self, host: IpAddr) {
+        self.host = host;
+    }
+
     /// Detects floods and rotates expired reply ports. Returns the port to advertise if it changed.
     /// A member reached `by_relay` uses none, since peers would send to the relay's host.
     pub(crate) fn on_turn(

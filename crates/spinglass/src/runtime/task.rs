@@ -616,9 +616,11 @@ impl Task {
                 self.host.move_multicast(*socket, interface);
             }
             Command::MovePort(socket) => {
-                let port = socket.local_addr().map_or(0, |address| address.port());
-                self.host.own = *socket;
-                self.driver.set_address(now, (self.node().address().ip(), port).into());
+                if let Ok(bound) = socket.local_addr() {
+                    self.host.own = *socket;
+                    self.host.replies.move_to(bound.ip());
+                    self.driver.set_address(now, (self.node().address().ip(), bound.port()).into());
+                }
             }
             Command::Ask { question, answer } => match self.driver.ask(now, &question) {
                 Ok(id) => drop(self.asking.insert(id, answer)),
