@@ -3,11 +3,13 @@
 //! Invariant: there are at most [`FAILURES_MAX`]. When full, the oldest is dropped.
 
 use std::collections::VecDeque;
-use std::path::PathBuf;
+use std::io;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
-use spinglass::env::{self, Disk};
+use spinglass::env::{self, Disk, SavedFile, Saver};
 use spinglass::{ObjectName, ObjectState, Row, SERVICES_ATTRIBUTE, SERVICES_MAX, Table, Value};
 
 use super::log::Subject;
@@ -69,6 +71,11 @@ impl Failures {
         self.machines
             .retain(|it| it.since.duration_since(SystemTime::UNIX_EPOCH).ok() > Some(time));
     }
+
+    fn write(&self, path: &Path) -> io::Result<()> {
+        let json = serde_json::to_vec(self)?;
+        env::fs::replace_by(path, &json, |path, json| atomic_file::replace(path, json, FILE_MODE))
+    }
 }
 
 impl Recorder {
@@ -95,31 +102,32 @@ impl Recorder {
         }
     }
 
-    /// Restores the failed machines from `file`, and saves each change there. Never returns.
-    pub(crate) async fn persist(&self, file: PathBuf, disk: Disk) {
-        let path = file.clone();
-        let read = disk.run(move || env::fs::read(&path)).await;
-        let bytes = read.ok().and_then(Result::ok).flatten();
+    /// Restores the failed machines from `path`, and saves each change there until it is dropped.
+    pub(crate) async fn persist(&self, path: PathBuf, disk: Disk) {
+        let risk = "a restart would forget which machines have failed";
+        let file = SavedFile { path, alarm: "failures_file", risk };
+        let reader = disk.clone();
+        let read = disk.run(move || {
+            let content = file.read(&reader, |json| serde_json::from_slice::<Failures>(json).ok());
+            (file, content)
+        });
+        let Ok((file, content)) = read.await else { return };
         // Without its file, the agent knows only of later failures.
-        let mut saved: Failures =
-            bytes.and_then(|it| serde_json::from_slice(&it).ok()).unwrap_or_default();
+        let mut saved = content.unwrap_or_default();
         self.change(|log| {
             let later = std::mem::replace(&mut log.failures, saved.clone());
             log.failures.machines.extend(later.machines);
         });
+        let (saver, mut revision) = (Saver::spawn(disk, file), 0);
         loop {
             env::sleep(REFRESH_INTERVAL).await;
             if saved == self.0.borrow().log.failures {
                 continue;
             }
             saved = self.0.borrow().log.failures.clone();
-            let (path, json) = (file.clone(), serde_json::to_vec(&saved).unwrap_or_default());
-            let replace = |path: &_, json: &_| atomic_file::replace(path, json, FILE_MODE);
-            if let Ok(Err(error)) =
-                disk.run(move || env::fs::replace_by(&path, &json, replace)).await
-            {
-                tracing::warn!(%error, "cannot save the failed machines in {}", file.display());
-            }
+            revision += 1;
+            let failures = saved.clone();
+            saver.save(revision, Arc::new(move |path| failures.write(path)));
         }
     }
 }

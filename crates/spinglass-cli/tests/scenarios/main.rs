@@ -125,6 +125,7 @@ scenarios! {
         one_failing_instance_gives_one_verdict_everywhere
         a_service_whose_machines_have_failed_is_failing_until_they_are_forgotten
         a_machine_that_returns_while_an_agent_is_down_is_no_longer_failed_there
+        the_file_of_failed_machines_is_reported_if_damaged_and_written_again_if_refused
         check_config_refuses_what_a_start_refuses
         recv_waits_for_an_agent_with_a_key
         all_front_ends_report_a_lost_quorum_as_unavailable

@@ -72,6 +72,23 @@ test_a_machine_that_returns_while_an_agent_is_down_is_no_longer_failed_there() {
     eventually prints '{"machines":[]}' cat b/state.failed
 }
 
+test_the_file_of_failed_machines_is_reported_if_damaged_and_written_again_if_refused() {
+    mkdir -m 700 a
+    echo '{"machines":[' >a/state.failed
+    agent a --region /eu --data-dir a
+    eventually matches 'started without [^ ]*state.failed' alarms
+    prints '{"machines":[' cat a/state.failed.damaged
+    for name in b c; do agent $name --region /eu --seeds 127.0.0.1; done
+    fleet_has 3
+    # No file can replace a directory.
+    mkdir a/state.failed
+    stop c KILL
+    eventually matches failures_file alarms
+    rmdir a/state.failed
+    eventually grep -q '"name":"c"' a/state.failed
+    eventually fails matches failures_file alarms
+}
+
 test_check_config_refuses_what_a_start_refuses() {
     refused() {
         matches "$1" spinglass agent "${@:2}"
