@@ -11,6 +11,7 @@ pub(crate) mod fleet;
 pub(crate) mod identities;
 mod item_links;
 mod keys;
+mod loopback;
 mod pauses;
 mod regions;
 #[path = "../../../spinglass/tests/require.rs"]

@@ -17,41 +17,44 @@ use crate::net::socket::route_to;
 
 impl Builder {
     /// Replaces seeds on loopback by the network addresses of their agents. A member that was given
-    /// no address then takes one on that network.
+    /// no address then binds as such an agent does.
     pub(super) async fn resolve_local_seeds(&mut self) -> LoopbackMonitor {
         let has_key = self.group_key.is_some() || self.credentials.is_certified();
         if !has_key || self.relay.is_some() || self.advertise.is_some() {
-            return LoopbackMonitor::default();
+            return LoopbackMonitor::new(Binding::Final, Vec::new());
         }
         let is_on_loopback = self.bind.ip().is_loopback();
-        let is_chosen = self.is_bound && !self.is_borrowed || self.multicast.is_some();
+        let is_chosen = (self.is_bound && !self.is_borrowed) || self.multicast.is_some();
         if is_on_loopback && is_chosen {
-            return LoopbackMonitor {
-                binding: Binding::LoopbackByChoice,
-                absent_seeds: Vec::new(),
-            };
+            return LoopbackMonitor::new(Binding::LoopbackByChoice, Vec::new());
         }
-        let (mut absent_seeds, mut is_fleet_local, mut network) = (Vec::new(), false, None);
+        let mut absent_seeds = Vec::new();
+        let mut has_agent_on_loopback = false;
+        let mut network = None;
         for seed in self.loopback_seeds() {
             match listeners::find(seed) {
-                Listener::Loopback => is_fleet_local = true,
-                Listener::Network(ip) if self.join_at(seed, ip).await => network = Some(ip),
-                Listener::Network(_) | Listener::Absent => absent_seeds.push(seed),
+                Listener::Loopback => has_agent_on_loopback = true,
+                Listener::Network(bound) => match self.join_at(seed, bound).await {
+                    Some(ip) if bound.is_unspecified() => network = Some(wildcard_for(ip)),
+                    Some(ip) => network = Some(ip),
+                    None => absent_seeds.push(seed),
+                },
+                Listener::Absent => absent_seeds.push(seed),
             }
         }
         if !is_on_loopback {
-            return LoopbackMonitor { binding: Binding::Final, absent_seeds };
+            return LoopbackMonitor::new(Binding::Final, absent_seeds);
         }
         if let Some(ip) = network.or_else(|| self.network_of_seeds()) {
             self.bind = SocketAddr::new(ip, 0);
             (self.is_bound, self.is_borrowed) = (true, false);
-            return LoopbackMonitor { binding: Binding::Final, absent_seeds };
+            return LoopbackMonitor::new(Binding::Final, absent_seeds);
         }
-        if !is_fleet_local && (self.is_borrowed || !self.seeds.is_empty()) {
+        if !has_agent_on_loopback && (self.is_borrowed || !self.seeds.is_empty()) {
             // The size cannot change later, when the member may have to leave loopback.
             self.datagram_bytes.get_or_insert(DATAGRAM_BYTES_PATH);
         }
-        LoopbackMonitor { binding: Binding::LoopbackByDefault, absent_seeds }
+        LoopbackMonitor::new(Binding::LoopbackByDefault, absent_seeds)
     }
 
     /// The seeds on loopback, other than this member itself.
@@ -66,9 +69,9 @@ impl Builder {
         seeds
     }
 
-    /// Replaces `seed` by the address of the agent that is bound to `ip`, and takes that agent's
-    /// region if none is set. Returns false if this member could not send there.
-    async fn join_at(&mut self, seed: SocketAddr, ip: IpAddr) -> bool {
+    /// Replaces `seed` by an address of the agent that is `bound` to its port, and takes that agent's
+    /// region if none is set. Returns the new seed's IP address, unless this member can use none.
+    async fn join_at(&mut self, seed: SocketAddr, bound: IpAddr) -> Option<IpAddr> {
         let mut advertised = None;
         if let Some(agent) = agent::find().await
             && let Some(address) = agent.seeds.first()
@@ -80,18 +83,19 @@ impl Builder {
                 self.region = agent.region;
             }
         }
-        let candidates = match ip.is_unspecified() {
-            true => network_addresses(SocketAddr::new(ip, seed.port()), advertised),
-            false => vec![ip],
+        let candidates = if bound.is_unspecified() {
+            network_addresses(SocketAddr::new(bound, seed.port()), advertised)
+        } else {
+            vec![bound]
         };
         let own = self.bind.ip();
         let is_usable = |ip: &IpAddr| own.is_loopback() || own.is_ipv4() == ip.is_ipv4();
-        let Some(ip) = candidates.into_iter().find(is_usable) else { return false };
+        let ip = candidates.into_iter().find(is_usable)?;
         let agent = SocketAddr::new(ip, seed.port());
         tracing::info!(%agent, "joining through this machine's agent");
         self.seeds.retain(|it| loopback_address(it) != Some(seed) && *it != Seed::Address(agent));
         self.seeds.insert(0, agent.into());
-        true
+        Some(ip)
     }
 
     /// The IP address to bind, if some seeds are on this machine and some on a network. A member

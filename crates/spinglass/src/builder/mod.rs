@@ -192,7 +192,8 @@ impl Builder {
     ///
     /// A name is looked up once the node runs, and again while no member answers at its addresses.
     /// For a member with a key, a seed on loopback stands for the agent that has this port on this
-    /// machine, at whichever address. The member takes that agent's region unless it sets one.
+    /// machine, at whichever address. If that agent is on a network, the member takes its region
+    /// unless it sets one.
     pub fn seeds<S: Into<Seed>>(mut self, seeds: impl IntoIterator<Item = S>) -> Self {
         self.seeds.extend(seeds.into_iter().map(Into::into));
         self

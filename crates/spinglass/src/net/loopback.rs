@@ -26,11 +26,10 @@ const CHECK_EVERY: Duration = Duration::from_secs(1);
 const KIND: &str = "loopback";
 
 /// How a member came by its address.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Binding {
     /// It is not on loopback, or others reach it there by a relay or a tunnel, or it has no key with
     /// which it could meet other machines.
-    #[default]
     Final,
     /// It is on loopback because no address was given.
     LoopbackByDefault,
@@ -39,14 +38,18 @@ pub(crate) enum Binding {
 }
 
 /// What remained open at a member's start.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct LoopbackMonitor {
-    pub(crate) binding: Binding,
+    binding: Binding,
     /// The seeds on loopback at whose ports no agent listened.
-    pub(crate) absent_seeds: Vec<SocketAddr>,
+    absent_seeds: Vec<SocketAddr>,
 }
 
 impl LoopbackMonitor {
+    pub(crate) const fn new(binding: Binding, absent_seeds: Vec<SocketAddr>) -> Self {
+        Self { binding, absent_seeds }
+    }
+
     /// Runs until the node stops. `loan` is the task that gives a borrowed address back.
     pub(crate) async fn run(mut self, loan: Option<Scoped>, shared: Arc<Shared>) {
         if let Some(bound) = self.watch(&shared).await {

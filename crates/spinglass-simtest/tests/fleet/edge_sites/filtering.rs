@@ -23,23 +23,48 @@ fn serve_till(branch: &Machine, number: usize) {
     }));
 }
 
+/// Has each machine in the centre ask each branch once.
+async fn ask_all(centre: &[Machine], branches: &[Machine]) {
+    for (number, branch) in branches.iter().enumerate() {
+        serve_till(branch, number);
+    }
+    // The routers forget whom the branches have met while the fleet formed.
+    sleep(60 * S).await;
+    for (index, asker) in centre.iter().enumerate() {
+        for number in 0..branches.len() {
+            let ask = async move |node: &Node| {
+                node.topic(&format!("till{number}")).request("hello").await.map(drop)
+            };
+            assert_eq!(asker.run(ask).await.unwrap(), Ok(()), "{index} asks {number}");
+        }
+    }
+}
+
 #[test]
 fn branches_behind_address_filters_answer_the_first_request_of_every_machine_in_the_centre() {
     for gateway in BY_ADDRESS {
         simulate(gateway, (6, 1), async |machines, _| {
             let (centre, branches) = machines.split_at(CENTRE);
-            branches.iter().enumerate().for_each(|(number, branch)| serve_till(branch, number));
-            // The routers forget whom the branches have met while the fleet formed.
-            sleep(60 * S).await;
-            for (index, asker) in centre.iter().enumerate() {
-                for number in 0..branches.len() {
-                    let ask = async move |node: &Node| {
-                        node.topic(&format!("till{number}")).request("hello").await.map(drop)
-                    };
-                    assert_eq!(asker.run(ask).await.unwrap(), Ok(()), "{index} asks {number}");
-                }
-            }
+            ask_all(centre, branches).await;
             assert_eq!(edge_sites(&centre[0]).await, branches.len());
+        });
+    }
+}
+
+#[test]
+fn branches_behind_address_filters_answer_a_centre_that_has_no_stranger() {
+    for gateway in BY_ADDRESS {
+        simulate(gateway, (12, 1), async |machines, _| {
+            // A zone's row names three contacts, so the branches know all that stay.
+            for machine in &machines[3..CENTRE] {
+                machine.run(async |node| node.leave(S).await).await.unwrap().unwrap();
+            }
+            sleep(10 * S).await;
+            let mut branches = Vec::new();
+            for (index, machine) in machines.iter().enumerate().skip(CENTRE) {
+                branches.push(machine.restart(index, 1).await);
+            }
+            ask_all(&machines[..3], &branches).await;
         });
     }
 }
