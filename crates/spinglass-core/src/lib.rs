@@ -124,6 +124,12 @@ pub mod internal {
         node.table().hubs()
     }
 
+    /// The contacts of the largest other zone that can be reached unasked and has several members.
+    #[must_use]
+    pub fn largest_hub_zone(node: &crate::Node) -> &[SocketAddr] {
+        node.table().largest_hub_zone()
+    }
+
     /// Whether all agents accept a row of this node that names forwarders.
     #[must_use]
     pub fn may_name_forwarders(node: &crate::Node) -> bool {

@@ -87,4 +87,11 @@ impl Table {
             rows.filter(|(row, _)| !row.is_edge() && !interest::lacks_history(row.attributes()));
         rows.flat_map(|(row, is_far)| row.contacts().iter().map(move |it| (*it, is_far))).collect()
     }
+
+    /// The contacts of the largest other zone that can be reached unasked and has several members.
+    pub(crate) fn largest_hub_zone(&self) -> &[SocketAddr] {
+        let zones = (0..self.levels.len()).flat_map(|depth| self.child_zones(depth));
+        let hubs = zones.filter(|row| !row.is_edge() && row.members() > 1);
+        hubs.max_by_key(|row| row.members()).map_or(&[], |row| row.contacts())
+    }
 }

@@ -4,7 +4,7 @@
 //! unknown senders use no memory. At most [`ADDRESSES_MAX`] are followed.
 
 use std::collections::HashMap;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use spinglass_core::{DATAGRAM_BYTES_MIN, Datagram, Instant};
@@ -38,6 +38,8 @@ pub struct Traffic {
 #[derive(Debug, Default)]
 pub(crate) struct Ledger {
     entries: HashMap<SocketAddr, Entry>,
+    /// When each host was last sent any datagram, also a probe or one that it is to forward.
+    hosts: HashMap<IpAddr, Instant>,
     now: Instant,
 }
 
@@ -114,6 +116,27 @@ impl Ledger {
         let mut entry = Entry { since: now, ..Entry::default() };
         entry.note_sent(bytes, segment_bytes, now);
         self.entries.insert(to, entry);
+    }
+
+    /// Records a datagram to the host `ip`. If too many are tracked, evicts the least recent.
+    pub(crate) fn sent_to_host(&mut self, ip: IpAddr) {
+        self.hosts.insert(ip.to_canonical(), self.now);
+        if self.hosts.len() > ADDRESSES_MAX
+            && let Some((oldest, _)) = self.hosts().max_by_key(|(ip, idle)| (*idle, *ip))
+        {
+            self.hosts.remove(&oldest);
+        }
+    }
+
+    /// The time since the last datagram to the host `ip`. Without one it is the time since the start,
+    /// since an earlier run may have sent to it.
+    pub(crate) fn idle_time(&self, ip: IpAddr) -> Duration {
+        self.now.since(self.hosts.get(&ip.to_canonical()).copied().unwrap_or(Instant::START))
+    }
+
+    /// Iterates over the hosts that were sent to and their idle times, in arbitrary order.
+    pub(crate) fn hosts(&self) -> impl Iterator<Item = (IpAddr, Duration)> {
+        self.hosts.iter().map(|(ip, sent)| (*ip, self.now.since(*sent)))
     }
 
     /// Adds received datagrams to their senders' counters, mapping validated addresses to

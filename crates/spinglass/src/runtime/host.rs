@@ -158,6 +158,7 @@ impl RuntimeHost {
 
     /// Sends a datagram from a new port.
     pub(crate) fn send_fresh(&mut self, to: SocketAddr, datagram: &[u8]) {
+        self.traffic.sent_to_host(to.ip());
         self.stats.sends += 1;
         if let Err(error) = self.own.send_from_fresh(to, datagram) {
             self.stats.count(SocketError::classify(&error), &error);
@@ -241,6 +242,7 @@ impl RuntimeHost {
             self.stats.count(SocketError::Unreachable, &"no address to send to");
             return ControlFlow::Continue(());
         }
+        self.traffic.sent_to_host(to.ip());
         // The run fits this limit, unless the system has just refused to offload.
         let most = segment_bytes.saturating_mul(self.own.segments_max()).max(1);
         for part in segments.chunks(most) {

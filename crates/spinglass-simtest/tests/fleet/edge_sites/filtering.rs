@@ -23,15 +23,19 @@ fn serve_till(branch: &Machine, number: usize) {
     }));
 }
 
-/// Has each machine in the centre ask each branch once.
+/// Serves a till at each branch, and asks them all after a pause.
 async fn ask_all(centre: &[Machine], branches: &[Machine]) {
     for (number, branch) in branches.iter().enumerate() {
         serve_till(branch, number);
     }
     // The routers forget whom the branches have met while the fleet formed.
     sleep(60 * S).await;
+    ask_once(centre, branches.len()).await;
+}
+
+async fn ask_once(centre: &[Machine], tills: usize) {
     for (index, asker) in centre.iter().enumerate() {
-        for number in 0..branches.len() {
+        for number in 0..tills {
             let ask = async move |node: &Node| {
                 node.topic(&format!("till{number}")).request("hello").await.map(drop)
             };
@@ -64,6 +68,8 @@ fn branches_behind_address_filters_answer_a_centre_that_has_no_stranger() {
             for (index, machine) in machines.iter().enumerate().skip(CENTRE) {
                 branches.push(machine.restart(index, 1).await);
             }
+            // A firewall shows itself only in a pause of the gossip with some machine.
+            sleep(180 * S).await;
             ask_all(&machines[..3], &branches).await;
         });
     }
@@ -82,6 +88,21 @@ fn a_branch_behind_an_address_filter_keeps_its_forwarders_through_later_tests() 
 }
 
 #[test]
+fn a_restarted_branch_is_not_misled_by_the_hosts_that_its_router_still_admits() {
+    for gateway in BY_ADDRESS {
+        simulate(gateway, (1, 1), async |machines, _| {
+            let (centre, branch) = (&machines[..CENTRE], &machines[CENTRE]);
+            serve_till(branch, 0);
+            sleep(5 * S).await;
+            ask_once(centre, 1).await;
+            let restarted = [branch.restart(CENTRE, 1).await];
+            ask_all(centre, &restarted).await;
+            assert_eq!(edge_sites(&centre[0]).await, 1);
+        });
+    }
+}
+
+#[test]
 fn a_branch_that_knows_the_whole_centre_finds_its_filter_when_the_centre_grows() {
     for gateway in BY_ADDRESS {
         simulate(gateway, (1, 1), async |machines, _| {
@@ -89,21 +110,22 @@ fn a_branch_that_knows_the_whole_centre_finds_its_filter_when_the_centre_grows()
                 machine.run(async |node| node.leave(S).await).await.unwrap().unwrap();
             }
             sleep(10 * S).await;
-            let _branch = machines[CENTRE].restart(CENTRE, 1).await;
+            let branch = [machines[CENTRE].restart(CENTRE, 1).await];
             sleep(30 * S).await;
             let mut added = Vec::new();
             for (index, machine) in machines.iter().enumerate().take(CENTRE).skip(2) {
                 added.push(machine.restart(index, 1).await);
             }
-            sleep(15 * S).await;
+            ask_all(&added, &branch).await;
             assert_eq!(edge_sites(&machines[0]).await, 1);
         });
     }
 }
 
 #[test]
-fn a_branch_behind_a_nat_that_admits_everybody_names_no_forwarders() {
+fn a_branch_behind_a_nat_that_admits_everybody_gives_up_its_forwarders() {
     simulate(Gateway::OpenNat, (1, 1), async |machines, _| {
+        sleep(900 * S).await;
         assert_eq!(edge_sites(&machines[0]).await, 0);
     });
 }

@@ -3,12 +3,18 @@
 //! as in RFC 5780, another host has to knock.
 //!
 //! ```text
-//!  member ── pass dial back(the hosts I send to) ──▶ forwarder ── knock for ──▶ a stranger in its region
-//!  member ◀── knocked ─────────────────────────────── forwarder ◀── knocked ──── stranger
-//!  member ◀── knock, unless the router drops it ──────────────────────────────── stranger
+//!  member ── pass dial back(the hosts I send to) ──▶ helper ── knock for ──▶ a stranger in its region
+//!  member ◀── knocked ─────────────────────────────── helper ◀── knocked ──── stranger
+//!  member ◀── knock, unless the router drops it ───────────────────────────── stranger
 //! ```
 //!
-//! A forwarder that knows no stranger stays silent. The test is then repeated when the fleet grows.
+//! The helper is a contact of the largest other zone, where a stranger is most likely. The members
+//! of the own region might be on this side of the router. A helper without a stranger stays silent.
+//!
+//! A knock that arrives shows less than one that is lost. The router may remember its host from
+//! before this member's start, or, in a small region, from gossip. So the test is repeated with hosts
+//! that have been idle for longer and longer. This is the RFC's discovery of a binding's lifetime,
+//! with the pauses that occur anyway.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -17,6 +23,7 @@ use spinglass_core::{Instant, Node as CoreNode, internal};
 
 use super::Cx;
 use super::message::{Message, Outgoing};
+use super::peer::MAPPING_TTL;
 use super::reach::{DIAL_BACKS, RESULT_TTL};
 use super::routes::canonical;
 use crate::env;
@@ -25,10 +32,12 @@ use crate::net::traffic::Ledger;
 
 /// The number of requests in a row without a report, after which a test ends without a result.
 const UNANSWERED_MAX: u32 = 3;
-/// The least time between two tests.
-const REST: Duration = Duration::from_secs(5);
-/// How long a router may go on admitting a host after the last datagram to it.
-const ADMITTED_FOR: Duration = Duration::from_secs(600);
+/// The least time between two tests. It doubles with each that shows nothing new.
+const REST_MIN: Duration = Duration::from_secs(5);
+/// The idle time grows by a quarter from test to test, and at least by this.
+const IDLE_STEP: Duration = Duration::from_secs(10);
+/// A router that admits a host after this idle time is taken to admit everybody.
+const IDLE_MAX: Duration = Duration::from_secs(600);
 const HOSTS_BYTES: usize = 64;
 
 /// A set of IP addresses, as a Bloom filter with one hash. It may contain more than was added.
@@ -36,13 +45,11 @@ const HOSTS_BYTES: usize = 64;
 pub(super) struct Hosts(pub(super) [u8; HOSTS_BYTES]);
 
 impl Hosts {
-    /// The hosts that this member has sent to lately, or may send to at any moment.
-    pub(super) fn contacted(node: &CoreNode, traffic: &Ledger, now: Instant) -> Self {
-        let recent = traffic.iter().filter(|(_, entry)| now.since(entry.sent) < ADMITTED_FOR);
-        let known = node.acquaintances().into_iter().chain(node.seeds());
+    /// The hosts that this member has sent to `within` the last while.
+    fn contacted(traffic: &Ledger, within: Duration) -> Self {
         let mut hosts = Self([0; HOSTS_BYTES]);
-        for address in recent.map(|(address, _)| address).chain(known) {
-            let (index, mask) = bit_of(address.ip());
+        for (ip, _) in traffic.hosts().filter(|(_, idle)| *idle < within) {
+            let (index, mask) = bit_of(ip);
             if let Some(byte) = hosts.0.get_mut(index) {
                 *byte |= mask;
             }
@@ -95,22 +102,38 @@ struct Test {
     lost: u32,
 }
 
-/// The end of the last test.
-#[derive(Debug, Clone, Copy)]
-struct Ended {
-    at: Instant,
-    has_result: bool,
-}
-
-#[derive(Debug, Default)]
+/// The tests of one address of this member.
+#[derive(Debug)]
 pub(super) struct Filtering {
-    /// The last result for the present address.
+    /// The last result.
     verdict: Option<Verdict>,
     test: Option<Test>,
-    ended: Option<Ended>,
-    /// The size of the fleet at the last step, and whether it has grown since the last test began.
+    /// When the last test ended.
+    ended: Option<Instant>,
+    /// The least time from then to the next one.
+    rest: Duration,
+    /// The idle time from which a host counts as a stranger.
+    stranger_after: Duration,
+    /// Whether the last test ended with a knock.
+    has_met_stranger: bool,
+    /// The size of the fleet and the number of idle helpers, at the last step.
     members: usize,
-    has_grown: bool,
+    idle_helpers: usize,
+}
+
+impl Default for Filtering {
+    fn default() -> Self {
+        Self {
+            verdict: None,
+            test: None,
+            ended: None,
+            rest: REST_MIN,
+            stranger_after: MAPPING_TTL,
+            has_met_stranger: false,
+            members: 0,
+            idle_helpers: 0,
+        }
+    }
 }
 
 impl Filtering {
@@ -118,45 +141,45 @@ impl Filtering {
         self.verdict
     }
 
-    /// Begins or continues a test, if one is due and a `forwarder` can help.
-    pub(super) fn step(
-        &mut self,
-        forwarder: Option<SocketAddr>,
-        node: &CoreNode,
-        cx: &Cx<'_>,
-    ) -> Option<Outgoing> {
-        let members = node.member_count();
-        self.has_grown |= members > std::mem::replace(&mut self.members, members);
-        if self.test.is_none() && !self.is_due(cx.now) {
-            return None;
+    /// Begins or continues a test, if one is due.
+    pub(super) fn step(&mut self, node: &CoreNode, cx: &Cx<'_>) -> Option<Outgoing> {
+        let helpers = internal::largest_hub_zone(node);
+        self.look_for_strangers(node.member_count(), helpers, cx.traffic);
+        let rest = if self.verdict.is_some() { RESULT_TTL } else { self.rest };
+        if self.test.is_none() && self.ended.is_none_or(|at| cx.now.since(at) >= rest) {
+            self.has_met_stranger = false;
+            self.test = Some(Test { nonce: env::random(), due: cx.now, unanswered: 0, lost: 0 });
         }
-        let forwarder = forwarder?;
-        if self.test.is_none() {
-            self.has_grown = false;
-        }
-        let new = || Test { nonce: env::random(), due: cx.now, unanswered: 0, lost: 0 };
-        let test = self.test.get_or_insert_with(new);
-        if cx.now < test.due {
-            return None;
-        }
+        let test = self.test.as_mut().filter(|test| cx.now >= test.due)?;
         if test.lost >= DIAL_BACKS {
-            self.end(Some(Verdict::Drops), cx.now);
+            self.verdict = Some(Verdict::Drops);
+            self.end(cx.now);
             return None;
         }
         if test.unanswered >= UNANSWERED_MAX {
-            self.end(None, cx.now);
+            self.end(cx.now);
             return None;
         }
         test.unanswered += 1;
-        // The report takes two round trips: to the forwarder, and from there to the stranger.
+        // The report takes two round trips: to the helper, and from there to the stranger.
         test.due = cx.now + cx.interval * 2;
-        let contacted = Hosts::contacted(node, cx.traffic, cx.now);
-        Some(Outgoing::Routed(forwarder, Message::PassDialBack { nonce: test.nonce, contacted }))
+        // A request to any other would end a pause that the test needs.
+        let helpers = helpers.iter().filter(|it| cx.is_other(**it));
+        let helper = helpers.min_by_key(|it| cx.traffic.idle_time(it.ip()))?;
+        let contacted = Hosts::contacted(cx.traffic, self.stranger_after);
+        let request = Message::PassDialBack { nonce: test.nonce, contacted };
+        Some(Outgoing::Routed(*helper, request))
     }
 
-    fn is_due(&self, now: Instant) -> bool {
-        let Some(Ended { at, has_result }) = self.ended else { return true };
-        now.since(at) >= if self.has_grown && !has_result { REST } else { RESULT_TTL }
+    /// Shortens the rest after a test that found no stranger, if there may be one now.
+    fn look_for_strangers(&mut self, members: usize, helpers: &[SocketAddr], traffic: &Ledger) {
+        let is_idle = |it: &&SocketAddr| traffic.idle_time(it.ip()) >= self.stranger_after;
+        let idle_helpers = helpers.iter().filter(is_idle).count();
+        if !self.has_met_stranger && (members > self.members || idle_helpers > self.idle_helpers) {
+            self.rest = REST_MIN;
+        }
+        self.members = members;
+        self.idle_helpers = idle_helpers;
     }
 
     /// Counts a stranger's report that it has knocked.
@@ -168,24 +191,27 @@ impl Filtering {
         }
     }
 
-    /// Ends the test that a knock belongs to. The knock proves nothing if its host has been
-    /// `contacted` since the request.
-    pub(super) fn on_knock(
-        &mut self,
-        nonce: u64,
-        source: SocketAddr,
-        contacted: impl FnOnce() -> Hosts,
-        now: Instant,
-    ) {
-        if self.test.as_ref().is_some_and(|test| test.nonce == nonce) {
-            let is_stranger = !contacted().contains(source.ip());
-            self.end(is_stranger.then_some(Verdict::Admits), now);
+    /// Ends the test that a knock belongs to. Its host was last sent to `idle` ago.
+    pub(super) fn on_knock(&mut self, nonce: u64, idle: Duration, now: Instant) {
+        if self.test.as_ref().is_none_or(|test| test.nonce != nonce) {
+            return;
         }
+        self.end(now);
+        self.has_met_stranger = true;
+        if idle >= IDLE_MAX {
+            self.verdict = Some(Verdict::Admits);
+        }
+        if idle >= self.stranger_after {
+            self.stranger_after = (idle + IDLE_STEP.max(idle / 4)).min(IDLE_MAX);
+            self.rest = REST_MIN;
+        }
+        // Not even this host would show anything new sooner.
+        self.rest = self.rest.max(self.stranger_after.saturating_sub(idle));
     }
 
-    fn end(&mut self, verdict: Option<Verdict>, now: Instant) {
+    fn end(&mut self, now: Instant) {
         self.test = None;
-        self.ended = Some(Ended { at: now, has_result: verdict.is_some() });
-        self.verdict = verdict.or(self.verdict);
+        self.ended = Some(now);
+        self.rest = (self.rest * 2).min(RESULT_TTL);
     }
 }

@@ -29,7 +29,7 @@ use spinglass_core::members::MemberRecord;
 use spinglass_core::table::{Kind, Name, VIA, Value, ZonePath};
 use spinglass_core::{Datagram, Driver, Instant, Node as CoreNode, Now, Prng, Signal, internal};
 
-use self::filtering::{Hosts, choose_stranger};
+use self::filtering::choose_stranger;
 use self::forwarding::Forwarding;
 use self::message::{Message, Outgoing, Size};
 use self::mtu::BlackHoles;
@@ -270,8 +270,8 @@ impl Prober {
         match message {
             Message::Response { .. } => return Some((signal, message)),
             Message::Knock { nonce } => {
-                let contacted = || Hosts::contacted(node, &host.traffic, now);
-                self.reach.filtering.on_knock(nonce, signal.source, contacted, now);
+                let idle = host.traffic.idle_time(signal.source.ip());
+                self.reach.filtering.on_knock(nonce, idle, now);
                 self.reach.on_knock(nonce, now);
             }
             Message::Knocked { nonce, target } if target == canonical(node.address()) => {
@@ -302,6 +302,8 @@ impl Prober {
             Message::DialBack { nonce } => {
                 out.push(Outgoing::Fresh(advertised, Message::Knock { nonce }));
             }
+            // Challenges keep paths open, so these tests leave half of the answers to them.
+            Message::PassDialBack { .. } if self.answers_left < ANSWERS_PER_TICK / 2 => (),
             Message::PassDialBack { nonce, contacted } => {
                 let request = Message::KnockFor { nonce, target: canonical(advertised) };
                 out.extend(

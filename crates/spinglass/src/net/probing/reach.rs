@@ -54,8 +54,6 @@ struct Test {
     stage: Stage,
     /// The last result; `None` if the member has not responded.
     is_blocked: Option<bool>,
-    /// The member's region, once it has responded.
-    region: Option<ZonePath>,
 }
 
 #[derive(Debug, Default)]
@@ -131,7 +129,7 @@ impl Reach {
             if working == FORWARDERS {
                 break;
             }
-            let new = || Test { stage: Stage::new(), is_blocked: None, region: None };
+            let new = || Test { stage: Stage::new(), is_blocked: None };
             let test = tests
                 .entry(address)
                 .or_insert_with(|| self.tests.remove(&address).unwrap_or_else(new));
@@ -165,25 +163,14 @@ impl Reach {
             working += 1;
         }
         self.tests = tests;
-        if !is_blocked {
-            out.extend(self.filtering.step(self.helper(cx), node, cx));
+        if !is_blocked && self.tests.values().any(|test| test.is_blocked == Some(false)) {
+            out.extend(self.filtering.step(node, cx));
         }
         let may_move = cx.own.addressing == Addressing::Automatic && (is_blocked || is_learned);
         Finding {
             address: seen_by(&chosen, cx.region, cx.own).filter(|_| may_move && pending == 0),
             forwarders: is_edge.then(|| chosen.iter().map(|it| it.name).collect()),
         }
-    }
-
-    /// The first candidate in another region whose dial-back has arrived. The members of this region
-    /// might be on this side of the router.
-    fn helper(&self, cx: &Cx<'_>) -> Option<SocketAddr> {
-        let helps = |test: &Test| {
-            let is_open =
-                test.is_blocked == Some(false) && matches!(test.stage, Stage::Over { .. });
-            is_open && test.region.as_ref().is_some_and(|region| region != cx.region)
-        };
-        self.candidates.iter().copied().find(|it| self.tests.get(it).is_some_and(helps))
     }
 
     /// Asks a candidate that has just responded to dial back, or concludes that it cannot.
@@ -196,13 +183,12 @@ impl Reach {
         let (test, best) = (self.tests.get_mut(&asked)?, peers.get(asked)?.best(asked)?);
         let hop =
             best.path.hop().filter(|_| best.observed.is_some() && best.confirmed == Some(now))?;
-        test.region = Some(best.region.clone());
         if test.is_blocked.is_none() && matches!(test.stage, Stage::Over { .. }) {
             test.stage = Stage::new();
         }
         let Stage::Running { nonce, sent } = &mut test.stage else { return None };
         if *sent == DIAL_BACKS {
-            (test.stage, test.is_blocked) = (Stage::Over { at: now }, Some(true));
+            *test = Test { stage: Stage::Over { at: now }, is_blocked: Some(true) };
             return None;
         }
         *sent += 1;
@@ -212,7 +198,7 @@ impl Reach {
     pub(super) fn on_knock(&mut self, expected: u64, now: Instant) {
         for test in self.tests.values_mut() {
             if matches!(test.stage, Stage::Running { nonce, .. } if nonce == expected) {
-                (test.stage, test.is_blocked) = (Stage::Over { at: now }, Some(false));
+                *test = Test { stage: Stage::Over { at: now }, is_blocked: Some(false) };
             }
         }
     }
