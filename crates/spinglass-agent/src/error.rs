@@ -150,9 +150,10 @@ impl From<RowLookupError> for Error {
 impl From<StoreError> for Error {
     fn from(error: StoreError) -> Self {
         let kind = match error {
-            StoreError::BadKey | StoreError::BadLease | StoreError::ClientRole => {
-                ErrorKind::Invalid
-            }
+            StoreError::BadKey
+            | StoreError::BadLease
+            | StoreError::ClientRole
+            | StoreError::EmptyPrefix => ErrorKind::Invalid,
             StoreError::TooLarge => ErrorKind::TooLarge,
             StoreError::Conflict(_) => ErrorKind::Conflict,
             StoreError::Full => ErrorKind::Exhausted,

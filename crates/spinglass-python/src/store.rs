@@ -78,6 +78,11 @@ impl Store {
         if ttl == Some(Duration::ZERO) {
             return Err(Failure::invalid("ttl must be above 0, or None for a key that stays"));
         }
+        if ttl.is_none() {
+            return self
+                .0
+                .call(|store| async move { Ok(store.set(&key, value, expected).await?.0) });
+        }
         let change = KeyChange { key, expected, value: Some(value), lasts: ttl };
         self.0.call(|store| async move { Ok(store.change(vec![change]).await?.0) })
     }

@@ -6,6 +6,7 @@ mod watch;
 
 use std::time::Duration;
 
+use bytes::Bytes;
 use spinglass::env::timeout;
 use spinglass::{
     Availability, Entry, Guard, KeyChange, LockOptions, Locked, OrderedError, Position, Snapshot,
@@ -79,6 +80,28 @@ impl Agent {
         write(store, store.change(changes)).await
     }
 
+    /// Sets a key, and returns its new revision. Without `ttl`, the key keeps its TTL or loses it
+    /// as in [`Store::set`].
+    ///
+    /// # Errors
+    /// The write is denied or refused, or its outcome is unknown.
+    pub async fn set_key(
+        &self,
+        caller: &Caller,
+        key: &str,
+        value: Bytes,
+        expected: Option<Position>,
+        ttl: Option<Duration>,
+    ) -> Result<Position> {
+        caller.authorize(Permission::Write)?;
+        let store = self.store()?;
+        if ttl.is_none() {
+            return write(store, store.set(key, value, expected)).await;
+        }
+        let change = KeyChange { key: key.into(), expected, value: Some(value), lasts: ttl };
+        write(store, store.change(vec![change])).await
+    }
+
     /// Deletes a key from the store. Returns the key's last revision, or 0 if it did not exist.
     ///
     /// # Errors
@@ -102,6 +125,16 @@ impl Agent {
         caller.authorize(Permission::Write)?;
         let store = self.store()?;
         write(store, store.delete_prefix(prefix)).await
+    }
+
+    /// Deletes every key of the store atomically. Returns their number.
+    ///
+    /// # Errors
+    /// The write is denied or refused, or its outcome is unknown.
+    pub async fn delete_all_keys(&self, caller: &Caller) -> Result<usize> {
+        caller.authorize(Permission::Write)?;
+        let store = self.store()?;
+        write(store, store.delete_all()).await
     }
 
     /// Lists the distributed locks that are currently held in the fleet's store.

@@ -190,6 +190,7 @@ pub(crate) enum StoreRequest {
     DeletePrefix {
         prefix: String,
     },
+    DeleteAll,
     Locks,
     Status,
     /// Dismiss the store's alarms.
@@ -209,6 +210,7 @@ impl StoreRequest {
                 | Self::SetAll { .. }
                 | Self::Delete { .. }
                 | Self::DeletePrefix { .. }
+                | Self::DeleteAll
         )
     }
 }

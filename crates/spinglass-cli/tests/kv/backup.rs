@@ -52,7 +52,8 @@ fn a_backup_replaces_the_keys_of_a_full_store_unless_it_is_invalid() {
         let entry = Entry { value, revision: Position(1), lasts: None };
         let entries = (0..keys).map(|number| (format!("{prefix}/{number}"), entry.clone()));
         let mut export = Vec::new();
-        Snapshot::new(Position(1), entries.collect()).write_json(&mut export).unwrap();
+        let snapshot = Snapshot::new(Position(1), entries.collect()).with_prefix("");
+        snapshot.write_json(&mut export).unwrap();
         export
     };
     let keys = || stdout(agent.ask(&["kv", "list"]));
@@ -69,6 +70,62 @@ fn a_backup_replaces_the_keys_of_a_full_store_unless_it_is_invalid() {
     stdout(scene.feed(&agent, &["kv", "import", "--replace"], &backup));
     let after = keys();
     assert_eq!((after.matches("new/").count(), after.matches("old/").count()), (2, 0), "{after}");
+}
+
+#[test]
+fn an_export_replaces_only_the_keys_with_its_prefix() {
+    let scene = Scene::new("scope");
+    let agent = scene.agent(0, &[]);
+    let keys = || contents(&agent).iter().map(|it| it["key"].clone()).collect::<Vec<_>>();
+    let restore = |export: &str| {
+        stdout(scene.feed(&agent, &["kv", "import", "--replace"], export.as_bytes()));
+    };
+    set(&agent, "shop/item/1", "x");
+    set(&agent, "shop/item/2", "x");
+    let [none, shop, all] =
+        ["none/", "shop/", ""].map(|prefix| stdout(agent.ask(&["kv", "export", prefix])));
+    for key in ["mail", "shop/new", "shop/item/3"] {
+        set(&agent, key, "x");
+    }
+    restore(&none);
+    assert_eq!(keys().len(), 5);
+    // Version 0.1 did not record the prefix.
+    restore(&shop.replace(r#""prefix":"shop/","#, ""));
+    assert_eq!(keys(), ["mail", "shop/item/1", "shop/item/2", "shop/new"]);
+    restore(&shop);
+    assert_eq!(keys(), ["mail", "shop/item/1", "shop/item/2"]);
+    restore(&all);
+    assert_eq!(keys(), ["shop/item/1", "shop/item/2"]);
+}
+
+#[test]
+fn an_empty_prefix_deletes_nothing() {
+    let (scene, http) = (Scene::new("unset"), Http::new());
+    let agent = scene.agent(0, &http.options());
+    set(&agent, "a", "x");
+    set(&agent, "b", "x");
+    assert!(failure(agent.ask(&["kv", "delete", "--prefix", ""])).contains("--all"));
+    assert_eq!(http.call("DELETE /v1/kv?prefix=", "").0, 400);
+    assert_eq!(stdout(agent.ask(&["kv", "delete", "--all"])), "deleted 2 keys\n");
+}
+
+#[test]
+fn compare_and_set_keeps_the_ttl_unless_it_names_another() {
+    let (scene, http) = (Scene::new("cas-ttl"), Http::new());
+    let agent = scene.agent(0, &http.options());
+    let field = |name: &str| {
+        let list = stdout(agent.ask(&["kv", "list", "--json"]));
+        serde_json::from_str::<Value>(&list).unwrap()[0][name].to_string()
+    };
+    stdout(agent.ask(&["kv", "set", "leader", "a", "--ttl", "1h"]));
+    stdout(agent.ask(&["kv", "cas", "leader", &field("revision"), "b"]));
+    assert_eq!(field("ttl"), "3600");
+    stdout(agent.ask(&["kv", "cas", "leader", &field("revision"), "c", "--ttl", "2h"]));
+    let condition = format!("If-Match: \"{}\"", field("revision"));
+    assert_eq!(http.call("PUT /v1/kv/leader", &condition).0, 200);
+    assert_eq!(field("ttl"), "7200");
+    set(&agent, "leader", "d");
+    assert_eq!(field("ttl"), "null");
 }
 
 /// Imports `keys` keys with `value` into a new store, and checks that list, export, HTTP and watch

@@ -13,7 +13,7 @@ use axum::response::{IntoResponse as _, Response};
 use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
 use serde_json::json;
-use spinglass::{KeyChange, Position, Snapshot};
+use spinglass::{Position, Snapshot};
 use spinglass_agent::{Error, ErrorKind, kv};
 
 use super::auth::Authenticated;
@@ -153,11 +153,12 @@ pub(super) async fn put(
     headers: HeaderMap,
     value: Result<Bytes, BytesRejection>,
 ) -> Result<Response, Problem> {
-    let (Path(key), PutOptions { ttl }, value) = (key?, write_parameters(options)?, Some(value?));
+    let (Path(key), PutOptions { ttl }, value) = (key?, write_parameters(options)?, value?);
     let ttl = ttl.map(|seconds| Duration::from_secs(seconds.into()));
-    let change = KeyChange { key: key.clone(), expected: expected(&headers)?, value, lasts: ttl };
+    let expected = expected(&headers)?;
     hangup::check(client)?;
-    let revision = api.agent.change_keys(&caller, vec![change]).await.map_err(write_problem)?;
+    let revision =
+        api.agent.set_key(&caller, &key, value, expected, ttl).await.map_err(write_problem)?;
     let body = Json(json!({ "key": key, "revision": revision.0 }));
     Ok(([(header::ETAG, tag(revision))], body).into_response())
 }

@@ -36,7 +36,10 @@ pub(super) enum KeysChange {
 pub(super) enum Clash {
     Fails,
     IsLeftOut,
+    /// The key gets the new value and the new TTL.
     IsReplaced,
+    /// The key gets the new value, and keeps its TTL.
+    KeepsTtl,
 }
 
 /// A parser for the part of an `INSERT`, `UPDATE` or `DELETE` that follows the table name.
@@ -110,8 +113,8 @@ fn clash(tokens: &[Token]) -> Result<Clash, PgError> {
     match words.strip_prefix("( key ) ").unwrap_or(&words) {
         "" => Ok(Clash::Fails),
         "do nothing" => Ok(Clash::IsLeftOut),
-        "do update set value = excluded . value"
-        | "do update set value = excluded . value , ttl = excluded . ttl" => Ok(Clash::IsReplaced),
+        "do update set value = excluded . value" => Ok(Clash::KeepsTtl),
+        "do update set value = excluded . value , ttl = excluded . ttl" => Ok(Clash::IsReplaced),
         _ => Err(refused("ON CONFLICT does nothing here, or takes the new value")),
     }
 }
@@ -194,7 +197,11 @@ mod tests {
         assert_eq!(insert.change, KeysChange::Insert { columns, clash: Clash::Fails });
         for (end, clash) in [
             ("ON CONFLICT DO NOTHING", Clash::IsLeftOut),
-            ("on conflict (key) do update set value = excluded.value", Clash::IsReplaced),
+            ("on conflict (key) do update set value = excluded.value", Clash::KeepsTtl),
+            (
+                "on conflict do update set value = excluded.value, ttl = excluded.ttl",
+                Clash::IsReplaced,
+            ),
         ] {
             let insert = keys(&format!("insert into public.\"kv\" select id, 1 from hosts {end}"));
             assert_eq!(joined(&insert.rows), "select id, 1 from hosts");

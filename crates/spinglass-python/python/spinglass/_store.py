@@ -56,7 +56,8 @@ class Store(Handle[M]):
         """Set a key to a value of up to 1 MiB, and return its new revision.
 
         Raises `Conflict` unless the key has `if_revision`, where 0 means that it does not exist.
-        With `ttl`, the key expires after that many seconds, rounded up.
+        With `ttl`, the key expires after that many seconds, rounded up. Without it, the key keeps
+        its TTL if `if_revision` is given, and otherwise does not expire.
         """
         call = self._native.set(key, encode(payload, json), _revision(if_revision), ttl)
         return await self._call(call, timeout)

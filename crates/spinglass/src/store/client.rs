@@ -237,21 +237,21 @@ impl Remote {
     pub(super) async fn snapshot(&self, prefix: &str) -> Result<Snapshot, OrderedError> {
         let (snapshot, mut all) = (env::random(), Snapshot::new(Position(0), Vec::new()));
         loop {
-            let (prefix, after) = (prefix.into(), all.entries.last().map(|(key, _)| key.clone()));
+            let after = all.entries.last().map(|(key, _)| key.clone());
             let (more, part) = if self.is_released() {
-                let (more, part) = self.read_view(View::Prefix(prefix, after)).await?;
+                let (more, part) = self.read_view(View::Prefix(prefix.into(), after)).await?;
                 all.revision =
                     part.entries.values().map(|it| it.revision).fold(all.revision, Ord::max);
                 (more, part)
             } else {
-                let page = self.ask(Call::Page { prefix, snapshot, after }).await?;
+                let page = self.ask(Call::Page { prefix: prefix.into(), snapshot, after }).await?;
                 let Answer::Page(revision, more, part) = page else { return Err(self.suspect()) };
                 all.revision = revision;
                 (more, codec::read_state(&part).ok_or_else(|| self.suspect())?)
             };
             all.entries.extend(part.entries.iter().map(|(key, it)| (key.clone(), it.clone())));
             if !more || part.entries.is_empty() {
-                return Ok(all);
+                return Ok(all.with_prefix(prefix));
             }
         }
     }

@@ -70,6 +70,12 @@ pub enum StoreError {
         Lease::MAX.length().as_secs()
     )]
     BadLease,
+    /// The prefix of the keys to delete is empty, as it is when a script's variable is not set.
+    #[error(
+        "the prefix is empty, so nothing was deleted: name one, or delete every key by \
+         `spinglass kv delete --all`"
+    )]
+    EmptyPrefix,
 }
 
 fn revision_in_words(revision: &Position) -> String {

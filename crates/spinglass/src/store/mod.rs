@@ -174,6 +174,9 @@ impl Store {
     /// Sets a key. `expected` is the revision that it must have, 0 if it must not exist yet.
     /// Returns the new revision.
     ///
+    /// With an expected revision, a key that has a TTL keeps it, and it starts again. Without one,
+    /// the key does not expire. [`change`](Self::change) sets or removes a TTL.
+    ///
     /// # Errors
     /// See [`StoreError`].
     pub async fn set(
@@ -182,8 +185,22 @@ impl Store {
         value: impl Into<Bytes>,
         expected: Option<Position>,
     ) -> Result<Position, StoreError> {
-        let (key, value) = (key.into(), Some(value.into()));
-        self.change(vec![KeyChange { key, expected, value, lasts: None }]).await
+        let value = Some(value.into());
+        let lasts = match expected {
+            None | Some(Position(0)) => None,
+            Some(revision) => self.ttl_at(key, revision).await?,
+        };
+        self.change(vec![KeyChange { key: key.into(), expected, value, lasts }]).await
+    }
+
+    /// The TTL of a key that must have this revision. It cannot change without the revision.
+    async fn ttl_at(&self, key: &str, revision: Position) -> Result<Option<Duration>, StoreError> {
+        check(key)?;
+        match self.get(key).await? {
+            Some(entry) if entry.revision == revision => Ok(entry.lasts),
+            Some(entry) => Err(StoreError::Conflict(entry.revision)),
+            None => Err(StoreError::Conflict(Position(0))),
+        }
     }
 
     /// Deletes a key. Returns the revision that it had; 0 if it did not exist.
@@ -202,8 +219,23 @@ impl Store {
     /// Atomically deletes all keys that begin with a prefix, and returns how many there were.
     ///
     /// # Errors
-    /// See [`StoreError`].
+    /// See [`StoreError`]. The empty prefix is refused: [`delete_all`](Self::delete_all) does that.
     pub async fn delete_prefix(&self, prefix: &str) -> Result<usize, StoreError> {
+        if prefix.is_empty() {
+            return Err(StoreError::EmptyPrefix);
+        }
+        self.delete_range(prefix).await
+    }
+
+    /// Atomically deletes every key of the store, and returns how many there were.
+    ///
+    /// # Errors
+    /// See [`StoreError`].
+    pub async fn delete_all(&self) -> Result<usize, StoreError> {
+        self.delete_range("").await
+    }
+
+    async fn delete_range(&self, prefix: &str) -> Result<usize, StoreError> {
         match self.propose(&Extended::DeletePrefix(prefix.into()).into()).await? {
             Changed::Deleted(count) => Ok(usize::try_from(count).unwrap_or(usize::MAX)),
             // A legacy store has no such command, so keys that are set meanwhile stay.

@@ -1,7 +1,7 @@
 //! Consistent snapshots of keys, and their JSON format for backups.
 //!
 //! ```json
-//! {"format":"spinglass-kv","version":1,"revision":12,"keys":[
+//! {"format":"spinglass-kv","version":1,"revision":12,"prefix":"","keys":[
 //! {"key":"alive/web1","revision":12,"ttl":30,"text":"yes"},
 //! {"key":"logo","revision":3,"hex":"89504e47"}
 //! ]}
@@ -35,6 +35,9 @@ pub struct Snapshot {
     pub revision: Position,
     /// The keys with their values, sorted by key.
     pub entries: Vec<(String, Entry)>,
+    /// The prefix under which all keys were read; `None` if that is unknown, as in a backup of
+    /// version 0.1.
+    pub prefix: Option<String>,
 }
 
 /// The reason why a backup can't be read.
@@ -49,6 +52,7 @@ struct Document {
     version: u32,
     #[serde(default)]
     revision: u64,
+    prefix: Option<String>,
     keys: Vec<Record>,
 }
 
@@ -113,12 +117,36 @@ impl Snapshot {
     /// Creates a snapshot from key-value entries and the revision at which they were read.
     #[must_use]
     pub const fn new(revision: Position, entries: Vec<(String, Entry)>) -> Self {
-        Self { revision, entries }
+        Self { revision, entries, prefix: None }
+    }
+
+    /// States that the snapshot has all keys that began with `prefix`.
+    #[must_use]
+    pub fn with_prefix(self, prefix: &str) -> Self {
+        Self { prefix: Some(prefix.into()), ..self }
+    }
+
+    /// The prefix under which the snapshot has all keys that existed, so that it may replace them.
+    ///
+    /// If [`prefix`](Self::prefix) is unknown, this is the longest one that the keys share, which
+    /// cannot be shorter. Without keys it is then `None`.
+    #[must_use]
+    pub fn covered_prefix(&self) -> Option<&str> {
+        if let Some(prefix) = &self.prefix {
+            return Some(prefix);
+        }
+        let mut shared = self.entries.first()?.0.as_str();
+        for (key, _) in &self.entries {
+            let same = shared.chars().zip(key.chars()).take_while(|(one, other)| one == other);
+            shared = shared.get(..same.map(|(it, _)| it.len_utf8()).sum())?;
+        }
+        Some(shared)
     }
 
     pub(super) fn of(revision: Position, entries: &Entries, prefix: &str) -> Self {
         let entries = with_prefix(entries, prefix, None);
-        Self::new(revision, entries.map(|(key, entry)| (key.clone(), entry.clone())).collect())
+        let entries = entries.map(|(key, entry)| (key.clone(), entry.clone()));
+        Self::new(revision, entries.collect()).with_prefix(prefix)
     }
 
     /// Writes the snapshot as one JSON document, with a line for each key.
@@ -127,7 +155,11 @@ impl Snapshot {
     /// Those of the writer.
     pub fn write_json(&self, mut to: impl io::Write) -> io::Result<()> {
         let revision = self.revision;
-        write!(to, r#"{{"format":"{FORMAT}","version":{VERSION},"revision":{revision},"keys":["#)?;
+        write!(to, r#"{{"format":"{FORMAT}","version":{VERSION},"revision":{revision},"#)?;
+        if let Some(prefix) = &self.prefix {
+            write!(to, r#""prefix":{},"#, serde_json::to_string(prefix)?)?;
+        }
+        to.write_all(br#""keys":["#)?;
         for (index, (key, entry)) in self.entries.iter().enumerate() {
             to.write_all(if index == 0 { b"\n" } else { b",\n" })?;
             to.write_all(&serde_json::to_vec(&Record::new(key, entry))?)?;
@@ -144,7 +176,7 @@ impl Snapshot {
             return Err(InvalidSnapshot("it is in UTF-16: save it as UTF-8".into()));
         }
         let json = json.strip_prefix("\u{feff}".as_bytes()).unwrap_or(json);
-        let Document { format, version, revision, keys } = serde_json::from_slice(json)
+        let Document { format, version, revision, prefix, keys } = serde_json::from_slice(json)
             .map_err(|error| InvalidSnapshot(error.to_string().replace(char::is_control, " ")))?;
         if (format.as_str(), version) != (FORMAT, VERSION) {
             return Err(InvalidSnapshot(format!(
@@ -163,7 +195,7 @@ impl Snapshot {
             return Err(InvalidSnapshot(format!("it exceeds the store's {limit} MiB")));
         }
         entries.sort_by(|(one, _), (other, _)| one.cmp(other));
-        Ok(Self::new(Position(revision), entries))
+        Ok(Self { revision: Position(revision), entries, prefix })
     }
 
     /// The changes that set all these keys, in batches for [`Store::change`](crate::Store::change).
@@ -194,16 +226,34 @@ mod tests {
         #[test]
         fn a_json_backup_round_trips_arbitrary_values_and_rejects_truncation(
             keys in prop::collection::btree_map(".{1,20}", any::<(Vec<u8>, u64, u32)>(), 0..8),
+            prefix: Option<String>,
         ) {
             let entry = |(key, (value, revision, ttl)): (String, (Vec<u8>, u64, u32))| {
                 let ttl = (ttl % 2 == 1).then(|| Duration::from_secs(ttl.into()));
                 (key, Entry { value: value.into(), revision: Position(revision), lasts: ttl })
             };
             let snapshot = Snapshot::new(Position(9), keys.into_iter().map(entry).collect());
+            let snapshot = Snapshot { prefix, ..snapshot };
             let mut json = Vec::new();
             snapshot.write_json(&mut json).unwrap();
             prop_assert!(Snapshot::from_json(&json[..json.len() - 3]).is_err());
             prop_assert_eq!(Snapshot::from_json(&json), Ok(snapshot));
+        }
+    }
+
+    #[test]
+    fn a_backup_without_a_prefix_covers_only_what_its_keys_share() {
+        for (keys, covered) in [
+            (&[][..], None),
+            (&["shop/colour"], Some("shop/colour")),
+            (&["shop/colour", "shop/size"], Some("shop/")),
+            (&["stadt/ä", "stadt/ö"], Some("stadt/")),
+            (&["mail/relay", "shop/size"], Some("")),
+        ] {
+            let records = keys.iter().map(|key| format!(r#"{{"key":"{key}","text":""}}"#));
+            let records = records.collect::<Vec<_>>().join(",");
+            let json = format!(r#"{{"format":"spinglass-kv","version":1,"keys":[{records}]}}"#);
+            assert_eq!(Snapshot::from_json(json.as_bytes()).unwrap().covered_prefix(), covered);
         }
     }
 

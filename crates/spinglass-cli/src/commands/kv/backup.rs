@@ -24,7 +24,7 @@ const IMPORT_BYTES_MAX: usize = 8 * STORE_BYTES_MAX;
 pub(super) async fn export(prefix: &str, displaced: bool, client: &Client) -> Result<()> {
     let (revision, entries) = client::snapshot(client, prefix, displaced).await?;
     let entries = entries.into_iter().map(decode).collect::<Result<_>>()?;
-    let snapshot = Snapshot::new(Position(revision), entries);
+    let snapshot = Snapshot::new(Position(revision), entries).with_prefix(prefix);
     let mut out = BufWriter::new(io::stdout().lock());
     snapshot.write_json(&mut out).and_then(|()| out.flush()).map_err(unwritten)
 }
@@ -47,8 +47,13 @@ pub(super) async fn import(
     let file = file.filter(|file| *file != Path::new("-"));
     let name = file.map_or_else(|| "standard input".into(), |file| file.display().to_string());
     let snapshot = read(file).with_context(|| format!("nothing was imported from {name}"))?;
-    if replaces {
-        client::call(client, StoreRequest::DeletePrefix { prefix: String::new() }).await?;
+    let replaced = snapshot.covered_prefix().filter(|_| replaces);
+    if let Some(prefix) = replaced {
+        let request = match prefix {
+            "" => StoreRequest::DeleteAll,
+            prefix => StoreRequest::DeletePrefix { prefix: prefix.into() },
+        };
+        client::call(client, request).await?;
     }
     let (total, mut imported) = (snapshot.entries.len(), 0);
     for batch in snapshot.batches() {
@@ -59,8 +64,13 @@ pub(super) async fn import(
         })?;
         imported += count;
     }
-    let text = |_: &_| format!("imported {}\n", display::count(imported, "key"));
-    format.print(&json!({ "imported": imported }), text)
+    let keys = display::count(imported, "key");
+    let text = match replaced {
+        None => format!("imported {keys}\n"),
+        Some("") => format!("imported {keys}, in place of all keys\n"),
+        Some(prefix) => format!("imported {keys}, in place of those that began with {prefix:?}\n"),
+    };
+    format.print(&json!({ "imported": imported, "replaced_prefix": replaced }), |_| text)
 }
 
 fn read(file: Option<&Path>) -> Result<Snapshot> {

@@ -14,6 +14,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail};
 use clap::Subcommand;
 use serde_json::json;
+use spinglass::StoreError;
 
 use crate::duration;
 use crate::error::Code;
@@ -69,6 +70,10 @@ pub(crate) enum KvCommand {
         revision: u64,
         /// The value [default: standard input]
         value: Option<String>,
+        /// Delete the key after this time, unless it is set again [default: the key's TTL starts
+        /// again, if it has one]
+        #[arg(long, value_name = "TIME", value_parser = duration::parse)]
+        ttl: Option<Duration>,
         #[command(flatten)]
         client: Client,
     },
@@ -97,10 +102,14 @@ pub(crate) enum KvCommand {
     #[command(visible_aliases = ["del", "rm"])]
     Delete {
         /// The key
-        key: String,
-        /// Delete all keys that begin with KEY, atomically
+        #[arg(required_unless_present = "all")]
+        key: Option<String>,
+        /// Delete all keys that begin with KEY, atomically; KEY must not be empty
         #[arg(long, conflicts_with = "revision")]
         prefix: bool,
+        /// Delete every key of the store
+        #[arg(long, conflicts_with_all = ["key", "prefix", "revision"])]
+        all: bool,
         /// Delete the key only if it has this revision
         #[arg(long = "if", value_name = "REVISION")]
         revision: Option<u64>,
@@ -123,7 +132,7 @@ pub(crate) enum KvCommand {
     Import {
         /// The export [default: standard input]
         file: Option<PathBuf>,
-        /// Delete all keys first, once the export has proved valid
+        /// First delete the keys with the prefix that was exported, once the export has proved valid
         #[arg(long)]
         replace: bool,
         #[command(flatten)]
@@ -159,8 +168,8 @@ pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
         KvCommand::Set { key, value, ttl, client } => {
             set(key, value.as_deref(), None, *ttl, client, format).await?;
         }
-        KvCommand::Cas { key, revision, value, client } => {
-            set(key, value.as_deref(), Some(*revision), None, client, format).await?;
+        KvCommand::Cas { key, revision, value, ttl, client } => {
+            set(key, value.as_deref(), Some(*revision), *ttl, client, format).await?;
         }
         KvCommand::List { prefix, client } => {
             let (_, entries) = client::snapshot(client, prefix, false).await?;
@@ -169,7 +178,7 @@ pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
         KvCommand::Watch { prefix, from, client } => {
             watch::watch(prefix, *from, client, format).await?;
         }
-        KvCommand::Delete { key, prefix: false, revision, client } => {
+        KvCommand::Delete { key: Some(key), prefix: false, revision, client, .. } => {
             let request = StoreRequest::Delete { key: key.clone(), expected: *revision };
             let answer = client::call(client, request).await?;
             if matches!(answer, Answer::Revision(0)) {
@@ -177,11 +186,16 @@ pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
             }
             format.print(&answer, |_| String::from("deleted\n"))?;
         }
-        KvCommand::Delete { key, prefix: true, client, .. } => {
-            let answer =
-                client::call(client, StoreRequest::DeletePrefix { prefix: key.clone() }).await?;
-            let Answer::Deleted(count) = answer else { return Err(unexpected()) };
-            format.print(&answer, |_| format!("deleted {}\n", display::count(count, "key")))?;
+        KvCommand::Delete { key: Some(prefix), prefix: true, client, .. } => {
+            // The agent may still be of version 0.1, which would delete every key.
+            if prefix.is_empty() {
+                bail!(Code::Invalid.with(StoreError::EmptyPrefix.to_string()));
+            }
+            let request = StoreRequest::DeletePrefix { prefix: prefix.clone() };
+            delete_keys(request, client, format).await?;
+        }
+        KvCommand::Delete { key: None, client, .. } => {
+            delete_keys(StoreRequest::DeleteAll, client, format).await?;
         }
         KvCommand::Export { prefix, displaced, client } => {
             backup::export(prefix, *displaced, client).await?;
@@ -208,6 +222,12 @@ async fn get(key: &str, client: &Client, format: Format) -> Result<()> {
     display::value(entry, format)
 }
 
+async fn delete_keys(request: StoreRequest, client: &Client, format: Format) -> Result<()> {
+    let answer = client::call(client, request).await?;
+    let Answer::Deleted(count) = answer else { return Err(unexpected()) };
+    format.print(&answer, |_| format!("deleted {}\n", display::count(count, "key")))
+}
+
 /// Sets `key` to `value`, or to the content of standard input if none is given, and prints the new
 /// revision.
 async fn set(
@@ -224,7 +244,9 @@ async fn set(
         let mut input = std::io::stdin().lock().take(spinglass::VALUE_BYTES_MAX as u64 + 1);
         input.read_to_end(&mut bytes).context("cannot read standard input")?;
     }
-    let (value, ttl) = (Hex::of(&bytes), ttl.map(|ttl| ttl.as_secs()));
+    let value = Hex::of(&bytes);
+    // The store counts whole seconds, and a key must not expire early.
+    let ttl = ttl.map(|ttl| ttl.as_secs().saturating_add(u64::from(ttl.subsec_nanos() > 0)));
     let answer =
         client::call(client, StoreRequest::Set { key: key.into(), value, expected, ttl }).await?;
     let Answer::Revision(revision) = answer else { return Err(unexpected()) };

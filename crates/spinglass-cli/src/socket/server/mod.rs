@@ -252,7 +252,7 @@ async fn serve(
             };
         }
         let leaves = matches!(request, Ok(Request::Leave));
-        let is_write = matches!(&request, Ok(Request::Store(request)) if store::is_write(request));
+        let is_write = matches!(&request, Ok(Request::Store(request)) if request.is_write());
         let answer = match request {
             Ok(request) => tokio::select! {
                 biased;

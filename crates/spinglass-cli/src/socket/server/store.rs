@@ -50,11 +50,12 @@ pub(crate) async fn answer(agent: &Agent, request: StoreRequest) -> Result<Answe
             Answer::Entries(kv::batches(agent.snapshot(&prefix).await?).concat().await)
         }
         StoreRequest::Set { key, value, expected, ttl } => {
-            let change = change(KeyValue { key, value, ttl }, expected)?;
-            Answer::Revision(agent.change_keys(owner, vec![change]).await?.0)
+            let (expected, ttl) = (expected.map(Position), ttl.map(Duration::from_secs));
+            let revision = agent.set_key(owner, &key, value.bytes()?.into(), expected, ttl).await?;
+            Answer::Revision(revision.0)
         }
         StoreRequest::SetAll { entries } => {
-            let changes = entries.into_iter().map(|it| change(it, None)).collect::<Result<_>>()?;
+            let changes = entries.into_iter().map(change).collect::<Result<_>>()?;
             Answer::Revision(agent.change_keys(owner, changes).await?.0)
         }
         StoreRequest::Delete { key, expected } => {
@@ -63,6 +64,7 @@ pub(crate) async fn answer(agent: &Agent, request: StoreRequest) -> Result<Answe
         StoreRequest::DeletePrefix { prefix } => {
             Answer::Deleted(agent.delete_prefix(owner, &prefix).await?)
         }
+        StoreRequest::DeleteAll => Answer::Deleted(agent.delete_all_keys(owner).await?),
         StoreRequest::Locks => Answer::Locks(agent.locks().await?),
         StoreRequest::Status => Answer::StoreStatus(Box::new(status(&*agent.node()?, store).await)),
         StoreRequest::Dismiss => {
@@ -81,12 +83,6 @@ pub(crate) async fn answer(agent: &Agent, request: StoreRequest) -> Result<Answe
     })
 }
 
-/// Whether a request changes keys, and so must be withdrawn when its client is gone.
-pub(super) const fn is_write(request: &StoreRequest) -> bool {
-    use StoreRequest::{Delete, DeletePrefix, Set, SetAll};
-    matches!(request, Set { .. } | SetAll { .. } | Delete { .. } | DeletePrefix { .. })
-}
-
 /// Waits until the client has closed its connection. One that has only stopped sending still waits
 /// for its answer.
 pub(super) async fn until_closed(client: &mut Client) {
@@ -98,9 +94,9 @@ pub(super) async fn until_closed(client: &mut Client) {
     }
 }
 
-fn change(KeyValue { key, value, ttl }: KeyValue, expected: Option<u64>) -> Result<KeyChange> {
+fn change(KeyValue { key, value, ttl }: KeyValue) -> Result<KeyChange> {
     let (value, ttl) = (Some(value.bytes()?.into()), ttl.map(Duration::from_secs));
-    Ok(KeyChange { key, expected: expected.map(Position), value, lasts: ttl })
+    Ok(KeyChange { key, expected: None, value, lasts: ttl })
 }
 
 /// A request that takes over its connection: a lock, a watch, a snapshot or an ordered topic.

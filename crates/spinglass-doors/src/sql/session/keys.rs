@@ -37,8 +37,14 @@ impl Session {
         for row in &outcome.rows {
             changes.push(change(&keys.change, row, &types)?);
         }
-        if let KeysChange::Insert { clash: Clash::IsLeftOut, .. } = keys.change {
-            self.leave_known_out(&mut changes).await?;
+        match keys.change {
+            KeysChange::Insert { clash: Clash::IsLeftOut, .. } => {
+                self.leave_known_out(&mut changes).await?;
+            }
+            KeysChange::Insert { clash: Clash::KeepsTtl, .. } => {
+                self.keep_ttls(&mut changes).await?;
+            }
+            _ => (),
         }
         let count = changes.len();
         if count > 0 {
@@ -61,6 +67,21 @@ impl Session {
             }
         }
         *changes = new;
+        Ok(())
+    }
+
+    /// Gives the keys that exist their present TTL, for a `DO UPDATE` that sets only the value.
+    ///
+    /// A write whose TTL is changed here depends on this read, so it becomes conditional. The
+    /// others stay unconditional, so that concurrent upserts of one key all succeed.
+    async fn keep_ttls(&self, changes: &mut [KeyChange]) -> Result<(), PgError> {
+        for change in changes {
+            let entry = self.server.agent.get_key(&change.key).await.map_err(store_error)?;
+            if let Some(entry) = entry.filter(|entry| entry.lasts != change.lasts) {
+                change.lasts = entry.lasts;
+                change.expected = Some(entry.revision);
+            }
+        }
         Ok(())
     }
 
@@ -153,7 +174,7 @@ fn change(change: &KeysChange, row: &[Cell], types: &[&Type]) -> Result<KeyChang
     };
     let expected = match (change, cell("revision")) {
         (KeysChange::Insert { clash, .. }, _) => {
-            (*clash != Clash::IsReplaced).then_some(Position(0))
+            matches!(clash, Clash::Fails | Clash::IsLeftOut).then_some(Position(0))
         }
         (_, Some((Cell::Integer(revision), _))) => Some(Position(revision.cast_unsigned())),
         _ => return Err(missing("revision")),
