@@ -127,11 +127,11 @@ impl Verdict {
 /// The agent is shutting down.
 pub async fn verdict(agent: &Agent) -> Result<Verdict> {
     let services = timeout(OBSERVATION_TIMEOUT, agent.services(Some("/"))).await;
-    let store = agent.store().map_or(Availability::Unused, |store| store.report().availability);
+    let store = agent.store().map(spinglass::Store::report).unwrap_or_default();
     Ok(Verdict::of(Observations {
         zones: &agent.zones(None).await?,
         failed: Some(&agent.history().lost()),
-        store: Some((store.name(), &store.to_string())),
+        store: Some((store.availability.name(), &store.reason())),
         services: services.and_then(Result::ok).as_deref(),
         alarms: Some(&agent.alarms()?),
     }))

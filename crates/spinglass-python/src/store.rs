@@ -51,7 +51,7 @@ pub(crate) struct Store(pub(crate) Tied<spinglass::Store>);
 impl Store {
     /// Returns a description of the key-value store's availability, for use in timeout errors.
     fn availability(&self) -> Result<String> {
-        self.0.with(|store| store.report().availability.to_string())
+        self.0.with(|store| store.report().reason())
     }
 
     fn get(&self, key: String) -> Result<Call> {

@@ -62,10 +62,11 @@ impl Agent {
     /// # Errors
     /// The store exists, but is unavailable.
     pub fn store_exists(&self) -> Result<bool> {
-        match self.store()?.report().availability {
+        let report = self.store()?.report();
+        match report.availability {
             Availability::Available | Availability::Starting => Ok(true),
             Availability::Unused => Ok(false),
-            outage => Err(Error::new(ErrorKind::Unavailable, outage.to_string())),
+            _ => Err(Error::new(ErrorKind::Unavailable, report.reason())),
         }
     }
 
@@ -222,8 +223,8 @@ pub const fn is_usable(availability: &Availability) -> bool {
 /// The reason why the store serves no calls at present; `None` if it does.
 #[must_use]
 pub fn outage(store: &Store) -> Option<String> {
-    let availability = store.report().availability;
-    (!is_usable(&availability)).then(|| availability.to_string())
+    let report = store.report();
+    (!is_usable(&report.availability)).then(|| report.reason())
 }
 
 fn unavailable(store: &Store) -> Error {

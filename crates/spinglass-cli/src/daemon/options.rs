@@ -122,8 +122,8 @@ pub(crate) struct AgentOptions {
     #[arg(long, help_heading = heading::ATTRIBUTES)]
     pub(super) no_facts: bool,
     /// Bootstrap the store only once this many agents are known, including this one but no clients;
-    /// a majority of them rules out two stores [default: at first use, if the agent has no seeds or
-    /// has met another agent]
+    /// a majority of them rules out two stores [default: at first use, once more than half of the
+    /// seeds answer, or half including the lowest]
     #[arg(long, value_name = "N", help_heading = heading::STORAGE)]
     store_expect: Option<NonZeroU16>,
     /// Whether this agent votes in the store: where there are servers only they do, a client never

@@ -41,7 +41,7 @@ pub(super) async fn status(
     let (node, report) = (api.agent.node()?, &details.report);
     Ok(Json(Status {
         availability: report.availability.name(),
-        detail: report.availability.to_string(),
+        detail: report.reason(),
         replica: matches!(report.role, StoreRole::Keeper | StoreRole::Replica),
         keepers: report.keepers,
         tolerated_failures: report.tolerated_failures,

@@ -1,17 +1,22 @@
 //! The fleet as ordered groups and the store see it from one node.
 
-use std::collections::BTreeSet;
-use std::net::SocketAddr;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use spinglass_core::{Incarnation, MemberId, Node as CoreNode, internal};
 
+use crate::net::interfaces;
 use crate::net::seed::HostPort;
 use crate::node::Shared;
 use crate::pubsub::topics::id_of;
 use crate::store::WANTED;
+
+/// The maximum number of its machine's addresses that a node with a wildcard address counts as its
+/// own.
+const LOCAL_ADDRESSES_MAX: usize = 16;
 
 /// A node's view of its fleet at one moment.
 #[derive(Debug, Clone, Default)]
@@ -34,6 +39,21 @@ pub(crate) struct Fleet {
     pub(crate) far_stores: usize,
     /// The longest round-trip time measured to any other member.
     pub(crate) round_trip: Duration,
+    /// The configured seeds, in an order that is the same at all nodes that have them.
+    pub(crate) seeds: Vec<ConfiguredSeed>,
+    /// The members of the region, this one included, that advertise the address of a seed.
+    pub(crate) near_seeds: BTreeMap<SocketAddr, MemberId>,
+    /// The addresses at which this node receives.
+    pub(crate) own_addresses: BTreeSet<SocketAddr>,
+}
+
+/// An entry of a node's list of seeds.
+#[derive(Debug, Clone)]
+pub(crate) struct ConfiguredSeed {
+    /// The address or name that was given.
+    pub(crate) name: String,
+    /// The addresses that it stands for, sorted. A name that does not resolve has none.
+    pub(crate) addresses: Vec<SocketAddr>,
 }
 
 impl Fleet {
@@ -56,7 +76,13 @@ impl Shared {
         if crate::env::simulated::is_active() {
             return crate::env::simulated::fleet();
         }
-        self.inspect(|node: &CoreNode| {
+        let seeds = self.seeds.configured();
+        let mut own_addresses = lock(&self.seeds.local).clone();
+        self.inspect(move |node: &CoreNode| {
+            let is_seed = |address| seeds.iter().any(|seed| seed.addresses.contains(&address));
+            let near_seeds = node.members().filter(|it| is_seed(it.address));
+            let near_seeds = near_seeds.map(|it| (it.address, it.id)).collect();
+            own_addresses.insert(node.address());
             let (near_stores, far_stores) = internal::subscribers(node, id_of(WANTED));
             let mut near_others: BTreeSet<_> = node.members().skip(1).map(|it| it.id).collect();
             for id in &near_stores {
@@ -73,22 +99,28 @@ impl Shared {
                 near_others,
                 far_stores,
                 round_trip: node.longest_rtt(),
+                seeds,
+                near_seeds,
+                own_addresses,
             }
         })
         .await
     }
 }
 
-/// Tracks whether a node has seeds other than itself.
+/// A node's seeds, and which of them are the node itself.
 #[derive(Debug, Default)]
 pub(crate) struct Seeds {
     /// The node's advertised and bound addresses.
     own: Vec<SocketAddr>,
+    /// All addresses by which others may name this node as their seed.
+    local: Mutex<BTreeSet<SocketAddr>>,
+    /// The seeds that were given as addresses.
+    given: BTreeSet<SocketAddr>,
     has_any: bool,
     has_other_address: AtomicBool,
-    /// The seed host names that are unresolved, or that resolve to some address other than this
-    /// node's.
-    names: Mutex<Vec<HostPort>>,
+    /// The seeds that were given as host names, with their latest addresses.
+    names: Mutex<BTreeMap<HostPort, Vec<SocketAddr>>>,
     /// Peer addresses from the state file at which no new program is expected to start. Most belong
     /// to programs that have exited.
     incidental: Vec<SocketAddr>,
@@ -99,21 +131,24 @@ impl Seeds {
         let has_any = !addresses.is_empty() || !names.is_empty();
         let seeds = Self {
             own: own.into(),
+            local: Mutex::new(own.into_iter().flat_map(local_addresses).collect()),
+            given: BTreeSet::new(),
             has_any,
             has_other_address: AtomicBool::new(false),
-            names: names.to_vec().into(),
+            names: Mutex::new(names.iter().map(|name| (name.clone(), Vec::new())).collect()),
             incidental: Vec::new(),
         };
         let has_other_address = addresses.iter().any(|seed| !seeds.is_own(*seed)).into();
         Self { has_other_address, ..seeds }
     }
 
-    /// Marks the `remembered` peer addresses as transient, unless they are among the `given` seeds
-    /// or use the default or this node's port.
+    /// Records the `given` seeds. Marks the `remembered` peer addresses as transient, unless they
+    /// are among those or use the default or this node's port.
     pub(crate) fn remembering(self, remembered: &[SocketAddr], given: &[SocketAddr]) -> Self {
         let is_usual = |port| port == crate::PORT || self.own.iter().any(|own| own.port() == port);
         let others = remembered.iter().filter(|it| !given.contains(it) && !is_usual(it.port()));
-        Self { incidental: others.copied().collect(), ..self }
+        let incidental = others.copied().collect();
+        Self { incidental, given: given.iter().copied().collect(), ..self }
     }
 
     /// The number of remembered addresses that belonged to programs, and not to agents.
@@ -131,6 +166,7 @@ impl Seeds {
     /// its seed.
     pub(crate) fn lose_own(&self) {
         self.has_other_address.store(true, Ordering::Relaxed);
+        lock(&self.local).clear();
     }
 
     fn is_own(&self, seed: SocketAddr) -> bool {
@@ -140,14 +176,27 @@ impl Seeds {
         self.own.iter().any(|own| *own == seed || is_wildcard_for(own))
     }
 
-    /// Records the resolved addresses of a seed's host name, to track whether it refers to any
-    /// member but this node.
+    /// Records the resolved addresses of a seed's host name.
     pub(crate) fn resolved(&self, name: &HostPort, addresses: &[SocketAddr]) {
-        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
-        names.retain(|other| other != name);
-        if !addresses.iter().all(|address| self.is_own(*address)) {
-            names.push(name.clone());
+        // Debian resolves a machine's own name to 127.0.1.1, while others get its real address.
+        let advertised = self.own.first().filter(|own| interfaces::is_routable(own.ip()));
+        let as_others_see = |address: &SocketAddr| match advertised {
+            Some(own) if address.ip().is_loopback() && address.port() == own.port() => *own,
+            _ => *address,
+        };
+        let addresses: BTreeSet<_> = addresses.iter().map(as_others_see).collect();
+        lock(&self.names).insert(name.clone(), addresses.into_iter().collect());
+    }
+
+    fn configured(&self) -> Vec<ConfiguredSeed> {
+        let mut seeds = Vec::new();
+        for address in &self.given {
+            seeds.push(ConfiguredSeed { name: address.to_string(), addresses: vec![*address] });
         }
+        for (name, addresses) in lock(&self.names).iter() {
+            seeds.push(ConfiguredSeed { name: name.to_string(), addresses: addresses.clone() });
+        }
+        seeds
     }
 
     /// Whether any seed is configured, even this node's own address: other members then probably
@@ -156,8 +205,31 @@ impl Seeds {
         self.has_any
     }
 
+    /// Whether any seed is, or may resolve to, another member than this node.
     pub(crate) fn has_others(&self) -> bool {
-        self.has_other_address.load(Ordering::Relaxed)
-            || !self.names.lock().unwrap_or_else(PoisonError::into_inner).is_empty()
+        let is_other = |addresses: &Vec<SocketAddr>| {
+            addresses.is_empty() || !addresses.iter().all(|address| self.is_own(*address))
+        };
+        self.has_other_address.load(Ordering::Relaxed) || lock(&self.names).values().any(is_other)
     }
+}
+
+/// The addresses at which a socket receives that is bound to `bound`.
+fn local_addresses(bound: SocketAddr) -> Vec<SocketAddr> {
+    if !bound.ip().is_unspecified() {
+        return vec![bound];
+    }
+    let mut ips = vec![bound.ip(), Ipv4Addr::LOCALHOST.into()];
+    ips.extend(interface_ips().into_iter().filter(|ip| bound.is_ipv6() || ip.is_ipv4()));
+    ips.into_iter().take(LOCAL_ADDRESSES_MAX).map(|ip| SocketAddr::new(ip, bound.port())).collect()
+}
+
+fn interface_ips() -> Vec<IpAddr> {
+    crate::env::if_simulated!(vec![crate::env::simulated::net::local_ip()]);
+    let ips = interfaces::addresses().unwrap_or_default().into_iter().map(|entry| entry.ip);
+    ips.filter(|ip| ip.is_loopback() || interfaces::is_routable(*ip)).collect()
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

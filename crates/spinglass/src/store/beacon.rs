@@ -4,7 +4,8 @@
 //! agents ignore messages with headers there. Unknown fields are ignored, and missing ones are
 //! false or empty. Fields that usually are so are left out: the leader's beacon never stops.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -114,6 +115,15 @@ pub(super) struct Beacon {
     /// Whether the agent needs a store but may not create one itself.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) needs_founder: bool,
+    /// The agent's addresses, by which others recognise their seed, until the store has opened.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(super) addresses: BTreeSet<SocketAddr>,
+    /// The seeds whose votes for a new store the agent lacks. They answer its polls in any fleet.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(super) missing_seeds: Vec<String>,
+    /// Whether the agent founds no store because it, or one of its seeds, misses seeds.
+    #[serde(skip_serializing_if = "is_default")]
+    pub(super) awaits_seeds: bool,
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_leaving: bool,
     /// Whether the agent is stopping only to restart, and is expected to return with its replica's

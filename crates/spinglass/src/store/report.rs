@@ -122,6 +122,8 @@ pub struct StoreReport {
     pub id: Option<StoreId>,
     /// Whether the store serves this agent's calls.
     pub availability: Availability,
+    /// The seeds for which this agent waits before a store is created.
+    pub missing_seeds: Vec<String>,
     /// Whether this agent is a voter, a non-voting replica or a client of the store.
     pub role: StoreRole,
     /// The file for this agent's replica; `None` if it would be in memory only.
@@ -147,4 +149,20 @@ pub struct StoreReport {
     /// The store revision of this agent's replica, or of the copy that it saved when it left the
     /// consensus group; otherwise 0.
     pub revision: Position,
+}
+
+impl StoreReport {
+    /// Says whether the store serves this agent's calls, and if not, why and what to do.
+    #[must_use]
+    pub fn reason(&self) -> String {
+        if self.missing_seeds.is_empty() {
+            return self.availability.to_string();
+        }
+        format!(
+            "this agent does not reach most of its fleet, which may have a store, so it creates \
+             none: it waits for the seeds at {}. Start them or fix the network. If they are gone \
+             for good, restart this agent with `--store-expect 1`, or all agents with other seeds",
+            self.missing_seeds.join(", ")
+        )
+    }
 }

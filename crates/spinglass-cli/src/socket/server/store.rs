@@ -264,7 +264,7 @@ async fn status(node: &Node, store: &Store) -> StoreStatus {
         id: report.id.map(|id| id.to_string()),
         usable: kv::is_usable(&report.availability),
         availability: report.availability.name().into(),
-        reason: (!is_available).then(|| report.availability.to_string()),
+        reason: (!is_available).then(|| report.reason()),
         role: role.into(),
         file: report.file.map(|file| file.display().to_string()),
         members: report.members,

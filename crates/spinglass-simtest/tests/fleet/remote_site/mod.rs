@@ -1,6 +1,7 @@
 //! Chosen histories of a data centre and a remote site, at which one agent is usually alone.
 
 mod connections;
+mod founding;
 mod handover;
 mod history;
 mod idle_traffic;

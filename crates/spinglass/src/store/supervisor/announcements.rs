@@ -71,13 +71,17 @@ impl Facts {
             Some(_) => Stage::Paused,
         };
         let absorbed = member.and_then(|it| it.identity.as_ref()).map(|it| &it.absorbed);
+        let is_founded = self.is_founded();
         Beacon {
             query,
             store: self.known,
             stage,
             traits: self.traits(),
             is_candidate: self.is_candidate() || self.known.is_none() && self.member.is_some(),
-            needs_founder: self.known.is_none() && self.is_wanted() && !self.may_found(),
+            needs_founder: self.needs_founder(),
+            addresses: self.fleet.own_addresses.iter().copied().filter(|_| !is_founded).collect(),
+            missing_seeds: self.missing_seeds(),
+            awaits_seeds: self.is_candidate() && !self.awaited_seeds().is_empty(),
             is_leaving: self.shutdown.is_some(),
             is_restarting: self.may_keep_vote(),
             run: member.map_or(0, |member| member.run),
@@ -103,6 +107,7 @@ impl Announcer {
             Query::None => return,
             Query::All if is_ignored || facts.is_needless_poll(beacon) => return,
             Query::Keepers => facts.keeper().is_some(),
+            Query::All if facts.is_missed_by(beacon) => true,
             Query::All => facts.keeper().is_some() || facts.copy.is_some() || is_sampled(),
         };
         if answers {

@@ -2,8 +2,8 @@
 //!
 //! The agent becomes a *candidate*, and polls the others. It founds the store if most of its fleet
 //! answers, no agent knows of a store, and neither a lower candidate nor an agent of a better
-//! class is seen. The new store then serves only once `--store-expect` agents have noted its id;
-//! each notes one id at most.
+//! class is seen. The new store then serves only once a [quorum of the seeds](super::seed_quorum),
+//! or else `--store-expect` agents, have noted its id; each notes one id at most.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -101,6 +101,29 @@ impl Facts {
                 .any(|it| it.traits.may_keep && (it.traits.class(), Reverse(it.revision)) < own)
     }
 
+    /// Whether a caller waits for a store that this agent cannot found. Another one may be able to,
+    /// with other seeds or with `--store-expect`.
+    pub(super) fn needs_founder(&self) -> bool {
+        if self.known.is_some() || !self.is_wanted() {
+            return false;
+        }
+        let has_polled_in_vain = matches!(
+            self.founding(),
+            Founding::Blocked(Availability::NoPeers) | Founding::Polling(Availability::NoPeers)
+        );
+        !self.may_found() || has_polled_in_vain && !self.awaited_seeds().is_empty()
+    }
+
+    /// Whether this agent should leave the founding to another candidate. One that has a quorum of
+    /// its seeds goes first, then one that is a candidate already, then the lower id.
+    fn is_outrun(&self, round_trips: Duration) -> bool {
+        let lacks_seeds = !self.awaited_seeds().is_empty();
+        let own_rank = (lacks_seeds, !self.is_candidate(), self.own);
+        let mut candidates = self.beacons(POLL + round_trips).filter(|(_, it)| it.is_candidate);
+        candidates.any(|(id, it)| (it.awaits_seeds, false, id) < own_rank)
+            || self.is_within(self.released.founds_at, FRESH)
+    }
+
     /// How many agents, this one included, must note a new store before it serves.
     pub(super) fn acknowledgements(&self) -> usize {
         self.options.expect.min(ANSWERS_ENOUGH)
@@ -142,9 +165,8 @@ impl Facts {
         }
         // For the subscription, the beacon, and their retransmissions.
         let (round_trips, candidacy) = (4 * self.fleet.round_trip, self.candidacy());
-        let mut candidates = self.beacons(POLL + round_trips).filter(|(_, it)| it.is_candidate);
-        let is_outrun = candidates.any(|(id, _)| id < self.own || candidacy.is_none())
-            || self.is_within(self.released.founds_at, FRESH);
+        let is_outrun = self.is_outrun(round_trips);
+        let lacks_seeds = !self.awaited_seeds().is_empty();
         // A seed that restarts without state looks like the first agent of a new fleet. Give the
         // members of an existing store time to contact it.
         let is_alone = self.fleet.size == 1;
@@ -153,6 +175,7 @@ impl Facts {
         match self.obstacle() {
             _ if may_be_contacted => return Founding::Blocked(Availability::Starting),
             Some(obstacle) => return Founding::Blocked(obstacle),
+            None if is_outrun && lacks_seeds => return Founding::Blocked(Availability::NoPeers),
             None if is_outrun => return Founding::Blocked(Availability::Starting),
             None if is_alone => return Founding::Due,
             None => (),
@@ -166,6 +189,8 @@ impl Facts {
         let seen = 1 + self.beacons(FRESH).filter(|it| it.1.traits.counts_for(&self.host)).count();
         if candidacy.is_none_or(|time| time < wait) {
             Founding::Polling(Availability::Starting)
+        } else if lacks_seeds && !self.sees_released() {
+            Founding::Polling(Availability::NoPeers)
         } else if self.sees_released() || seen >= self.acknowledgements() {
             Founding::Due
         } else {
@@ -196,6 +221,7 @@ impl Facts {
             Founding::Due => Availability::Starting,
             Founding::NotNeeded if has_store => Availability::Unreachable,
             Founding::NotNeeded => obstacle.unwrap_or_else(|| match self.is_wanted() {
+                true if has_founder && !self.awaited_seeds().is_empty() => Availability::NoPeers,
                 true if has_founder => Availability::Starting,
                 true => Availability::NoServer,
                 false => Availability::Unused,

@@ -159,7 +159,11 @@ impl Facts {
         let is_due = match own.is_open {
             // After a recovery, only a command takes all replicas to the new range of revisions.
             true => own.recovered.0 + 1 < member.status.generation.number.into(),
-            false => has_keepers && leadership.acknowledged.len() >= self.acknowledgements(),
+            false => {
+                has_keepers
+                    && leadership.acknowledged.len() >= self.acknowledgements()
+                    && self.missing_seeds().is_empty()
+            }
         };
         is_due.then_some(Action::Propose(Extended::Open))
     }

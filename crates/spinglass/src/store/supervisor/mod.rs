@@ -35,6 +35,7 @@ mod recovery;
 mod report;
 mod routing;
 mod rules;
+mod seed_quorum;
 mod shutdown;
 pub(super) mod timing;
 

@@ -23,11 +23,14 @@ impl Facts {
         let is_leaderless = self.inside().is_some_and(|it| it.status.is_paused);
         let is_stalled = self.health.stalled_since.is_some_and(|it| self.now.since(it) >= SETTLE);
         let is_closed = member.is_some_and(|it| it.identity.as_ref().is_some_and(|it| !it.is_open));
+        let has_waited_for_seeds =
+            || self.time_in_phase() >= FRESH && !self.missing_seeds().is_empty();
         match self.known {
             _ if self.shutdown.is_some() => Availability::Stopped,
             _ if is_leaderless || is_stalled => Availability::NoQuorum,
             _ if works && self.is_lagging() => Availability::Starting,
             Some(_) if is_serving && (works || member.is_some()) => Availability::Available,
+            Some(_) if is_closed && has_waited_for_seeds() => Availability::NoPeers,
             Some(_) if is_closed => self.obstacle().unwrap_or(Availability::Starting),
             Some(_) if works && member.is_none() && !self.is_wanted() => Availability::Available,
             Some(_) if works || self.inside().is_some() => Availability::Starting,
@@ -68,6 +71,10 @@ impl Facts {
         StoreReport {
             id,
             availability,
+            missing_seeds: match availability {
+                Availability::NoPeers => self.awaited_seeds(),
+                _ => Vec::new(),
+            },
             role,
             file: None,
             members,
