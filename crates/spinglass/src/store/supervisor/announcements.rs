@@ -8,7 +8,7 @@ use spinglass_core::{Draft, MemberId};
 use super::Supervisor;
 use super::facts::{Facts, Log, Phase};
 use super::links::polls_per_check;
-use super::timing::{BEAT, FRESH, POLL, REPORT, TICK};
+use super::timing::{BEAT, FRESH, POLL, REPORT, SILENCE, TICK};
 use crate::env::{self, Instant};
 use crate::store::beacon::{Beacon, Query, Stage};
 use crate::store::identity::StoreId;
@@ -60,6 +60,18 @@ impl Facts {
         is_in_view && self.is_serving()
             || !self.host.may_keep
             || leader.prefers_others_to(&self.host)
+    }
+
+    /// Whether this agent should tell the fleet of a store that has lost its leader. New agents ask
+    /// only at their start, which an agent that is apart from them then misses.
+    ///
+    /// All such agents listen to each other and wait for different times, as in IGMP, so that about
+    /// one of them speaks. `age` is that of this agent's last beacon.
+    fn stands_in_for_leader(&self, age: Duration) -> bool {
+        let is_lost = self.known.is_some_and(|store| store != StoreId::LEGACY)
+            && !self.is_within(self.live_at.or(Some(self.started)), SILENCE);
+        let interval = REPORT + TICK.mul_f64(self.fleet.size as f64 * self.census.jitter);
+        is_lost && age >= interval && !self.beacons(interval).any(|it| it.1.store == self.known)
     }
 
     fn beacon(&self, query: Query) -> Beacon {
@@ -149,6 +161,7 @@ impl Announcer {
                 beacon.query = Query::All;
             }
         }
+        is_due |= facts.stands_in_for_leader(age);
         // Clients must learn that their server has changed.
         let service = |it: &Beacon| (it.stage == Stage::Serving, it.run, it.is_leaving);
         is_due |=
