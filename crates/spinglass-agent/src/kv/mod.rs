@@ -27,7 +27,7 @@ pub const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The advice appended to the error message of a store write that was not confirmed.
 pub const UNKNOWN_OUTCOME: &str =
-    "the write is not sent again, but may still take effect if a leader already has it";
+    "the write may have committed, or may still take effect: read the key to find out";
 
 impl Agent {
     /// Reads a key from the fleet's consistent store. Returns `None` if it does not exist.

@@ -16,10 +16,11 @@ T = TypeVar("T")
 
 _TIMEOUT = 30.0
 _LEASE_SECONDS = 10.0
+_UNKNOWN_OUTCOME = "the write may have committed, or may still take effect"
 
 
 class Store(Handle[M]):
-    """The fleet's store. A write that times out or is cancelled commits only if a leader has it."""
+    """The fleet's store. A write that times out or is cancelled may have committed."""
 
     def __init__(self, context: Context[M], native: _native.Store) -> None:
         super().__init__(context)
@@ -30,6 +31,12 @@ class Store(Handle[M]):
             return await self._wait(call, timeout)
         except Timeout as error:
             raise Timeout(f"{error} (store: {self._native.availability()})") from None
+
+    async def _write(self, call: _native.Call[T], timeout: float | None) -> T:
+        try:
+            return await self._call(call, timeout)
+        except Timeout as error:
+            raise Timeout(f"{error}; {_UNKNOWN_OUTCOME}") from None
 
     @operation
     async def get(self, key: str, *, timeout: float | None = _TIMEOUT) -> Entry | None:
@@ -60,14 +67,14 @@ class Store(Handle[M]):
         its TTL if `if_revision` is given, and otherwise does not expire.
         """
         call = self._native.set(key, encode(payload, json), _revision(if_revision), ttl)
-        return await self._call(call, timeout)
+        return await self._write(call, timeout)
 
     @operation
     async def delete(
         self, key: str, *, if_revision: int | None = None, timeout: float | None = _TIMEOUT
     ) -> bool:
         """Delete a key, and return whether it existed. `if_revision` is as in `set`."""
-        return await self._call(self._native.delete(key, _revision(if_revision)), timeout)
+        return await self._write(self._native.delete(key, _revision(if_revision)), timeout)
 
     @opener
     async def watch(self, prefix: str = "", *, after: int | None = None) -> Watch[M, StoreEvent]:

@@ -31,6 +31,7 @@ mod applied_log;
 mod builder;
 mod calls;
 mod control;
+mod deadline;
 mod engine;
 mod gate;
 mod legacy;
@@ -70,6 +71,7 @@ pub(crate) use self::applied_log::{Applied, AppliedLog};
 pub(crate) use self::builder::LOG;
 pub use self::builder::OrderedBuilder;
 pub(crate) use self::control::ControlMessage;
+pub(crate) use self::deadline::Deadline;
 pub(crate) use self::gate::{Gate, Progress};
 pub use self::measurements::{Histogram, Measurements};
 pub use self::position::Position;
@@ -261,7 +263,7 @@ impl Ordered {
     async fn send_until(
         &self,
         message: Bytes,
-        deadline: Option<Instant>,
+        deadline: Option<Deadline>,
     ) -> Result<Sent, OrderedError> {
         if message.len() > MESSAGE_BYTES_MAX {
             return Err(OrderedError::TooLarge(message.len()));
@@ -351,7 +353,7 @@ impl Ordered {
     async fn propose(
         &self,
         message: Bytes,
-        deadline: Option<Instant>,
+        deadline: Option<Deadline>,
     ) -> Result<(Position, Option<Answer>), OrderedError> {
         let Sent(committed) = self.send_until(message, deadline).await?;
         committed.await.map_err(|_| OrderedError::Closed)?

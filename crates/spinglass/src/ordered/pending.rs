@@ -7,6 +7,7 @@ use spinglass_order::Packets;
 use tokio::sync::oneshot;
 
 use super::OrderedError;
+use super::deadline::{Deadline, Validity};
 use super::task::Committed;
 
 /// Maximum number of uncommitted messages. Further calls wait: more messages would only take
@@ -24,14 +25,13 @@ struct Call {
     number: u64,
     bytes: usize,
     started: Duration,
-    /// The time after which the caller may have given up without this member's knowledge.
-    deadline: Option<Duration>,
+    deadline: Option<Deadline>,
     answer: oneshot::Sender<Committed>,
 }
 
 impl Call {
-    fn is_awaited(&self, now: Duration) -> bool {
-        !self.answer.is_closed() && self.deadline.is_none_or(|deadline| now < deadline)
+    fn is_awaited(&self, validity: Validity) -> bool {
+        !self.answer.is_closed() && self.deadline.as_ref().is_none_or(|it| it.allows(validity))
     }
 }
 
@@ -57,7 +57,7 @@ impl PendingCalls {
 
     pub(super) fn add(
         &mut self,
-        (started, deadline): (Duration, Option<Duration>),
+        (started, deadline): (Duration, Option<Deadline>),
         number: u64,
         bytes: usize,
         answer: oneshot::Sender<Committed>,
@@ -68,10 +68,10 @@ impl PendingCalls {
 
     /// The first consecutive messages among `packets` whose callers still wait. Without any, it is
     /// the empty range at their end.
-    pub(super) fn awaited(&self, now: Duration, packets: Packets) -> Packets {
+    pub(super) fn awaited(&self, validity: Validity, packets: Packets) -> Packets {
         let start = self.calls.partition_point(|call| call.number < packets.from);
         let calls = self.calls.range(start..).take_while(|call| call.number < packets.until);
-        let mut numbers = calls.filter(|call| call.is_awaited(now)).map(|call| call.number);
+        let mut numbers = calls.filter(|call| call.is_awaited(validity)).map(|call| call.number);
         let Some(from) = numbers.next() else { return Packets { from: packets.until, ..packets } };
         let more = numbers.zip(from + 1..).take_while(|(number, next)| number == next).count();
         Packets { from, until: from + 1 + more as u64 }
@@ -79,9 +79,9 @@ impl PendingCalls {
 
     /// Fails the call of an unsent message unless its caller still waits. Returns whether the
     /// message must not be sent.
-    pub(super) fn withdraw(&mut self, now: Duration, number: u64) -> bool {
+    pub(super) fn withdraw(&mut self, validity: Validity, number: u64) -> bool {
         let is_withdrawn =
-            self.awaited(now, Packets { from: number, until: number + 1 }).is_empty();
+            self.awaited(validity, Packets { from: number, until: number + 1 }).is_empty();
         if is_withdrawn {
             self.answer(number, Err(OrderedError::LeftOut));
         }
@@ -112,6 +112,7 @@ impl PendingCalls {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::env::Instant;
 
     #[test]
     fn a_slowly_committing_lan_group_accepts_fewer_uncommitted_bytes() {
@@ -132,17 +133,25 @@ mod tests {
     #[test]
     fn a_message_is_awaited_until_its_caller_is_gone_or_its_deadline_has_passed() {
         let (mut pending, mut callers) = (PendingCalls::default(), Vec::new());
+        let start = Instant::now();
+        let at = |time| Validity { from: start + time, until: start + time };
+        let deadline = Deadline { offered_until: start + SPAN_MAX, ordered_by: None };
         for number in 0..5 {
             let (answer, caller) = oneshot::channel();
-            pending.add((Duration::ZERO, (number == 2).then_some(SPAN_MAX)), number, 1, answer);
+            pending.add(
+                (Duration::ZERO, (number == 2).then(|| deadline.clone())),
+                number,
+                1,
+                answer,
+            );
             callers.push(caller);
         }
         [0, 4].into_iter().for_each(|number| callers[number].close());
-        let awaited = |now, from| pending.awaited(now, Packets { from, until: 5 });
+        let awaited = |now, from| pending.awaited(at(now), Packets { from, until: 5 });
         assert_eq!(awaited(Duration::ZERO, 0), Packets { from: 1, until: 4 });
         assert_eq!(awaited(SPAN_MAX, 0), Packets { from: 1, until: 2 });
         assert_eq!(awaited(SPAN_MAX, 4), Packets { from: 5, until: 5 });
-        assert!(!pending.withdraw(SPAN_MAX, 1) && pending.withdraw(SPAN_MAX, 2));
+        assert!(!pending.withdraw(at(SPAN_MAX), 1) && pending.withdraw(at(SPAN_MAX), 2));
         assert!(matches!(callers[2].try_recv(), Ok(Err(OrderedError::LeftOut))));
     }
 

@@ -7,8 +7,7 @@ use spinglass_core::MemberId;
 
 use super::application::{Answer, Application, OrderedMessage, OrderedView, Snapshot};
 use super::position::Position;
-use super::{Ordered, OrderedBuilder, OrderedError};
-use crate::env::Instant;
+use super::{Deadline, Ordered, OrderedBuilder, OrderedError};
 
 /// The tag byte that precedes each state machine command. It distinguishes commands from empty
 /// messages, which serve only as commit barriers.
@@ -97,7 +96,7 @@ impl<T: StateMachine> Replicated<T> {
     pub(crate) async fn call_until(
         &self,
         command: &[u8],
-        deadline: Option<Instant>,
+        deadline: Option<Deadline>,
     ) -> Result<T::Answer, OrderedError> {
         let mut bytes = BytesMut::with_capacity(1 + command.len());
         bytes.put_u8(COMMAND);

@@ -21,6 +21,7 @@ use super::application::{
 use super::builder::is_wide;
 use super::calls::Calls;
 use super::control::ControlMessage;
+use super::deadline::{Deadline, Validity};
 use super::engine::{Engine, Step};
 use super::gate::Progress;
 use super::legacy::{self, LARGE_ANSWER_BYTES, SnapshotPacing};
@@ -72,7 +73,7 @@ pub(super) type Committed = Result<(Position, Option<Answer>), OrderedError>;
 pub(super) enum Command {
     /// Publishes a message to the ordered group, and replies once it commits or fails. A group with
     /// a gate does not confirm it after the deadline.
-    Publish(Bytes, Option<Instant>, oneshot::Sender<Committed>),
+    Publish(Bytes, Option<Deadline>, oneshot::Sender<Committed>),
     /// Performs a read barrier: confirms that the local state machine is up to date, without
     /// appending a log entry.
     Read(Reader),
@@ -434,7 +435,8 @@ impl Task {
     /// once this member has left.
     fn carry_out(&mut self, now: Duration) -> bool {
         loop {
-            self.engine.confirm(now, |packets| self.pending.awaited(now, packets));
+            let validity = self.validity(now);
+            self.engine.confirm(now, |packets| self.pending.awaited(validity, packets));
             let stays = self.deliver(now);
             if let Some(disk) = &mut self.disk {
                 while let Some(write) = self.engine.poll_write() {
@@ -497,7 +499,6 @@ impl Task {
                 self.read_only();
                 self.promote(now);
                 let number = self.engine.number();
-                let deadline = deadline.map(|deadline| deadline.since(self.start));
                 self.pending.add((now, deadline), number, bytes.len(), answer);
                 self.outgoing.payload(number, bytes);
             }
@@ -753,9 +754,15 @@ impl Task {
             self.outgoing.part(&group, self.draft(&part));
         }
         let expiry = self.engine.header_expiry(now);
-        let withdraw = &mut |number| self.pending.withdraw(now, number);
+        let validity = self.validity(now);
+        let withdraw = &mut |number| self.pending.withdraw(validity, number);
         let store = self.engine.gate().is_some().then_some(StoreMessages { expiry, withdraw });
         self.outgoing.send(&self.group, store)
+    }
+
+    fn validity(&self, now: Duration) -> Validity {
+        let from = self.start + now;
+        Validity { from, until: from + self.engine.confirmation_lifetime() }
     }
 
     /// Marks an `Append` or an acknowledgment that repeats the last one of an idle group.

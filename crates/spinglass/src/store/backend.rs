@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::client::Remote;
 use super::codec;
-use super::command::{Change, Changed};
+use super::command::{Change, Changed, Extended};
 use super::lease_length::Renewal;
 use super::replica::Replica;
 use super::rpc::{Answer, Call, View};
@@ -45,7 +45,14 @@ impl Backend {
             Self::Local(replica) => return replica.propose(change).await,
             Self::Remote(remote) => remote,
         };
-        match remote.ask(Call::Change(codec::change(change))).await? {
+        let answer = match change {
+            Change::Keys(_) | Change::Extended(Extended::DeletePrefix(_)) => {
+                remote.write(codec::change(change)).await?
+            }
+            // These replace no value if they come late. A lock then expires with its lease.
+            _ => remote.ask(Call::Change(codec::change(change))).await?,
+        };
+        match answer {
             Answer::Changed(changed) => Ok(changed),
             _ => Err(remote.suspect()),
         }

@@ -1,8 +1,9 @@
 //! The store's client for agents without a replica: each call goes to an agent that has one, over a
 //! connection.
 
-use std::sync::Arc;
+use std::convert::Infallible;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -15,6 +16,7 @@ use super::rpc::{ANSWERS, Answer, CALLS, Call, View};
 use super::server::LONG_POLL;
 use super::snapshot::Snapshot;
 use super::state::State;
+use super::write_expiry::{EXTEND_EVERY, Reading};
 use crate::connection::{CallError, Priority, Request};
 use crate::env::{self, Instant};
 use crate::node::NodeHandle;
@@ -55,11 +57,17 @@ impl Patience {
         let suspect = match call {
             Call::Wait(..) | Call::Watch(_) | Call::Changes { .. } => LONG_POLL + timeout,
             Call::Page { .. } | Call::See(View::Prefix(..)) => SUSPECT_AFTER_MAX,
-            Call::Change(_) | Call::See(_) | Call::Alive(_) | Call::Confirm(_) => timeout,
+            Call::Change(_)
+            | Call::Write { .. }
+            | Call::Extend { .. }
+            | Call::See(_)
+            | Call::Alive(_)
+            | Call::Confirm(_) => timeout,
         };
-        let is_change = matches!(call, Call::Change(_) | Call::Alive(_));
+        let is_change = call.is_change() || matches!(call, Call::Alive(_));
         let fail = if is_change { CHANGE_TIMEOUT } else { suspect };
-        Self { started: Instant::now(), suspect, fail, is_write: matches!(call, Call::Change(_)) }
+        let is_write = call.is_change() || matches!(call, Call::Extend { .. });
+        Self { started: Instant::now(), suspect, fail, is_write }
     }
 }
 
@@ -119,7 +127,15 @@ impl Client {
     /// start, and is 0 for an agent of an earlier release.
     pub(super) fn connect(self: &Arc<Self>, server: MemberId, run: u64) -> Remote {
         let (client, calls) = (Arc::clone(self), self.calls.for_member(server));
-        Remote { client, server, run, calls, is_suspect: Arc::default() }
+        Remote {
+            client,
+            server,
+            run,
+            calls,
+            is_suspect: Arc::default(),
+            expires_writes: false,
+            reading: Arc::default(),
+        }
     }
 }
 
@@ -131,9 +147,17 @@ pub(super) struct Remote {
     pub(super) run: u64,
     pub(super) calls: Group,
     is_suspect: Arc<AtomicBool>,
+    expires_writes: bool,
+    /// The latest reading of the server's clock.
+    reading: Arc<Mutex<Option<Reading>>>,
 }
 
 impl Remote {
+    /// Sets whether the server takes writes with an [expiry](super::write_expiry).
+    pub(super) fn expiring_writes(self, expires_writes: bool) -> Self {
+        Self { expires_writes, ..self }
+    }
+
     pub(super) fn is_suspect(&self) -> bool {
         self.is_suspect.load(Ordering::Relaxed)
     }
@@ -151,11 +175,64 @@ impl Remote {
         OrderedError::Unknown
     }
 
+    /// Sends a change of keys, which expires soon after this future is dropped. Fails with
+    /// [`OrderedError::LeftOut`] if it was not sent, so that another server may get it.
+    pub(super) async fn write(&self, change: Bytes) -> Result<Answer, OrderedError> {
+        if !self.expires_writes {
+            return self.ask(Call::Change(change)).await;
+        }
+        let id = self.next_id();
+        if self.expiry().is_none() {
+            self.extend(id).await;
+        }
+        let expiry = self.expiry().ok_or(OrderedError::LeftOut)?;
+        tokio::select! {
+            biased;
+            answer = self.ask_as(id, Call::Write { expiry, change }) => answer,
+            never = self.keep_extending(id) => match never {},
+        }
+    }
+
+    async fn keep_extending(&self, write: u64) -> Infallible {
+        // An early first extension renews the reading for the writes that follow this one.
+        let age = self.reading().map_or(Duration::ZERO, Reading::age);
+        env::sleep(EXTEND_EVERY.saturating_sub(age)).await;
+        loop {
+            let next = env::sleep(EXTEND_EVERY);
+            self.extend(write).await;
+            next.await;
+        }
+    }
+
+    /// Tells the server that the caller of a write still waits, and reads the server's clock.
+    async fn extend(&self, write: u64) {
+        let expiry = self.expiry().unwrap_or_default();
+        match self.ask(Call::Extend { write, expiry }).await {
+            Ok(Answer::Clock(clock)) => *self.reading() = Some(Reading::new(clock)),
+            _ => drop(self.suspect()),
+        }
+    }
+
+    fn reading(&self) -> MutexGuard<'_, Option<Reading>> {
+        self.reading.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn expiry(&self) -> Option<u64> {
+        self.reading().and_then(Reading::expiry)
+    }
+
+    fn next_id(&self) -> u64 {
+        self.client.next.fetch_add(1, Ordering::Relaxed)
+    }
+
     /// Sends a request to the server and waits for the reply. The server executes a write once,
     /// however often it is resent.
     pub(super) async fn ask(&self, call: Call) -> Result<Answer, OrderedError> {
-        let id = self.client.next.fetch_add(1, Ordering::Relaxed);
-        let is_timed = matches!(call, Call::Change(_) | Call::See(_) | Call::Alive(_));
+        self.ask_as(self.next_id(), call).await
+    }
+
+    async fn ask_as(&self, id: u64, call: Call) -> Result<Answer, OrderedError> {
+        let is_timed = call.is_change() || matches!(call, Call::See(_) | Call::Alive(_));
         let (patience, call) =
             (Patience::of(&call, self.client.call_time.timeout()), call.encode(id));
         if call.len() > MESSAGE_BYTES_MAX {

@@ -40,12 +40,14 @@ mod signals;
 #[cfg(test)]
 mod simulation;
 mod slot;
+mod slow_calls;
 mod snapshot;
 mod state;
 mod supervisor;
 mod timers;
 mod topics;
 mod watch;
+mod write_expiry;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -92,7 +94,8 @@ const RECOVER_WITHIN: Duration = Duration::from_secs(10);
 ///
 /// A change returns once a quorum of the keepers has it, and every later read sees it. Calls wait
 /// while there is no quorum: [`report`](Self::report) says why. A change that is cancelled, or ends
-/// with [`OrderedError::Unknown`], is not proposed again, but may commit if a leader has it.
+/// with [`OrderedError::Unknown`], may have committed, or may still commit. It never replaces a
+/// change that begins 5 s or more later.
 #[derive(Debug, Clone)]
 pub struct Store(Arc<Shared>);
 
@@ -416,11 +419,20 @@ impl Store {
 
     async fn read<T>(&self, view: &View, read: impl Fn(&State) -> T) -> Result<T, StoreError> {
         let read = &read;
-        self.retry(|backend| async move { backend.read(view, read).await }).await
+        self.timed(self.retry(|backend| async move { backend.read(view, read).await })).await
     }
 
     async fn propose(&self, change: &Change) -> Result<Changed, StoreError> {
-        Ok(self.backend_in(&mut None).await?.propose(change).await?)
+        let propose = async {
+            loop {
+                match self.backend_in(&mut None).await?.propose(change).await {
+                    // The server has failed before it got the change, and the next one is chosen.
+                    Err(OrderedError::LeftOut) => (),
+                    result => return Ok(result?),
+                }
+            }
+        };
+        self.timed(propose).await
     }
 }
 

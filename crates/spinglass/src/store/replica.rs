@@ -14,7 +14,9 @@ use super::lease_length::{Lease, Renewal};
 use super::signals::{Signals, Watcher};
 use super::state::State;
 use crate::env::Instant;
-use crate::ordered::{Gate as _, Ordered, OrderedError, OrderedStatus, Position, Replicated};
+use crate::ordered::{
+    Deadline, Gate as _, Ordered, OrderedError, OrderedStatus, Position, Replicated,
+};
 
 /// The size limit, in bytes of keys and values, of one page of a listing or one batch of watch
 /// events. The client requests the rest separately.
@@ -90,23 +92,33 @@ impl Replica {
     pub(super) async fn propose_until(
         &self,
         change: &[u8],
-        deadline: Option<Instant>,
+        offered_until: Option<Instant>,
     ) -> Result<Changed, OrderedError> {
-        let start = Instant::now();
+        let is_offered = || offered_until.is_none_or(|it| Instant::now() < it);
+        let deadline =
+            offered_until.map(|offered_until| Deadline { offered_until, ordered_by: None });
         loop {
-            match self.state.call_until(change, deadline).await {
-                Err(OrderedError::LeftOut) if deadline.is_none_or(|it| Instant::now() < it) => (),
-                // A member that ends may have sent the command.
-                Err(OrderedError::Closed) => return Err(OrderedError::Unknown),
-                result => {
-                    let commits = &self.gate.measurements().commits;
-                    let changed = result?;
-                    self.signals.recorder.flush().await?;
-                    commits.observe(start.elapsed());
-                    return Ok(changed);
-                }
+            match self.propose_once(change, deadline.clone()).await {
+                Err(OrderedError::LeftOut) if is_offered() => (),
+                result => return result,
             }
         }
+    }
+
+    pub(super) async fn propose_once(
+        &self,
+        change: &[u8],
+        deadline: Option<Deadline>,
+    ) -> Result<Changed, OrderedError> {
+        let start = Instant::now();
+        let changed = match self.state.call_until(change, deadline).await {
+            // A member that ends may have sent the command.
+            Err(OrderedError::Closed) => return Err(OrderedError::Unknown),
+            result => result?,
+        };
+        self.signals.recorder.flush().await?;
+        self.gate.measurements().commits.observe(start.elapsed());
+        Ok(changed)
     }
 
     /// Renews the leases of lock sessions. Returns the sessions that are still alive, and the lease

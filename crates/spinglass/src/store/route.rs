@@ -11,6 +11,7 @@ use super::leases::Leases;
 use super::monitor::Monitor;
 use super::replica::Replica;
 use super::report::StoreReport;
+use super::slow_calls::SlowCalls;
 use super::{Shared, Store, StoreError};
 use crate::ordered::{OrderedError, Position};
 
@@ -57,6 +58,7 @@ pub(super) struct Link {
     pub(super) leases: Leases,
     pub(super) files: Files,
     pub(super) monitor: Monitor,
+    pub(super) slow_calls: SlowCalls,
     /// Publishes the revision of the last client command that the local replica applied, across
     /// restarts of that replica.
     pub(super) changed: watch::Sender<Position>,
@@ -72,6 +74,7 @@ impl Link {
             leases: Leases::default(),
             files,
             monitor: Monitor::default(),
+            slow_calls: SlowCalls::default(),
             changed: watch::Sender::default(),
             waiting: AtomicUsize::new(0),
             is_used: AtomicBool::new(false),

@@ -10,6 +10,8 @@
 //!  5 page    prefix, snapshot u64, 0 or 1 and the key after which to begin: of a pinned snapshot
 //!  6 changes prefix, revision u64: the changes after it, waiting some seconds for one
 //!  7 confirm token u64: the caller of the change with this id still waits
+//!  8 write   expiry u64, the change: it is ordered by that time of the server's clock, or never
+//!  9 extend  a write's id u64, its new expiry u64
 //! answer  id u64, kind u8, body
 //!  0 seen    more u8, a part of the state
 //!  1 changed kind u8, revision u64
@@ -20,10 +22,12 @@
 //!  6 changes until u64, count u32, revisions as in the state's history
 //!  7 compacted  the history, or the pinned snapshot, is gone
 //!  8 challenge  token u64: the change is executed once the caller confirms it
+//!  9 clock   the server's clock u64, in milliseconds
 //! ```
 //!
 //! On a connection, a call follows the u64 that the header [`REPLICA`] has on a topic. Agents
-//! before `be049dba` know only the kinds up to 4, and send no such header.
+//! before `be049dba` know only the kinds up to 4, and send no such header. Calls 8 and 9 go only to
+//! a server whose beacon announces them.
 
 use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
 
@@ -68,6 +72,8 @@ pub(super) enum Call {
     Page { prefix: String, snapshot: u64, after: Option<String> },
     Changes { prefix: String, after: Position },
     Confirm(u64),
+    Write { expiry: u64, change: Bytes },
+    Extend { write: u64, expiry: u64 },
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -83,9 +89,15 @@ pub(super) enum Answer {
     Changes(Batch),
     Compacted,
     Challenge(u64),
+    Clock(u64),
 }
 
 impl Call {
+    /// Whether the server must execute the call at most once.
+    pub(super) const fn is_change(&self) -> bool {
+        matches!(self, Self::Change(_) | Self::Write { .. })
+    }
+
     pub(super) fn encode(&self, id: u64) -> Bytes {
         let mut bytes = BytesMut::new();
         bytes.put_u64_le(id);
@@ -139,6 +151,16 @@ impl Call {
                 bytes.put_u8(7);
                 bytes.put_u64_le(*token);
             }
+            Self::Write { expiry, change } => {
+                bytes.put_u8(8);
+                bytes.put_u64_le(*expiry);
+                bytes.put_slice(change);
+            }
+            Self::Extend { write, expiry } => {
+                bytes.put_u8(9);
+                bytes.put_u64_le(*write);
+                bytes.put_u64_le(*expiry);
+            }
         }
         bytes.freeze()
     }
@@ -169,6 +191,14 @@ impl Call {
             },
             6 => Self::Changes { prefix: text(from)?, after: position(from)? },
             7 => Self::Confirm(from.try_get_u64_le().ok()?),
+            8 => {
+                let expiry = from.try_get_u64_le().ok()?;
+                return Some((id, Self::Write { expiry, change: bytes.slice_ref(from) }));
+            }
+            9 => Self::Extend {
+                write: from.try_get_u64_le().ok()?,
+                expiry: from.try_get_u64_le().ok()?,
+            },
             _ => return None,
         };
         rest.is_empty().then_some((id, call))
@@ -229,6 +259,10 @@ impl Answer {
                 bytes.put_u8(8);
                 bytes.put_u64_le(*token);
             }
+            Self::Clock(clock) => {
+                bytes.put_u8(9);
+                bytes.put_u64_le(*clock);
+            }
         }
         bytes.freeze()
     }
@@ -273,6 +307,7 @@ impl Answer {
             }
             7 => Self::Compacted,
             8 => Self::Challenge(from.try_get_u64_le().ok()?),
+            9 => Self::Clock(from.try_get_u64_le().ok()?),
             _ => return None,
         };
         rest.is_empty().then_some((id, answer))
@@ -316,6 +351,8 @@ mod tests {
                 Call::Wait(name.clone(), at),
                 Call::Watch(revision),
                 Call::Confirm(at),
+                Call::Write { expiry: at, change: bytes.clone() },
+                Call::Extend { write: id, expiry: at },
                 Call::Alive(vec![at, id]),
             ];
             for call in views.into_iter().map(Call::See).chain(calls) {
@@ -327,6 +364,7 @@ mod tests {
                 Answer::Changes(Batch { revisions, until: revision }),
                 Answer::Compacted,
                 Answer::Challenge(at),
+                Answer::Clock(at),
                 Answer::Changed(Changed::Deleted(at)),
                 Answer::Seen(true, bytes),
                 Answer::Changed(Changed::Held(revision)),

@@ -2,7 +2,8 @@
 //!
 //! A server that is cut off from a caller does not learn that it has given up. So it offers a
 //! change to the leader only briefly. If no leader takes it, the server refuses the call, and a
-//! caller that still waits repeats it.
+//! caller that still waits repeats it. A change of keys also has an [expiry](super::write_expiry),
+//! since it may have been delayed on its way here.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,20 +11,21 @@ use std::time::Duration;
 
 use bytes::{Buf as _, Bytes};
 use spinglass_core::MemberId;
-use tokio::sync::{mpsc, oneshot};
+use tokio::sync::{mpsc, oneshot, watch};
 
 use super::codec;
-use super::command::Change;
+use super::command::{Change, Changed};
 use super::lease_length::Renewal;
 use super::legacy_calls::AnswerTopics;
 use super::replica::{PAGE_BYTES, Replica};
 use super::rpc::{Answer, CALLS, CONFIRMS, Call, REPLICA, View};
 use super::signals::Watcher;
 use super::state::{ENTRY_BYTES, Entries, State, with_prefix};
+use super::write_expiry::ServerClock;
 use crate::connection::{Incoming, Priority, Responder};
 use crate::env::{self, Instant, Scoped};
 use crate::node::NodeHandle;
-use crate::ordered::{OrderedError, Position};
+use crate::ordered::{Deadline, OrderedError, Position};
 use crate::pubsub::counter_header::count_of;
 use crate::pubsub::event::Event;
 
@@ -63,6 +65,8 @@ struct Running {
     responder: Option<Responder>,
     /// The token by which the caller must confirm its change, until it has done so.
     challenge: Option<(u64, oneshot::Sender<()>)>,
+    /// The latest expiry that the caller has given, if the call is a write.
+    expiry: watch::Sender<Instant>,
     _task: Scoped,
 }
 
@@ -75,6 +79,7 @@ enum Via {
 pub(super) struct Server {
     node: NodeHandle,
     replica: Replica,
+    clock: ServerClock,
     running: BTreeMap<Id, Running>,
     results: BTreeMap<Id, Bytes>,
     results_by_age: VecDeque<(Instant, Id)>,
@@ -93,6 +98,7 @@ impl Server {
         Self {
             node: node.clone(),
             replica,
+            clock: ServerClock::start(),
             running: BTreeMap::new(),
             results: BTreeMap::new(),
             results_by_age: VecDeque::new(),
@@ -147,7 +153,7 @@ impl Server {
         done: &mpsc::UnboundedSender<(Id, Option<Answer>)>,
     ) {
         let Some((number, call)) = Call::read(bytes) else { return };
-        let (id, is_change) = ((caller, number), matches!(call, Call::Change(_)));
+        let (id, is_change) = ((caller, number), call.is_change());
         let (responder, confirms) = match via {
             Via::Connection(responder) => (Some(responder), false),
             Via::Topic { confirms } => (None, confirms),
@@ -172,6 +178,10 @@ impl Server {
         if run.is_some_and(|run| run != self.replica.run) {
             return self.send(caller, responder, Answer::Failed.encode(number));
         }
+        if let Call::Extend { write, expiry } = call {
+            self.extend((caller, write), expiry);
+            return self.send(caller, responder, Answer::Clock(self.clock.read()).encode(number));
+        }
         let is_closed = |state: &State| state.identity.as_ref().is_some_and(|it| !it.is_open);
         if self.replica.index().is_none() || self.replica.read(is_closed) {
             return;
@@ -181,18 +191,28 @@ impl Server {
             (self.replica.clone(), Arc::clone(&self.pinned), done.clone());
         let (challenge, confirmed) = (is_change && confirms).then(|| self.challenge(id)).unzip();
         let (node, size) = (self.node.clone(), bytes.len());
+        let expiry = if let Call::Write { expiry, .. } = call { expiry } else { 0 };
+        let (expiry, ordered_by) = watch::channel(self.clock.moment_of(expiry));
         let answer = async move {
             if let Some(confirmed) = confirmed {
                 let limit = offered_for(node.shared().timeout_of(caller).await, size);
                 env::timeout(limit, confirmed).await?.ok()?;
             }
-            match execute(&replica, (&pinned, caller), call).await {
+            match execute(&replica, (&pinned, caller), call, ordered_by).await {
                 Err(OrderedError::LeftOut) => None,
                 answer => Some(answer.unwrap_or(Answer::Failed)),
             }
         };
         let task = Scoped::spawn(async move { drop(done.send((id, answer.await))) });
-        self.running.insert(id, Running { is_change, responder, challenge, _task: task });
+        self.running.insert(id, Running { is_change, responder, challenge, expiry, _task: task });
+    }
+
+    fn extend(&self, write: Id, expiry: u64) {
+        let Some(running) = self.running.get(&write) else { return };
+        let expiry = self.clock.moment_of(expiry);
+        if expiry > *running.expiry.borrow() {
+            running.expiry.send_replace(expiry);
+        }
     }
 
     /// Asks a caller whether it still waits for its change.
@@ -296,6 +316,7 @@ async fn execute(
     replica: &Replica,
     (pinned, caller): (&Pinned, MemberId),
     call: Call,
+    ordered_by: watch::Receiver<Instant>,
 ) -> Result<Answer, OrderedError> {
     Ok(match call {
         Call::See(view) => {
@@ -303,11 +324,11 @@ async fn execute(
             Answer::Seen(more, codec::state(&part))
         }
         Call::Change(change) => {
-            let round_trip = replica.lease_terms.borrow().round_trip;
-            let deadline = Instant::now() + offered_for(round_trip, change.len());
-            Answer::Changed(replica.propose_until(&change, Some(deadline)).await?)
+            let offered_until = offer_deadline(replica, &change);
+            Answer::Changed(replica.propose_until(&change, Some(offered_until)).await?)
         }
-        Call::Confirm(_) => Answer::Failed,
+        Call::Write { change, .. } => Answer::Changed(write(replica, &change, ordered_by).await?),
+        Call::Confirm(_) | Call::Extend { .. } => Answer::Failed,
         Call::Wait(name, session) => {
             env::timeout(LONG_POLL, replica.wait_in_queue(&name, session)).await;
             Answer::Done(Position::default())
@@ -326,6 +347,31 @@ async fn execute(
         }
         Call::Changes { prefix, after } => changes(replica, &prefix, after).await?,
     })
+}
+
+fn offer_deadline(replica: &Replica, change: &[u8]) -> Instant {
+    let round_trip = replica.lease_terms.borrow().round_trip;
+    Instant::now() + offered_for(round_trip, change.len())
+}
+
+/// Proposes a write. If it is left out, it is proposed again when its caller extends it, which
+/// spares the caller another upload.
+async fn write(
+    replica: &Replica,
+    change: &[u8],
+    mut ordered_by: watch::Receiver<Instant>,
+) -> Result<Changed, OrderedError> {
+    loop {
+        let offered_until = offer_deadline(replica, change);
+        let deadline = Deadline { offered_until, ordered_by: Some(ordered_by.clone()) };
+        match replica.propose_once(change, Some(deadline)).await {
+            Err(OrderedError::LeftOut) => ordered_by.mark_unchanged(),
+            result => return result,
+        }
+        if !matches!(env::timeout(LONG_POLL, ordered_by.changed()).await, Some(Ok(()))) {
+            return Err(OrderedError::LeftOut);
+        }
+    }
 }
 
 /// Long-polls for a few seconds for changes to the keys under a prefix.

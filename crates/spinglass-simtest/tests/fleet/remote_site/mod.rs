@@ -8,6 +8,7 @@ mod idle_traffic;
 mod items;
 mod jobs;
 mod keepers;
+mod late_writes;
 mod leader_crash;
 mod link_alarm;
 mod many_members;

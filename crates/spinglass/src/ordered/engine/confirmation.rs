@@ -8,6 +8,9 @@
 //! A confirmation covers the messages that the leader has by its *expiry*: a time of the leader's
 //! clock, which senders read from its control messages. The first one is a header of the message,
 //! so a message that arrives promptly costs no round trip. More follow while it is unordered.
+//!
+//! A confirmation that is itself delayed lapses. So a message is ordered within 4.25 s of a moment
+//! at which its caller waited, by the leader's clock, or never.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -21,7 +24,9 @@ use crate::ordered::control::ControlMessage;
 /// How long a message may take to reach the leader, beyond the timeout of its path, before its
 /// header no longer confirms it.
 const PROMPT: Duration = Duration::from_millis(250);
-const PATH_TIMEOUT_MAX: Duration = Duration::from_secs(5);
+const PATH_TIMEOUT_MAX: Duration = Duration::from_secs(3);
+/// How long after its expiry the leader may still act on a confirmation.
+const GRACE: Duration = Duration::from_secs(1);
 const CONFIRM_EVERY: Duration = Duration::from_millis(150);
 /// The least time that the leader waits for a confirmation. Followers replace a leader that leaves
 /// a message undecided for twice its wait.
@@ -100,15 +105,18 @@ impl Confirmations {
         sender: MemberIncarnation,
         of: Packets,
         since: Duration,
+        now: Duration,
     ) -> Option<Packets> {
+        let is_valid = |expiry: u64| {
+            self.covers(expiry, since) && self.clock(now) <= expiry.saturating_add(millis(GRACE))
+        };
         let Sender { is_older, headers, awaited } = self.senders.get(&sender)?;
-        let is_prompt =
-            |(number, expiry): &(u64, u64)| *number <= of.from && self.covers(*expiry, since);
+        let is_prompt = |(number, expiry): &(u64, u64)| *number <= of.from && is_valid(*expiry);
         if *is_older || headers.iter().rev().any(is_prompt) {
             return Some(of);
         }
         let (awaited, _) =
-            awaited.filter(|(it, expiry)| it.until > of.from && self.covers(*expiry, since))?;
+            awaited.filter(|(it, expiry)| it.until > of.from && is_valid(*expiry))?;
         let from = awaited.from.clamp(of.from, of.until);
         Some(Packets { from, until: awaited.until.clamp(from, of.until) })
     }
@@ -132,13 +140,25 @@ impl Engine {
         self.arrival(now).map_or(0, |arrival| arrival.saturating_add(millis(PROMPT)))
     }
 
+    /// The longest time from now in which the leader may order a message that is confirmed now.
+    pub(in crate::ordered) fn confirmation_lifetime(&self) -> Duration {
+        if self.member.protocol().is_sequencer() {
+            return Duration::ZERO;
+        }
+        self.path_timeout() + PROMPT + GRACE
+    }
+
+    fn path_timeout(&self) -> Duration {
+        self.paths.round_trips.leader.min(PATH_TIMEOUT_MAX)
+    }
+
     /// When a datagram that leaves now should have arrived, by the leader's clock.
     fn arrival(&self, now: Duration) -> Option<u64> {
         let (leader, clock, read_at) = self.confirmations.reading?;
         let age = now.saturating_sub(read_at);
         let is_usable =
             leader == self.member.protocol().latest().opened.1.member && age <= READING_AGE_MAX;
-        let path = self.paths.round_trips.leader.min(PATH_TIMEOUT_MAX);
+        let path = self.path_timeout();
         // This member's clock may be a tenth faster than the leader's.
         is_usable.then(|| clock.saturating_add(millis(age / 10 * 9 + path)))
     }
@@ -209,7 +229,7 @@ impl Engine {
             let admitted = if sender == self.own {
                 Some(awaited(packets))
             } else {
-                let confirmed = self.confirmations.confirmed(sender, packets, since);
+                let confirmed = self.confirmations.confirmed(sender, packets, since, now);
                 confirmed.or_else(|| (now >= until).then_some(none))
             };
             if let Some(admitted) = admitted {
@@ -237,19 +257,22 @@ mod tests {
         let (expiry, other_clock) = (leader.clock(WAIT), Confirmations::new(1 << 50).origin_ms);
         leader.sender(sender).headers = [(0, other_clock), (6, expiry)].into();
         leader.on_awaited(sender, packets(2, 4), expiry);
-        let confirmed = |of, since| leader.confirmed(sender, of, since);
+        let confirmed = |of, since| leader.confirmed(sender, of, since, since);
         assert_eq!(confirmed(packets(0, 9), WAIT), Some(packets(2, 4)));
         assert_eq!(confirmed(packets(0, 1), WAIT), Some(packets(1, 1)));
         assert_eq!(confirmed(packets(4, 9), WAIT), None);
         assert_eq!(confirmed(packets(6, 9), WAIT), Some(packets(6, 9)));
         assert_eq!([0, 6].map(|from| confirmed(packets(from, 9), 2 * WAIT)), [None; 2]);
+        let decided_at = |now| leader.confirmed(sender, packets(0, 9), WAIT, now);
+        assert_eq!(decided_at(WAIT + GRACE), Some(packets(2, 4)));
+        assert_eq!(decided_at(2 * WAIT + GRACE), None, "the confirmation has lapsed");
     }
 
     #[test]
     fn an_older_sender_needs_no_confirmation() {
         let (mut leader, sender) = (Confirmations::new(0), MemberIncarnation::default());
-        assert_eq!(leader.confirmed(sender, packets(0, 9), WAIT), None);
+        assert_eq!(leader.confirmed(sender, packets(0, 9), WAIT, WAIT), None);
         leader.sender(sender).is_older = true;
-        assert_eq!(leader.confirmed(sender, packets(0, 9), WAIT), Some(packets(0, 9)));
+        assert_eq!(leader.confirmed(sender, packets(0, 9), WAIT, WAIT), Some(packets(0, 9)));
     }
 }

@@ -12,6 +12,7 @@ use crate::alarms::Alarm;
 use crate::env::{Instant, fs};
 use crate::store::identity::{Absorbed, StoreId};
 use crate::store::report::{Availability, StoreReport};
+use crate::store::slow_calls::SLOW_AFTER;
 
 const DISPLACED: &str = "store_displaced";
 const LOG: &str = "store_log";
@@ -26,7 +27,7 @@ pub(super) struct Conditions {
 
 impl Facts {
     /// Each alarm that follows a condition: whether that holds, and how long it must.
-    fn conditions(&self, report: &StoreReport) -> [(bool, Duration, Alarm); 4] {
+    fn conditions(&self, report: &StoreReport) -> [(bool, Duration, Alarm); 5] {
         let is_other = |store| self.known.is_some() && store != self.known;
         let sees_rival = self.beacons(LIVE).any(|it| it.1.leader.is_some() && is_other(it.1.store))
             || self.is_within(self.released.leads_at, LIVE) && is_other(Some(StoreId::LEGACY));
@@ -62,10 +63,19 @@ impl Facts {
             "start the other agents, or new ones; if one keeper is intended, run `spinglass kv \
              dismiss` here",
         );
+        let slow = Alarm::new(
+            "store_slow",
+            format!(
+                "the store has a leader, but a call of this agent had no answer for {} s",
+                SLOW_AFTER.as_secs()
+            ),
+            "check the load and the loss on this agent's link to the keepers, and their disks",
+        );
         let is_down =
             [Availability::NoQuorum, Availability::Unreachable].contains(&report.availability);
         [
             (is_down, SETTLE, no_quorum),
+            (self.has_slow_calls, Duration::ZERO, slow),
             (sees_rival, 3 * SETTLE, rival),
             (keeper.is_some() && !failing.is_empty(), SETTLE, failing_keepers),
             (keeper.is_some() && report.keepers == 1 && self.health.was_replicated, SETTLE, single),

@@ -97,6 +97,7 @@ impl Facts {
             is_leaving: self.shutdown.is_some(),
             is_restarting: self.may_keep_vote(),
             run: member.map_or(0, |member| member.run),
+            expires_writes: member.is_some(),
             // A member's revision shows it.
             recoveries: if member.is_none() { self.revision.recoveries() as u16 } else { 0 },
             absorbed: absorbed.into_iter().flatten().chain(&self.formers).copied().collect(),

@@ -132,6 +132,7 @@ pub(super) struct Facts {
     /// Whether any caller has ever used the store, and when one last waited for it.
     pub(super) is_used: bool,
     pub(super) wanted_at: Option<Instant>,
+    pub(super) has_slow_calls: bool,
 
     pub(super) known: Option<StoreId>,
     /// The highest revision seen of the known store.

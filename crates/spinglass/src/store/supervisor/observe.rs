@@ -46,6 +46,7 @@ pub(super) fn first_facts(node: &NodeHandle, options: StoreOptions, is_durable: 
         released: Default::default(),
         is_used: false,
         wanted_at: None,
+        has_slow_calls: false,
         known: None,
         revision: Position(0),
         live_at: None,
@@ -79,6 +80,7 @@ impl Supervisor {
         if self.link.is_wanted() {
             facts.wanted_at = Some(facts.now);
         }
+        facts.has_slow_calls = self.link.slow_calls.are_recent();
         facts.advance();
         if let Some(running) = &self.running {
             let mut observed = running.replica.gate.observed();

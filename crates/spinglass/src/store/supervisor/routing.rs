@@ -71,7 +71,10 @@ impl Supervisor {
         servers.retain(|(id, _)| !avoided.contains(id));
         let chosen =
             (env::random() as usize).checked_rem(servers.len()).map(|index| servers[index]);
-        self.router.remote = chosen.map(|(server, run)| client.connect(server, run));
+        self.router.remote = chosen.map(|(server, run)| {
+            let expires_writes = facts.peers.get(server).is_some_and(|it| it.expires_writes);
+            client.connect(server, run).expiring_writes(expires_writes)
+        });
     }
 
     /// Returns a direct route to the leader if lease renewals are late. `None` in a legacy store,
