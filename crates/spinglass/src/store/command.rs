@@ -80,6 +80,12 @@ pub(super) enum Extended {
     /// Dismisses the alarm about unmerged writes, which were backed up when this store superseded
     /// other stores.
     Dismiss,
+    /// Lists a lock's session under the client that has requested it, and not under its server.
+    /// This changes no result and no revision, since replicas of version 0.1 skip it.
+    Attribute {
+        session: u64,
+        member: u128,
+    },
 }
 
 impl From<Extended> for Change {

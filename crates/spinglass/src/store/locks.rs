@@ -22,7 +22,7 @@ const RUNS_MAX: usize = 10_000;
 /// A caller that holds a lock or waits for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Holder {
-    /// The agent through which the lock was requested.
+    /// The agent or program at which the lock was requested.
     pub member: MemberId,
     /// The session that identifies the caller at its agent.
     pub session: u64,
@@ -60,6 +60,16 @@ impl Locks {
     pub(super) fn caller(&self, name: &str, session: u64) -> Option<Holder> {
         let lock = self.held.get(name)?;
         std::iter::once(&lock.holder).chain(&lock.waiting).find(|it| it.session == session).copied()
+    }
+
+    /// Lists a session that holds or awaits the named lock under another member.
+    pub(super) fn attribute(&mut self, name: &str, session: u64, member: MemberId) {
+        let Some(lock) = self.held.get_mut(name) else { return };
+        for caller in std::iter::once(&mut lock.holder).chain(&mut lock.waiting) {
+            if caller.session == session {
+                caller.member = member;
+            }
+        }
     }
 
     /// Removes the lock holders and waiters whose agents are not in `members`, and passes their

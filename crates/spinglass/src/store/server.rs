@@ -14,7 +14,7 @@ use spinglass_core::MemberId;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use super::codec;
-use super::command::{Change, Changed};
+use super::command::{Change, Changed, Extended};
 use super::lease_length::Renewal;
 use super::legacy_calls::AnswerTopics;
 use super::replica::{PAGE_BYTES, Replica};
@@ -325,7 +325,11 @@ async fn execute(
         }
         Call::Change(change) => {
             let offered_until = offer_deadline(replica, &change);
-            Answer::Changed(replica.propose_until(&change, Some(offered_until)).await?)
+            let changed = replica.propose_until(&change, Some(offered_until)).await?;
+            if let Some(Change::Lock { session, .. }) = codec::read_change(&change) {
+                attribute(replica, session, caller).await?;
+            }
+            Answer::Changed(changed)
         }
         Call::Write { change, .. } => Answer::Changed(write(replica, &change, ordered_by).await?),
         Call::Confirm(_) | Call::Extend { .. } => Answer::Failed,
@@ -347,6 +351,15 @@ async fn execute(
         }
         Call::Changes { prefix, after } => changes(replica, &prefix, after).await?,
     })
+}
+
+/// Lists a lock's session under its caller. The log names only this server as a command's sender.
+async fn attribute(replica: &Replica, session: u64, caller: MemberId) -> Result<(), OrderedError> {
+    if replica.read(|state| state.member_of(session)).is_some_and(|member| member != caller) {
+        let member = u128::from_le_bytes(caller.0);
+        replica.propose(&Extended::Attribute { session, member }.into()).await?;
+    }
+    Ok(())
 }
 
 fn offer_deadline(replica: &Replica, change: &[u8]) -> Instant {

@@ -274,7 +274,7 @@ impl State {
                 self.delete(keys);
                 return Changed::Deleted(count);
             }
-            Extended::Upgrade { .. } => (),
+            Extended::Upgrade { .. } | Extended::Attribute { .. } => (),
             Extended::Open => identity.is_open = true,
             Extended::Freeze(keepers) => identity.freeze(keepers),
             Extended::Thaw => identity.frozen = None,
@@ -358,6 +358,19 @@ impl State {
     fn caller(&self, name: &str, member: MemberId, session: u64) -> Holder {
         let known = self.identity.as_ref().and_then(|_| self.locks.caller(name, session));
         known.unwrap_or(Holder { member, session })
+    }
+
+    /// The member under which a session is listed. `None` in a legacy store, where a lock must stay
+    /// with the member whose departure frees it.
+    pub(super) fn member_of(&self, session: u64) -> Option<MemberId> {
+        Some(self.locks.caller(self.sessions.get(&session)?, session)?.member)
+    }
+
+    fn attribute(&mut self, session: u64, member: MemberId) -> Changed {
+        if let Some(name) = self.sessions.get(&session) {
+            self.locks.attribute(name, session, member);
+        }
+        Changed::Done(self.applied)
     }
 
     /// Renews a session's lease on `lock`, or ends the session if that is `None`. `fence` is the
@@ -494,6 +507,9 @@ impl StateMachine for State {
     fn apply(&mut self, at: Position, from: MemberId, command: &[u8]) -> Changed {
         let Some(change) = codec::read_change(command) else { return Changed::Unknown };
         self.signals.recorder.on_command(at, from, command);
+        if let Change::Extended(Extended::Attribute { session, member }) = change {
+            return self.attribute(session, MemberId(member.to_le_bytes()));
+        }
         if !self.advance(at) {
             return Changed::Replaced;
         }

@@ -11,6 +11,7 @@ mod keepers;
 mod late_writes;
 mod leader_crash;
 mod link_alarm;
+mod lock_holders;
 mod many_members;
 mod many_topics;
 mod mqtt_sessions;
