@@ -137,7 +137,8 @@ impl Node {
             if is_server {
                 node.store().stop().await;
             } else if uses_store {
-                node.store().leave().await;
+                // The store logs a failed handover, which a program that ends cannot repair.
+                drop(node.store().leave().await);
             }
             node.leave(timeout.0).await.map_err(Failure::new::<Timeout>)
         }))

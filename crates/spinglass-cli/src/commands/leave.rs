@@ -17,7 +17,7 @@ struct Left {
 /// stop.
 ///
 /// # Errors
-/// No agent runs, or it does not answer.
+/// No agent runs, it does not answer, or it could not hand its vote or its jobs over.
 pub(crate) async fn leave(client: &Client, format: Format) -> Result<Verdict> {
     let socket = client.find_socket().await?;
     let gone = socket.leave(ending::STOP_TIMEOUT).await?;

@@ -76,7 +76,7 @@ impl Socket {
 
     /// Sends `request` to the agent over a new connection, and waits for the response.
     pub(crate) async fn call(&self, request: &Request) -> Result<Answer> {
-        self.call_on(&mut self.connect().await?, request).await
+        self.call_on(&mut BufReader::new(self.connect().await?), request).await
     }
 
     async fn connect(&self) -> Result<UnixStream> {
@@ -89,7 +89,11 @@ impl Socket {
         })
     }
 
-    async fn call_on(&self, stream: &mut UnixStream, request: &Request) -> Result<Answer> {
+    async fn call_on(
+        &self,
+        stream: &mut BufReader<UnixStream>,
+        request: &Request,
+    ) -> Result<Answer> {
         let within = match request {
             Request::Query { within_ms, .. } => {
                 Duration::from_millis(*within_ms).saturating_add(ANSWER_TIMEOUT)
@@ -111,16 +115,21 @@ impl Socket {
     /// Asks the agent to leave the fleet and stop. Returns whether its process exited before the
     /// timeout `within`.
     pub(crate) async fn leave(&self, within: Duration) -> Result<bool> {
-        let mut stream = self.connect().await?;
+        let mut stream = BufReader::new(self.connect().await?);
         self.call_on(&mut stream, &Request::Leave).await?;
+        let mut failure = String::new();
         let gone = async {
-            // The connection closes with the process. Older agents close it earlier.
-            let _ = stream.read_u8().await;
+            // The connection closes with the process, after a line about any failure.
+            let _ = stream.take(LINE_BYTES_MAX).read_to_string(&mut failure).await;
             while self.0.connect().await.is_ok() {
                 tokio::time::sleep(Duration::from_millis(50)).await;
             }
         };
-        Ok(tokio::time::timeout(within, gone).await.is_ok())
+        let is_gone = tokio::time::timeout(within, gone).await.is_ok();
+        if let Ok(Answer::Error(error)) = serde_json::from_str(&failure) {
+            bail!(Code::Unavailable.with(format!("the agent has stopped, but {error}")));
+        }
+        Ok(is_gone)
     }
 }
 
@@ -129,8 +138,7 @@ fn is_socket(found: &fs::Metadata) -> bool {
     found.file_type().is_socket()
 }
 
-async fn exchange(stream: &mut UnixStream, request: &Request) -> Result<Answer> {
-    let mut stream = BufReader::new(stream);
+async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Result<Answer> {
     let line = serde_json::to_string(&Envelope { request, error_codes: true })? + "\n";
     let written = stream.get_mut().write_all(line.as_bytes()).await;
     let mut answer = String::new();

@@ -76,6 +76,13 @@ pub enum StoreError {
          `spinglass kv delete --all`"
     )]
     EmptyPrefix,
+    /// This agent has left the store without passing its vote on, and others depend on it.
+    #[error(
+        "the agent could not hand its vote in the store over, so the store may have no quorum \
+         without it: start it again, and let it leave once `spinglass kv status` shows other \
+         healthy keepers. If its state is gone, see `spinglass kv recover`"
+    )]
+    NotHandedOver,
 }
 
 fn revision_in_words(revision: &Position) -> String {

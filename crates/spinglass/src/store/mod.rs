@@ -326,21 +326,25 @@ impl Store {
     /// Leaves the store, handing this agent's replica role and vote over to other agents within 20
     /// s. Call it before the node shuts down permanently. This agent's locks are lost, and its
     /// requests and watches end.
-    pub async fn leave(&self) {
-        self.end(false).await;
+    ///
+    /// # Errors
+    /// [`StoreError::NotHandedOver`]. The agent has left all the same.
+    pub async fn leave(&self) -> Result<(), StoreError> {
+        self.end(false).await
     }
 
     /// Shuts the store down on this agent like `leave`, but for a restart. An agent with a disk
     /// keeps its vote if it is a [server](VotingRole::Server), or if a quorum remains without it.
     pub async fn stop(&self) {
-        self.end(true).await;
+        // This does not fail: the agent returns, so the store may count on its vote.
+        drop(self.end(true).await);
     }
 
-    async fn end(&self, is_restart: bool) {
+    async fn end(&self, is_restart: bool) -> Result<(), StoreError> {
         let (done, ended) = oneshot::channel();
-        if self.0.requests.send(Request::End { is_restart, done }).await.is_ok() {
-            let _ = ended.await;
-        }
+        // A supervisor that has ended has nothing to hand over, and drops `done`.
+        drop(self.0.requests.send(Request::End { is_restart, done }).await);
+        ended.await.unwrap_or(Ok(()))
     }
 
     /// Returns the keys rescued from a store that the current one superseded, if this agent has

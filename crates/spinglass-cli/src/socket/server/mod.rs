@@ -28,7 +28,7 @@ use spinglass_agent::{Agent, Caller};
 use spinglass_doors::http::counters;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{UnixListener, UnixStream};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
+use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
@@ -72,6 +72,9 @@ pub(crate) struct Server {
     /// The agent's maximum datagram size in bytes (`--datagram`), if it is set; reported to
     /// clients.
     datagram: Option<usize>,
+    /// The connection of `spinglass leave`. It closes with the process, so that the command returns
+    /// only when ports and files are free.
+    leaver: Mutex<Option<BufReader<UnixStream>>>,
 }
 
 impl Server {
@@ -81,7 +84,7 @@ impl Server {
         listener: UnixListener,
         datagram: Option<usize>,
     ) -> Self {
-        Self { node, agent, listener, datagram }
+        Self { node, agent, listener, datagram, leaver: Mutex::default() }
     }
 
     /// Serves CLI requests on the agent's socket until a client asks the agent to leave the fleet.
@@ -95,7 +98,10 @@ impl Server {
         loop {
             let accepted = tokio::select! {
                 accepted = self.listener.accept() => accepted,
-                _ = asked_to_leave.recv() => break,
+                leaver = asked_to_leave.recv() => {
+                    *self.leaver.lock().await = leaver;
+                    break;
+                }
                 () = tokio::time::sleep_until(alarm_until), if is_short => {
                     self.node.clear_alarm(SHORTAGE);
                     is_short = false;
@@ -126,7 +132,7 @@ impl Server {
                 drop((permit, node));
                 match after {
                     After::Nothing => (),
-                    After::Leave => drop(leave.send(()).await),
+                    After::Leave(connection) => drop(leave.send(*connection).await),
                     // A client that is gone needs no answer.
                     After::Stream(stream, connection) => {
                         drop(tokio::spawn(async move { drop(stream.run(*connection).await) }));
@@ -149,6 +155,14 @@ impl Server {
             });
         }
         Ok(())
+    }
+
+    /// Tells `spinglass leave`, if that has stopped the agent, what has failed meanwhile.
+    pub(crate) async fn report_failed_stop(&self, error: &anyhow::Error) {
+        if let Some(leaver) = self.leaver.lock().await.as_mut() {
+            // The command may have been interrupted.
+            drop(reply(leaver, &Answer::Error(format!("{error:#}"))).await);
+        }
     }
 
     /// Removes the socket's file.
@@ -182,7 +196,7 @@ pub(crate) fn serve_in_process(agent: &Agent, request: Request) -> Result<BufRea
 enum After {
     Alarm(ProxyAlarm, Box<BufReader<UnixStream>>),
     Nothing,
-    Leave,
+    Leave(Box<BufReader<UnixStream>>),
     Stream(Stream, Box<BufReader<UnixStream>>),
     Session(Session, Box<BufReader<UnixStream>>),
     Events(EventSource, OwnedSemaphorePermit, Box<BufReader<UnixStream>>),
@@ -267,9 +281,7 @@ async fn serve(
         let Ok(text) = serde_json::to_string(&answer) else { return After::Nothing };
         let written = stream.get_mut().write_all((text + "\n").as_bytes()).await;
         if leaves {
-            // It closes with the process, so `leave` returns only when ports and files are free.
-            std::mem::forget(stream);
-            return After::Leave;
+            return After::Leave(Box::new(stream));
         }
         if written.is_err() {
             return After::Nothing;

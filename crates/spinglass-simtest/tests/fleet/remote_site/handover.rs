@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use spinglass::VotingRole;
 use spinglass::env::{sleep, timeout};
+use spinglass::{StoreError, VotingRole};
 
 use super::{REMOTE, SEED, simulation, start};
 
@@ -18,7 +18,7 @@ fn the_last_voter_hands_the_store_over_to_a_distant_successor_before_leaving() {
                 sleep(20 * S).await;
                 store.set("key", "value", None).await.unwrap();
                 sleep(40 * S).await;
-                store.leave().await;
+                store.leave().await.unwrap();
             });
             let successor = start(REMOTE, Some(VotingRole::Auto), async |store| {
                 server.await.unwrap();
@@ -27,5 +27,52 @@ fn the_last_voter_hands_the_store_over_to_a_distant_successor_before_leaving() {
             successor.await.unwrap()
         });
         assert!(is_kept, "the store has ended with its keeper, at {round_trip_ms} ms");
+    }
+}
+
+#[test]
+fn leaving_fails_only_if_the_keeper_cannot_pass_its_vote_on() {
+    for outage in [None, Some(Duration::ZERO), Some(30 * S)] {
+        for leaver in 0..3 {
+            let (simulation, link) = simulation(0, 3, Duration::from_millis(10));
+            let left = simulation.block_on(async move {
+                for other in (0..3).filter(|machine| *machine != leaver) {
+                    drop(start(other, Some(VotingRole::Server), async |_| sleep(300 * S).await));
+                }
+                let left = start(leaver, Some(VotingRole::Server), async move |store| {
+                    sleep(20 * S).await;
+                    store.set("key", "value", None).await.unwrap();
+                    sleep(20 * S).await;
+                    if let Some(outage) = outage {
+                        link.cut_off.set(Some(leaver));
+                        sleep(outage).await;
+                    }
+                    store.leave().await
+                });
+                left.await.unwrap()
+            });
+            let expected = outage.map(|_| StoreError::NotHandedOver);
+            assert_eq!(left.err(), expected, "machine {leaver}, after an outage of {outage:?}");
+        }
+    }
+}
+
+#[test]
+fn the_only_keeper_fails_to_leave_if_a_client_stays() {
+    for has_client in [false, true] {
+        let (simulation, _) = simulation(0, 2, Duration::from_millis(10));
+        let left = simulation.block_on(async move {
+            if has_client {
+                drop(start(REMOTE, Some(VotingRole::Client), async |_| sleep(300 * S).await));
+            }
+            let left = start(SEED, Some(VotingRole::Server), async |store| {
+                sleep(20 * S).await;
+                store.set("key", "value", None).await.unwrap();
+                sleep(20 * S).await;
+                store.leave().await
+            });
+            left.await.unwrap()
+        });
+        assert_eq!(left.is_err(), has_client);
     }
 }

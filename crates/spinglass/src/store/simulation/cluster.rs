@@ -276,7 +276,7 @@ impl Cluster {
     pub(super) async fn stop_as(&mut self, machines: &[usize], is_signal: bool) {
         note(format_args!("stop {machines:?}, by a signal: {is_signal}"));
         let leave = |Client { store, .. }| async move {
-            if is_signal { store.stop().await } else { store.leave().await }
+            if is_signal { store.stop().await } else { drop(store.leave().await) }
         };
         let leaving: Vec<_> = machines.iter().map(|at| self.begin_at(*at, leave)).collect();
         for (machine, left) in machines.iter().zip(leaving) {

@@ -68,6 +68,12 @@ impl Supervisor {
                 facts.member.as_mut()?.has_resigned = true;
             }
             Action::Exit => {
+                if facts.shutdown.is_some_and(|it| !it.is_restart) && facts.abandons_others() {
+                    tracing::warn!(
+                        "this member leaves without having handed its vote in the store over"
+                    );
+                    self.handover = Err(StoreError::NotHandedOver);
+                }
                 if facts.inside().is_some_and(|member| member.has_resigned) {
                     self.save_copy(false).await;
                 }

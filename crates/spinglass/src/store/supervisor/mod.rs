@@ -68,14 +68,15 @@ use crate::pubsub::subscription::Subscription;
 /// More actions in a row would mean that rules undo each other.
 const ACTIONS_MAX: usize = 16;
 
+type HandoverAnswer = oneshot::Sender<Result<(), StoreError>>;
 type RecoveryAnswer = oneshot::Sender<Result<Survivors, StoreError>>;
 
 #[derive(Debug)]
 pub(super) enum Request {
-    /// Hand over this agent's role before it stops. Dropping `done` signals the end.
+    /// Hand over this agent's role before it stops.
     End {
         is_restart: bool,
-        done: oneshot::Sender<()>,
+        done: HandoverAnswer,
     },
     Recover {
         is_confirmed: bool,
@@ -104,7 +105,9 @@ pub(super) struct Supervisor {
     announcer: Announcer,
     router: Router,
     conditions: Conditions,
-    awaiting_exit: Vec<oneshot::Sender<()>>,
+    awaiting_exit: Vec<HandoverAnswer>,
+    /// What `awaiting_exit` is told at the end.
+    handover: Result<(), StoreError>,
     awaiting_recovery: Option<RecoveryAnswer>,
 }
 
@@ -132,6 +135,7 @@ impl Supervisor {
             router: Router::default(),
             conditions: Conditions::default(),
             awaiting_exit: Vec::new(),
+            handover: Ok(()),
             awaiting_recovery: None,
         }
     }
@@ -172,6 +176,9 @@ impl Supervisor {
             directory.release();
         }
         self.close(OrderedError::Closed);
+        for done in self.awaiting_exit {
+            drop(done.send(self.handover.clone()));
+        }
     }
 
     /// Returns `None` once the supervisor should stop. The route and the beacon go out last, so

@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::facts::{Facts, Member};
 use super::rules::Action;
 use super::timing::{ANSWER, FRESH, POLL};
-use crate::store::beacon::Stage;
+use crate::store::beacon::{Beacon, Stage};
 use crate::store::placement::{Agent, KEEPERS};
 
 /// It is fixed, since service managers kill an agent that takes too long to stop.
@@ -36,6 +36,19 @@ impl Facts {
         let awaits_quorum =
             self.may_keep_vote() && member.keepers().len() >= 3 && waited < POLL + round_trips;
         self.resign(member, waited).filter(|_| has_answers && !awaits_quorum)
+    }
+
+    /// Whether this agent still has its vote as it exits, and others that stay depend on that.
+    pub(super) fn abandons_others(&self) -> bool {
+        let Some(member) = &self.member else { return false };
+        // A replica that has had no leader since its start knows only the voters in its log.
+        let has_view = self.inside().is_some() || member.has_resigned;
+        let keepers = if has_view { member.keepers() } else { &member.status.voters };
+        let is_client_agent = |it: &Beacon| it.traits.is_client && !it.traits.is_transient;
+        let has_clients = self.beacons(FRESH).any(|(_, it)| is_client_agent(it) && !it.is_leaving);
+        let lacks_quorum = keepers.len() > 1 && !member.is_live();
+        keepers.contains(&self.own)
+            && (lacks_quorum || has_clients || !self.staying(member).is_empty())
     }
 
     /// A client may have a replica from an earlier role, or from reconciling its copy.
