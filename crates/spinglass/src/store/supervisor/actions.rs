@@ -7,12 +7,12 @@ use spinglass_core::MemberId;
 use super::Supervisor;
 use super::facts::{Log, Member, Phase, member_ids, number};
 use super::rules::{Action, Start};
-use super::timing::{FRESH, SETTLE, SILENCE};
+use super::timing::{FRESH, SETTLE};
 use crate::env::{self, Instant, Scoped};
 use crate::ordered::{Founders, OrderedError, Position, Replicated, Survivors};
 use crate::store::command::Extended;
 use crate::store::copy::{Copy, Origin};
-use crate::store::files::Record;
+use crate::store::files::{self, Record};
 use crate::store::gate::StoreGate;
 use crate::store::identity::{Absorbed, StoreId};
 use crate::store::replica::Replica;
@@ -102,7 +102,7 @@ impl Supervisor {
             Some(keepers) => Log::Stale(member_ids(keepers)),
             None => Log::Unconfirmed,
         };
-        self.recorded.0 = found.record;
+        self.recorded = found.record;
         // The agent may have crashed while it switched to the successor.
         let copy = facts.copy.as_ref().filter(|copy| Some(copy.id()) == facts.known);
         if let Some(successor) = copy.and_then(Copy::successor) {
@@ -122,11 +122,22 @@ impl Supervisor {
                 _ => None,
             },
         };
-        if record != self.recorded.0 && !facts.is_within(self.recorded.1, SILENCE) {
-            match self.link.files.save_record(&record).await {
-                true => self.recorded = (record, None),
-                false => self.recorded.1 = Some(Instant::now()),
-            }
+        if record != self.recorded {
+            self.link.files.save_record(&record).await;
+            self.recorded = record;
+        }
+    }
+
+    /// Repeats the writes that the disk has refused, and keeps an alarm raised until they succeed.
+    pub(super) async fn retry_writes(&mut self) {
+        if !self.facts.is_within(self.retried_at, SETTLE) {
+            self.link.files.retry().await;
+            self.retried_at = Some(Instant::now());
+        }
+        let alarms = &self.node.shared().alarms;
+        match self.link.files.alarm() {
+            Some(alarm) => alarms.raise(alarm),
+            None => alarms.clear(files::ALARM),
         }
     }
 
@@ -264,7 +275,7 @@ impl Supervisor {
             Start::Found | Start::FoundLegacy => {
                 debug_assert!(self.facts.known.is_none(), "only an operator replaces a store");
                 // A log that a crash leaves now must not be taken for knowledge of a store.
-                self.link.files.save_record(&self.recorded.0).await;
+                self.link.files.save_record(&self.recorded).await;
             }
             Start::Rejoin => self.discard_log(self.facts.copy.is_some()).await,
             Start::Join if matches!(self.facts.log, Log::Stale(_)) => self.facts.log = Log::Current,

@@ -99,8 +99,10 @@ pub(super) struct Supervisor {
     /// The group's control messages, while this agent listens from outside for released agents.
     listener: Option<Subscription>,
     fleet_at: Option<Instant>,
-    /// The record on disk, and when a write of it last failed.
-    recorded: (Record, Option<Instant>),
+    /// The record that was last written.
+    recorded: Record,
+    /// When the writes that the disk had refused were last tried again.
+    retried_at: Option<Instant>,
     rejoins_fast: bool,
     announcer: Announcer,
     router: Router,
@@ -129,7 +131,8 @@ impl Supervisor {
             program_logs: None,
             listener: None,
             fleet_at: None,
-            recorded: Default::default(),
+            recorded: Record::default(),
+            retried_at: None,
             rejoins_fast: false,
             announcer: Announcer::default(),
             router: Router::default(),
@@ -171,6 +174,7 @@ impl Supervisor {
             }
             events.drain(..).for_each(|event| self.on_event(event));
         }
+        self.link.files.retry().await;
         self.close_program_log().await;
         if let Some(directory) = &self.program_logs {
             directory.release();
@@ -196,6 +200,7 @@ impl Supervisor {
             }
         }
         self.record().await;
+        self.retry_writes().await;
         let is_needed = self.running.is_some() || self.facts.is_wanted();
         if is_needed != std::mem::replace(&mut self.rejoins_fast, is_needed) {
             self.node.shared().want_fast_rejoin(is_needed).await;
