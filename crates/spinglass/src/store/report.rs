@@ -161,7 +161,7 @@ impl StoreReport {
         format!(
             "this agent does not reach most of its fleet, which may have a store, so it creates \
              none: it waits for the seeds at {}. Start them or fix the network. If they are gone \
-             for good, restart this agent with `--store-expect 1`, or all agents with other seeds",
+             for good, restart one agent that is not a client with `--store-expect 1`",
             self.missing_seeds.join(", ")
         )
     }

@@ -186,6 +186,15 @@ fn of_two_halves_only_that_with_the_lowest_seed_founds_the_store() {
 }
 
 #[test]
+fn the_lowest_of_two_seeds_names_the_other_while_it_waits_alone() {
+    simulate(0, async |_| {
+        let members = start_all([Settings::agent(&[0, 1])]).await;
+        assert!(!members[0].can_write().await);
+        assert_eq!(members[0].store().report().missing_seeds, [address_of(1).to_string()]);
+    });
+}
+
+#[test]
 fn a_member_founds_no_store_through_a_seed_that_waits_for_its_own_seeds() {
     simulate(0, async |sides| {
         sides.set([0, 1, 1, 0, 0]);

@@ -72,7 +72,7 @@ impl Facts {
             id,
             availability,
             missing_seeds: match availability {
-                Availability::NoPeers => self.awaited_seeds(),
+                Availability::NoPeers => self.seeds_to_report(),
                 _ => Vec::new(),
             },
             role,

@@ -28,25 +28,36 @@ fn is_quorum(votes: &[bool]) -> bool {
     2 * ayes > votes.len() || 2 * ayes == votes.len() && votes.first() != Some(&false)
 }
 
-/// The seeds that have not voted; none if the others are a quorum.
-fn missing(seeds: &[&ConfiguredSeed], has_voted: impl Fn(SocketAddr) -> bool) -> Vec<String> {
-    let (mut votes, mut missing) = (Vec::new(), Vec::new());
-    for ConfiguredSeed { name, addresses } in seeds {
-        let own_votes: Vec<bool> = addresses.iter().map(|address| has_voted(*address)).collect();
-        let vote = !addresses.is_empty() && is_quorum(&own_votes);
-        votes.push(vote);
-        if addresses.is_empty() {
-            missing.push(name.clone());
-        } else if !vote {
-            let silent = addresses.iter().filter(|address| !has_voted(**address));
-            missing.extend(silent.map(SocketAddr::to_string));
+/// The outcome of a vote among seeds.
+#[derive(Debug)]
+struct Tally {
+    is_quorum: bool,
+    /// The addresses that have not voted, and the names that do not resolve.
+    silent: Vec<String>,
+}
+
+impl Tally {
+    fn count(seeds: &[&ConfiguredSeed], has_voted: impl Fn(SocketAddr) -> bool) -> Self {
+        let (mut votes, mut silent) = (Vec::new(), Vec::new());
+        for ConfiguredSeed { name, addresses } in seeds {
+            let own_votes: Vec<_> = addresses.iter().map(|address| has_voted(*address)).collect();
+            let vote = !addresses.is_empty() && is_quorum(&own_votes);
+            votes.push(vote);
+            if addresses.is_empty() {
+                silent.push(name.clone());
+            } else if !vote {
+                let absent = addresses.iter().filter(|address| !has_voted(**address));
+                silent.extend(absent.map(SocketAddr::to_string));
+            }
         }
+        silent.truncate(NAMED_MAX);
+        Self { is_quorum: is_quorum(&votes), silent }
     }
-    if is_quorum(&votes) {
-        missing.clear();
+
+    /// The silent seeds, unless the others are a quorum.
+    fn missing(self) -> Vec<String> {
+        if self.is_quorum { Vec::new() } else { self.silent }
     }
-    missing.truncate(NAMED_MAX);
-    missing
 }
 
 impl Facts {
@@ -68,9 +79,10 @@ impl Facts {
     pub(super) fn missing_seeds(&self) -> Vec<String> {
         let is_closed = self.inside().is_some() && !self.is_founded();
         if self.known.is_none() {
-            self.missing_among(self.beacons(FRESH))
+            self.tally(self.beacons(FRESH)).missing()
         } else if is_closed {
-            self.missing_among(self.beacons(Duration::MAX).filter(|it| it.1.store == self.known))
+            let noted = self.beacons(Duration::MAX).filter(|(_, it)| it.store == self.known);
+            self.tally(noted).missing()
         } else {
             Vec::new()
         }
@@ -85,11 +97,21 @@ impl Facts {
             return missing;
         }
         let waits = |(_, beacon): &(MemberId, &Beacon)| !beacon.missing_seeds.is_empty();
-        if self.missing_among(self.beacons(FRESH).filter(|it| !waits(it))).is_empty() {
+        if self.tally(self.beacons(FRESH).filter(|it| !waits(it))).is_quorum {
             return Vec::new();
         }
         let theirs = self.beacons(FRESH).flat_map(|(_, beacon)| &beacon.missing_seeds);
         theirs.collect::<BTreeSet<_>>().into_iter().take(NAMED_MAX).cloned().collect()
+    }
+
+    /// The seeds to name to the operator of an agent that reaches too few peers. The lowest of two
+    /// seeds is a quorum, but founds no store while it is alone: it may have lost its disk.
+    pub(super) fn seeds_to_report(&self) -> Vec<String> {
+        let awaited = self.awaited_seeds();
+        if awaited.is_empty() && self.fleet.size == 1 {
+            return self.tally(std::iter::empty()).silent;
+        }
+        awaited
     }
 
     /// Whether the sender of this beacon waits for this agent as one of its seeds.
@@ -98,11 +120,8 @@ impl Facts {
         addresses.any(|address| self.fleet.own_addresses.contains(&address))
     }
 
-    /// The seeds that are missing for a quorum, if this agent and the senders of `voters` vote.
-    fn missing_among<'a>(
-        &self,
-        voters: impl Iterator<Item = (MemberId, &'a Beacon)>,
-    ) -> Vec<String> {
+    /// Counts the votes of this agent and of the senders of `voters`.
+    fn tally<'a>(&self, voters: impl Iterator<Item = (MemberId, &'a Beacon)>) -> Tally {
         let voters: Vec<_> = voters.collect();
         let has_voted = |address| {
             // A member that does not run the store cannot answer, so its presence must suffice.
@@ -112,7 +131,7 @@ impl Facts {
                 || voters.iter().any(|(id, beacon)| self.is_at(address, *id, beacon))
         };
         let seeds: Vec<_> = self.fleet.seeds.iter().filter(|it| self.is_elector(it)).collect();
-        missing(&seeds, has_voted)
+        Tally::count(&seeds, has_voted)
     }
 
     /// Programs meet at a port on loopback, which the first of them borrows until it exits. So they
@@ -153,7 +172,9 @@ mod tests {
             addresses: ports.iter().map(|port| ([10, 0, 0, 1], *port).into()).collect(),
         };
         let seeds = [&seed("a", &[]), &seed("b", &[1, 2, 3]), &seed("c", &[4])];
-        let missing = |ports: &[u16]| missing(&seeds, |address| ports.contains(&address.port()));
+        let missing = |ports: &[u16]| {
+            Tally::count(&seeds, |address| ports.contains(&address.port())).missing()
+        };
         assert_eq!(missing(&[1, 2, 3]), ["a", "10.0.0.1:4"]);
         assert_eq!(missing(&[1, 4]), ["a", "10.0.0.1:2", "10.0.0.1:3"]);
         assert!(missing(&[2, 3, 4]).is_empty());
