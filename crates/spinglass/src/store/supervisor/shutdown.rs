@@ -46,9 +46,12 @@ impl Facts {
         let keepers = if has_view { member.keepers() } else { &member.status.voters };
         let is_client_agent = |it: &Beacon| it.traits.is_client && !it.traits.is_transient;
         let has_clients = self.beacons(FRESH).any(|(_, it)| is_client_agent(it) && !it.is_leaving);
-        let lacks_quorum = keepers.len() > 1 && !member.is_live();
+        // A keeper that has failed needs this vote when it returns.
+        let has_keepers = keepers
+            .iter()
+            .any(|id| *id != self.own && (!member.is_live() || !member.profiles.is_stopping(*id)));
         keepers.contains(&self.own)
-            && (lacks_quorum || has_clients || !self.staying(member).is_empty())
+            && (has_keepers || has_clients || !self.staying(member).is_empty())
     }
 
     /// A client may have a replica from an earlier role, or from reconciling its copy.
