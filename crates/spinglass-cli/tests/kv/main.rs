@@ -39,9 +39,13 @@ impl Scene {
         Self { name, folder }
     }
 
-    /// Starts an agent that has no persistent state by default. The same `number` gives the same
-    /// name and socket path.
+    /// Starts an agent that has no persistent state.
     fn agent(&self, number: usize, more: &[&str]) -> Agent {
+        self.named_agent(number, &[&["--in-memory"], more].concat())
+    }
+
+    /// The same `number` gives the same name and socket path.
+    fn named_agent(&self, number: usize, more: &[&str]) -> Agent {
         let name = format!("{}{number}", self.name);
         start_agent_with(&name, "/", &[&["--machine", &name], more].concat())
     }
@@ -49,7 +53,7 @@ impl Scene {
     /// Starts an agent that persists its store, using `--state` as the only storage option.
     fn durable_agent(&self, number: usize, more: &[&str]) -> Agent {
         let state = self.folder.join(format!("agent{number}/state"));
-        self.agent(number, &[&["--state", state.to_str().unwrap()], more].concat())
+        self.named_agent(number, &[&["--state", state.to_str().unwrap()], more].concat())
     }
 
     /// Starts three in-memory agents, and waits until all are voting replicas of the store. `first`
