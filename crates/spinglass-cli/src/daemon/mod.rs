@@ -160,10 +160,14 @@ pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verd
         interrupted = interrupted => Ok(interrupted.map(|()| Verdict::Interrupted)?),
     };
     let was_signalled = matches!(verdict, Ok(Verdict::Interrupted));
-    tokio::select! {
-        stopped = parts.stop(was_signalled) => stopped?,
+    let stopped = tokio::select! {
+        stopped = parts.stop(was_signalled) => stopped,
         never = server.refuse() => match never {},
         never = ending::keep_postponing() => match never {},
+    };
+    if let Err(error) = stopped {
+        server.report_failed_stop(&error).await;
+        return Err(error);
     }
     server.unlink();
     std::mem::forget(server);

@@ -49,13 +49,16 @@ impl Parts {
         if timeout(limit.saturating_sub(start.elapsed()), self.registry.close()).await.is_err() {
             tracing::warn!("services did not step down in time: leaving the store anyway");
         }
-        if was_signalled {
+        let handover = if was_signalled {
             self.store.stop().await;
+            Ok(())
         } else {
-            self.store.leave().await;
-        }
+            self.store.leave().await
+        };
         // `leave` takes a reference, since threads that compute for a client may still hold the
         // node.
-        Ok(self.node.leave(GOOD_BYE_TIMEOUT).await?)
+        let left = self.node.leave(GOOD_BYE_TIMEOUT).await;
+        handover?;
+        Ok(left?)
     }
 }

@@ -72,6 +72,16 @@ fn the_store_is_not_bootstrapped_until_the_expected_number_of_agents_join() {
 }
 
 #[test]
+fn leave_fails_if_the_agent_cannot_hand_its_vote_over() {
+    let scene = Scene::new("handover");
+    let [first, second, third] = scene.fleet(&[]);
+    stdout(third.ask(&["leave"]));
+    drop(second);
+    let error = failure(first.ask(&["leave"]));
+    assert!(error.contains("could not hand its vote"), "{error}");
+}
+
+#[test]
 fn keys_in_memory_survive_the_replacement_of_every_agent() {
     let scene = Scene::new("replace");
     let mut old = scene.agent(0, &[]);

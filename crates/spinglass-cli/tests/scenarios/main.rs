@@ -140,7 +140,7 @@ scenarios! {
         process_1_reaps_orphans_and_stops_cleanly
         an_adhoc_link_that_drops_large_frames_raises_an_alarm
         adhoc_alarms_name_the_kernels_filters
-        an_empty_prefix_deletes_all_keys
+        all_keys_are_deleted_on_request
         the_agents_rules_limit_an_sql_login
     }
     postgres ["dig", "pg_lsclusters", "systemd-analyze"] {

@@ -203,11 +203,11 @@ test_adhoc_alarms_name_the_kernels_filters() {
     eventually matches "machine's firewall drops" adhoc a status
 }
 
-test_an_empty_prefix_deletes_all_keys() {
+test_all_keys_are_deleted_on_request() {
     agent a
     spinglass kv set a 1
     spinglass kv set b/c 2
-    spinglass kv delete --prefix ''
+    spinglass kv delete --all
     matches 'no key' spinglass kv get a
     matches 'no key' spinglass kv get b/c
 }
