@@ -240,7 +240,7 @@ impl Registry {
                 sleep(POLL_INTERVAL).await;
             }
         }
-        let unsaved = |error| format!("the change holds until the agent ends, since {error}");
+        let unsaved = |error| format!("the change is made, but not saved yet, since {error}");
         self.0.save().await.map_err(|error| RegistryError::File(unsaved(error)))
     }
 
