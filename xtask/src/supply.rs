@@ -10,7 +10,7 @@ use crate::shell::{cargo, root, run_quietly};
 
 /// Packages whose build scripts have been reviewed: they probe the compiler, generate tables, or
 /// build C code that comes with them.
-const BUILD_SCRIPTS: [&str; 41] = [
+const BUILD_SCRIPTS: [&str; 42] = [
     "ahash",
     "anyhow",
     "aws-lc-rs",
@@ -27,6 +27,7 @@ const BUILD_SCRIPTS: [&str; 41] = [
     "libm",
     "libmimalloc-sys",
     "libsqlite3-sys",
+    "nix",
     "num-traits",
     "oid-registry",
     "parking_lot_core",

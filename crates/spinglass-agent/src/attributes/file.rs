@@ -47,7 +47,7 @@ struct Entry {
 pub(super) struct AttributeFile {
     saver: Saver,
     revision: u64,
-    /// What the file holds, or the saver was last given.
+    /// The file's content, or the newer one that the saver was last given.
     content: Attributes,
     /// The hashes of the objects on the disk.
     objects: Arc<Mutex<BTreeSet<String>>>,

@@ -160,7 +160,8 @@ fn resolve(path: &str, directory: &Path) -> Result<OsString> {
     let (resolved, at_start) = (directory.join(path), STARTED_IN.join(path));
     if !resolved.exists() && at_start.exists() {
         bail!(
-            "{path:?} starts at this file's directory, but exists only as {}: write an absolute path",
+            "{path:?} starts at this file's directory, but exists only as {}: \
+             write an absolute path",
             at_start.display()
         );
     }

@@ -8,7 +8,8 @@
 //! The answers are the signed rows themselves, and are checked like any row. A newcomer asks at
 //! doubling intervals: datagrams get lost, its partners may be new too, and a zone may have been
 //! under suspicion when it joined. Later an agent asks only while it knows a lost zone, and only
-//! for removals. So a site that was cut off, and has lost all others, alarms nobody when it returns.
+//! for removals. So a site that was cut off, and has lost all others, alarms nobody when it
+//! returns.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -123,7 +124,7 @@ impl Table {
         let held = self.lost_rows().find(|held| held.key() == key);
         let is_news = match row.kind() {
             Kind::Zone if depth + 1 < self.levels.len() && !row.is_removed() => {
-                // What this agent has seen of a zone itself counts for more than a report.
+                // This agent's own sight of a zone counts for more than a report.
                 let has_seen = level.highest(key).is_some() || self.zone_keys.contains(&key);
                 self.join.exchanges.is_newcomer() && !has_seen && held.is_none()
             }

@@ -56,7 +56,7 @@ async fn account_of(parts: &Parts) -> Account {
     }
 }
 
-/// What a request shows of the agent's token.
+/// The result of comparing a request's token with the agent's.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Token {
     NotConfigured,

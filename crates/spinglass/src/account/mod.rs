@@ -1,4 +1,4 @@
-//! What the programs of one account on this machine share, and how they recognise other accounts.
+//! The user's state directory and private key, and the accounts behind local sockets.
 
 mod directory;
 pub(crate) mod key;

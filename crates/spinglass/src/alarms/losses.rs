@@ -14,7 +14,7 @@ use crate::env::{self, Disk, SavedFile, Saver};
 
 const LASTS: Duration = Duration::from_secs(3600);
 /// Losses come in bursts. Those of one kind are logged and saved at most once in this time, and
-/// their alarm lasts that much longer.
+/// their alarm stays that much longer.
 const REPORT_EVERY: Duration = Duration::from_secs(60);
 const FORMAT: u32 = 1;
 /// No more kinds are read from the file.

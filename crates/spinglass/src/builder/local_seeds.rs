@@ -69,8 +69,9 @@ impl Builder {
         seeds
     }
 
-    /// Replaces `seed` by an address of the agent that is `bound` to its port, and takes that agent's
-    /// region if none is set. Returns the new seed's IP address, unless this member can use none.
+    /// Replaces `seed` by an address of the agent that is `bound` to its port, and takes that
+    /// agent's region if none is set. Returns the new seed's IP address, unless this member can use
+    /// none.
     async fn join_at(&mut self, seed: SocketAddr, bound: IpAddr) -> Option<IpAddr> {
         let mut advertised = None;
         if let Some(agent) = agent::find().await

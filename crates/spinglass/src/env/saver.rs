@@ -25,7 +25,7 @@ pub struct SavedFile {
     pub path: PathBuf,
     /// The kind of the alarm while it can't be written.
     pub alarm: &'static str,
-    /// What is at risk meanwhile, as a clause: "a restart would forget …".
+    /// The risk meanwhile, as a clause: "a restart would forget …".
     pub risk: &'static str,
 }
 

@@ -204,8 +204,8 @@ impl AddressMonitor {
     }
 
     /// Chooses the local address to advertise: that of the IP multicast interface, else that on a
-    /// backup network in use, else the source address of the route to a seed or another member. Those
-    /// on loopback count only while there are no others.
+    /// backup network in use, else the source address of the route to a seed or another member.
+    /// Those on loopback count only while there are no others.
     async fn find_local(&self, seen: &Observed, shared: &Shared) -> Option<Option<IpAddr>> {
         if let Some(interface) = seen.interface {
             return Some(Some(interface.ip).filter(|ip| is_local(*ip)));

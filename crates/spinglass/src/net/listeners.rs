@@ -1,4 +1,4 @@
-//! Who on this machine listens at a UDP port, as the kernel lists it. Binding the port to find out
+//! This machine's listeners at a UDP port, as the kernel lists them. Binding the port to find out
 //! could make a member fail that starts at that moment.
 
 use std::net::{IpAddr, SocketAddr};

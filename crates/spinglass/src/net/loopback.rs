@@ -28,8 +28,8 @@ const KIND: &str = "loopback";
 /// How a member came by its address.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Binding {
-    /// It is not on loopback, or others reach it there by a relay or a tunnel, or it has no key with
-    /// which it could meet other machines.
+    /// It is not on loopback, or others reach it there by a relay or a tunnel, or it has no key
+    /// with which it could meet other machines.
     Final,
     /// It is on loopback because no address was given.
     LoopbackByDefault,
@@ -37,7 +37,7 @@ pub(crate) enum Binding {
     LoopbackByChoice,
 }
 
-/// What remained open at a member's start.
+/// The choice of address that remained open at a member's start.
 #[derive(Debug)]
 pub(crate) struct LoopbackMonitor {
     binding: Binding,

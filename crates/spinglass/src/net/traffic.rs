@@ -128,8 +128,8 @@ impl Ledger {
         }
     }
 
-    /// The time since the last datagram to the host `ip`. Without one it is the time since the start,
-    /// since an earlier run may have sent to it.
+    /// The time since the last datagram to the host `ip`. Without one it is the time since the
+    /// start, since an earlier run may have sent to it.
     pub(crate) fn idle_time(&self, ip: IpAddr) -> Duration {
         self.now.since(self.hosts.get(&ip.to_canonical()).copied().unwrap_or(Instant::START))
     }

@@ -41,7 +41,7 @@ pub(crate) struct DirectiveFile {
     is_needed: bool,
     /// The core's revision of the directives in `content`.
     revision: u64,
-    /// What the saver was last given.
+    /// The content that the saver was last given.
     content: Option<Arc<Secret>>,
     saver: Saver,
 }

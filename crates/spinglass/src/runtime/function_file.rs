@@ -20,7 +20,7 @@ const MAGIC: &[u8] = b"spinglass functions 1\n";
 pub(crate) struct FunctionFile {
     /// The core's revision of the functions in `content`.
     revision: u64,
-    /// What the file holds, or the saver was last given.
+    /// The file's content, or the newer one that the saver was last given.
     content: Vec<u8>,
     saver: Saver,
 }

@@ -134,7 +134,8 @@ pub(super) struct Beacon {
     /// requests, so that a restart is detected.
     #[serde(skip_serializing_if = "is_default")]
     pub(super) run: u64,
-    /// Whether the replica takes writes with an [expiry](super::write_expiry), as since version 0.2.
+    /// Whether the replica takes writes with an [expiry](super::write_expiry), as since version
+    /// 0.2.
     #[serde(rename = "expires", skip_serializing_if = "is_default")]
     pub(super) expires_writes: bool,
     /// The store revision of the agent's replica, or of the copy of the state that the agent saved.

@@ -7,8 +7,8 @@
 //! | `state.store.copy` | the [copy](super::copy) of an agent that is out of the group |
 //! | `state.store.displaced-ID.json` | the keys of a store that gave way, as `kv export` writes them |
 //!
-//! A write or a removal that the disk refuses is kept, and tried again until it succeeds or the file
-//! changes again.
+//! A write or a removal that the disk refuses is kept, and tried again until it succeeds or the
+//! file changes again.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};

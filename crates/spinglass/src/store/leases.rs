@@ -270,7 +270,7 @@ impl Store {
                 }
                 Ok(Changed::Waiting) => {
                     if least > Lease::BASE {
-                        // Its place lasts as long as the lock would. The next turn tries again.
+                        // It keeps its place as long as the lock would. The next turn tries again.
                         let renewal = self.0.link.leases.renew(&backend, (vec![session], least));
                         drop(self.while_routed(&backend, renewal).await);
                     }

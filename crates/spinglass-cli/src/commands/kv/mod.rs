@@ -132,7 +132,8 @@ pub(crate) enum KvCommand {
     Import {
         /// The export [default: standard input]
         file: Option<PathBuf>,
-        /// First delete the keys with the prefix that was exported, once the export has proved valid
+        /// First delete the keys with the prefix that was exported, once the export has proved
+        /// valid
         #[arg(long)]
         replace: bool,
         #[command(flatten)]

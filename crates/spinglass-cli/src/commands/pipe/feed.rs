@@ -104,8 +104,8 @@ impl Source {
 }
 
 impl<'a> Feed<'a> {
-    /// Subscribes through the local agent, or waits for it if it is away. Where none has run, starts
-    /// a node in this process.
+    /// Subscribes through the local agent, or waits for it if it is away. Where none has run,
+    /// starts a node in this process.
     ///
     /// # Errors
     /// The agent refuses, or its socket can't be opened; or the member does not start.

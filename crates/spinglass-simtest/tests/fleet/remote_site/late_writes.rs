@@ -115,7 +115,9 @@ fn an_alarm_stands_while_the_store_works_and_the_agents_own_call_waits() {
         let client = start_node(REMOTE, Some(VotingRole::Client), async |node, store| {
             let has_alarm = || node.alarms().iter().any(|alarm| alarm.kind == "store_slow");
             sleep_until(BEGIN).await;
-            assert!(timeout(CALL_TIMEOUT, store.set("key", vec![7; 600_000], None)).await.is_none());
+            assert!(
+                timeout(CALL_TIMEOUT, store.set("key", vec![7; 600_000], None)).await.is_none()
+            );
             assert_eq!(store.report().availability, Availability::Available);
             assert!(has_alarm());
             sleep(60 * S).await;

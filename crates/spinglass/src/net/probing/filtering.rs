@@ -3,7 +3,8 @@
 //! as in RFC 5780, another host has to knock.
 //!
 //! ```text
-//!  member ── pass dial back(the hosts I send to) ──▶ helper ── knock for ──▶ a stranger in its region
+//!  member ── pass dial back(the hosts I send to) ──▶ helper ── knock for ──▶ a stranger in its
+//! region
 //!  member ◀── knocked ─────────────────────────────── helper ◀── knocked ──── stranger
 //!  member ◀── knock, unless the router drops it ───────────────────────────── stranger
 //! ```
@@ -12,9 +13,9 @@
 //! of the own region might be on this side of the router. A helper without a stranger stays silent.
 //!
 //! A knock that arrives shows less than one that is lost. The router may remember its host from
-//! before this member's start, or, in a small region, from gossip. So the test is repeated with hosts
-//! that have been idle for longer and longer. This is the RFC's discovery of a binding's lifetime,
-//! with the pauses that occur anyway.
+//! before this member's start, or, in a small region, from gossip. So the test is repeated with
+//! hosts that have been idle for longer and longer. This is the RFC's discovery of a binding's
+//! lifetime, with the pauses that occur anyway.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
@@ -84,7 +85,7 @@ pub(super) fn choose_stranger(node: &CoreNode, contacted: &Hosts) -> Option<Sock
     strangers.get(place as usize).copied()
 }
 
-/// What the router does with the datagrams of a host that this member has not sent to.
+/// The router's treatment of the datagrams of a host that this member has not sent to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Verdict {
     Admits,

@@ -5,9 +5,9 @@
 //! advertises the address that they see, and names them in its row. It names them too if it needs
 //! a forwarder itself, as the sites of a star do.
 //!
-//! A dial-back that arrives shows only that hosts get through which this member has sent to. Whether
-//! others do is a matter of [`filtering`](super::filtering). Until that is known, a NAT is assumed
-//! to drop their datagrams, as most do.
+//! A dial-back that arrives shows only that hosts get through which this member has sent to.
+//! Whether others do is a matter of [`filtering`](super::filtering). Until that is known, a NAT is
+//! assumed to drop their datagrams, as most do.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

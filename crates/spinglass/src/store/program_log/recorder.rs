@@ -10,7 +10,7 @@ use crate::ordered::{AppliedLog, OrderedError, Position};
 /// Beyond this many bytes of waiting commands, a snapshot replaces them.
 const WAITING_BYTES_MAX: usize = 64 << 20;
 
-/// What the next write adds to the log.
+/// The records that the next write adds to the log.
 #[derive(Debug)]
 pub(super) enum Pending {
     /// The whole state, in a new file.

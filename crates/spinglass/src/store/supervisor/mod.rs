@@ -7,8 +7,8 @@
 //! ```
 //!
 //! Each turn starts from the present facts, so a missed event does no harm. Only `observe`,
-//! `actions`, `program_log`, `routing`, `alarms` and `announcements` do I/O; the other files are functions of
-//! [`Facts`].
+//! `actions`, `program_log`, `routing`, `alarms` and `announcements` do I/O; the other files are
+//! functions of [`Facts`].
 //!
 //! A *keeper* is a voting replica. A *released* agent runs an older version, and a *legacy* store
 //! is one that has not been upgraded, so that such agents can still join it. When two stores meet,
@@ -108,7 +108,7 @@ pub(super) struct Supervisor {
     router: Router,
     conditions: Conditions,
     awaiting_exit: Vec<HandoverAnswer>,
-    /// What `awaiting_exit` is told at the end.
+    /// The result that `awaiting_exit` gets at the end.
     handover: Result<(), StoreError>,
     awaiting_recovery: Option<RecoveryAnswer>,
 }
