@@ -177,6 +177,10 @@ impl Client {
             tokio::task::consume_budget().await;
         }
         self.host.update_patterns();
+        // A client with a persistent session need never subscribe again.
+        if self.host.lock().is_persistent(&self.link) {
+            self.host.save(File::Sessions).await;
+        }
         results
     }
 

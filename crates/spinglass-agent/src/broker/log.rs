@@ -2,6 +2,7 @@
 
 use std::io;
 use std::path::{Path, PathBuf};
+use std::slice::Iter;
 
 use spinglass::env::{LogFile, fs};
 use spinglass::gateway::{Malformed, Put as _, Reader};
@@ -19,6 +20,10 @@ pub(super) trait Format: Codec + Send + 'static {
     /// many bytes.
     const SLACK_BYTES: usize;
 }
+
+/// Records are encoded and written in slices of about this size, so that a write needs no second
+/// copy of the history and the queues in memory.
+const SLICE_BYTES: usize = 3 << 20;
 
 const RETAINED: u8 = 1;
 const WILL: u8 = 2;
@@ -119,16 +124,54 @@ impl Log {
     }
 
     pub(super) fn write<R: Format>(&mut self, records: &[R]) -> io::Result<()> {
-        let mut bytes = if self.needs_snapshot() { R::MAGIC.to_vec() } else { Vec::new() };
-        records.iter().for_each(|record| append(record, &mut bytes));
         if let Some(limit) = self.size_limit.take() {
-            self.file.append(&bytes)?;
+            append_all(&mut self.file, records.iter())?;
             self.size_limit = (self.file.end() <= limit).then_some(limit);
         } else {
-            self.file.replace(&bytes, replace)?;
-            self.size_limit = Some((2 * bytes.len() + R::SLACK_BYTES) as u64);
+            self.write_snapshot(records)?;
+            self.size_limit = Some(2 * self.file.end() + R::SLACK_BYTES as u64);
         }
         Ok(())
+    }
+
+    fn write_snapshot<R: Format>(&mut self, records: &[R]) -> io::Result<()> {
+        let (mut records, mut first_slice) = (records.iter(), R::MAGIC.to_vec());
+        fill_slice(&mut records, &mut first_slice);
+        if records.len() == 0 {
+            return self.file.replace(&first_slice, replace);
+        }
+        let path = self.file.path().to_owned();
+        let mut aside = LogFile::new(&fs::beside(&path, ".new"), 0, 0);
+        let written = aside
+            .replace(&first_slice, replace)
+            .and_then(|()| append_all(&mut aside, records))
+            .and_then(|()| fs::rename(aside.path(), &path));
+        if written.is_err() {
+            // On a full disk, the next attempt needs this space.
+            let _ = fs::remove(aside.path());
+        }
+        written?;
+        self.file = LogFile::new(&path, aside.end(), 0);
+        Ok(())
+    }
+}
+
+fn append_all<R: Codec>(file: &mut LogFile, mut records: Iter<'_, R>) -> io::Result<()> {
+    let mut slice = Vec::new();
+    while records.len() > 0 {
+        slice.clear();
+        fill_slice(&mut records, &mut slice);
+        file.append(&slice)?;
+    }
+    Ok(())
+}
+
+/// Encodes the next records, until `slice` has [`SLICE_BYTES`].
+fn fill_slice<R: Codec>(records: &mut Iter<'_, R>, slice: &mut Vec<u8>) {
+    while slice.len() < SLICE_BYTES
+        && let Some(record) = records.next()
+    {
+        append(record, slice);
     }
 }
 
@@ -165,6 +208,22 @@ mod tests {
             let (intact, is_damaged) = parse(&changed);
             assert!(is_damaged && intact.iter().all(|it| records.contains(it)), "byte {at}");
         }
+    }
+
+    #[test]
+    fn snapshots_and_changes_of_several_slices_are_read_whole() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("state.mqtt");
+        let mut records = Vec::new();
+        for number in 0..20 {
+            let (topic, payload) = (number.to_string().into(), vec![7; SLICE_BYTES / 4].into());
+            let message = Message { topic, payload, retain: true, ..Message::default() };
+            records.push(Record::Retained(Envelope::new(message, 0)));
+        }
+        let (mut log, _) = Log::open::<Record>(&path).unwrap();
+        records.chunks(10).for_each(|records| log.write(records).unwrap());
+        assert!(Log::open::<Record>(&path).unwrap().1 == records);
+        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 1);
     }
 
     #[test]

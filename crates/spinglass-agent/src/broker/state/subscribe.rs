@@ -207,6 +207,11 @@ impl State {
         denied.iter().for_each(|filter| _ = self.remove_subscription(client, filter));
     }
 
+    /// Whether the client's session outlives its connection.
+    pub(crate) fn is_persistent(&self, link: &Link) -> bool {
+        self.sessions.get(&link.client).is_some_and(|session| session.expiry > 0)
+    }
+
     pub(crate) fn unsubscribe(&mut self, link: &Link, filter: &str) -> bool {
         link.ended.get().is_none() && self.remove_subscription(link.client, filter)
     }
