@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use spinglass::env::{Instant, sleep};
-use spinglass::{Member, Node, PathStats, Topic, Traffic};
+use spinglass::{Alarm, Member, Node, PathStats, Topic, Traffic};
 
 use crate::types::{AlarmInfo, MemberInfo, PathInfo, TopicInfo};
 use crate::{Agent, Caller, Permission, Result};
@@ -14,6 +14,8 @@ use crate::{Agent, Caller, Permission, Result};
 const PATHS_INTERVAL: Duration = Duration::from_millis(50);
 /// A path that answered this recently counts as live: it is not probed again sooner.
 const FRESH: Duration = Duration::from_secs(1);
+/// The texts of a program's report are cut to this length.
+const REPORT_CHARS_MAX: usize = 400;
 
 impl Agent {
     /// Returns the faults that this agent currently reports as alarms.
@@ -31,6 +33,18 @@ impl Agent {
     pub fn dismiss_losses(&self, caller: &Caller) -> Result<usize> {
         caller.authorize(Permission::Write)?;
         Ok(spinglass::internal::dismiss_losses(&*self.node()?))
+    }
+
+    /// Raises an alarm about a loss in a program on this machine, which has no metrics of its own.
+    ///
+    /// # Errors
+    /// The write is denied, or the agent is shutting down.
+    pub fn report_loss(&self, caller: &Caller, says: &str, advice: &str) -> Result<()> {
+        caller.authorize(Permission::Write)?;
+        let cut = |text: &str| text.chars().take(REPORT_CHARS_MAX).collect::<String>();
+        let says = format!("a program on this machine reports: {}", cut(says));
+        self.node()?.raise_alarm(Alarm::new("program_loss", says, cut(advice)).loss());
+        Ok(())
     }
 
     /// Lists the members that this agent knows, sorted by region and id.

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
-use spinglass::internal::{check_files, meeting_point, with_unsaved_key};
+use spinglass::internal::{as_agent, check_files, meeting_point, with_unsaved_key};
 use spinglass::{
     Builder, MULTICAST_GROUP, Node, PORT, PathChoice, RelayUrl, ReplyPorts, Seed, StartError,
 };
@@ -335,6 +335,9 @@ impl Join {
             .reply_ports(self.reply_ports.into());
         if let Some(address) = bind {
             builder = builder.bind(address);
+        }
+        if self.is_agent {
+            builder = as_agent(builder);
         }
         if self.wan {
             builder = builder.wan();

@@ -1,11 +1,14 @@
 """A store that only programs keep outlasts them."""
 
+import socket
+import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
+import spinglass.sync as spinglass
 from support import PROGRAM, Process, process, script, wait
 
 
@@ -94,6 +97,35 @@ def test_an_agent_takes_the_store_over_and_hands_it_back(home: Path) -> None:
             second.set("other", "after it has left")
     with program() as third:
         assert (third.get("key"), third.get("other")) == ("of an agent", "after it has left")
+
+
+def test_a_program_founds_no_store_while_its_agent_is_away() -> None:
+    with socket.socket(type=socket.SOCK_DGRAM) as free:
+        free.bind(("127.0.0.1", 0))
+        address = f"127.0.0.1:{free.getsockname()[1]}"
+    options = ["--bind", address, "--region", "/usa/ithaca", "--no-http", "--no-sql", "--no-dns"]
+    with process(PROGRAM, "agent", *options) as agent:
+        agent.line()
+        with process(PROGRAM, "kv", "set", "key", "of an agent") as command:
+            assert command.wait() == 0
+    with spinglass.open(seeds=[], bind="127.0.0.1:0") as node:
+        with pytest.raises(spinglass.Error, match="agent has the store"):
+            node.store.get("key", timeout=3)
+        with process(PROGRAM, "agent", *options, "--seeds", node.address):
+            assert node.store.get("key", timeout=120).text() == "of an agent"
+
+
+def test_the_agent_shows_the_loss_of_a_program() -> None:
+    def alarms() -> str:
+        return subprocess.run([PROGRAM, "status"], capture_output=True, text=True).stdout
+
+    options = ["--bind", "127.0.0.1:0", "--no-http", "--no-sql", "--no-dns"]
+    with process(PROGRAM, "agent", *options) as agent:
+        agent.line()
+        with spinglass.open(seeds=[]) as node, node.topic("flood").subscribe():
+            lines = ("x" * 100_000 + "\n") * 1_000
+            subprocess.run([PROGRAM, "send", "flood"], input=lines, text=True, check=True)
+            wait(lambda: "a program on this machine reports" in alarms())
 
 
 def test_keys_that_the_fleets_store_lacks_are_saved_aside(home: Path) -> None:

@@ -40,15 +40,35 @@ impl AgentSocket {
             let must_be_own = folder.starts_with(&temporary) || found.mode() & 0o002 != 0;
             return Self { path: folder.join("spinglass.sock"), must_be_own };
         }
-        Self { path: own_folder(&temporary).join("agent.sock"), must_be_own: true }
+        Self::outside_session()
     }
 
     /// The sockets that a client tries, in order: the chosen one, or else this user's and the
     /// system service's.
     #[must_use]
     pub fn candidates(chosen: Option<PathBuf>) -> Vec<Self> {
-        let service = chosen.is_none().then(|| Self::new(Some(SERVICE_SOCKET.into())));
-        std::iter::once(Self::new(chosen)).chain(service).collect()
+        if chosen.is_some() {
+            return vec![Self::new(chosen)];
+        }
+        let mut candidates = vec![Self::new(None)];
+        // A job of cron has no $XDG_RUNTIME_DIR, and must find a login's agent all the same.
+        let (of_session, outside) = (Self::of_session(), Self::outside_session());
+        if candidates[0].path == of_session.path {
+            candidates.push(outside);
+        } else if candidates[0].path == outside.path {
+            candidates.push(of_session);
+        }
+        candidates.push(Self::new(Some(SERVICE_SOCKET.into())));
+        candidates
+    }
+
+    fn of_session() -> Self {
+        let path = format!("/run/user/{}/spinglass.sock", getuid().as_raw());
+        Self { path: path.into(), must_be_own: false }
+    }
+
+    fn outside_session() -> Self {
+        Self { path: own_folder(&std::env::temp_dir()).join("agent.sock"), must_be_own: true }
     }
 
     /// Returns this socket path with `suffix` appended, for a process that runs alongside the
@@ -68,9 +88,7 @@ impl AgentSocket {
     /// socket has one name in a login session and outside it, although its path differs.
     #[must_use]
     pub fn lasting_name(&self) -> OsString {
-        let of_session = format!("/run/user/{}/spinglass.sock", getuid().as_raw());
-        let outside = own_folder(&std::env::temp_dir()).join("agent.sock");
-        if self.path == Path::new(&of_session) || self.path == outside {
+        if self.path == Self::of_session().path || self.path == Self::outside_session().path {
             return "default".into();
         }
         let path = std::path::absolute(&self.path).unwrap_or_else(|_| self.path.clone());

@@ -8,8 +8,10 @@ use spinglass_crypto::{GroupKeys, KeyError, SigningKey};
 
 use crate::account::key::UserKey;
 pub use crate::account::{
-    create_private_directory, machine_directory, meeting_point, state_home, tcp_client_user,
+    create_private_directory, machine_directory, meeting_point, note_hardware, state_home,
+    tcp_client_user,
 };
+pub use crate::agent_mark::AgentMark;
 pub use crate::builder::store_owner::check_store_owner;
 use crate::gateway::Gateway;
 pub use crate::member_names::MemberNames;
@@ -93,4 +95,9 @@ pub fn dismiss_losses(node: &Node) -> usize {
 /// Gives a member an identity that it must save beside its state file as soon as the disk has room.
 pub fn with_unsaved_key(builder: Builder, key: SigningKey) -> Builder {
     builder.with_unsaved_key(key)
+}
+
+/// Makes the member an agent, which does not rely on another agent of its machine as programs do.
+pub const fn as_agent(builder: Builder) -> Builder {
+    builder.for_agent()
 }

@@ -69,6 +69,7 @@
 
 mod account;
 pub mod adhoc;
+mod agent_mark;
 #[doc(hidden)]
 pub mod agent_socket;
 mod alarms;

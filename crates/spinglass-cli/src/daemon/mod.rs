@@ -220,7 +220,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     let shared_keys = SharedKeys::new(keys);
     let join = options.join.with_default_directory(&socket.0)?;
     let node = Arc::new(join.start().await?);
-    crate::socket::marker::leave(&socket.0, !join.is_in_memory());
+    join.mark_of(&node).await?.leave(&socket.0);
     let table = node.table();
     let agent = Agent::new(Arc::downgrade(&node));
     let attributes = options.attributes.iter().map(|(name, it)| (name.as_str(), it.clone()));
@@ -259,6 +259,8 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
         None => None,
     };
     let agent = agent.with_store(store.clone()).with_registry(registry.clone()).with_broker(broker);
+    // Before any item is published: items carry the host name, by which guards know each other.
+    options.spawn_reporters(&node, &agent, &mut tasks).await;
     let mut guard_items = None;
     if let Some(file) = join.state_sibling(".guard") {
         let restored = guard_items.insert(GuardItems::restore(&node, file).await);
@@ -292,7 +294,6 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
         ));
     }
     let mqtt = OptionFuture::from(mqtt.map(|mqtt| mqtt.serve(agent.clone()))).await;
-    options.spawn_reporters(&node, &agent, &mut tasks).await;
     restore_services(&registry).await;
     options.service_options.serve(dns_sockets, &node, &agent, &registry, &counts, &mut tasks);
     handlers::serve(&options.on, &node, socket.path().to_owned(), &mut tasks);
@@ -308,6 +309,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
         })),
         None => print_started(&started, format),
     }
+    join.log_directory();
     tasks.spawn(notify_ready(store.clone(), agent.broker().cloned()));
     let server = Server::new(Arc::clone(&node), agent, listener, datagram);
     Ok((server, shutdown::Parts { node, store, registry, mqtt, guard_items, tasks }))

@@ -10,9 +10,11 @@ use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Result, anyhow};
+use spinglass::Node;
 use spinglass::agent_socket::AgentSocket;
 use spinglass::internal::{
-    create_private_directory, is_state_in_use, machine_directory, state_home,
+    AgentMark, create_private_directory, is_state_in_use, machine_directory, note_hardware,
+    state_home,
 };
 
 use super::Join;
@@ -25,7 +27,7 @@ impl Join {
     /// say where the state is.
     ///
     /// # Errors
-    /// The user has no home directory.
+    /// The user has no home directory, or may not write there.
     pub(crate) fn with_default_directory(&self, socket: &AgentSocket) -> Result<Self> {
         if self.in_memory || self.state_path().is_some() {
             return Ok(self.clone());
@@ -40,12 +42,26 @@ impl Join {
             state.exists() && !is_state_in_use(&state)
         };
         let directory = machine_directory(&parent.join("agents"), &purpose, is_abandoned);
-        tracing::info!("the data directory is {}", directory.display());
-        Ok(Self { data_dir: Some(directory), ..self.clone() })
+        let join = Self { data_dir: Some(directory.clone()), ..self.clone() };
+        join.create_directory()?;
+        note_hardware(&directory);
+        Ok(join)
     }
 
-    pub(crate) const fn is_in_memory(&self) -> bool {
-        self.in_memory
+    pub(crate) fn log_directory(&self) {
+        if let Some(directory) = &self.data_dir {
+            tracing::info!("the data directory is {}", directory.display());
+        }
+    }
+
+    /// Describes the agent that has started with these options, for its machine's programs.
+    pub(crate) async fn mark_of(&self, node: &Node) -> Result<AgentMark> {
+        Ok(AgentMark {
+            region: node.table().region().await?.to_string(),
+            port: node.local_addr().port(),
+            has_key: self.has_key(),
+            state: self.state_path().map(std::path::absolute).transpose()?,
+        })
     }
 
     /// Creates the directory of the state file. On a full disk, the member does that later.

@@ -13,6 +13,7 @@ use bytes::{Bytes, BytesMut};
 use clap::Args;
 use spinglass::MESSAGE_BYTES_MAX;
 use spinglass::agent_socket::AgentSocket;
+use spinglass::internal::AgentMark;
 use tokio::io::{
     AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter, Chain,
 };
@@ -69,7 +70,7 @@ impl Client {
     /// Returns the socket at which an agent has run, if any. The command must then not become a
     /// member itself.
     pub(crate) fn used_socket(&self) -> Option<PathBuf> {
-        let used = self.places().into_iter().find(super::marker::is_set);
+        let used = self.places().into_iter().find(AgentMark::is_set);
         used.map(|socket| socket.path().into())
     }
 

@@ -6,7 +6,6 @@ mod delivery_codec;
 pub(crate) mod endpoint;
 mod hex;
 pub(crate) mod items;
-pub(crate) mod marker;
 pub(crate) mod ordered_client;
 pub(crate) mod protocol;
 pub(crate) mod reconnect;

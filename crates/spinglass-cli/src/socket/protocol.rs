@@ -148,6 +148,8 @@ pub(crate) enum Request {
     Alarms,
     /// End the alarms about losses.
     DismissLosses,
+    /// Raise an alarm about a loss in the calling program.
+    ReportLoss { says: String, advice: String },
     /// The key of an agent that was given none, for a program that joins it.
     UserKey,
     /// Get the state of the network paths to other regions.

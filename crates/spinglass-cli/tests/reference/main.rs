@@ -6,6 +6,8 @@ mod schema;
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::io::{BufRead as _, BufReader, Write as _};
+use std::os::unix::net::UnixStream;
 use std::path::Path;
 
 use spinglass_testbed::wait_for;
@@ -96,11 +98,20 @@ fn the_settings_reference_page_matches_print_config() {
     check_page("settings", "Settings", &format!("{introduction}\n\n```toml\n{template}```\n"));
 }
 
+/// Reports a loss as a program does. Without one, its metric is absent.
+fn report_loss(agent: &HttpAgent) {
+    let mut socket = UnixStream::connect(agent.at("socket")).expect("the agent listens");
+    let request = r#"{"request": "report_loss", "says": "lost", "advice": "none"}"#;
+    writeln!(socket, "{request}").expect("the request is sent");
+    BufReader::new(socket).read_line(&mut String::new()).expect("the agent answers");
+}
+
 #[test]
 fn the_metrics_reference_page_matches_the_exported_metrics() {
     let folder = Folder::new("reference-metrics");
     let agent = populated_agent(&folder);
     let _worker = start_worker(&folder, &mut agent.command(&["recv", "jobs", "--queue", "group"]));
+    report_loss(&agent);
     let (_, text) = agent.http("GET", "/metrics", "");
     let lines = |start| text.lines().filter_map(move |it| it.strip_prefix(start)?.split_once(' '));
     let mut rows = BTreeSet::new();

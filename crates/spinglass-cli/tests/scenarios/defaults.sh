@@ -192,3 +192,29 @@ END
     fails matches 'messages are dropped' spinglass status --dismiss
     eventually fails matches SpinglassLoss alerts
 }
+
+test_a_subscription_that_mqtt_has_confirmed_outlasts_a_crash() {
+    agent a --mqtt 127.0.0.1 --mqtt-anonymous
+    mosquitto_sub -t door -i porter -c -q 1 -E
+    stop a KILL
+    agent a --mqtt 127.0.0.1 --mqtt-anonymous
+    eventually mosquitto_pub -t door -m open -q 1
+    prints open mosquitto_sub -t nothing -i porter -c -q 1 -C 1 -W 30
+}
+
+test_a_guard_has_its_host_name_after_a_restart() {
+    for address in 192.0.2.1 192.0.2.2; do
+        job a spinglass agent
+        eventually spinglass guard ban "$address"
+        spinglass item list guard/orders --json >orders
+        matches "$address" cat orders
+        prints "\"publisher\":\"$(uname -n)\"" sh -c "grep -o '.publisher.:[^,]*' orders | sort -u"
+        stop a
+    done
+}
+
+test_members_of_nested_regions_raise_an_alarm() {
+    agent a
+    agent b --region /usa/ithaca
+    eventually matches 'lies in it' at a status
+}

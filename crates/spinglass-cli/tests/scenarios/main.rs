@@ -86,6 +86,9 @@ scenarios! {
         paths_in_a_settings_file_start_at_its_directory
         commands_wait_for_an_agent_that_is_away
         doctor_fails_while_the_agent_is_down
+        a_subscription_that_mqtt_has_confirmed_outlasts_a_crash
+        a_guard_has_its_host_name_after_a_restart
+        members_of_nested_regions_raise_an_alarm
         one_loss_fires_an_alert_and_stays_until_it_is_dismissed
     }
     dns ["dig"] {

@@ -159,7 +159,6 @@ test_an_appended_setting_gets_a_warning() {
     spinglass agent --print-config >agent.toml
     echo 'region = "/eu"' >>agent.toml
     matches 'region is below \[attributes\]' spinglass agent --config agent.toml --check-config
-    matches 'lost when the agent restarts' spinglass table set --help
 }
 
 test_process_1_reaps_orphans_and_stops_cleanly() {

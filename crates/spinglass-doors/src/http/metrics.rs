@@ -565,7 +565,8 @@ mod tests {
         let named = catalogue.split('`').filter(|word| word.starts_with("spinglass_"));
         let mut named: Vec<&str> = named.collect();
         named.sort_unstable();
-        let text = rendered(&Stats::default(), 1, &[Alarm::new("clock", "", "")], &[group()]);
+        let text =
+            rendered(&Stats::default(), 1, &[Alarm::new("clock", "", "").loss()], &[group()]);
         // Only an agent with a broker has these.
         let (mut registry, mut mqtt) = (Registry::with_prefix("spinglass"), String::new());
         crate::http::mqtt::register_metrics(&mut registry, &Default::default());

@@ -7,6 +7,10 @@ use std::path::{Path, PathBuf};
 
 use spinglass_core::crypto::{Domain, Hash};
 
+use crate::env;
+
+const CARDS_FILE: &str = "network-cards";
+
 /// The directory for this account's state, by the XDG Base Directory Specification.
 ///
 /// # Errors
@@ -35,8 +39,8 @@ pub fn create_private_directory(path: &Path) -> io::Result<()> {
 ///
 /// Several machines may share `parent`, as a home directory on a file server. So the name has a
 /// hash of the machine's id, and its host name, since copies of one image often have equal ids. A
-/// machine whose host name has changed takes its former directory along, unless `is_abandoned` says
-/// that another machine uses it.
+/// machine whose host name has changed takes its former directory along, if that names one of its
+/// network cards, and `is_abandoned` says that no process uses it.
 #[must_use]
 pub fn machine_directory(
     parent: &Path,
@@ -45,7 +49,36 @@ pub fn machine_directory(
 ) -> PathBuf {
     let id = fs::read_to_string("/etc/machine-id").unwrap_or_default();
     let host = rustix::system::uname().nodename().to_string_lossy().into_owned();
-    directory_of(parent, &tag(id.trim(), purpose), &host, is_abandoned)
+    let is_own = |directory: &Path| names_one_of(directory, &cards()) && is_abandoned(directory);
+    directory_of(parent, &tag(id.trim(), purpose), &host, is_own)
+}
+
+/// Notes in a [`machine_directory`] which hardware uses it. If the disk refuses, the directory does
+/// not follow a change of the host name.
+pub fn note_hardware(directory: &Path) {
+    let cards = cards();
+    if !cards.is_empty() && !names_one_of(directory, &cards) {
+        let _ = env::fs::replace(&directory.join(CARDS_FILE), cards.join("\n").as_bytes());
+    }
+}
+
+/// The addresses of this machine's network cards. Unlike its id, a copy of the machine has others.
+fn cards() -> Vec<String> {
+    let mut addresses = Vec::new();
+    for entry in fs::read_dir("/sys/class/net").into_iter().flatten().flatten() {
+        // The address of a bridge or a tunnel may follow from the machine's id.
+        if entry.path().join("device").exists()
+            && let Ok(address) = fs::read_to_string(entry.path().join("address"))
+        {
+            addresses.push(address.trim().to_owned());
+        }
+    }
+    addresses
+}
+
+fn names_one_of(directory: &Path, cards: &[String]) -> bool {
+    let noted = fs::read_to_string(directory.join(CARDS_FILE)).unwrap_or_default();
+    noted.lines().any(|line| cards.iter().any(|card| card == line))
 }
 
 fn tag(machine_id: &str, purpose: &[u8]) -> String {
@@ -89,6 +122,17 @@ mod tests {
     fn machines_and_purposes_have_their_own_tags() {
         assert_ne!(tag("one", b"socket"), tag("other", b"socket"));
         assert_ne!(tag("one", b"socket"), tag("one", b"another socket"));
+    }
+
+    #[test]
+    fn a_directory_is_not_of_a_machine_with_other_network_cards() {
+        let directory = tempfile::tempdir().unwrap();
+        let is_of = |card: &str| names_one_of(directory.path(), &[card.to_owned()]);
+        assert!(!is_of("02:00:00:00:00:01"));
+        fs::write(directory.path().join(CARDS_FILE), "02:00:00:00:00:01\n02:00:00:00:00:02")
+            .unwrap();
+        assert!(is_of("02:00:00:00:00:02"));
+        assert!(!is_of("02:00:00:00:00:03"));
     }
 
     #[test]

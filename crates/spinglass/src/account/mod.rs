@@ -8,7 +8,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use rustix::process::geteuid;
 
-pub use self::directory::{create_private_directory, machine_directory, state_home};
+pub use self::directory::{create_private_directory, machine_directory, note_hardware, state_home};
 pub use self::sockets::tcp_client_user;
 pub(crate) use self::sockets::udp_listeners;
 use self::sockets::udp_user;

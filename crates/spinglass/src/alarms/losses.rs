@@ -8,6 +8,7 @@ use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
 use spinglass_crypto::beside;
+use tokio::sync::mpsc::{self, Receiver, Sender};
 
 use super::Alarm;
 use crate::env::{self, Disk, SavedFile, Saver};
@@ -25,6 +26,7 @@ const KINDS_MAX: usize = 64;
 pub(super) struct Losses {
     reports: BTreeMap<&'static str, Report>,
     saver: Option<Saver>,
+    follower: Option<Sender<Alarm>>,
 }
 
 #[derive(Debug)]
@@ -74,7 +76,7 @@ impl Losses {
             let alarm = Alarm { since, ..Alarm::new(kind.leak(), says, advice).loss() };
             reports.insert(alarm.kind, Report { alarm, at });
         }
-        Self { reports, saver: Some(Saver::spawn(disk, file)) }
+        Self { reports, saver: Some(Saver::spawn(disk, file)), follower: None }
     }
 
     /// Adds what an earlier run has saved to the losses of this one.
@@ -85,6 +87,13 @@ impl Losses {
         if has_news {
             self.save();
         }
+    }
+
+    /// Returns a queue that gets each further report, as often as it is logged.
+    pub(super) fn follow(&mut self) -> Receiver<Alarm> {
+        let (sender, receiver) = mpsc::channel(KINDS_MAX);
+        self.follower = Some(sender);
+        receiver
     }
 
     pub(super) const fn take_saver(&mut self) -> Option<Saver> {
@@ -99,6 +108,10 @@ impl Losses {
             alarm.since = former.alarm.since;
         }
         tracing::warn!(alarm = alarm.kind, advice = alarm.advice, "{}", alarm.says);
+        if let Some(follower) = &self.follower {
+            // A full queue has enough reports to raise the agent's alarm.
+            let _ = follower.try_send(alarm.clone());
+        }
         self.reports.insert(alarm.kind, Report { alarm, at: now });
         self.save();
     }

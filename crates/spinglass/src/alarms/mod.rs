@@ -140,6 +140,10 @@ impl Alarms {
         self.losses().merge(losses);
     }
 
+    pub(crate) fn follow_losses(&self) -> tokio::sync::mpsc::Receiver<Alarm> {
+        self.losses().follow()
+    }
+
     /// Waits for the last write of the losses. It also frees the saver, which refers to this list.
     pub(crate) async fn finish_saving(&self) {
         let saver = self.losses().take_saver();

@@ -1,4 +1,4 @@
-//! Discovers this machine's agent through its command socket.
+//! A program's calls to this machine's agent, at its command socket.
 
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -6,15 +6,19 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use serde::Deserialize;
+use serde_json::{Value, json};
 use spinglass_crypto::GroupKeys;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
-use tokio::time::timeout;
+use tokio::sync::mpsc::Receiver;
+use tokio::time::{sleep, timeout};
 
 use crate::agent_socket::AgentSocket;
+use crate::alarms::Alarm;
 
 /// The timeout for a response from the local agent's command socket.
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+const REPORT_AGAIN_AFTER: Duration = Duration::from_secs(5);
 /// The maximum size of a response from the local agent: enough for a region's table with all its
 /// agents' attributes.
 const ANSWER_BYTES_MAX: u64 = 40 << 20;
@@ -59,11 +63,15 @@ struct Member {
     address: SocketAddr,
 }
 
-/// Finds and queries the local agent, at `$SPINGLASS_SOCKET` if set, or else at this user's or the
-/// system's default socket.
+/// The local agent's possible sockets: `$SPINGLASS_SOCKET` if set, or else this user's and the
+/// system's default ones.
+pub(super) fn sockets() -> Vec<AgentSocket> {
+    AgentSocket::candidates(std::env::var_os("SPINGLASS_SOCKET").map(PathBuf::from))
+}
+
+/// Finds and queries the local agent.
 pub(super) async fn find() -> Option<Agent> {
-    let chosen = std::env::var_os("SPINGLASS_SOCKET").map(PathBuf::from);
-    for socket in AgentSocket::candidates(chosen) {
+    for socket in sockets() {
         if let Some(agent) = ask(&socket).await {
             return Some(agent);
         }
@@ -96,12 +104,33 @@ async fn ask(socket: &AgentSocket) -> Option<Agent> {
     Some(Agent { region, seeds, development, user_key: None, socket })
 }
 
+/// Passes a program's losses on to its agent, where operators and their alerts look. While the
+/// agent is away, the reports wait.
+pub(super) async fn report_losses(socket: AgentSocket, mut losses: Receiver<Alarm>) {
+    while let Some(Alarm { says, advice, .. }) = losses.recv().await {
+        let request = json!({ "request": "report_loss", "says": says, "advice": advice });
+        loop {
+            if let Ok(stream) = socket.connect().await
+                && call(&mut BufReader::new(stream), &request).await.is_some()
+            {
+                break;
+            }
+            sleep(REPORT_AGAIN_AFTER).await;
+        }
+    }
+}
+
 async fn exchange(stream: &mut BufReader<UnixStream>, request: &str) -> Option<Answer> {
+    serde_json::from_str(&call(stream, &json!({ "request": request })).await?).ok()
+}
+
+/// Sends a request, and returns the line of its answer.
+async fn call(stream: &mut BufReader<UnixStream>, request: &Value) -> Option<String> {
     let mut line = String::new();
     let answer = async {
-        stream.write_all(format!("{{\"request\":\"{request}\"}}\n").as_bytes()).await?;
+        stream.write_all(format!("{request}\n").as_bytes()).await?;
         stream.take(ANSWER_BYTES_MAX).read_line(&mut line).await
     };
-    timeout(ANSWER_WITHIN, answer).await.ok()?.ok()?;
-    serde_json::from_str(&line).ok()
+    let bytes = timeout(ANSWER_WITHIN, answer).await.ok()?.ok()?;
+    (bytes > 0).then_some(line)
 }

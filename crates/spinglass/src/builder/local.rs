@@ -10,7 +10,10 @@ use super::Builder;
 use super::agent::{self, Agent};
 use crate::account::key::UserKey;
 use crate::account::meeting_point;
+use crate::agent_mark::AgentMark;
+use crate::agent_socket::AgentSocket;
 use crate::alarms::Alarm;
+use crate::env;
 use crate::error::StartError;
 use crate::net::borrowed_port::{self, Bound};
 use crate::net::seed::{PORT, Seed};
@@ -18,6 +21,13 @@ use crate::net::socket::route_to;
 
 /// The alarm kind raised when the local agent uses a group key that this member lacks.
 pub(crate) const AGENT_KEY: &str = "agent_key";
+
+/// The agent of a program's machine.
+#[derive(Debug)]
+pub(super) struct LocalAgent {
+    pub(super) socket: AgentSocket,
+    pub(super) mark: AgentMark,
+}
 
 impl Builder {
     /// Replaces the usual port on loopback by this account's own, if another account has it. A
@@ -57,6 +67,28 @@ impl Builder {
         self.seeds = seeds.collect();
         self.seeds.extend(known);
         None
+    }
+
+    /// Returns the agent through which this program joins, whether that runs or is away. A program
+    /// without a region takes the agent's, in which they can meet when it is back.
+    pub(super) fn follow_local_agent(&mut self) -> Option<LocalAgent> {
+        env::if_simulated!(None);
+        if self.is_agent {
+            return None;
+        }
+        let has_key = self.group_key.is_some() || self.credentials.is_certified();
+        let is_joined = |mark: &AgentMark| {
+            let is_seed = self.loopback_seeds().iter().any(|seed| seed.port() == mark.port);
+            mark.has_key == has_key && (is_seed || self.is_of_this_machine())
+        };
+        let found = agent::sockets().into_iter().find_map(|socket| {
+            let mark = AgentMark::read(&socket).filter(is_joined)?;
+            Some(LocalAgent { socket, mark })
+        })?;
+        if self.region.is_empty() && !self.credentials.is_certified() {
+            self.region.clone_from(&found.mark.region);
+        }
+        Some(found)
     }
 
     /// Whether the settings are purely local: only loopback addresses, and no region, key,

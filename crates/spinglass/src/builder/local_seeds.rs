@@ -58,7 +58,7 @@ impl Builder {
     }
 
     /// The seeds on loopback, other than this member itself.
-    fn loopback_seeds(&self) -> Vec<SocketAddr> {
+    pub(super) fn loopback_seeds(&self) -> Vec<SocketAddr> {
         let mut seeds: Vec<_> = self.seeds.iter().filter_map(loopback_address).collect();
         if !self.bind.ip().is_loopback() {
             seeds.retain(|seed| seed.port() != self.bind.port());

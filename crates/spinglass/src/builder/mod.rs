@@ -107,6 +107,7 @@ pub struct Builder {
     signing_key: Option<Source<SigningKey>>,
     /// Whether the signing key has yet to be written beside the state file.
     is_key_unsaved: bool,
+    is_agent: bool,
     state: Option<PathBuf>,
     config: Config,
     datagram_bytes: Option<usize>,
@@ -139,6 +140,7 @@ impl Default for Builder {
             user_key: None,
             signing_key: None,
             is_key_unsaved: false,
+            is_agent: false,
             state: None,
             config: Config::default(),
             datagram_bytes: None,
@@ -503,6 +505,11 @@ impl Builder {
         self.signing_key(key)
     }
 
+    pub(crate) const fn for_agent(mut self) -> Self {
+        self.is_agent = true;
+        self
+    }
+
     pub(crate) fn check_files(mut self) -> Result<(), StartError> {
         self.load_signing_key()?;
         self.load_credentials()?;
@@ -520,6 +527,7 @@ impl Builder {
         }
         self.avoid_other_accounts();
         let agent_alarm = self.join_agent().await;
+        let local_agent = self.follow_local_agent();
         let development = self.group_key.is_none() && !self.credentials.is_certified();
         let is_ephemeral = self.signing_key.is_none();
         let is_forgetful = self.signing_key.is_some() && self.state.is_none();
@@ -623,6 +631,7 @@ impl Builder {
             services: services::Shared::default(),
             store_file,
             fleet_name,
+            has_agent_with_store: local_agent.as_ref().is_some_and(|it| it.mark.may_have_store()),
             directives_saved,
             functions_saved: function_file.as_ref().map(FunctionFile::progress),
             user_key: self.user_key.as_ref().map(|key| key.keys().clone()),
@@ -676,6 +685,10 @@ impl Builder {
         }
         if let Some(key) = self.user_key.take() {
             background.push(Scoped::spawn(key.keep_trying(Arc::clone(&shared.alarms))));
+        }
+        if let Some(agent) = local_agent {
+            let losses = shared.alarms.follow_losses();
+            background.push(Scoped::spawn(agent::report_losses(agent.socket, losses)));
         }
         let loan = loan.map(|loan| Scoped::spawn(loan.serve(self.multicast, Arc::clone(&shared))));
         background.push(Scoped::spawn(loopback.run(loan, Arc::clone(&shared))));

@@ -28,6 +28,7 @@ const REMOVED: &str = "removed";
 const IDENTITY: &str = "identity";
 const NAME: &str = "name";
 const CLOCKS: &str = "clocks";
+const REGION: &str = "region";
 const ZONE_LOST: &str = "zone_lost";
 /// Maximum number of lost zones that the alarm lists.
 const ZONES_LISTED_MAX: usize = 8;
@@ -42,6 +43,8 @@ struct PeerStatus {
     has_lossy_link: bool,
     usage: Usage,
     lost_zones: Vec<LostZone>,
+    /// The region of another member, if it contains this one's or lies in it.
+    nested_region: Option<String>,
     address: SocketAddr,
     /// The address of another host with this member's identity, and whether others accept that host
     /// instead.
@@ -81,6 +84,7 @@ fn observe(node: &CoreNode, known: Option<u64>) -> PeerStatus {
         has_lossy_link: node.has_lossy_link(),
         usage: Usage::of(node),
         lost_zones: node.table().lost_zones(),
+        nested_region: node.region_in_the_way().map(ToString::to_string),
         address: node.address(),
         twin: node.twin().map(|address| (address, node.duplicate_incarnation().is_some())),
         others: node.member_count().saturating_sub(1),
@@ -138,6 +142,7 @@ impl PeerStatus {
         }
         self.update_duplicate_identity_alarm(shared);
         self.update_lost_zone_alarm(shared);
+        self.update_region_alarm(shared);
         let Some((name, namesakes)) = &self.namesakes else { return };
         if namesakes.is_empty() {
             return shared.alarms.clear(NAME);
@@ -154,6 +159,19 @@ impl PeerStatus {
         let advice = "give each a --name of its own; until then commands take the beginning of an \
                       agent's id instead, as `--of` does";
         shared.alarms.raise(Alarm::new(NAME, says, advice));
+    }
+
+    fn update_region_alarm(&self, shared: &Shared) {
+        let Some(region) = self.nested_region.as_ref().filter(|_| self.others == 0) else {
+            return shared.alarms.clear(REGION);
+        };
+        let says = format!(
+            "another member is in the region {region}, which contains this one's or lies in it, \
+             so no message passes between them"
+        );
+        let advice = "give both the same region; a program that has started before its machine's \
+                      first agent takes that agent's region when it restarts";
+        shared.alarms.raise(Alarm::new(REGION, says, advice));
     }
 
     fn update_lost_zone_alarm(&self, shared: &Shared) {

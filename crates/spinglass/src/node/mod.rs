@@ -79,6 +79,8 @@ pub(crate) struct Shared {
     /// A name by which this user's programs know the fleet from start to start; `None` if they are
     /// to keep no store on disk.
     pub(crate) fleet_name: Option<Vec<u8>>,
+    /// Whether this is a program whose machine's agent knows a store, also while it is away.
+    pub(crate) has_agent_with_store: bool,
     /// The result of the last write of the directives, if this member saves them.
     pub(crate) directives_saved: Option<SaveProgress>,
     pub(crate) functions_saved: Option<SaveProgress>,

@@ -38,6 +38,8 @@ pub enum Availability {
     Denied,
     /// There is no store, this agent may not create one, and no agent that may has answered.
     NoServer,
+    /// This program's agent has a store, and does not answer. So the program creates no other.
+    AgentAway,
 }
 
 impl Availability {
@@ -55,6 +57,7 @@ impl Availability {
             Self::Stopped => "stopped",
             Self::Denied => "denied",
             Self::NoServer => "no_server",
+            Self::AgentAway => "agent_away",
         }
     }
 }
@@ -91,6 +94,10 @@ impl fmt::Display for Availability {
             Self::NoServer => {
                 "there is no store yet, and this agent may not create one: start an agent with \
                  `--store-role server`, or fix the network to it"
+            }
+            Self::AgentAway => {
+                "this machine's agent has the store, and does not answer: start it. To do without \
+                 that agent and its store, set SPINGLASS_SOCKET to an unused path"
             }
         })
     }

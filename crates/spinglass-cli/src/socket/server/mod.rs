@@ -365,6 +365,9 @@ async fn answer(
         }
         Request::Alarms => Answer::Alarms(agent.alarms()?),
         Request::DismissLosses => agent.dismiss_losses(owner).map(|_| Answer::Done)?,
+        Request::ReportLoss { says, advice } => {
+            agent.report_loss(owner, &says, &advice).map(|()| Answer::Done)?
+        }
         Request::UserKey => {
             Answer::UserKey(spinglass::internal::user_key(node).map(|keys| keys.text().to_string()))
         }

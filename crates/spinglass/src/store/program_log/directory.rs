@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 
-use crate::account::{create_private_directory, machine_directory, state_home};
+use crate::account::{create_private_directory, machine_directory, note_hardware, state_home};
 use crate::env::{self, Disk, LockedFile, SavedFile};
 use crate::ordered::AppliedLog;
 use crate::store::copy::{Copy, Origin};
@@ -77,6 +77,7 @@ impl Directory {
     pub(super) fn create(&self) -> io::Result<Arc<LockedFile>> {
         let directory = self.path.clone().map_err(io::Error::other)?;
         create_private_directory(&directory)?;
+        note_hardware(&directory);
         let path = directory.join(format!("{:016x}.{EXTENSION}", env::random()));
         let locked = Arc::new(LockedFile::try_lock(&path)?.ok_or(io::ErrorKind::AlreadyExists)?);
         self.held().current = Some(Arc::clone(&locked));

@@ -156,6 +156,7 @@ impl Cluster {
             causes: Default::default(),
             services: Default::default(),
             fleet_name: None,
+            has_agent_with_store: false,
             store_file: machine.is_durable.then(|| PathBuf::from(LOG)),
             remembered: 0,
             seeds: Seeds::new(

@@ -26,6 +26,8 @@ const MISSED_FOR: Duration = SILENCE.saturating_mul(6);
 #[derive(Debug, Default)]
 pub(super) struct Census {
     pub(super) has_seeds: bool,
+    /// Whether this is a program whose agent knows a store.
+    pub(super) has_agent_with_store: bool,
     /// Whether a seed is another member than this one.
     pub(super) has_other_seeds: bool,
     /// The number of members that this one knew before it restarted, and of the agents among them.
@@ -97,6 +99,7 @@ impl Facts {
         let mut staying = self.beacons(SILENCE).map(|(_, it)| it).filter(|it| !it.is_leaving);
         let own = (self.host.class(), Reverse(self.copied_revision().0));
         self.host.may_keep
+            && !self.census.has_agent_with_store
             && !staying
                 .any(|it| it.traits.may_keep && (it.traits.class(), Reverse(it.revision)) < own)
     }
@@ -220,6 +223,7 @@ impl Facts {
             Founding::Blocked(state) | Founding::Polling(state) => state,
             Founding::Due => Availability::Starting,
             Founding::NotNeeded if has_store => Availability::Unreachable,
+            Founding::NotNeeded if self.census.has_agent_with_store => Availability::AgentAway,
             Founding::NotNeeded => obstacle.unwrap_or_else(|| match self.is_wanted() {
                 true if has_founder && !self.awaited_seeds().is_empty() => Availability::NoPeers,
                 true if has_founder => Availability::Starting,

@@ -38,6 +38,7 @@ pub(super) fn first_facts(node: &NodeHandle, options: StoreOptions, is_durable: 
         grown_at: None,
         census: Census {
             has_seeds: shared.seeds.has_any(),
+            has_agent_with_store: shared.has_agent_with_store,
             remembered,
             jitter,
             ..Census::default()
