@@ -278,7 +278,8 @@ allow = ["join /**", "write * in /**"]
 #[test]
 fn key_rotation_and_fleet_wide_admin_commands_require_authorization() {
     let papers = Papers::new("directives", OPERATED);
-    let first = papers.agent("a1", "127.0.0.1:1");
+    papers.run(&["ca", "issue", "/usa/a1", "--ca", "ca", "--out", "a1"]);
+    let first = papers.start("a1", &["--seeds", "127.0.0.1:1", "--in-memory"]);
     let [second, third] = ["a2", "a3"].map(|name| papers.agent(name, &first.address));
     for agent in [&first, &second, &third] {
         agent.wait_for("/", "nmembers", "3");
@@ -288,7 +289,7 @@ fn key_rotation_and_fleet_wide_admin_commands_require_authorization() {
     assert_eq!(third.text(&["keys", "show"]), "epoch 0");
     let given = first.ask(&["keys", "rotate"]);
     let warning = String::from_utf8_lossy(&given.stderr);
-    assert!(given.status.success() && warning.contains("has no state"), "{given:?}");
+    assert!(given.status.success() && warning.contains("in memory alone"), "{given:?}");
     for agent in [&first, &second, &third] {
         agent.wait_for_output(&["keys", "show"], "epoch 1");
     }

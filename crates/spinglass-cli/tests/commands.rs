@@ -1,7 +1,7 @@
 //! The commands as a user runs them: their output, exit codes, and leftovers.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::UdpSocket;
+use std::net::{SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
 
@@ -187,6 +187,14 @@ fn has_ended(pid: &str) -> bool {
     stat.rsplit_once(") ").is_none_or(|(_, rest)| rest.starts_with(['Z', 'X']))
 }
 
+/// Waits until the kernel lists a UDP socket at `address`, which is on loopback.
+fn wait_until_bound(address: &str) {
+    let port = address.parse::<SocketAddr>().expect("an address").port();
+    let listed = format!(" 0100007F:{port:04X} ");
+    let sockets = || std::fs::read_to_string("/proc/net/udp").expect("the file is read");
+    wait_for("the receiver listens", || sockets().contains(&listed));
+}
+
 #[test]
 fn the_recv_command_prints_sent_lines_and_its_recording_replays_them() {
     let recording = scratch("run.rec");
@@ -197,10 +205,7 @@ fn the_recv_command_prints_sent_lines_and_its_recording_replays_them() {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    // It warns about the development key once it listens.
-    let mut warning = String::new();
-    BufReader::new(receiver.stderr.take().unwrap()).read_line(&mut warning).unwrap();
-    assert!(warning.contains("no --group-key"), "{warning}");
+    wait_until_bound(&port);
     let mut sender = spinglass(&["send", "--bind", "127.0.0.1:0", "--seeds", &port, "lines"])
         .stdin(Stdio::piped())
         .stderr(Stdio::null())
@@ -229,7 +234,7 @@ fn two_members_both_report_an_error_if_one_region_is_nested_inside_the_other() {
         .spawn()
         .unwrap();
     let mut stderr = BufReader::new(receiver.stderr.take().unwrap());
-    stderr.read_line(&mut String::new()).unwrap();
+    wait_until_bound(&port);
     let wrong = run(&["send", "--seeds", &port, "--bind", "127.0.0.1:0", "trades"]);
     let said = String::from_utf8(wrong.stderr).unwrap();
     assert!(!wrong.status.success() && said.contains("give --region /usa"), "{said}");
@@ -246,8 +251,7 @@ fn the_recv_command_filters_by_header_and_gets_urgent_messages_despite_sampling(
     chosen.extend(["--where", "price > 10 AND symbol = 'IBM'", "--count", "1", "trades"]);
     let mut receiver =
         spinglass(&chosen).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
-    let mut warning = String::new();
-    BufReader::new(receiver.stderr.take().unwrap()).read_line(&mut warning).unwrap();
+    wait_until_bound(&port);
     for (price, text) in [("price=9.5", "too cheap"), ("price=12.5", "dear")] {
         let mut sender = vec!["send", "--bind", "127.0.0.1:0", "--seeds", &port, "--for-all"];
         sender.extend(["--header", "symbol=IBM", "--header", price, "trades"]);
@@ -277,8 +281,7 @@ fn the_recv_command_names_each_messages_topic_when_given_several_topics() {
         .stderr(Stdio::piped())
         .spawn()
         .unwrap();
-    let mut warning = String::new();
-    BufReader::new(receiver.stderr.take().unwrap()).read_line(&mut warning).unwrap();
+    wait_until_bound(&port);
     for (topic, text) in [("market", "42"), ("weather", "rain"), ("grid", "50.01")] {
         let mut sender = spinglass(&["send", "--bind", "127.0.0.1:0", "--seeds", &port, topic])
             .stdin(Stdio::piped())

@@ -18,8 +18,8 @@ fn agents(count: usize) -> Vec<Agent> {
 fn agents_with(name: &str, count: usize, more: impl Fn(usize) -> Vec<String>) -> Vec<Agent> {
     let mut agents: Vec<Agent> = Vec::new();
     for number in 0..count {
-        let seeds = agents.first().map_or("127.0.0.1:1", |first| &first.address).to_owned();
-        let options = [vec!["--seeds".into(), seeds], more(number)].concat();
+        let seeds = agents.first().map(|first| vec!["--seeds".into(), first.address.clone()]);
+        let options = [seeds.unwrap_or_default(), more(number)].concat();
         let options: Vec<&str> = options.iter().map(String::as_str).collect();
         agents.push(start_agent_with(&format!("{name}{count}-{number}"), "/", &options));
     }

@@ -412,7 +412,7 @@ fn a_default_summary_function_does_not_override_a_users_replacement_or_removal()
     for _ in 0..5 {
         assert_eq!(offer(&mut group, gone), vec![None; 4]);
     }
-    // Nothing but the offers keeps the removal.
+    // The removal holds without offers too, as while all agents restart.
     group.run(gone * 3);
-    assert_eq!(offer(&mut group, gone), vec![Some(OFFERED.to_owned()); 4]);
+    assert_eq!(offer(&mut group, gone), vec![None; 4]);
 }

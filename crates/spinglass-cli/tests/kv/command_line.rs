@@ -45,12 +45,12 @@ fn the_data_directory_is_created_and_persists_the_store_across_a_restart() {
     let scene = Scene::new("data-dir");
     let directory = scene.folder.join("var/lib/data");
     let options = ["--data-dir", directory.to_str().unwrap(), "--keep-identity"];
-    let agent = scene.agent(0, &options);
+    let agent = scene.named_agent(0, &options);
     for line in ["kv put a 1", "kv put b 2", "kv put c 3", "kv del a", "kv rm b", "leave"] {
         stdout(ask(&agent, line));
     }
     assert!(directory.join("state.key").is_file());
-    let agent = scene.agent(1, &options);
+    let agent = scene.named_agent(1, &options);
     let keys: Vec<Value> = serde_json::from_str(&stdout(ask(&agent, "kv ls --json"))).unwrap();
     assert_eq!(keys.iter().map(|entry| &entry["key"]).collect::<Vec<_>>(), ["c"]);
     scene.agent(2, &["--join", &agent.address]).wait_for("/", "nmembers", "2");

@@ -49,14 +49,23 @@ fn voters_on_one_machine_report_tolerating_an_agent_but_not_a_machine_failure() 
 }
 
 #[test]
-fn with_an_unusable_identity_file_doctor_warns_that_the_store_is_memory_only() {
+fn doctor_warns_that_the_store_is_in_memory_only() {
     let scene = Scene::new("memory");
-    std::fs::create_dir_all(scene.folder.join("agent0/state.key")).unwrap();
-    let agent = scene.durable_agent(0, &[]);
+    let agent = scene.agent(0, &[]);
     set(&agent, "colour", "blue");
     assert_eq!(status(&agent)["durable_keepers"], 0);
     let found = diagnosis(&agent);
     assert!(found.contains("\"weak\"") && found.contains("in memory only"), "{found}");
+}
+
+#[test]
+fn an_agent_with_an_unusable_identity_file_does_not_start() {
+    let scene = Scene::new("identity");
+    std::fs::create_dir_all(scene.folder.join("data/state.key")).unwrap();
+    let mut agent = std::process::Command::new(env!("CARGO_BIN_EXE_spinglass"));
+    agent.args(["agent", "--bind", "127.0.0.1:0", "--data-dir", "data", "--socket", "agent.sock"]);
+    let error = failure(agent.current_dir(&scene.folder).output().unwrap());
+    assert!(error.contains("remove data/state.key"), "{error}");
 }
 
 #[test]

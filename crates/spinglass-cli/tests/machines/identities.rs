@@ -80,7 +80,11 @@ impl Servers {
     }
 
     fn configure(&self, machine: usize, more: &str) {
-        let settings = printed(PRODUCTION, "store_role = ", machine) + more;
+        // Paths in the settings start at their file, one level below the commands.
+        let settings = (printed(PRODUCTION, "store_role = ", machine) + more)
+            .replace("\"key\"", "\"../key\"")
+            .replace("\"etc", "\"../etc")
+            .replace("\"lib", "\"../lib");
         let path = self.fleet.folder.join(format!("etc{machine}/agent.toml"));
         fs::write(path, settings).expect("the settings are written");
     }
@@ -208,7 +212,7 @@ fn a_revoked_server_returns_under_a_new_key_once_its_log_is_moved_away() {
     servers.shell(3, "spinglass ca issue /dc1/n3 --ca ca --out n3 --force");
     servers.follow(3, "install -m");
     let settings = printed(GUIDE, "certificate = ", 3);
-    servers.configure(3, &settings.replace("lib3/state.key", "n3.key"));
+    servers.configure(3, &settings.replace("lib3/state.key", "../n3.key"));
     servers.assert_refused(3, &Servers::command(3));
     servers.follow(3, "state.store.former");
     servers.start(3);

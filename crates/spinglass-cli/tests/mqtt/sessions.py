@@ -170,7 +170,7 @@ def an_unused_session_returns_to_its_restarted_agent():
 
 def an_unseen_restart_without_a_disk_is_a_gap():
     with Network() as network:
-        a, b = network.fleet(2)
+        a, b = network.fleet(2, f"{ANONYMOUS} --in-memory")
         notices = a.connect().subscribe("$SYS/broker/gaps")
         b.cut()
         publish_numbers(b, 0, 10)

@@ -65,7 +65,7 @@ const COMMANDS: [&str; 15] = [
 #[test]
 fn store_and_service_responses_keep_all_fields_of_earlier_releases() {
     let folder = Folder::new("store");
-    let first = HttpAgent::start(&folder, "web1", &["--no-dns", "--seeds", "127.0.0.1:1"]);
+    let first = HttpAgent::start(&folder, "web1", &["--no-dns"]);
     let _second = HttpAgent::start(&folder, "web2", &["--no-dns", "--seeds", first.at("address")]);
     wait_for("both agents meet", || first.json("/v1/zones/")["summary"]["nmembers"] == 2);
     wait_for("the store serves", || first.http("PUT", "/v1/kv/first", "1").0 == 200);

@@ -33,7 +33,7 @@ fn handlers_get_serf_compatible_environment_and_input() {
     );
     let file = format!("{folder}/agent.toml");
     fs::write(&file, settings).expect("the file is written");
-    let first = start_agent_with("handles", "/", &["--seeds", "127.0.0.1:1", "--config", &file]);
+    let first = start_agent_with("handles", "/", &["--config", &file]);
     let second = ["--seeds", &first.address, "--config", &file, "--set", "log=/dev/null"];
     let second = start_agent_with("handles2", "/", &second);
     let has =

@@ -356,7 +356,9 @@ fn primary_and_partition_owners_get_new_terms_when_the_store_is_replaced() {
         fs::write(fleet.folder.join(format!("agent{machine}.toml")), "")
             .expect("the file is written");
     }
-    let _agents: Vec<Process> = (1..=5).map(|it| agent(&fleet, it, &[1, 2, 3, 4, 5])).collect();
+    // Agents with the same seeds found only one store. Each list has its majority on its own side.
+    let seeds = |machine| if small.contains(&machine) { [VICTIM, 4, 1] } else { [1, 2, VICTIM] };
+    let _agents: Vec<Process> = (1..=5).map(|it| agent(&fleet, it, &seeds(it))).collect();
     wait_for_keepers(&fleet, 1, 3);
     fleet.says(1, "kv set store large");
     declare_all(&fleet, &small);

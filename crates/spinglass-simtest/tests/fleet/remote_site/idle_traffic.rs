@@ -73,6 +73,8 @@ fn the_idle_traffic_of_each_store_role_stays_within_its_monthly_budget() {
 #[test]
 fn a_light_topic_costs_a_site_of_six_agents_little_more_than_its_data() {
     const SITE: usize = 7;
+    // New members test their routers for some minutes, which adds about a third.
+    const SETTLED: Duration = Duration::from_secs(900);
     let link = Link { round_trip: ROUND_TRIP, further_machines: SITE..12, ..Link::default() };
     let bytes = simulation_with(1, 12, &link).block_on(async move {
         let run = |machine| {
@@ -82,7 +84,7 @@ fn a_light_topic_costs_a_site_of_six_agents_little_more_than_its_data() {
                 let topic = node.topic("readings");
                 let mut readings = topic.subscribe();
                 sleep(Duration::from_secs(10)).await;
-                for _ in 0..(WARM_UP + SAMPLE_TIME).as_secs() {
+                for _ in 0..(SETTLED + SAMPLE_TIME).as_secs() {
                     if machine == SEED {
                         topic.publish(vec![0; 200]).await.unwrap();
                         sleep(Duration::from_secs(1)).await;
@@ -93,12 +95,12 @@ fn a_light_topic_costs_a_site_of_six_agents_little_more_than_its_data() {
             })
         };
         let members: Vec<_> = (0..12).map(run).collect();
-        sleep(WARM_UP).await;
+        sleep(SETTLED).await;
         link.bytes.set(0);
         sleep(SAMPLE_TIME).await;
         let bytes = link.bytes.get();
         for member in members {
-            timeout(WARM_UP, member).await.expect("a message is missing").unwrap();
+            timeout(SETTLED, member).await.expect("a message is missing").unwrap();
         }
         bytes
     });
