@@ -62,7 +62,7 @@ fn doctor_warns_that_the_store_is_in_memory_only() {
 fn an_agent_with_an_unusable_identity_file_does_not_start() {
     let scene = Scene::new("identity");
     std::fs::create_dir_all(scene.folder.join("data/state.key")).unwrap();
-    let mut agent = std::process::Command::new(env!("CARGO_BIN_EXE_spinglass"));
+    let mut agent = Command::new(env!("CARGO_BIN_EXE_spinglass"));
     agent.args(["agent", "--bind", "127.0.0.1:0", "--data-dir", "data", "--socket", "agent.sock"]);
     let error = failure(agent.current_dir(&scene.folder).output().unwrap());
     assert!(error.contains("remove data/state.key"), "{error}");

@@ -137,7 +137,7 @@ impl State {
         for (timer, (_, duration_ms)) in &state.timers.pending.clone() {
             // A lock's holder may live on another machine, so only a key keeps its elapsed time.
             let left = copy.timers.time_left(timer).filter(|_| matches!(timer, Timer::Key(_)));
-            let duration = left.unwrap_or(Duration::from_millis(*duration_ms));
+            let duration = left.unwrap_or_else(|| Duration::from_millis(*duration_ms));
             state.timers.arm(timer.clone(), state.applied.0, duration);
         }
         state

@@ -127,7 +127,8 @@ impl Policy {
     pub fn overridden_deny(&self) -> Option<OverriddenDeny> {
         for (deny, rule) in self.rules().iter().enumerate() {
             if rule.effect == Effect::Deny
-                && let Some(allow) = overriding_allow(&self.rules()[..deny], rule)
+                && let Some(allow) =
+                    overriding_allow(self.rules().get(..deny).unwrap_or_default(), rule)
             {
                 return Some(OverriddenDeny { deny, allow });
             }
@@ -146,7 +147,7 @@ fn overriding_allow(earlier: &[Rule], rule: &Rule) -> Option<usize> {
                     && other.what.iter().any(|it| it.covers(what))
             };
             let deciding = earlier.iter().position(covers)?;
-            if earlier[deciding].effect == Effect::Allow {
+            if earlier.get(deciding)?.effect == Effect::Allow {
                 allows.push(deciding);
             }
         }
