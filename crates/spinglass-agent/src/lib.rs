@@ -14,7 +14,6 @@ pub mod bans;
 pub mod broker;
 mod caller;
 pub mod child;
-mod compat;
 pub mod duration;
 mod echoes;
 mod error;

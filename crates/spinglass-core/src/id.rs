@@ -40,13 +40,6 @@ impl Sequence {
     pub const fn next(self) -> Self {
         Self(self.0.saturating_add(1))
     }
-
-    /// Adds `count` to the sequence number, saturating at the maximum.
-    #[deprecated(note = "add to the number itself")]
-    #[must_use]
-    pub const fn plus(self, count: u64) -> Self {
-        Self(self.0.saturating_add(count))
-    }
 }
 
 /// A packet stream: all packets that one incarnation of a sender publishes on one topic.

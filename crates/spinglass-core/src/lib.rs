@@ -74,21 +74,10 @@ pub use members::discovery::SEEDS_MAX;
 pub use members::{detector, path};
 pub use multicast::format::draft::{BadHeader, Draft, HEADERS_BYTES_MAX, TooLarge};
 pub use multicast::{MessageBatch, plan};
-/// The former name of [`REPLY_PORT_TTL`].
-#[doc(hidden)]
-pub use node::REPLY_PORT_TTL as REPLY_PORT_LIFE;
 pub use node::driver::{Driver, Host};
 pub use node::record;
-pub use node::{
-    DIRECTIVES_TOPIC, Direct, Identity, NAME_BYTES_MAX, Node, ORDERS_TOPIC, REPLY_PORT_TTL, Signal,
-};
+pub use node::{DIRECTIVES_TOPIC, Direct, Identity, NAME_BYTES_MAX, Node, REPLY_PORT_TTL, Signal};
 pub use rng::Prng;
-/// The former name of [`directives`].
-#[doc(no_inline)]
-pub use security::directives as orders;
-/// The former name of [`equivocation`].
-#[doc(no_inline)]
-pub use security::equivocation as quarantine;
 pub use security::trust::Denied;
 pub use security::{crypto, directives, epochs, equivocation, handshake, identity, rules};
 pub use stats::{LimitStats, Stats};
@@ -154,10 +143,4 @@ pub mod internal {
     pub fn subscribers(node: &crate::Node, topic: crate::TopicId) -> (Vec<crate::MemberId>, usize) {
         node.table().subscribers(topic)
     }
-}
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `handshake`")]
-pub mod knock {
-    pub use crate::handshake::*;
 }

@@ -5,7 +5,6 @@
 //! error. It does not keep the node alive, and closes when the task that serves it ends.
 
 mod account;
-mod compat;
 pub mod dns;
 pub mod http;
 mod listener;
@@ -14,8 +13,6 @@ pub mod sql;
 pub mod traces;
 
 use std::sync::Arc;
-
-pub use compat::*;
 
 /// A callback that receives the name of each row attribute that a user sets, so that the agent
 /// stops overwriting that attribute.

@@ -17,9 +17,3 @@ pub mod report;
 pub mod run;
 pub mod scenario;
 pub mod stage;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `baselines`")]
-pub mod opponents {
-    pub use crate::baselines::*;
-}

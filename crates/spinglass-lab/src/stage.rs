@@ -293,12 +293,6 @@ impl<P: Protocol> Stage<P> {
         self.hosts[member].received
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `received`")]
-    pub fn heard(&self, member: usize) -> Counts {
-        self.received(member)
-    }
-
     /// Number of datagrams dropped because a socket was full.
     #[must_use]
     pub const fn overflowed(&self) -> u64 {

@@ -130,7 +130,3 @@ impl Slice {
         Reach { epoch: term, index: self.before.index.plus(self.entries.len() as u64) }
     }
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `ElectionCertificate`")]
-pub type Warrant = ElectionCertificate;

@@ -107,12 +107,6 @@ impl Saved {
         self.log.as_ref().map(|log| log.member)
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `incarnation`")]
-    pub fn life(&self) -> Option<MemberIncarnation> {
-        self.incarnation()
-    }
-
     fn take(&mut self, note: Note) -> Result<(), Damaged> {
         match note {
             Note::Start { member, attempt, promise, roster: start } => {

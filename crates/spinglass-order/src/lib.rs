@@ -68,9 +68,6 @@ pub use ids::{
     Generation, Incarnation, Index, MemberId, MemberIncarnation, MemberIndex, Packets, Reach,
     SIGNATURE_BYTES, Signature, Term,
 };
-/// The former names of these types.
-#[doc(hidden)]
-pub use ids::{MemberIncarnation as Life, MemberIndex as Seat};
 pub use journal::{Damaged, Keep, Record, Saved, read};
 pub use member::Member;
 pub use outbox::{Outbox, Set, Timer};
@@ -83,7 +80,3 @@ pub use timeouts::RoundTrips;
 // A type alias could be deprecated, but would not name the constructor.
 #[doc(hidden)]
 pub use ids::Term as Epoch;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `UNCOMMITTED_MAX`")]
-pub const UNSETTLED_MAX: usize = UNCOMMITTED_MAX;

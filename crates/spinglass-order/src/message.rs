@@ -213,11 +213,3 @@ pub struct StateName {
 
 /// Messages that the host has to send, by destination.
 pub type Letters = Vec<(To, Message)>;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `VoteRequest`")]
-pub type Claim = VoteRequest;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Vote`")]
-pub type Grant = Vote;

@@ -164,12 +164,6 @@ impl Roster {
         self.members.get(self.position_of(index)?)
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `member_at`")]
-    pub fn seated(&self, index: MemberIndex) -> Option<&Member> {
-        self.member_at(index)
-    }
-
     /// The position in `members` of the member with this index. Binary search works because each
     /// new member gets a higher index.
     fn position_of(&self, index: MemberIndex) -> Option<usize> {

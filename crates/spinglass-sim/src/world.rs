@@ -348,12 +348,6 @@ impl World {
         self.members.get(index).map_or(0, |member| member.starts)
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `incarnation`")]
-    pub fn life(&self, index: usize) -> u64 {
-        self.incarnation(index)
-    }
-
     /// The topic's ID on the wire.
     pub fn topic(&mut self, name: &str) -> TopicId {
         let hash = self.crypto(0).hash(spinglass_core::crypto::Domain::Topic, name.as_bytes());

@@ -265,6 +265,3 @@ pub enum DirectiveError {
     #[error("this member has left the group")]
     Closed,
 }
-
-/// The former name of [`DirectiveError`].
-pub type OrderError = DirectiveError;

@@ -74,7 +74,6 @@ mod agent_mark;
 pub mod agent_socket;
 mod alarms;
 mod builder;
-mod compat;
 mod connection;
 #[doc(hidden)]
 pub mod env;
@@ -171,15 +170,3 @@ pub use node::Absent;
 pub use runtime::record::RecordingCrypto;
 #[doc(hidden)]
 pub use services::{SERVICES_ATTRIBUTE, drawn, needs_others, usable, weighed};
-
-// Former names, which released programs may use.
-#[doc(hidden)]
-pub use error::OrderError;
-#[doc(hidden)]
-pub use security::directives::{Orders, StandingOrder};
-#[doc(hidden)]
-pub use spinglass_core::directives::{NewOrder, Order};
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Witness`")]
-pub type LentKeeper = Witness;

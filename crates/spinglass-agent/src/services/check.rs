@@ -26,27 +26,36 @@ const RISE: u8 = 2;
 
 /// A service's health check: the probe, its schedule, and the thresholds for failing and
 /// recovering.
-///
-/// The released [`Check`](crate::compat::Check) converts to and from it.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Check {
-    pub(crate) kind: Kind,
-    pub(crate) every: Option<Span>,
-    pub(crate) timeout: Option<Span>,
-    pub(crate) fall: Option<u8>,
-    pub(crate) rise: Option<u8>,
+pub struct Check {
+    /// The target that the check probes.
+    pub kind: Kind,
+    /// The time between two probes.
+    pub every: Option<Span>,
+    /// The time limit for one probe.
+    pub timeout: Option<Span>,
+    /// The number of failed probes in a row after which the service counts as failing.
+    pub fall: Option<u8>,
+    /// The number of passed probes in a row after which it counts as healthy again.
+    pub rise: Option<u8>,
 }
 
-/// The kind of probe that a health check runs. The public [`Kind`](crate::compat::Kind) documents
-/// each variant.
+/// The kind of probe that a health check runs, with its target.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) enum Kind {
+pub enum Kind {
+    /// An HTTP request: any status from 200 to 299 passes.
     Http(HttpCheck),
+    /// Passes if the service's port accepts TCP connections.
     Tcp,
+    /// A shell command: exit code 0 passes, 1 warns, others fail.
     Run(String),
+    /// The service reports its own health, and must do so at least once within this TTL.
     Ttl(Span),
+    /// Passes if the systemd unit with this name is active.
     Systemd(String),
+    /// Passes if this Docker container is running and, if it has its own health check, is healthy.
     Docker(String),
+    /// No probe: the check passes as long as the agent runs.
     None,
 }
 
@@ -238,12 +247,16 @@ impl Finding {
 
 impl Check {
     /// Creates a health check with the default interval, timeout and thresholds.
-    pub(crate) const fn new(kind: Kind) -> Self {
+    #[must_use]
+    pub const fn new(kind: Kind) -> Self {
         Self { kind, every: None, timeout: None, fall: None, rise: None }
     }
 
     /// Sets the method, headers and TLS options of an HTTP check.
-    pub(crate) fn with_http_options(mut self, options: HttpOptions) -> Result<Self, String> {
+    ///
+    /// # Errors
+    /// There are options, and this is another kind of check.
+    pub fn with_http_options(mut self, options: HttpOptions) -> Result<Self, String> {
         match &mut self.kind {
             Kind::Http(check) => check.options = options,
             _ if options == HttpOptions::default() => (),

@@ -22,7 +22,7 @@ use spinglass::{Layout, Service};
 use super::load::Load;
 use super::pack::Pack;
 use super::partitioned::{Moves, Spread};
-use super::{Check, Kind, check};
+use super::{Check, Kind};
 
 /// The default time for which a drained service may still receive clients.
 const DRAIN: Duration = Duration::from_secs(5);
@@ -108,11 +108,6 @@ impl Declaration {
         self.check.clone().unwrap_or_else(|| Check::new(Kind::Tcp))
     }
 
-    /// The health check in effect, converted to the internal type that has all options.
-    pub(super) fn effective_check(&self) -> check::Check {
-        self.check().complete()
-    }
-
     /// Returns the drain period: how long clients may keep arriving after the service starts
     /// draining.
     #[must_use]
@@ -165,7 +160,7 @@ impl Declaration {
             }
             None => (),
         }
-        self.check.as_ref().map_or(Ok(()), |check| check.complete().mistakes())
+        self.check.as_ref().map_or(Ok(()), Check::mistakes)
     }
 }
 

@@ -102,7 +102,7 @@ impl Driver {
             Action::Check(id, declaration) => {
                 let address = self.context.address(&declaration);
                 let check = Scoped::spawn(async move {
-                    let finding = declaration.effective_check().probe(address.as_slice()).await;
+                    let finding = declaration.check().probe(address.as_slice()).await;
                     update(&driver, |state| state.reconciler.on_result(&own, id, finding));
                 });
                 state.checks.insert(key, check);

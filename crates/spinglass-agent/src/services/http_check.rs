@@ -36,7 +36,7 @@ pub struct HttpOptions {
 
 /// The target and request options of an HTTP or HTTPS health check.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct HttpCheck {
+pub struct HttpCheck {
     /// The resource to request: `/PATH` or `https:/PATH` at the service's own address, or a full
     /// URL.
     pub(crate) target: String,

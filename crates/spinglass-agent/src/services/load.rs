@@ -16,6 +16,7 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use spinglass::env::timeout;
 use spinglass::{Offer, Service, Services};
 
+use super::http_check::HttpCheck;
 use super::probe::run;
 
 /// The timeout for one measurement of a service instance's load.
@@ -149,9 +150,7 @@ impl Balance {
     async fn sample(&mut self, addresses: &[SocketAddr]) -> Option<f64> {
         let text = match &self.source {
             Load::Cpu => return self.processors(),
-            Load::Http(path) => {
-                crate::compat::http_check(path).send(addresses).await.ok()?.text().await?
-            }
+            Load::Http(path) => HttpCheck::new(path).send(addresses).await.ok()?.text().await?,
             Load::Run(command) => run("sh", &["-c", command]).await.ok()?.text(),
         };
         text.trim().parse().ok().filter(|load: &f64| load.is_finite() && *load >= 0.0)

@@ -35,4 +35,5 @@ pub use policy::{PolicyInfo, Trial};
 pub use program::{PolicyProgram, Question, Weights};
 pub use registry::{Origin, Registry, RegistryError};
 
-pub use crate::compat::{Check, Kind};
+pub use self::check::{Check, Kind};
+pub use self::http_check::HttpCheck;

@@ -259,7 +259,7 @@ impl Registry {
             Service { weight: written.weight, load: written.load, .. } = shown.service;
         }
         // A check's reason may differ in each run, so the catalogue need not catch up with it.
-        if !needs_check && !matches!(instance.declaration.effective_check().kind, Kind::Ttl(_)) {
+        if !needs_check && !matches!(instance.declaration.check().kind, Kind::Ttl(_)) {
             written.reason.clone_from(&shown.service.reason);
         }
         let is_same = Service::parse(&written.to_string()).as_ref() == Some(&shown.service);
@@ -274,7 +274,7 @@ fn describe(((name, port), instance): (&Key, &Instance)) -> LocalServiceInfo {
         port: *port,
         state: health.word().into(),
         reason,
-        check: declaration.effective_check().to_string(),
+        check: declaration.check().to_string(),
         declared: match &instance.origin {
             Origin::Command => None,
             Origin::File(file) => Some(file.display().to_string()),

@@ -373,12 +373,6 @@ impl Processes {
         self.members.iter().map(|member| (&member.progress, member.progress_at))
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `progress_with_times`")]
-    pub fn progress_told(&self) -> impl Iterator<Item = (&Progress, Instant)> {
-        self.progress_with_times()
-    }
-
     /// Returns the latest snapshots of the table's root zone from the observing member, oldest
     /// first.
     pub fn roots(&self) -> &[Root] {

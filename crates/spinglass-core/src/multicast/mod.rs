@@ -544,7 +544,3 @@ impl Multicast {
         self.check_history();
     }
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `PaceReport`")]
-pub type PaceTell = PaceReport;

@@ -218,25 +218,6 @@ pub fn neither_few_nor_most(distribution: &[f64]) -> f64 {
     distribution.iter().enumerate().filter(|(count, _)| between(*count)).map(|(_, p)| p).sum()
 }
 
-/// The fan-out, to within 0.01, at which a message reaches between 10 % and 90 % of the group
-/// (predicate I) with probability below `target`.
-#[deprecated(note = "search with `gossip_once` and `neither_few_nor_most`")]
-#[must_use]
-pub fn fanout_needed(members: usize, target: f64, loss: f64, failure: f64, rounds: u32) -> f64 {
-    let (mut low, mut high) = (1.0, members as f64);
-    while high - low > 0.01 {
-        let middle = (low + high) / 2.0;
-        let distribution = gossip_once(members, middle, loss, failure, rounds);
-        // Below the peak of the curve a smaller fan-out looks better because it reaches no member.
-        if neither_few_nor_most(&distribution) > target || middle < 3.0 {
-            low = middle;
-        } else {
-            high = middle;
-        }
-    }
-    high
-}
-
 fn log_factorials(most: usize) -> Vec<f64> {
     let mut logs = Vec::with_capacity(most + 1);
     let mut sum = 0.0;
@@ -376,7 +357,6 @@ mod tests {
     }
 
     #[test]
-    #[expect(deprecated, reason = "released programs may call it")]
     fn the_gossip_model_predicts_fewer_partial_deliveries_in_larger_groups() {
         let printed = [(20, 1.2e-6), (30, 1.2e-7), (40, 8.7e-9), (50, 5.9e-10), (60, 3.9e-11)];
         for (members, probability) in printed {
@@ -384,8 +364,9 @@ mod tests {
             assert!(close(got, probability, 2), "n = {members}: {got} not {probability}");
         }
         for (members, fanout) in [(20, 8.3), (30, 7.6), (40, 7.0), (50, 6.55)] {
-            let got = fanout_needed(members, 1e-8, 0.05, 0.001, 10);
-            assert!((got - fanout).abs() <= 0.06, "n = {members}: {got} not {fanout}");
+            let risk =
+                |fanout| neither_few_nor_most(&gossip_once(members, fanout, 0.05, 0.001, 10));
+            assert!(risk(fanout + 0.06) < 1e-8 && 1e-8 < risk(fanout - 0.06), "n = {members}");
         }
     }
 

@@ -35,8 +35,6 @@ use crate::wire::outbox::{Content, Route};
 /// The topic on which directives are published, in addition to the table. Only the signed directive
 /// in a message counts, so every member may publish on it.
 pub const DIRECTIVES_TOPIC: &str = "spinglass/orders";
-/// The former name of [`DIRECTIVES_TOPIC`], the topic that carries fleet-wide commands.
-pub const ORDERS_TOPIC: &str = DIRECTIVES_TOPIC;
 /// Automatic group key rotations are delayed at random, by up to the rotation interval divided by
 /// this.
 const ROTATION_SPREAD: u64 = 8;
@@ -124,15 +122,6 @@ impl Node {
             node.restore_lists(now);
             Ok(())
         })
-    }
-
-    /// Publishes a signed fleet-wide command. This is the former name of
-    /// [`give_directive`](Self::give_directive).
-    ///
-    /// # Errors
-    /// As there.
-    pub fn give_order(&mut self, now: Now, directive: NewDirective) -> Result<(), DirectiveError> {
-        self.give_directive(now, directive)
     }
 
     fn give(&mut self, directive: NewDirective, now: Now) -> Result<(), DirectiveError> {

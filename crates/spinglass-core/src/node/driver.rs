@@ -327,15 +327,6 @@ impl Driver {
         self.node.give_directive(now, directive)
     }
 
-    /// Publishes a signed fleet-wide command. This is the former name of
-    /// [`give_directive`](Self::give_directive).
-    ///
-    /// # Errors
-    /// As there.
-    pub fn give_order(&mut self, now: Now, directive: NewDirective) -> Result<(), DirectiveError> {
-        self.give_directive(now, directive)
-    }
-
     /// Replaces this member's certificate and rules: see [`Node::renew_security`].
     ///
     /// # Errors

@@ -151,12 +151,6 @@ impl Node {
         self.detector.is_cut_off()
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `is_isolated`")]
-    pub const fn hears_nobody(&self) -> bool {
-        self.is_isolated()
-    }
-
     /// The rows of agents of the region that do not answer this one just now. Each may be dead; the
     /// region removes it only once most of its observers say so.
     #[must_use]

@@ -87,12 +87,6 @@ impl Node {
         }
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `duplicate_incarnation`")]
-    pub const fn lives_elsewhere(&self) -> Option<Incarnation> {
-        self.duplicate_incarnation()
-    }
-
     /// The address of another host that uses this member's key, if it has displaced this one or
     /// was detected in the last two minutes.
     #[must_use]

@@ -130,7 +130,7 @@ mod trust;
 
 pub use crate::id::NAME_BYTES_MAX;
 pub use direct::Direct;
-pub use directives::{DIRECTIVES_TOPIC, ORDERS_TOPIC};
+pub use directives::DIRECTIVES_TOPIC;
 pub use reply::REPLY_PORT_TTL;
 pub use signal::{Signal, Source};
 

@@ -179,15 +179,6 @@ impl fmt::Display for DirectiveError {
 
 impl core::error::Error for DirectiveError {}
 
-/// The former name of [`Directive`], a signed fleet-wide command.
-pub type Order = Directive;
-/// The former name of [`NewDirective`], a fleet-wide command to be signed and published.
-pub type NewOrder = NewDirective;
-/// The former name of [`DirectiveError`], the reason why a fleet-wide command was not published.
-pub type OrderError = DirectiveError;
-/// The former name of [`DIRECTIVES_MAX`], the limit on stored fleet-wide commands.
-pub const ORDERS_MAX: usize = DIRECTIVES_MAX;
-
 fn name(text: &str) -> Name {
     Name::new(text).expect("the name is valid")
 }

@@ -28,12 +28,6 @@ impl Table {
         self.levels.iter().take(1).flat_map(Level::directives)
     }
 
-    /// Returns the table rows of all known fleet-wide commands. This is the former name of
-    /// [`directives`](Self::directives).
-    pub fn orders(&self) -> impl Iterator<Item = &Arc<TableRow>> {
-        self.directives()
-    }
-
     /// Directives whose list of revocations or rules did not fit the row, with the name of the
     /// object that contains it.
     pub(crate) fn directive_objects(&self) -> impl Iterator<Item = (&Arc<TableRow>, ObjectName)> {

@@ -125,10 +125,6 @@ async fn turn(
     Ok(StatusCode::NO_CONTENT)
 }
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `Status`")]
-pub type Told = Status;
-
 #[cfg(test)]
 mod tests {
     use super::*;

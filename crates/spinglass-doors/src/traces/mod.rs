@@ -180,12 +180,6 @@ fn exporter(collector: &Collector, of: &Resource) -> Result<(Client, SpanExporte
     Ok((client, exporter))
 }
 
-#[doc(hidden)]
-#[deprecated(note = "renamed to `export_spans`")]
-pub async fn keep_telling(node: Weak<Node>, settings: Settings) {
-    export_spans(node, settings).await;
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

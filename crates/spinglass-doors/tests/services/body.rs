@@ -22,7 +22,7 @@ pub fn services(bytes: &[u8]) {
     if let Ok(weighed) = SqlPolicy::parse(&text).and_then(|policy| weighed(&policy, &all)) {
         assert_eq!(usable(&weighed).len(), 1, "no policy takes the last instance away");
     }
-    for (name, declaration) in spinglass_doors::services::read(&text).unwrap_or_default() {
+    for (name, declaration) in spinglass_agent::services::read(&text).unwrap_or_default() {
         assert!(Service::parse(&declaration.service(&name).to_string()).is_some());
     }
 }

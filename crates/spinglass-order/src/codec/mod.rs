@@ -143,14 +143,3 @@ fn votes_of(topic: [u8; 8], entry: &Entry) -> Vec<SignedVote> {
     };
     certificate.grants.iter().map(signed).collect()
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `SignedVote`")]
-pub type Granted = SignedVote;
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `votes`")]
-#[must_use]
-pub fn grants(topic: [u8; 8], message: &Message) -> Vec<SignedVote> {
-    votes(topic, message)
-}

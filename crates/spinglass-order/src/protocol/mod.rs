@@ -532,27 +532,3 @@ impl Protocol {
 fn latest_term(protocol: &Protocol) -> Term {
     protocol.log.last().epoch
 }
-
-// Released names.
-impl Protocol {
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `committed`")]
-    #[must_use]
-    pub const fn settled(&self) -> Index {
-        self.committed()
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `is_learner`")]
-    #[must_use]
-    pub const fn is_follower(&self) -> bool {
-        self.is_learner()
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `is_witness`")]
-    #[must_use]
-    pub fn is_lent(&self) -> bool {
-        self.is_witness()
-    }
-}

@@ -21,12 +21,6 @@ impl World {
         Some(self.driver(index)?.topic(text))
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `register_topic`")]
-    pub fn tell_topic(&mut self, index: usize, text: &str) -> Option<TopicId> {
-        self.register_topic(index, text)
-    }
-
     /// Makes member `index` send a signed command (directive), such as a key rotation or a
     /// revocation, to the whole group.
     ///
@@ -43,19 +37,6 @@ impl World {
         let given = driver.give_directive(now, directive);
         self.drain(index, observer);
         given
-    }
-
-    /// The former name of [`give_directive`](Self::give_directive).
-    ///
-    /// # Errors
-    /// As there.
-    pub fn give_order(
-        &mut self,
-        index: usize,
-        directive: NewDirective,
-        observer: &mut impl Observer,
-    ) -> Result<(), DirectiveError> {
-        self.give_directive(index, directive, observer)
     }
 
     /// Replaces a member's certificate with a valid one that expires at second `until_s` of virtual

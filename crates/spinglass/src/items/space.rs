@@ -1,7 +1,9 @@
 //! A node has separate indexes for applications and for its gateway, so neither can fill the other.
 
 use super::replica::Limits;
-use crate::compat::RELEASED_GATEWAY_SPACE;
+
+/// The topics of the MQTT broker's items, which applications cannot use.
+const MQTT_PREFIX: &str = "&mqtt/";
 
 /// The configuration of a separate item index: the topic prefix that it covers, its limits, and its
 /// alarm for being full.
@@ -63,7 +65,7 @@ impl ItemSpace {
     /// Whether a topic or pattern belongs to this item namespace, judged by its prefix.
     pub(super) fn contains(&self, topics: &str) -> bool {
         match self.prefix {
-            "" => !topics.starts_with(RELEASED_GATEWAY_SPACE.prefix),
+            "" => !topics.starts_with(MQTT_PREFIX),
             prefix => topics.starts_with(prefix),
         }
     }

@@ -129,12 +129,6 @@ impl OrderedBuilder {
         self.enter(JoinAs::Witness).await.map(Witness)
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `witness`")]
-    pub async fn lend(self) -> Result<Witness, OrderedError> {
-        self.witness().await
-    }
-
     /// Installs an admission policy (`Gate`) that decides which nodes take part. A group with one
     /// does not recruit a witness.
     pub(crate) fn gate(self, gate: Arc<dyn Gate>) -> Self {

@@ -396,12 +396,6 @@ impl Sent {
         let committed = self.0.await.map_err(|_| OrderedError::Closed)?;
         committed.map(|(position, _)| position)
     }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `position`")]
-    pub async fn place(self) -> Result<Position, OrderedError> {
-        self.position().await
-    }
 }
 
 impl fmt::Debug for Ordered {

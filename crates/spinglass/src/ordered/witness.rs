@@ -110,12 +110,6 @@ impl Node {
     pub fn serve_as_witness(&self) -> impl Future<Output = ()> + Send + use<> {
         serve(self.group(WANTED))
     }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `serve_as_witness`")]
-    pub fn lend_keepers(&self) -> impl Future<Output = ()> + Send + use<> {
-        self.serve_as_witness()
-    }
 }
 
 async fn serve(calls: Group) {

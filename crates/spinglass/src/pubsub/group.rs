@@ -234,12 +234,6 @@ impl Group {
         self.shared.inspect(move |node| node.is_taken_by_others(topic)).await.unwrap_or(false)
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `has_subscribers`")]
-    pub async fn is_taken(&self) -> bool {
-        self.has_subscribers().await
-    }
-
     /// Sets the fraction of the topic's messages that this member's subscriptions receive from now
     /// on. Default: all. Call it before subscribing, and again to change it. If another
     /// subscription requests a larger fraction, through [`Wanted::share`] or a
@@ -251,12 +245,6 @@ impl Group {
     pub fn set_share(&self, share: Rating) {
         // A stopped node has no subscriptions.
         let _ = self.shared.inbox.command(Command::SetShare { topic: self.topic.plain(), share });
-    }
-
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `set_share`")]
-    pub fn set_rating(&self, share: Rating) {
-        self.set_share(share);
     }
 }
 

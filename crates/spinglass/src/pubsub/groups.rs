@@ -38,12 +38,6 @@ impl Groups {
         let _ = self.shared.inbox.command(Command::SetPatternShare { pattern, share });
     }
 
-    #[doc(hidden)]
-    #[deprecated(note = "renamed to `set_share`")]
-    pub fn set_rating(&mut self, share: Rating) {
-        self.set_share(share);
-    }
-
     /// Subscribes to new messages on all topics that match the pattern and that the access rules
     /// allow. [`Node::topic_text`](crate::Node::topic_text) returns a message's topic. Membership
     /// events start once the first topic matches. The subscription ends immediately if this member

@@ -40,11 +40,6 @@ pub struct StandingDirective {
     pub lapses_ms: Option<u64>,
 }
 
-/// The former name of [`Directives`].
-pub type Orders = Directives;
-/// The former name of [`StandingDirective`].
-pub type StandingOrder = StandingDirective;
-
 impl StandingDirective {
     fn of(row: &TableRow, now_ms: u64) -> Option<Self> {
         if row.is_removed() || row.has_lapsed(now_ms) {

@@ -85,7 +85,7 @@ impl Instance {
     }
 
     pub(super) fn change(&mut self, declaration: Declaration, origin: Origin) {
-        let (old, new) = (self.declaration.effective_check(), declaration.effective_check());
+        let (old, new) = (self.declaration.check(), declaration.check());
         let has_moved = self.declaration.address != declaration.address;
         if has_moved || old != new {
             (self.running, self.due) = (None, Some(Duration::ZERO));
@@ -112,7 +112,7 @@ impl Instance {
     /// Evaluates a due TTL or empty check directly. For any other check, returns `true`: the caller
     /// must start a probe with this `id`.
     pub(super) fn on_deadline(&mut self, id: u64, now: Duration) -> bool {
-        let check = self.declaration.effective_check();
+        let check = self.declaration.check();
         self.due = None;
         let verdict = match (&check.kind, &self.marks.report) {
             (Kind::None, _) => Finding::passing(),
@@ -139,7 +139,7 @@ impl Instance {
         if !self.is_checked
             || finding.is_certain
             || finding.health == self.verdict.health
-            || self.streak >= self.declaration.effective_check().needed(finding.health)
+            || self.streak >= self.declaration.check().needed(finding.health)
         {
             self.decide(finding);
         }

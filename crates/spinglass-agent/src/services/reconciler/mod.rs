@@ -191,9 +191,7 @@ impl Reconciler {
         now: Duration,
     ) -> Result<Vec<Key>, RegistryError> {
         let mut keys = self.select(name, port)?;
-        keys.retain(|key| {
-            matches!(self.instances[key].declaration.effective_check().kind, Kind::Ttl(_))
-        });
+        keys.retain(|key| matches!(self.instances[key].declaration.check().kind, Kind::Ttl(_)));
         if keys.is_empty() {
             return Err(RegistryError::Reports(name.into()));
         }

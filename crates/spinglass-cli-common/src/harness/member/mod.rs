@@ -40,15 +40,3 @@ pub async fn run(advertise: Option<SocketAddr>) -> Result<()> {
     })
     .await
 }
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `send_report`")]
-pub fn tell(report: &protocol::Report) -> Result<()> {
-    send_report(report)
-}
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `report_failure`")]
-pub async fn telling(member: impl Future<Output = Result<()>>) -> Result<()> {
-    report_failure(member).await
-}

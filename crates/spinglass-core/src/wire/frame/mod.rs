@@ -211,7 +211,3 @@ impl TimeReport {
 const _: () = assert!(
     RECORDS_PER_DATAGRAM * (crate::wire::members::record::RECORD_BYTES_MAX + 3) <= 1200 - 60
 );
-
-#[doc(hidden)]
-#[deprecated(note = "renamed to `TimeReport`")]
-pub type TimeTold = TimeReport;
