@@ -14,9 +14,9 @@ fn the_members_and_doctor_commands_show_versions_only_in_a_mixed_version_fleet()
         String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
     };
     assert!(!print("members").contains("mixed") && !print("doctor").contains("mixed"));
-    let options = ["--no-dns", "--seeds", new.at("address"), "--set", "agent=spinglass 0.1.0"];
+    let options = ["--no-dns", "--seeds", new.at("address"), "--set", "agent=spinglass 0.1.4"];
     let _old = HttpAgent::start(&folder, "old", &options);
-    let expected = concat!("0.1.0 to 0.1.2 on old; ", env!("CARGO_PKG_VERSION"), " on new");
+    let expected = concat!("0.1.4 on old; ", env!("CARGO_PKG_VERSION"), " on new");
     wait_for("members reports both versions", || print("members").contains(expected));
     assert!(print("doctor").contains(expected));
 }

@@ -2,7 +2,6 @@
 //! says why the store is unavailable and whether a write may still take effect.
 
 mod feed;
-mod watch;
 
 use std::time::Duration;
 
@@ -17,7 +16,6 @@ use crate::types::{LockInfo, describe_locks};
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 
 pub use self::feed::{Feed, Start, Update, UpdateKind, batches};
-pub use self::watch::Watch;
 
 /// How long a call to the store may take.
 pub const TIMEOUT: Duration = Duration::from_secs(15);

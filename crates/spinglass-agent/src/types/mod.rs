@@ -6,7 +6,7 @@ mod store;
 mod table;
 
 pub use paths::PathInfo;
-pub use store::{ChangeInfo, EntryInfo, LockInfo, ValueInfo, describe_locks};
+pub use store::{EntryInfo, LockInfo, ValueInfo, describe_locks};
 pub use table::{
     AlarmInfo, Explained, HostsInfo, MemberInfo, RowInfo, RowLookupError, SummaryInfo, TopicInfo,
     ZoneInfo, iso_8601,

@@ -43,16 +43,6 @@ pub struct LockInfo {
     pub waiting: usize,
 }
 
-/// A change to a key in the store, as reported by a watch.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum ChangeInfo {
-    /// The key was set.
-    Set(EntryInfo),
-    /// The key was deleted.
-    Deleted(String),
-}
-
 impl ValueInfo {
     /// Wraps `bytes` as `Text` if they are valid UTF-8, otherwise as `Hex`.
     #[must_use]

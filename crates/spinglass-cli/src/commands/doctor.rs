@@ -213,10 +213,7 @@ pub(crate) async fn doctor(options: &Doctor, format: Format) -> Result<Verdict> 
             findings.extend(peers(&options.client).await);
             findings.extend(versions(&options.client).await);
             findings.extend(paths(&options.client).await);
-            findings.extend(match report.and_then(|report| report.store) {
-                Some(status) => store(&status),
-                None => store_of_older_agent(&options.client).await,
-            });
+            findings.extend(report.and_then(|report| store(&report.store?)));
             findings.extend(mqtt(&options.client).await);
         }
         Ok(_) => findings.push(Finding::bad("agent", "it is of another version", "restart it")),
@@ -504,22 +501,6 @@ fn store(status: &StoreStatus) -> Option<Finding> {
         None => Finding::good(WHAT, facts),
     };
     Some(Finding { more: vec![format!("this agent: {}", status.own_part())], ..finding })
-}
-
-/// Reports the store's replica count for an older agent that has no store status. Returns `None` if
-/// the agent is not in the store, or the store is paused, which an alarm covers.
-async fn store_of_older_agent(client: &Client) -> Option<Finding> {
-    let Ok(Answer::Groups(groups)) = client.call(&Request::Groups).await else { return None };
-    let store = groups.iter().find(|group| group.topic == "&store" && !group.paused)?;
-    let (members, keepers) = (store.members.len(), store.keepers.len());
-    let says = format!("{keepers} of {members} agents that hold it keep its log");
-    Some(match keepers {
-        0..3 => {
-            let advice = "it survives the loss of one only with three: run more agents";
-            Finding::warning("store", says, advice)
-        }
-        _ => Finding::good("store", says),
-    })
 }
 
 /// Whether a row of this age in seconds has missed three refreshes. A zone refreshes its row every

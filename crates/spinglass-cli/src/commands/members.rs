@@ -105,8 +105,6 @@ fn mixed_versions(machines: &[Machine]) -> Option<String> {
         version.iter().for_each(|version| versions.entry(version).or_default().push(name));
     }
     let describe = |(version, mut names): (&str, Vec<&str>)| {
-        // The first three releases all report the first one's version.
-        let version = if version == "0.1.0" { "0.1.0 to 0.1.2" } else { version };
         names.sort_unstable();
         match names.split_off(names.len().min(NAMES_MAX)).len() {
             0 => format!("{version} on {}", names.join(", ")),
@@ -147,18 +145,7 @@ impl Client {
         let request = Request::MemberNames { ids: distinct.into_iter().map(Into::into).collect() };
         match self.call(&request).await {
             Ok(Answer::MemberNames(names)) => names,
-            _ => self.names_at_older_agent(ids).await,
+            _ => BTreeMap::new(),
         }
-    }
-
-    async fn names_at_older_agent(&self, ids: &[&str]) -> BTreeMap<String, String> {
-        let mut names = BTreeMap::new();
-        for within_ms in [None, Some(NAMES_TIMEOUT.as_millis() as u16)] {
-            if ids.iter().any(|id| !names.contains_key(*id)) {
-                let (machines, _) = self.machines(within_ms).await.unwrap_or_default();
-                names.extend(machines.into_iter().map(|it| (it.id, it.name)));
-            }
-        }
-        names
     }
 }

@@ -19,8 +19,8 @@ use spinglass_agent::services::{
     Trial, Weights,
 };
 use spinglass_agent::types::{
-    AlarmInfo, ChangeInfo, EntryInfo, Explained, HostsInfo, LockInfo, MemberInfo, PathInfo,
-    SummaryInfo, ZoneInfo,
+    AlarmInfo, EntryInfo, Explained, HostsInfo, LockInfo, MemberInfo, PathInfo, SummaryInfo,
+    ZoneInfo,
 };
 use spinglass_guard::protocol::GuardAck;
 
@@ -113,9 +113,6 @@ pub(crate) enum Request {
     /// Acquire a fleet-wide lock, and hold it until this connection closes or the client sends
     /// `Finished`.
     Lock(LockOptions),
-    /// Stream changes to the store keys under `prefix` on this connection. Current clients use
-    /// `WatchFrom` if the agent supports it.
-    Watch { prefix: String },
     /// Stream changes to store keys on this connection, optionally resuming after a given revision.
     WatchFrom(WatchRequest),
     /// Stream a snapshot of the store keys under `prefix`, all at one revision, on this connection.
@@ -464,7 +461,6 @@ pub(crate) enum Answer {
     WasDone,
     /// The lock is lost, because the agent could not reach the other agents to renew it.
     LockLost,
-    Changed(ChangeInfo),
     /// The key watch has started. Carries the store's id, if known, for resuming later.
     Watching(Option<String>),
     Update(Update),

@@ -15,7 +15,7 @@ use crate::socket::endpoint::{ANSWER_TIMEOUT, unexpected};
 use crate::socket::protocol::{Answer, Request, StoreRequest};
 
 /// Returns the error for a request that the running agent is too old to support.
-pub(super) fn older_agent() -> Error {
+fn older_agent() -> Error {
     anyhow!(
         Code::Unsupported
             .with("the agent is of an older release, which cannot do this: upgrade and restart it")
@@ -47,9 +47,7 @@ pub(super) async fn snapshot(
         client.open_stream(&Request::Snapshot { prefix: prefix.into(), displaced }).await?;
     match next_within(&mut agent, ANSWER_TIMEOUT).await? {
         Answer::Begun => (),
-        Answer::Error(error) if !error.starts_with(UNKNOWN_REQUEST) => bail!(error),
-        Answer::Error(_) if displaced => return Err(older_agent()),
-        Answer::Error(_) => return list_of_older_agent(client, prefix).await,
+        Answer::Error(error) => bail!(error),
         _ => return Err(unexpected()),
     }
     let mut entries = Vec::new();
@@ -61,20 +59,6 @@ pub(super) async fn snapshot(
             Answer::Error(error) => bail!(Code::Unavailable.with(error)),
             _ => return Err(unexpected()),
         }
-    }
-}
-
-/// Lists the keys with `prefix` from an older agent that has no snapshot request. That listing is
-/// also consistent, so the store can be exported before an upgrade.
-async fn list_of_older_agent(client: &Client, prefix: &str) -> Result<(u64, Vec<EntryInfo>)> {
-    let mut agent =
-        client.open_stream(&Request::Store(StoreRequest::List { prefix: prefix.into() })).await?;
-    match next_within(&mut agent, SNAPSHOT_TIMEOUT).await? {
-        Answer::Entries(entries) => {
-            Ok((entries.iter().map(|entry| entry.revision).max().unwrap_or(0), entries))
-        }
-        Answer::Error(error) => bail!(error),
-        _ => Err(unexpected()),
     }
 }
 

@@ -3,19 +3,18 @@
 //! Invariant: a revision or a state is printed only once all of it has arrived, so that resuming
 //! neither skips nor repeats a line.
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Result, bail};
 use serde::Serialize;
 use spinglass_agent::escape::plain;
 use spinglass_agent::kv::{Update, UpdateKind};
-use spinglass_agent::types::{ChangeInfo, EntryInfo};
+use spinglass_agent::types::EntryInfo;
 use tokio::io::BufReader;
 use tokio::net::UnixStream;
 
-use super::client::older_agent;
 use super::display;
 use crate::error::Code;
 use crate::output::{Format, write};
-use crate::socket::client::{Client, UNKNOWN_REQUEST, next};
+use crate::socket::client::{Client, next};
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request, WatchRequest};
 use crate::socket::reconnect::Outage;
@@ -91,40 +90,11 @@ impl Watcher<'_> {
                         self.request.store.clone_from(&store);
                     }
                 }
-                Answer::Error(error) if error.starts_with(UNKNOWN_REQUEST) => {
-                    self.follow_older_agent().await?;
-                    break;
-                }
                 Answer::Error(error) => bail!(error),
                 _ => return Err(unexpected()),
             }
         }
         Ok(has_answered)
-    }
-
-    /// Prints key changes from an agent of an older release. It reports no revisions to resume
-    /// from, so each reconnection starts with a reset.
-    async fn follow_older_agent(&mut self) -> Result<()> {
-        if self.request.after.is_some() {
-            return Err(older_agent()).context("cannot resume from a revision");
-        }
-        let prefix = self.request.prefix.clone();
-        let mut agent = self.client.open_stream(&Request::Watch { prefix }).await?;
-        if std::mem::replace(&mut self.request.reset, true) {
-            write(self.line(&UpdateKind::Reset, None)?.as_bytes())?;
-        }
-        while let Some(answer) = next(&mut agent).await? {
-            let kind = match answer {
-                Answer::Changed(ChangeInfo::Set(entry)) => UpdateKind::Set(entry),
-                Answer::Changed(ChangeInfo::Deleted(key)) => {
-                    UpdateKind::Deleted { key, revision: 0 }
-                }
-                Answer::Error(error) => bail!(error),
-                _ => return Err(unexpected()),
-            };
-            write(self.line(&kind, None)?.as_bytes())?;
-        }
-        Ok(())
     }
 
     fn line(&self, kind: &UpdateKind, resume: Option<u64>) -> Result<String> {

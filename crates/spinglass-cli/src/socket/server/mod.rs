@@ -240,7 +240,6 @@ async fn serve(
             | Request::Call(_)
             | Request::Serve(_)
             | Request::Jobs { .. }
-            | Request::Watch { .. }
             | Request::WatchFrom(_)
             | Request::Snapshot { .. }
             | Request::QueryItems { .. }
@@ -393,7 +392,6 @@ async fn answer(
         | Request::Call(_)
         | Request::Serve(_)
         | Request::Jobs { .. }
-        | Request::Watch { .. }
         | Request::WatchFrom(_)
         | Request::Snapshot { .. }
         | Request::QueryItems { .. }

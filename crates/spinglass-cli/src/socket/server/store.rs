@@ -13,7 +13,7 @@ use spinglass::{
     StoreError, StoreRole, Survivors,
 };
 use spinglass_agent::internal::keepers;
-use spinglass_agent::kv::{self, Feed, Start, Watch};
+use spinglass_agent::kv::{self, Feed, Start};
 use spinglass_agent::types::EntryInfo;
 use spinglass_agent::{Agent, Caller};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
@@ -133,9 +133,6 @@ impl Session {
                 send_snapshot(&agent, &prefix, displaced, client).await
             }
             Request::WatchFrom(request) => watch(agent.store()?, &request, client).await,
-            Request::Watch { prefix } => {
-                watch_for_older_client(agent.store()?.clone(), prefix, client).await
-            }
             Request::QueryItems { selection, within } => {
                 items::query(&agent, selection, within, client).await
             }
@@ -235,18 +232,6 @@ async fn wait_reporting_outage<T>(
                 }
             }
         }
-    }
-}
-
-async fn watch_for_older_client(store: Store, prefix: String, mut client: Client) -> Result<()> {
-    let mut watch = Watch::new(store, prefix);
-    loop {
-        let change = tokio::select! {
-            change = watch.next() => change,
-            _ = client.read_u8() => None,
-        };
-        let Some(change) = change else { return Ok(()) };
-        reply(&mut client, &Answer::Changed(change)).await?;
     }
 }
 
