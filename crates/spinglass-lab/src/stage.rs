@@ -16,7 +16,7 @@ use spinglass_sim::crypto::mix;
 use spinglass_sim::queue::{Queue, nanos};
 
 /// The length of the time slots for each of which a simulated host is randomly either paused or
-/// running [FACTS 1].
+/// running.
 pub const SLEEP_SLOT: Duration = Duration::from_millis(100);
 /// Buffer of a sleeping or busy host's socket: the usual `rmem_default` of Linux.
 pub const SOCKET_BYTES_MAX: usize = 212_992;

@@ -7,7 +7,7 @@ use spinglass_core::table::ZonePath;
 
 use crate::papers::Papers;
 
-/// Default number of members per region: zones of 32 to 64 cost least (FACTS 4.9).
+/// Default number of members per region: zones of 32 to 64 cost least.
 pub(crate) const REGION_MEMBERS: usize = 64;
 
 /// Settings of a simulated group.

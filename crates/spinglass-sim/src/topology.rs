@@ -1,6 +1,6 @@
 //! A network of links: a tree of nodes, some of which are members' hosts. Links lose and delay
 //! datagrams. A multicast datagram crosses each link once, so all members behind a link lose the
-//! same datagram. SRM and pbcast were measured in such a network, in ns-2 [FACTS 1].
+//! same datagram. SRM and pbcast were measured in such a network, in ns-2.
 
 use std::time::Duration;
 

@@ -497,8 +497,7 @@ impl Members {
     /// is unknown.
     ///
     /// The tree is a k-ary heap over each zone's child zones, represented by their heads, and one
-    /// over the region's agents. The root of each is the sender, or else the zone's head [GCAST,
-    /// FACTS 2.3].
+    /// over the region's agents. The root of each is the sender, or else the zone's head [GCAST].
     pub(crate) fn tree(&mut self, packet: &PacketKey, shape: TreeShape) -> Arc<Tree> {
         let subscribers = self.subscribers_of(packet);
         let cut = subscribers.cut(packet, shape.arity);

@@ -374,7 +374,7 @@ impl Multicast {
     }
 
     /// Computes how many repair rounds the reliability target needs at the measured loss, in a
-    /// group of `count` members [FACTS 2.7].
+    /// group of `count` members.
     fn plan(&mut self, count: usize) {
         // Whole per cents, rounded up, so that the plan is seldom computed anew.
         let loss = self.loss.ppm.div_ceil(10_000).max(1);

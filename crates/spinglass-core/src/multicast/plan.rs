@@ -1,6 +1,6 @@
 //! The analysis: from a target reliability to rounds, fan-out and buffer time.
 //!
-//! Two models of the papers, kept apart [FACTS 13]. *Pull repair*, as the protocol does it: of the
+//! Two models of the papers, kept apart. *Pull repair*, as the protocol does it: of the
 //! members that lack a message, a share `exp(-F (1-u) (1-loss)^3)` still lacks it a round later,
 //! since a digest, a solicitation and a repair must all arrive. *Gossip once*, the analysis of the
 //! TOCS paper: the first multicast reaches only its sender, and each member gossips once, in the
@@ -44,7 +44,7 @@ pub fn give_up_rounds(question: &Question) -> u32 {
 }
 
 /// A model of pull-based repair, which computes the fraction of members that lack a message after
-/// each round [FACTS 2.7].
+/// each round.
 #[derive(Debug, Clone, Copy)]
 pub struct PullRepair {
     missing: f64,
@@ -173,7 +173,7 @@ pub fn crowd(members: usize, loss_percent: u32) -> u32 {
 
 /// The distribution of how many of `members` a message reaches when each gossips once, with
 /// probability `fanout / members` to each other one, for `rounds` rounds: the TOCS paper's model,
-/// with message loss `loss` and process failure `failure` [FACTS 2.7].
+/// with message loss `loss` and process failure `failure`.
 ///
 /// The result has one probability per count from 0 to `members`. Costs members^3 steps a round.
 #[must_use]

@@ -22,7 +22,7 @@ use crate::zone::ZonePath;
 /// Name of the built-in function that counts a zone's agents and elects its representatives. An
 /// installed function of this name replaces it.
 pub const CORE: &str = "core";
-/// SQL of the built-in function. It elects three representatives: FACTS 4.9 shows what fewer cost
+/// SQL of the built-in function. It elects three representatives, since fewer are slow
 /// under crashes. Agents that cap their receive rate are elected last, since a representative
 /// carries its zone's traffic.
 pub const CORE_SQL: &str = "SELECT SUM(nmembers) AS nmembers, \

@@ -1,5 +1,5 @@
 //! SRM, Scalable Reliable Multicast (Floyd, Jacobson, Liu, McCanne, Zhang, ToN 1997), plain and
-//! adaptive, with the timers and defaults of ns-2 [FACTS 3].
+//! adaptive, with the timers and defaults of ns-2.
 //!
 //! A member that misses a message multicasts a request after a random time that grows with its
 //! distance from the source; it waits longer if it receives another request for the message. A

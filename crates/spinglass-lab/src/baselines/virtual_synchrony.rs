@@ -1,5 +1,5 @@
-//! A virtually synchronous FIFO multicast, built like Ensemble's stack, with its parameters [FACTS
-//! 3]. Member 0 sends, with a limited window of bytes not acknowledged by all members of the view,
+//! A virtually synchronous FIFO multicast, built like Ensemble's stack, with its parameters.
+//! Member 0 sends, with a limited window of bytes not acknowledged by all members of the view,
 //! and repairs gaps on request. All members suspect one that is silent for too long. A view changes
 //! when all remaining members have flushed; nothing is sent until then.
 //!

@@ -13,7 +13,7 @@ const MODEL: &str = "the paper's model";
 const OURS: &str = "Spinglass";
 
 /// A zone tree to run in the Astrolabe paper's model, with a reference result from the paper or
-/// from an earlier run of the model [FACTS 4.9].
+/// from an earlier run of the model.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Known {

@@ -1,6 +1,6 @@
 //! Buffers (paper, section 4): "we don't actually buffer every message at every process; a hashing
 //! scheme is used". Measures how many members hold a message for long, whether any does, and the
-//! bytes held per member as the group grows [FACTS 7].
+//! bytes held per member as the group grows.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
 //! Figure 1 of the paper: throughput at a healthy member against the share of time that others
-//! sleep, in a virtually synchronous group and with Spinglass [FACTS 1].
+//! sleep, in a virtually synchronous group and with Spinglass.
 
 use std::time::Duration;
 

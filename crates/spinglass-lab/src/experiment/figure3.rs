@@ -1,5 +1,5 @@
 //! Figure 3 of the paper: requests and repairs that a member sends and receives, against the
-//! group's size, in SRM and Spinglass, with 0.1 % loss on every link [FACTS 1].
+//! group's size, in SRM and Spinglass, with 0.1 % loss on every link.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,6 +1,6 @@
 //! The mechanism of gravitational gossip (section 6 of the paper; Jenkins, Hopkinson, Birman,
 //! 2001): a class of members should receive a share of all messages, and others gossip to it in
-//! proportion to -ln(1 - share) [FACTS 5].
+//! proportion to -ln(1 - share).
 
 use std::time::Duration;
 

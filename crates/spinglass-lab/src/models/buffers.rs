@@ -1,5 +1,5 @@
 //! Members that hold a message for long are chosen by their hashes (Ozkasap, van Renesse, Birman,
-//! Xiao, NGC 1999) [FACTS 7].
+//! Xiao, NGC 1999).
 
 use spinglass_core::Prng;
 

@@ -1,5 +1,5 @@
 //! Failure detectors: gossiped counters of van Renesse, Minsky and Hayden (Middleware 1998), and
-//! SWIM's pings (DSN 2002) [FACTS 8, 10].
+//! SWIM's pings (DSN 2002).
 
 use spinglass_core::Prng;
 

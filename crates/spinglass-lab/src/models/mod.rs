@@ -1,5 +1,5 @@
 //! The papers' closed forms and recurrences, each with a Monte Carlo run of the process that it
-//! describes [FACTS 12].
+//! describes.
 //!
 //! `spinglass_core::plan` has the recurrences of bimodal multicast, and sizes buffers with them.
 

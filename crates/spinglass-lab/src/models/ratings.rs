@@ -1,5 +1,5 @@
 //! The mechanism of gravitational gossip: a member receives gossip in proportion to its
-//! susceptibility, and sends it in proportion to its infectivity [FACTS 5].
+//! susceptibility, and sends it in proportion to its infectivity.
 //!
 //! A member that should receive a share `r` of all messages before gossip stops has susceptibility
 //! S = `-ln(1 - r)`. The share of members not reached falls as `e^(-S A)`, with the same A for all

@@ -1,6 +1,6 @@
 //! The simulator of the Astrolabe paper, as far as described (TOCS 2003, figures 6 to 9). All
 //! rounds start together. In each one every contact of each zone compares tables with a random
-//! contact of a random sibling, and both learn what either knew at the start [FACTS 4.9].
+//! contact of a random sibling, and both learn what either knew at the start.
 
 use spinglass_core::Prng;
 

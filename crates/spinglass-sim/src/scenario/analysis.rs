@@ -1,4 +1,4 @@
-//! Compares the pull recurrence with the real core, by Monte Carlo [FACTS 2.7].
+//! Compares the pull recurrence with the real core, by Monte Carlo.
 //!
 //! The model has synchronous rounds and one digest per member and round, nothing else. So the core
 //! runs with aligned rounds and without solicits on arrival, pushes, tails or released packets. A

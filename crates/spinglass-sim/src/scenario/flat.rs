@@ -62,7 +62,7 @@ pub struct Report {
 /// The default warm-up time before measurement starts, in seconds: see
 /// [`Parameters::warm_up_seconds`].
 pub const WARM_UP_SECONDS: u64 = 30;
-/// Child zones per zone: 32 to 64 cost least (FACTS 4.9), so 8,192 members have two levels.
+/// Child zones per zone: 32 to 64 cost least, so 8,192 members have two levels.
 const ZONE_CHILDREN: usize = 64;
 
 /// Simulates a steady stream of messages, and measures the average traffic and buffer use per

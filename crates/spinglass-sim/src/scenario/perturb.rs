@@ -1,4 +1,4 @@
-//! Stable throughput: the perturbation experiment of the papers [seed paper, figure 1; FACTS 1].
+//! Stable throughput: the perturbation experiment of the papers [Spinglass, DISCEX 2001, figure 1].
 //!
 //! One member publishes 7 KB messages at 200 a second; one other member, or a quarter of them,
 //! sleep in random 100 ms slots. The throughput of a healthy member is measured in samples of 500
@@ -68,7 +68,7 @@ pub struct Report {
     pub events: u64,
 }
 
-/// The interval over which each throughput sample is measured [FACTS 1].
+/// The interval over which each throughput sample is measured.
 pub const SAMPLE: Duration = Duration::from_millis(500);
 /// Time before the first sample, in which the stream starts.
 pub const WARM_UP: Duration = Duration::from_secs(2);

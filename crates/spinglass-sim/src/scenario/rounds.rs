@@ -314,7 +314,6 @@ mod tests {
 
     #[test]
     fn the_single_zone_gossip_model_matches_the_known_round_counts() {
-        // FACTS 4.9: 6.0, 6.5 and 9.2 rounds for 64, 100 and 1,000 agents.
         for (agents, rounds) in [(64, 6.0), (100, 6.5), (1000, 9.2)] {
             let found = flat_model(agents, 200, 1);
             assert!((found - rounds).abs() < 0.25, "{agents}: {found}, and should be {rounds}");

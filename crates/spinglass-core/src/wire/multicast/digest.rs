@@ -14,7 +14,7 @@
 //! of the last `kept` ones. It passes over so many packets in a million, as its share says, and
 //! more of streams busier than the ceiling: it neither lacks nor holds those ([`Sieve`]). The
 //! newest packet was new `quiet` rounds ago, or longer if that is 255. Ranges ("5-11 and 13")
-//! follow the paper; Ensemble's code sent only prefixes [FACTS 2.1]. The print is a hash of one
+//! follow the paper; Ensemble's code sent only prefixes. The print is a hash of one
 //! packet held, `back` below `high`: it shows when two members have different packets of one
 //! number, though neither asks for what it has.
 
