@@ -6,8 +6,6 @@ use serde::Serialize;
 use serde_json::{Map, Value as Json};
 use spinglass::{Row, Value};
 
-use crate::hex;
-
 /// The error for JSON that cannot be converted to a table value, such as an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a value is null, true, false, a number, text or a list of these")]
@@ -76,7 +74,7 @@ impl<'a, Metadata> MessageJson<'a, Metadata> {
     /// Encodes a message for the HTTP API, where it has either `text` or `hex`.
     pub fn for_http(metadata: Metadata, payload: &'a [u8]) -> Self {
         let text = str::from_utf8(payload).ok().map(Cow::Borrowed);
-        Self { metadata, hex: text.is_none().then(|| hex::encode(payload)), text }
+        Self { metadata, hex: text.is_none().then(|| const_hex::encode(payload)), text }
     }
 
     /// Encodes a message for `recv --json`, where it always has `text`, with replacement characters

@@ -20,7 +20,6 @@ mod error;
 pub mod escape;
 pub mod events;
 pub mod guard_items;
-pub mod hex;
 pub mod history;
 #[doc(hidden)]
 pub mod internal;

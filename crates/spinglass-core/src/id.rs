@@ -116,10 +116,6 @@ impl TopicId {
     }
 }
 
-fn write_hex(formatter: &mut fmt::Formatter<'_>, bytes: &[u8]) -> fmt::Result {
-    bytes.iter().try_for_each(|byte| write!(formatter, "{byte:02x}"))
-}
-
 impl fmt::Display for MemberId {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         // One number, since this is printed with each message.
@@ -129,19 +125,19 @@ impl fmt::Display for MemberId {
 
 impl fmt::Debug for MemberId {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write_hex(formatter, self.0.split_at(4).0)
+        write!(formatter, "{}", const_hex::display(self.0.split_at(4).0))
     }
 }
 
 impl fmt::Display for TopicId {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write_hex(formatter, &self.0)
+        write!(formatter, "{}", const_hex::display(self.0))
     }
 }
 
 impl fmt::Debug for TopicId {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write_hex(formatter, self.0.split_at(4).0)
+        write!(formatter, "{}", const_hex::display(self.0.split_at(4).0))
     }
 }
 

@@ -153,7 +153,8 @@ impl SigningKey {
         let first = lines.find(|line| !line.is_empty() && !line.starts_with('#'));
         let first = first.ok_or_else(|| KeyError::Empty(path.into()))?;
         let hex = first.strip_prefix(IDENTITY_TAG).ok_or_else(|| line("not an identity key"))?;
-        let seed = parse_hex(hex.trim()).ok_or_else(|| line("the key is not 64 hex digits"))?;
+        let seed = const_hex::decode_to_array(hex.trim())
+            .map_err(|_| line("the key is not 64 hex digits"))?;
         Ok(Self::from_seed(seed))
     }
 
@@ -342,23 +343,7 @@ pub fn random<const N: usize>() -> [u8; N] {
 }
 
 fn hex(bytes: &[u8]) -> Zeroizing<String> {
-    let digit = |value: u8| char::from_digit(value.into(), 16);
-    let mut text = Zeroizing::new(String::with_capacity(2 * bytes.len()));
-    text.extend(bytes.iter().flat_map(|byte| [digit(byte >> 4), digit(byte & 15)]).flatten());
-    text
-}
-
-fn parse_hex(text: &str) -> Option<[u8; 32]> {
-    let (digits, rest) = text.as_bytes().as_chunks::<2>();
-    if digits.len() != 32 || !rest.is_empty() {
-        return None;
-    }
-    let mut key = [0; 32];
-    for (byte, pair) in key.iter_mut().zip(digits) {
-        let [high, low] = pair.map(|digit| char::from(digit).to_digit(16));
-        *byte = u8::try_from(high? << 4 | low?).ok()?;
-    }
-    Some(key)
+    Zeroizing::new(const_hex::encode(bytes))
 }
 
 /// Secret 32-byte keys, indexed by key generation (epoch) and erased when dropped.
@@ -382,7 +367,7 @@ pub(crate) fn parse_epoch_keys(
         let epoch = words.next().and_then(|word| word.strip_prefix("epoch="));
         let epoch = epoch.and_then(|number| number.parse().ok());
         let epoch = Epoch(epoch.ok_or_else(|| bad("no epoch=0..255"))?);
-        let key = words.next().and_then(parse_hex);
+        let key = words.next().and_then(|digits| const_hex::decode_to_array(digits).ok());
         let key = key.ok_or_else(|| bad("the key is not 64 hex digits"))?;
         if words.next().is_some() {
             return Err(bad("something follows the key"));

@@ -137,8 +137,8 @@ impl Default for Signature {
 
 impl fmt::Debug for MemberId {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let start = self.0.iter().take(4);
-        start.copied().try_for_each(|byte| write!(formatter, "{byte:02x}"))
+        let [a, b, c, d, ..] = self.0;
+        write!(formatter, "{:08x}", u32::from_be_bytes([a, b, c, d]))
     }
 }
 

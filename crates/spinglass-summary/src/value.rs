@@ -205,11 +205,7 @@ impl fmt::Display for Value {
             Self::Float(number) => write!(formatter, "{:?}", number.get()),
             Self::Time(time) => write!(formatter, "{time}"),
             Self::Text(text) => write!(formatter, "'{}'", text.replace('\'', "''")),
-            Self::Bytes(bytes) => {
-                formatter.write_str("x'")?;
-                bytes.iter().try_for_each(|byte| write!(formatter, "{byte:02x}"))?;
-                formatter.write_str("'")
-            }
+            Self::Bytes(bytes) => write!(formatter, "x'{}'", const_hex::display(bytes)),
             Self::List(items) => {
                 formatter.write_str("[")?;
                 for (index, item) in items.iter().enumerate() {

@@ -13,8 +13,6 @@ use serde::{Deserialize, Serialize};
 use spinglass::Value;
 use spinglass::env::{Disk, SavedFile, Saver, fs};
 
-use crate::hex;
-
 const FORMAT: u32 = 1;
 
 /// The last value that a command has given an attribute.
@@ -126,7 +124,7 @@ fn decode(bytes: &[u8]) -> Option<BTreeMap<String, (Commanded, Option<String>)>>
     if content.format != FORMAT {
         return None;
     }
-    let value_of = |text: &str| Value::decode(&mut hex::decode(text)?.as_slice()).ok();
+    let value_of = |text: &str| Value::decode(&mut const_hex::decode(text).ok()?.as_slice()).ok();
     let mut attributes = BTreeMap::new();
     for (name, entry) in content.attributes {
         let (value, overrides) = (value_of(&entry.value)?, value_of(&entry.overrides)?);
@@ -138,7 +136,7 @@ fn decode(bytes: &[u8]) -> Option<BTreeMap<String, (Commanded, Option<String>)>>
 fn encode(value: &Value) -> String {
     let mut bytes = Vec::new();
     value.encode(&mut bytes);
-    hex::encode(&bytes)
+    const_hex::encode(&bytes)
 }
 
 fn hash_of(object: &[u8]) -> String {

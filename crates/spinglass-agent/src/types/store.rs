@@ -3,8 +3,6 @@
 use serde::{Deserialize, Serialize};
 use spinglass::{Entry, Lock};
 
-use crate::hex;
-
 /// The JSON form of an entry in the key-value store: its key, revision, TTL and value.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EntryInfo {
@@ -49,7 +47,7 @@ impl ValueInfo {
     pub fn new(bytes: &[u8]) -> Self {
         match std::str::from_utf8(bytes) {
             Ok(text) => Self::Text(text.into()),
-            Err(_) => Self::Hex(hex::encode(bytes)),
+            Err(_) => Self::Hex(const_hex::encode(bytes)),
         }
     }
 }

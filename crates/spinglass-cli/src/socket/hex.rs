@@ -2,17 +2,16 @@
 
 use anyhow::{Context as _, Result, ensure};
 use spinglass::Value;
-use spinglass_agent::hex;
 
 use super::protocol::{Hex, Wire};
 
 impl Hex {
     pub(crate) fn of(bytes: &[u8]) -> Self {
-        Self(hex::encode(bytes))
+        Self(const_hex::encode(bytes))
     }
 
     pub(crate) fn bytes(&self) -> Result<Vec<u8>> {
-        hex::decode(&self.0).context("invalid hexadecimal bytes")
+        const_hex::decode(&self.0).ok().context("invalid hexadecimal bytes")
     }
 }
 
@@ -20,11 +19,11 @@ impl Wire {
     pub(crate) fn of(value: &Value) -> Self {
         let mut bytes = Vec::new();
         value.encode(&mut bytes);
-        Self(hex::encode(&bytes))
+        Self(const_hex::encode(&bytes))
     }
 
     pub(crate) fn value(&self) -> Result<Value> {
-        let bytes = hex::decode(&self.0).context("invalid hexadecimal value")?;
+        let bytes = const_hex::decode(&self.0).ok().context("invalid hexadecimal value")?;
         let mut rest = bytes.as_slice();
         let value = Value::decode(&mut rest).ok().context("invalid value")?;
         ensure!(rest.is_empty(), "these bytes are more than a value");

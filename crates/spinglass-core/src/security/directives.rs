@@ -186,8 +186,7 @@ fn name(text: &str) -> Name {
 /// Builds a directive's row name from `prefix` and the first eight bytes of `tag` in hex, to
 /// distinguish directives of one kind.
 fn tagged(prefix: &str, tag: &Hash) -> String {
-    let digits = tag.0.iter().take(8).map(|byte| format!("{byte:02x}"));
-    core::iter::once(prefix.to_string()).chain(digits).collect()
+    format!("{prefix}{}", const_hex::display(tag.0.split_at(8).0))
 }
 
 /// The row name of the directive that bans members; `tag` is the hash of the pattern of their

@@ -16,7 +16,6 @@ use serde::Deserialize;
 use serde_json::{Value as Json, json};
 use spinglass::{Event, Filter, Pattern, Subscription, Table, Wanted};
 use spinglass_agent::events::{self, MemberEvent};
-use spinglass_agent::hex;
 use spinglass_agent::history::EventStream;
 use spinglass_agent::json::{MessageJson, row_to_json};
 use spinglass_agent::topics::Subscriber;
@@ -182,7 +181,7 @@ impl TopicStream {
             _ if self.is_json => SseEvent::message(&as_json(message, topic.as_deref()).to_string()),
             // A carriage return would end the line in a stream of events.
             Ok(text) if !text.contains('\r') => SseEvent::message(text),
-            _ => SseEvent::of_kind("bytes", &hex::encode(&message.payload)),
+            _ => SseEvent::of_kind("bytes", &const_hex::encode(&message.payload)),
         };
         [Some(with_id(frame, Some(topic.as_deref().unwrap_or_default()))), None]
     }

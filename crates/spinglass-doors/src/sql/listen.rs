@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use spinglass::{Event, Pattern, StreamId, Wanted};
+use spinglass_agent::Agent;
 use spinglass_agent::topics::Subscriber;
-use spinglass_agent::{Agent, hex};
 use tokio::sync::mpsc;
 use tokio::task::AbortHandle;
 
@@ -80,7 +80,7 @@ fn text(payload: &Bytes) -> String {
     match std::str::from_utf8(payload) {
         Ok(text) if !text.contains('\0') => text.to_owned(),
         _ => {
-            format!("\\x{}", hex::encode(payload))
+            format!("\\x{}", const_hex::encode(payload))
         }
     }
 }

@@ -18,7 +18,6 @@ use rusqlite::types::Value as Cell;
 use serde_json::Value as Json;
 pub(super) use spans::Span;
 use spinglass::{Time, Value};
-use spinglass_agent::hex;
 use spinglass_agent::json::{of_json, to_json};
 pub(super) use times::{Clock, Moment};
 pub(super) use zones::Zone;
@@ -205,7 +204,7 @@ pub(super) fn text_of(cell: &Cell, of: &Type) -> Option<String> {
         Cell::Real(number) => number.to_string(),
         Cell::Text(text) => text.clone(),
         Cell::Blob(bytes) => {
-            format!("\\x{}", hex::encode(bytes))
+            format!("\\x{}", const_hex::encode(bytes))
         }
     })
 }
@@ -330,7 +329,7 @@ fn truth(text: &str) -> Option<bool> {
 
 /// Parses bytes in the format `\x00ff`.
 pub(super) fn unhex(text: &str) -> Option<Vec<u8>> {
-    hex::decode(text.strip_prefix("\\x")?)
+    const_hex::decode(text.strip_prefix("\\x")?).ok()
 }
 
 /// Builds the `RowDescription` fields for result columns: name, type, size, and text or binary

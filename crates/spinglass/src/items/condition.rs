@@ -1,6 +1,5 @@
 //! A condition on items. It sees their fields, and the columns of the SQL table `items`.
 
-use std::fmt::Write as _;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use super::Item;
@@ -30,14 +29,10 @@ fn time(at: SystemTime) -> Value {
 }
 
 fn text_or_hex(bytes: &[u8]) -> Value {
-    str::from_utf8(bytes).map_or_else(
-        |_| {
-            let mut hex = String::from("\\x");
-            bytes.iter().for_each(|byte| _ = write!(hex, "{byte:02x}"));
-            Value::text(&hex)
-        },
-        Value::text,
-    )
+    match str::from_utf8(bytes) {
+        Ok(text) => Value::text(text),
+        Err(_) => Value::text(&format!("\\x{}", const_hex::display(bytes))),
+    }
 }
 
 pub(super) struct Condition {

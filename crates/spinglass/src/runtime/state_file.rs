@@ -186,7 +186,7 @@ fn encode(addresses: &[SocketAddr]) -> String {
 
 fn checksum(lines: &str) -> String {
     let Hash(bytes) = spinglass_crypto::hash(Domain::Line, lines.as_bytes());
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+    const_hex::encode(bytes)
 }
 
 /// Reads the saved peer addresses. If the file is damaged, logs a warning and returns none.

@@ -85,8 +85,9 @@ impl Record {
         let invalid = |problem: &str| InvalidSnapshot(format!("key {key:?} {problem}"));
         let value = match (text, hex) {
             (Some(text), None) => Bytes::from(text),
-            (None, Some(hex)) => decode_hex(&hex)
-                .ok_or_else(|| invalid("needs pairs of hexadecimal digits in `hex`"))?,
+            (None, Some(hex)) => const_hex::decode(hex)
+                .map(Bytes::from)
+                .map_err(|_| invalid("needs pairs of hexadecimal digits in `hex`"))?,
             _ => return Err(invalid("needs exactly one of `text` and `hex`")),
         };
         if !(1..=KEY_BYTES_MAX).contains(&key.len()) {
@@ -101,12 +102,6 @@ impl Record {
         let ttl = ttl.map(|ttl| Duration::from_secs(ttl.into()));
         Ok((key, Entry { value, revision: Position(revision), lasts: ttl }))
     }
-}
-
-fn decode_hex(hex: &str) -> Option<Bytes> {
-    let digit = |digit: &u8| char::from(*digit).to_digit(16);
-    let byte = |pair: &[u8]| u8::try_from(digit(pair.first()?)? << 4 | digit(pair.get(1)?)?).ok();
-    hex.as_bytes().chunks(2).map(byte).collect()
 }
 
 fn size((key, entry): &(String, Entry)) -> usize {

@@ -8,7 +8,6 @@ use std::fs::{self, File};
 use std::io::{self, ErrorKind, Write as _};
 use std::path::Path;
 
-use spinglass_agent::hex;
 use spinglass_crypto::certificates::Certificate;
 
 /// Expired certificates are still revoked for this many seconds, since clocks may differ.
@@ -24,7 +23,7 @@ pub(super) fn record(index: &Path, certificate: &Certificate) -> io::Result<()> 
     let mut holder = blake3::Hasher::new();
     holder.update(&certificate.public_key().0).update(certificate.subject().as_bytes());
     holder.update(certificate.uris().join(" ").as_bytes());
-    let (serial, expiry) = (hex::encode(certificate.serial()), certificate.not_after());
+    let (serial, expiry) = (const_hex::encode(certificate.serial()), certificate.not_after());
     let mut file = File::options().create(true).append(true).open(index)?;
     // The first line break ends a line that a full disk may have cut short.
     file.write_all(format!("\n{serial} {expiry} {}", holder.finalize()).as_bytes())?;
@@ -69,13 +68,13 @@ fn gaps(text: &str, serials: &[Vec<u8>]) -> Vec<String> {
     let damaged = damaged.map(|(number, _)| format!("is damaged at line {number}"));
     let listed: Vec<Vec<u8>> = text.lines().filter_map(parse_line).map(|line| line.0).collect();
     let unlisted = serials.iter().filter(|serial| !listed.contains(serial));
-    let unlisted = unlisted.map(|serial| format!("does not list {}", hex::encode(serial)));
+    let unlisted = unlisted.map(|serial| format!("does not list {}", const_hex::encode(serial)));
     damaged.into_iter().chain(unlisted).collect()
 }
 
 fn parse_line(line: &str) -> Option<(Vec<u8>, u64, &str)> {
     let mut words = line.split_whitespace();
-    let (serial, expiry) = (hex::decode(words.next()?)?, words.next()?.parse().ok()?);
+    let (serial, expiry) = (const_hex::decode(words.next()?).ok()?, words.next()?.parse().ok()?);
     let holder = words.next().filter(|holder| blake3::Hash::from_hex(holder).is_ok())?;
     Some((serial, expiry, holder))
 }

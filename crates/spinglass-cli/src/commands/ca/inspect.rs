@@ -5,7 +5,6 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use serde::Serialize;
-use spinglass_agent::hex;
 use spinglass_core::identity::{Certified, TrustDomain};
 use spinglass_crypto::certificates::{
     Certificate, CertificateError, Revocations, Verifier, chain_of, date, load_chain,
@@ -54,7 +53,7 @@ pub(super) fn parse_serial(text: &str) -> Result<Vec<u8>> {
     if digits.is_empty() || digits.len() > 40 || !digits.is_ascii() {
         bail!(advice());
     }
-    hex::decode(&digits).with_context(advice)
+    const_hex::decode(&digits).ok().with_context(advice)
 }
 
 /// The details of a certificate that `ca show` prints.
@@ -107,8 +106,8 @@ impl Shown {
             names: certificate.uris().to_vec(),
             subject: certificate.subject(),
             issuer: certificate.issuer(),
-            serial: hex::encode(certificate.serial()),
-            hash: hex::encode(&certificate.hash().0),
+            serial: const_hex::encode(certificate.serial()),
+            hash: const_hex::encode(certificate.hash().0),
             not_before: certificate.not_before(),
             not_after: certificate.not_after(),
             state,
@@ -140,7 +139,7 @@ impl ShownList {
         Self {
             issuer: list.issuer(),
             this_update: list.this_update(),
-            revoked: list.revoked().map(|(serial, at)| (hex::encode(serial), at)).collect(),
+            revoked: list.revoked().map(|(serial, at)| (const_hex::encode(serial), at)).collect(),
         }
     }
 
@@ -221,7 +220,7 @@ pub(super) fn verify(options: &Verify, format: Format) -> Result<Verdict> {
             reason: None,
             name: Some(certified.name().to_string()),
             scope: Some(certified.scope().to_string()),
-            hash: Some(hex::encode(&certified.hash().0)),
+            hash: Some(const_hex::encode(certified.hash().0)),
             not_before: Some(certified.not_before()),
             not_after: Some(certified.not_after()),
         },

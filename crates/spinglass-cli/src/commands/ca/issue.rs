@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result, bail, ensure};
 use clap::Args;
 use serde::Serialize;
-use spinglass_agent::hex;
 use spinglass_core::crypto::PublicKey;
 use spinglass_core::identity::{Scope, SpiffeId, TrustDomain};
 use spinglass_core::table::ZonePath;
@@ -116,7 +115,7 @@ impl Created {
             name: name.to_string(),
             certificate: paths.0,
             key: paths.1,
-            serial: hex::encode(issued.serial()),
+            serial: const_hex::encode(issued.serial()),
             not_after: issued.not_after(),
             not_after_date: date(issued.not_after()),
         }
@@ -317,7 +316,7 @@ pub(super) fn revoke(options: &Revoke, format: Format) -> Result<Verdict> {
     folder::write(&folder.revoked(), &list.pem(), true)?;
     let report = Revoked {
         list: folder.revoked(),
-        revoked: serials.iter().map(|serial| hex::encode(serial)).collect(),
+        revoked: serials.iter().map(const_hex::encode).collect(),
         all: list.revoked().count(),
     };
     format.print(&report, |report| {

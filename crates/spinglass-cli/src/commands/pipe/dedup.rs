@@ -9,7 +9,6 @@ use std::time::Instant;
 
 use spinglass::internal::{stream_key, topic_id};
 use spinglass::{Incarnation, MemberId, StreamId};
-use spinglass_agent::hex;
 
 use crate::socket::delivery::{Delivery, DeliveryKind, SharedText};
 
@@ -115,7 +114,7 @@ impl Dedup {
             &(Position, Instant),
         )| {
             let topic = if *for_all { topic_id(topic).for_all() } else { topic_id(topic) };
-            let sender = MemberId(hex::decode(from)?.try_into().ok()?);
+            let sender = MemberId(const_hex::decode_to_array(from.as_bytes()).ok()?);
             let stream = StreamId { topic, sender, incarnation: Incarnation(*incarnation) };
             Some((*changed, stream_key(&stream), *packet))
         };

@@ -8,10 +8,10 @@ use anyhow::{Context as _, Result, bail};
 use clap::Args;
 use spinglass::Value;
 use spinglass::rpc::{TIMEOUT_DEFAULT, TIMEOUT_DEFAULT_MAX, TIMEOUT_MAX};
+use spinglass_agent::duration;
 use spinglass_agent::escape::plain;
 use spinglass_agent::requests::{RepliesInfo, ReplyInfo};
 use spinglass_agent::types::ValueInfo;
-use spinglass_agent::{duration, hex};
 use tokio::time::timeout;
 
 use super::link::{Link, OwnMember, first_answer, to_agent};
@@ -133,7 +133,7 @@ fn print_all(all: &RepliesInfo, format: Format) -> Result<()> {
 fn payload(reply: &ReplyInfo) -> Vec<u8> {
     match &reply.payload {
         ValueInfo::Text(text) => text.clone().into_bytes(),
-        ValueInfo::Hex(digits) => hex::decode(digits).unwrap_or_default(),
+        ValueInfo::Hex(digits) => const_hex::decode(digits).unwrap_or_default(),
     }
 }
 

@@ -1,7 +1,7 @@
 //! Names of objects: the root of the hash tree and the size, so that an agent with the name can
 //! check every byte, from any source.
 
-use alloc::string::{String, ToString as _};
+use alloc::string::ToString as _;
 use alloc::vec::Vec;
 use core::fmt;
 
@@ -19,7 +19,6 @@ pub const PIECE_BYTES: usize = 896;
 
 /// Prefix of a text that names an object.
 const PREFIX: &str = "object:";
-const HASH_DIGITS: usize = 32;
 
 /// The content address of an object: its Merkle root and its size.
 ///
@@ -43,19 +42,10 @@ impl ObjectName {
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
         let (digits, bytes) = text.strip_prefix(PREFIX)?.split_once(':')?;
-        let (pairs, rest) = digits.as_bytes().as_chunks::<2>();
-        if digits.len() != HASH_DIGITS || !rest.is_empty() {
-            return None;
-        }
-        let mut root = Hash::default();
-        for (byte, [high, low]) in root.0.iter_mut().zip(pairs) {
-            *byte = hex_digit(*high)? << 4 | hex_digit(*low)?;
-        }
-        let is_number = bytes.bytes().all(|byte| byte.is_ascii_digit());
+        let root = Hash(const_hex::decode_to_array(digits).ok()?);
         let name = Self::new(root, bytes.parse().ok()?)?;
-        // A sign or a leading zero would be another text for the same number.
-        let has_one_form = is_number && (bytes == "0" || !bytes.starts_with('0'));
-        has_one_form.then_some(name)
+        // Capitals, a sign or a leading zero would be another text for the same name.
+        (name.to_string() == text).then_some(name)
     }
 
     /// The object that a row's value names, if it names one.
@@ -124,16 +114,7 @@ impl ObjectName {
 
 impl fmt::Display for ObjectName {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let digits: String = self.root.0.iter().map(|byte| alloc::format!("{byte:02x}")).collect();
-        write!(formatter, "{PREFIX}{digits}:{}", self.bytes)
-    }
-}
-
-const fn hex_digit(byte: u8) -> Option<u8> {
-    match byte {
-        b'0'..=b'9' => Some(byte - b'0'),
-        b'a'..=b'f' => Some(byte - b'a' + 10),
-        _ => None,
+        write!(formatter, "{PREFIX}{}:{}", const_hex::display(self.root.0), self.bytes)
     }
 }
 

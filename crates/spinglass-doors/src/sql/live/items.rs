@@ -9,7 +9,7 @@ use spinglass::items::Item;
 use spinglass::{Pattern, Row, Time, Value};
 use spinglass_agent::items::Listing;
 use spinglass_agent::json::row_to_json;
-use spinglass_agent::{ErrorKind, Result, hex};
+use spinglass_agent::{ErrorKind, Result};
 
 use super::{ATTRIBUTES_MAX, Attributes, Live, Shape, Source, named, see};
 use crate::sql::fleet_tables::FleetTable;
@@ -42,7 +42,7 @@ const COLUMNS: [Column; 10] = [
     ("fields", Holds::List, |it, _| Json::Object(row_to_json(&it.fields())).to_string().into()),
     ("payload", Holds::Text, |it, _| match str::from_utf8(it.payload()) {
         Ok(text) => Cell::Text(text.into()),
-        Err(_) => Cell::Text(format!("\\x{}", hex::encode(it.payload()))),
+        Err(_) => Cell::Text(format!("\\x{}", const_hex::encode(it.payload()))),
     }),
 ];
 
