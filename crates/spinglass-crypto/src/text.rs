@@ -1,73 +1,74 @@
-//! Text files that people edit: keys, certificates, rules, settings. Editors, shells and
-//! spreadsheets save them in different encodings, often with a byte-order mark.
+//! Text files that people edit: keys, certificates, rules, settings. They are in UTF-8, unless a
+//! byte-order mark says UTF-16, as in files from Notepad and PowerShell.
 
 use std::fs;
 use std::io::{self, Error, ErrorKind};
 use std::path::Path;
 
-/// The byte-order mark that some editors write before UTF-8.
-const UTF8_MARK: &[u8] = b"\xef\xbb\xbf";
-/// The byte-order marks of UTF-16: little-endian, big-endian.
-const UTF16_MARKS: [&[u8]; 2] = [b"\xff\xfe", b"\xfe\xff"];
+use encoding_rs::UTF_8;
+use zeroize::Zeroizing;
 
-/// Reads a text file, without a byte-order mark before UTF-8.
+/// Reads a text file.
 ///
 /// # Errors
-/// The file can't be read, or is not in UTF-8: the error then says where, and what to do.
+/// The file can't be read, or is in another encoding: the error then says where, and what to do.
 pub fn read_text(path: &Path) -> io::Result<String> {
-    text_of(fs::read(path)?)
+    text_of(&Zeroizing::new(fs::read(path)?))
 }
 
-/// Reads a PEM file, which may have other text around its PEM blocks.
+/// Reads a PEM file, as [`pem_of`] decodes it.
 ///
 /// # Errors
-/// The file can't be read, or is in UTF-16.
+/// The file can't be read.
 pub fn read_pem(path: &Path) -> io::Result<Vec<u8>> {
-    unmarked(fs::read(path)?)
+    Ok(pem_of(&Zeroizing::new(fs::read(path)?)))
 }
 
-/// Removes a byte-order mark before UTF-8, and refuses UTF-16.
-pub(crate) fn unmarked(mut bytes: Vec<u8>) -> io::Result<Vec<u8>> {
-    // In UTF-16 without a mark, one of the two bytes of a Latin letter is zero.
-    let has_zeros = matches!(bytes.as_slice(), [0, 1..=255, ..] | [1..=255, 0, ..]);
-    if has_zeros || UTF16_MARKS.iter().any(|mark| bytes.starts_with(mark)) {
-        return Err(Error::new(ErrorKind::InvalidData, "it is in UTF-16: save it as UTF-8"));
-    }
-    if bytes.starts_with(UTF8_MARK) {
-        bytes.drain(..UTF8_MARK.len());
-    }
-    Ok(bytes)
+/// Decodes a PEM file to UTF-8. The text around its blocks may be in any encoding.
+#[must_use]
+pub fn pem_of(bytes: &[u8]) -> Vec<u8> {
+    let (text, ..) = UTF_8.decode(bytes);
+    text.into_owned().into_bytes()
 }
 
 /// Decodes a file's bytes as [`read_text`] does.
 ///
 /// # Errors
-/// The bytes are not in UTF-8.
-pub fn text_of(bytes: Vec<u8>) -> io::Result<String> {
-    String::from_utf8(unmarked(bytes)?).map_err(|error| {
-        let before = error.as_bytes().get(..error.utf8_error().valid_up_to()).unwrap_or_default();
-        let line = 1 + before.iter().filter(|byte| **byte == b'\n').count();
-        let what = format!("line {line} is not valid UTF-8: save it as UTF-8");
-        Error::new(ErrorKind::InvalidData, what)
-    })
+/// The bytes are in another encoding.
+pub fn text_of(bytes: &[u8]) -> io::Result<String> {
+    let (text, encoding, has_errors) = UTF_8.decode(bytes);
+    if has_errors {
+        let intact = text.split(char::REPLACEMENT_CHARACTER).next().unwrap_or_default();
+        let line = 1 + intact.matches('\n').count();
+        let what = format!("line {line} is not valid {}: save it as UTF-8", encoding.name());
+        return Err(Error::new(ErrorKind::InvalidData, what));
+    }
+    Ok(text.into_owned())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn utf_16(text: &str, order: fn(u16) -> [u8; 2]) -> Vec<u8> {
+        text.encode_utf16().flat_map(order).collect()
+    }
+
     #[test]
-    fn a_byte_order_mark_is_stripped_and_other_encodings_are_rejected() {
-        let text = |bytes: &[u8]| text_of(bytes.to_vec()).map_err(|error| error.to_string());
-        assert_eq!(text(b"\xef\xbb\xbfa = 1\r\n").as_deref(), Ok("a = 1\r\n"));
-        assert_eq!(text("é".as_bytes()).as_deref(), Ok("é"));
-        assert_eq!(text(b"").as_deref(), Ok(""));
-        let units = || "a = 1".encode_utf16();
-        let little: Vec<u8> = units().flat_map(u16::to_le_bytes).collect();
-        let big: Vec<u8> = units().flat_map(u16::to_be_bytes).collect();
-        for bytes in [&b"\xff\xfe"[..], b"\xfe\xff", &little, &big] {
-            assert!(text(bytes).unwrap_err().contains("UTF-16: save it as UTF-8"));
+    fn a_byte_order_mark_chooses_the_encoding() {
+        let (text, marked) = ("é = 1\r\n", "\u{feff}é = 1\r\n");
+        let [little, big] = [u16::to_le_bytes, u16::to_be_bytes].map(|it| utf_16(marked, it));
+        for bytes in [text.as_bytes(), marked.as_bytes(), &little, &big] {
+            assert_eq!(text_of(bytes).unwrap(), text);
+            assert_eq!(pem_of(bytes), text.as_bytes());
         }
-        assert!(text(b"a\nb = \"Z\xfcrich\"").unwrap_err().contains("line 2"));
+        assert_eq!(text_of(b"").unwrap(), "");
+    }
+
+    #[test]
+    fn another_encoding_is_refused_with_its_line_except_around_pem() {
+        let latin_1 = b"a\nb = \"Z\xfcrich\"\nblock";
+        assert!(text_of(latin_1).unwrap_err().to_string().contains("line 2"));
+        assert!(pem_of(latin_1).ends_with(b"\nblock"));
     }
 }

@@ -6,6 +6,8 @@ use std::sync::atomic::Ordering;
 use spinglass_core::internal::functions_revision;
 use spinglass_crypto::{GroupKeys, KeyError, SigningKey};
 
+pub use spinglass_crypto::{read_pem, text_of};
+
 use crate::account::key::UserKey;
 pub use crate::account::{
     create_private_directory, machine_directory, meeting_point, note_hardware, state_home,

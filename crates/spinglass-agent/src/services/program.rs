@@ -87,8 +87,8 @@ impl Question {
     /// It fails, is too slow, or gives no weight for each instance.
     pub async fn ask(&self, command: &str) -> Result<Weights, String> {
         let said = self.output(command).await.map_err(|error| error.to_string())?;
-        let said = said.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&said);
-        let Answer { weights } = serde_json::from_slice(said)
+        let said = spinglass::internal::text_of(&said).map_err(|error| error.to_string())?;
+        let Answer { weights } = serde_json::from_str(&said)
             .map_err(|error| format!(r#"it must print {{"weights": [100, 0]}}: {error}"#))?;
         if weights.len() != self.names.len() {
             return Err(format!(

@@ -61,10 +61,9 @@ fn read_roots(file: &Path) -> Result<RootCertStore, String> {
     if !metadata.is_file() || metadata.len() > CA_BYTES_MAX {
         return Err("not a regular file of at most 1 MiB".into());
     }
-    let bytes = std::fs::read(file).map_err(|error| error.to_string())?;
-    let pem = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
+    let pem = spinglass::internal::read_pem(file).map_err(|error| error.to_string())?;
     let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(CertificateDer::pem_slice_iter(pem).map_while(Result::ok));
+    roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&pem).map_while(Result::ok));
     if roots.is_empty() { Err("no certificate in PEM".into()) } else { Ok(roots) }
 }
 

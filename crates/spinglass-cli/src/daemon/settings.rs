@@ -546,7 +546,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_files_accept_a_bom_and_crlf_but_not_utf16() {
+    fn settings_files_accept_a_bom_crlf_and_utf16() {
         let text = "name = \"a\"\r\nrotate-every\t= \"1d\"\r\ntrust = \"r\"\r\n\
                     certificate = \"c\"\r\nidentity = \"i\"\r\n";
         let marked = [b"\xef\xbb\xbf", text.as_bytes()].concat();
@@ -556,7 +556,7 @@ mod tests {
         let differences = plain.differences(&marked);
         assert_eq!(differences, ["config"; 0]);
         let wide: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
-        let error = wrong("wide", &[&b"\xff\xfe"[..], &wide].concat(), "");
-        assert!(error.contains("save it as UTF-8"), "{error}");
+        let wide = given_by("wide", &[&b"\xff\xfe"[..], &wide].concat(), "").unwrap();
+        assert_eq!(plain.differences(&wide), ["config"; 0]);
     }
 }

@@ -138,7 +138,7 @@ async fn execute(path: &Path) -> Result<String> {
 
 fn bounded(bytes: Vec<u8>) -> Result<String> {
     ensure!(bytes.len() as u64 <= BYTES_MAX, "it gives more than {} KiB", BYTES_MAX >> 10);
-    Ok(text_of(bytes)?)
+    Ok(text_of(&bytes)?)
 }
 
 #[cfg(test)]

@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 
 use spinglass_core::identity::{NameError, Refusal, Scope};
 
-use crate::text::unmarked;
+use crate::text::pem_of;
 
 pub use authority::{Authority, BACKDATED_S, Lifetime};
 pub use certificate::{Certificate, chain_of, load_chain, parse_chain, read_public_key};
@@ -139,5 +139,5 @@ fn read_file(path: &Path) -> Result<Vec<u8>, CertificateError> {
     let file = std::fs::File::open(path).map_err(io)?;
     let mut bytes = Vec::new();
     file.take(FILE_BYTES_MAX).read_to_end(&mut bytes).map_err(io)?;
-    unmarked(bytes).map_err(io)
+    Ok(pem_of(&bytes))
 }

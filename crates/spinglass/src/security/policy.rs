@@ -118,10 +118,12 @@ impl PolicyFile {
     pub fn load(path: &Path) -> Result<Self, PolicyError> {
         let mut bytes = Vec::new();
         let limit = FILE_BYTES_MAX as u64 + 1;
-        let read = File::open(path).and_then(|file| file.take(limit).read_to_end(&mut bytes));
-        let text = read
-            .and_then(|_| text_of(bytes))
-            .map_err(|source| PolicyError::Io { path: path.into(), source })?;
+        let io = |source| PolicyError::Io { path: path.into(), source };
+        File::open(path).and_then(|file| file.take(limit).read_to_end(&mut bytes)).map_err(io)?;
+        if bytes.len() > FILE_BYTES_MAX {
+            return Err(PolicyError::TooLarge(path.into()));
+        }
+        let text = text_of(&bytes).map_err(io)?;
         Self::parse(&text, path)
     }
 

@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
+use spinglass_crypto::text_of;
 
 use super::command::KeyChange;
 use super::state::{
@@ -167,11 +168,8 @@ impl Snapshot {
     /// # Errors
     /// The document is incomplete or invalid, or would not fit the store.
     pub fn from_json(json: &[u8]) -> Result<Self, InvalidSnapshot> {
-        if json.starts_with(b"\xff\xfe") || json.starts_with(b"\xfe\xff") {
-            return Err(InvalidSnapshot("it is in UTF-16: save it as UTF-8".into()));
-        }
-        let json = json.strip_prefix("\u{feff}".as_bytes()).unwrap_or(json);
-        let Document { format, version, revision, prefix, keys } = serde_json::from_slice(json)
+        let json = text_of(json).map_err(|error| InvalidSnapshot(error.to_string()))?;
+        let Document { format, version, revision, prefix, keys } = serde_json::from_str(&json)
             .map_err(|error| InvalidSnapshot(error.to_string().replace(char::is_control, " ")))?;
         if (format.as_str(), version) != (FORMAT, VERSION) {
             return Err(InvalidSnapshot(format!(
