@@ -118,6 +118,8 @@ pub(super) async fn run(
     let mut client = AgentClient { program, options, index, socket, children, input: None, unread };
     let mut agent = client.command(&["agent", "--log-level", "error", "--http", http::ADDRESS]);
     agent.arg("--group-key").arg(key).arg("--http-token").arg(token).arg("--data-dir").arg(data);
+    // The agent marks its socket there, and must leave nothing in the user's directory.
+    agent.env("XDG_STATE_HOME", folder);
     agent.args([format!("--bind={address}"), format!("--name=n{index}")]);
     agent.args(setup.seeds.iter().map(|seed| format!("--seeds={seed}")));
     if let Some(group) = setup.multicast {
