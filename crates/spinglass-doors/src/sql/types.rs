@@ -329,7 +329,9 @@ fn truth(text: &str) -> Option<bool> {
 
 /// Parses bytes in the format `\x00ff`.
 pub(super) fn unhex(text: &str) -> Option<Vec<u8>> {
-    const_hex::decode(text.strip_prefix("\\x")?).ok()
+    // The decoder would skip a leading `0x`, which PostgreSQL does not.
+    let digits = text.strip_prefix("\\x").filter(|digits| !digits.contains(['x', 'X']))?;
+    const_hex::decode(digits).ok()
 }
 
 /// Builds the `RowDescription` fields for result columns: name, type, size, and text or binary

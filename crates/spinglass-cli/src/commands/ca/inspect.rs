@@ -50,7 +50,7 @@ pub(super) fn parse_serial(text: &str) -> Result<Vec<u8>> {
     let digits: String = text.chars().filter(|c| *c != ':').collect();
     let digits = if digits.len() % 2 == 1 { format!("0{digits}") } else { digits };
     let advice = || format!("invalid serial number {text:?}: use up to 40 hexadecimal digits");
-    if digits.is_empty() || digits.len() > 40 || !digits.is_ascii() {
+    if digits.is_empty() || digits.len() > 40 || !digits.bytes().all(|it| it.is_ascii_hexdigit()) {
         bail!(advice());
     }
     const_hex::decode(&digits).ok().with_context(advice)
