@@ -268,7 +268,7 @@ impl Node {
         Ok(())
     }
 
-    /// Verifies and keeps a row that tells of a lost zone.
+    /// Verifies and keeps a row that reports a lost zone.
     pub(super) fn on_lost_row(
         &mut self,
         row: UnverifiedRow<'_>,

@@ -59,7 +59,7 @@ impl Table {
         if partners.is_empty() || !is_newcomer && !self.has_lost_zones() {
             return;
         }
-        // Until it has the live zones' rows, this agent could not tell which of them have returned.
+        // Until it has the live zones' rows, this agent cannot know which zones have returned.
         if self.is_synchronized() && self.agents_in_all() > 1 && self.join.exchanges.advance() {
             let held = self.lost_rows().map(|row| row.short_hash()).collect();
             let request = [Frame::LostRequest(LostRequest { is_newcomer, held })];

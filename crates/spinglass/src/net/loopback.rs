@@ -33,7 +33,7 @@ pub(crate) enum Binding {
     Final,
     /// It is on loopback because no address was given.
     LoopbackByDefault,
-    /// It was told to bind to loopback.
+    /// Its options bind it to loopback.
     LoopbackByChoice,
 }
 

@@ -204,7 +204,7 @@ impl Remote {
         }
     }
 
-    /// Tells the server that the caller of a write still waits, and reads the server's clock.
+    /// Extends the expiry of a write whose caller still waits, and reads the server's clock.
     async fn extend(&self, write: u64) {
         let expiry = self.expiry().unwrap_or_default();
         match self.ask(Call::Extend { write, expiry }).await {

@@ -157,7 +157,7 @@ impl Server {
         Ok(())
     }
 
-    /// Tells `spinglass leave`, if that has stopped the agent, what has failed meanwhile.
+    /// Reports a failed stop to `spinglass leave`, if that has stopped the agent.
     pub(crate) async fn report_failed_stop(&self, error: &anyhow::Error) {
         if let Some(leaver) = self.leaver.lock().await.as_mut() {
             // The command may have been interrupted.

@@ -171,7 +171,7 @@ frames! {
         SIGNAL = 60: Signal(SignedSignal<'a>),
         /// A request to a publisher about its history, or the answer.
         HISTORY = 61: History(HistoryMessage),
-        /// A request for the rows that tell of lost zones.
+        /// A request for the rows of lost zones.
         LOST_REQUEST = 62: LostRequest(LostRequest),
         /// The last row of a lost zone, or the tombstone that has removed one, not yet verified.
         LOST_ROW = 63: LostRow(UnverifiedRow<'a>),

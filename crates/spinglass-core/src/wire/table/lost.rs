@@ -1,4 +1,4 @@
-//! The request for the rows that tell of lost zones.
+//! The request for the rows of lost zones.
 
 use alloc::vec::Vec;
 

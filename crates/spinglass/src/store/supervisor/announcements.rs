@@ -62,7 +62,7 @@ impl Facts {
             || leader.prefers_others_to(&self.host)
     }
 
-    /// Whether this agent should tell the fleet of a store that has lost its leader. New agents ask
+    /// Whether this agent should announce a store that has lost its leader. New agents ask
     /// only at their start, which an agent that is apart from them then misses.
     ///
     /// All such agents listen to each other and wait for different times, as in IGMP, so that about
