@@ -389,8 +389,7 @@ impl MulticastConfig {
     }
 
     /// Returns the send rate limit, in bytes per second, that applies without flow control
-    /// feedback. It is the configured rate or, by default, one that receivers running version 0.1.0
-    /// can buffer.
+    /// feedback. It is the configured rate or, by default, one that fits a receiver's buffers.
     pub(crate) const fn unguided_rate(&self) -> u64 {
         if self.send_rate == SEND_RATE { UNGUIDED_RATE } else { self.send_rate }
     }

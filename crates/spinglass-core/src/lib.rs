@@ -32,7 +32,6 @@ pub mod adhoc;
 mod budget;
 mod clock;
 mod compact;
-mod compat;
 mod config;
 mod error;
 mod event;
@@ -53,7 +52,6 @@ mod trickle;
 pub mod wire;
 mod zone;
 
-pub use compat::Call;
 pub use config::{
     Checked, Config, ConfigError, DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_MIN, DetectorConfig,
     DiscoveryConfig, Dissemination, Keep, LinkConfig, MESSAGE_BYTES_MAX, MembersConfig,
@@ -74,6 +72,7 @@ pub use members::discovery::SEEDS_MAX;
 pub use members::{detector, path};
 pub use multicast::format::draft::{BadHeader, Draft, HEADERS_BYTES_MAX, TooLarge};
 pub use multicast::{MessageBatch, plan};
+pub use node::call::Call;
 pub use node::driver::{Driver, Host};
 pub use node::record;
 pub use node::{DIRECTIVES_TOPIC, Direct, Identity, NAME_BYTES_MAX, Node, REPLY_PORT_TTL, Signal};
@@ -117,18 +116,6 @@ pub mod internal {
     #[must_use]
     pub fn largest_hub_zone(node: &crate::Node) -> &[SocketAddr] {
         node.table().largest_hub_zone()
-    }
-
-    /// Whether all agents accept a row of this node that names forwarders.
-    #[must_use]
-    pub fn may_name_forwarders(node: &crate::Node) -> bool {
-        node.may_name_forwarders()
-    }
-
-    /// Whether all members announce the wire forms that version 0.1.3 lacks.
-    #[must_use]
-    pub const fn is_fleet_upgraded(node: &crate::Node) -> bool {
-        node.table().may_be_quiet()
     }
 
     /// Whether the node still fetches the list or the rules of a directive.

@@ -8,6 +8,4 @@ mod certificates;
 mod epochs;
 #[path = "key_files/main.rs"]
 mod key_files;
-#[path = "released/main.rs"]
-mod released;
 mod wire_vectors;

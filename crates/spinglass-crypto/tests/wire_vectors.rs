@@ -2,7 +2,6 @@
 //! sources, and decode them again. `SPINGLASS_BLESS=1` writes them.
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here fails the test")]
-#![expect(deprecated, reason = "released functions make the same bytes")]
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -164,19 +163,19 @@ fn table_frames() -> Vectors {
     let [agent, zone, function] = rows.collect::<Vec<_>>().try_into().unwrap();
     let subject = verdict().subject;
     BTreeMap::from([
-        ("frame-table-digest", bytes(|buffer| frame::put_table_digest(&table_digest(), buffer))),
-        ("frame-inventory", bytes(|buffer| frame::put_inventory(&inventory(), buffer))),
-        ("frame-want", bytes(|buffer| frame::put_want(&want, buffer))),
+        ("frame-table-digest", bytes(|buffer| Frame::TableDigest(table_digest()).encode(buffer))),
+        ("frame-inventory", bytes(|buffer| Frame::Inventory(inventory()).encode(buffer))),
+        ("frame-want", bytes(|buffer| Frame::Want(want).encode(buffer))),
         ("frame-row-agent", agent),
         ("frame-row-zone", zone),
         ("frame-row-function", function),
-        ("frame-probe", bytes(|buffer| frame::put_probe(NUMBER, buffer))),
-        ("frame-answer", bytes(|buffer| frame::put_answer(NUMBER, buffer))),
+        ("frame-probe", bytes(|buffer| Frame::Probe(NUMBER).encode(buffer))),
+        ("frame-answer", bytes(|buffer| Frame::Answer(NUMBER).encode(buffer))),
         ("frame-time", bytes(|buffer| Frame::Time(time_report()).encode(buffer))),
-        ("frame-doubt", bytes(|buffer| frame::put_doubt(subject, buffer))),
-        ("frame-path-question", bytes(|buffer| frame::put_path_question(&question(), buffer))),
-        ("frame-path-answer", bytes(|buffer| frame::put_path_answer(&answer(), buffer))),
-        ("frame-accusations", bytes(|buffer| frame::put_accusations(&verdict(), buffer))),
+        ("frame-doubt", bytes(|buffer| Frame::Doubt(subject).encode(buffer))),
+        ("frame-path-question", bytes(|buffer| Frame::PathQuestion(question()).encode(buffer))),
+        ("frame-path-answer", bytes(|buffer| Frame::PathAnswer(answer()).encode(buffer))),
+        ("frame-accusations", bytes(|buffer| Frame::Accusations(verdict()).encode(buffer))),
         ("frame-pace-ask", bytes(|buffer| Frame::PaceAsk(PACE_ASK).encode(buffer))),
         ("frame-pace-tell", bytes(|buffer| Frame::PaceTell(PACE_REPORT).encode(buffer))),
     ])
@@ -248,7 +247,7 @@ fn datagrams() -> [Vec<u8>; 2] {
     let mut sealed = |long| {
         bytes(|buffer| {
             let begun = link.begin(long, buffer);
-            frame::put_who_is(&[], buffer);
+            Frame::WhoIs(vec![]).encode(buffer);
             link.seal(&begun, buffer, &mut crypto);
         })
     };
@@ -286,17 +285,17 @@ fn made() -> Vectors {
         ("boot", name.0.to_vec()),
         ("datagram-long", long),
         ("datagram-short", short),
-        ("frame-reply-port", bytes(|buffer| frame::put_reply_port(PORT, buffer))),
+        ("frame-reply-port", bytes(|buffer| Frame::ReplyPort(PORT).encode(buffer))),
         (
             "frame-proven",
             bytes(|buffer| frame::put_proven(buffer, |buffer| proven().encode(buffer))),
         ),
-        ("frame-whose", bytes(|buffer| frame::put_whose(&[boot().sender], buffer))),
-        ("frame-key-ask", bytes(|buffer| frame::put_key_ask(&key_ask(), buffer))),
+        ("frame-whose", bytes(|buffer| Frame::Whose(vec![boot().sender]).encode(buffer))),
+        ("frame-key-ask", bytes(|buffer| Frame::KeyAsk(key_ask()).encode(buffer))),
         ("record-certified", bytes(|buffer| certified_record().encode(buffer))),
-        ("frame-what-topic", bytes(|buffer| frame::put_what_topic(&[stream().topic], buffer))),
-        ("frame-topic", bytes(|buffer| frame::put_topic("wire", buffer))),
-        ("frame-who-is", bytes(|buffer| frame::put_who_is(&[boot().sender], buffer))),
+        ("frame-what-topic", bytes(|buffer| Frame::WhatTopic(vec![stream().topic]).encode(buffer))),
+        ("frame-topic", bytes(|buffer| Frame::Topic("wire").encode(buffer))),
+        ("frame-who-is", bytes(|buffer| Frame::WhoIs(vec![boot().sender]).encode(buffer))),
         ("record", bytes(|buffer| record().encode(buffer))),
         ("packet-0", first),
         ("packet-1", second),

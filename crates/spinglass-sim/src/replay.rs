@@ -13,6 +13,7 @@ use std::collections::VecDeque;
 use std::net::SocketAddr;
 
 use serde::Serialize;
+use spinglass_core::Call;
 use spinglass_core::record::{Beginnings, Entry, VERSION, is_cut_off};
 use spinglass_core::{Datagram, Event, Node, Now};
 
@@ -151,7 +152,7 @@ impl<'a> Recording<'a> {
                 Entry::Sealed { frames, bytes } => Answer::Sealed(frames, bytes),
                 Entry::Opened(frames) => Answer::Opened(frames.map(Into::into)),
                 step => {
-                    has_left |= matches!(step, Entry::Leave { .. });
+                    has_left |= matches!(step, Entry::Call { call: Call::Leave, .. });
                     read.steps.push((entry, step));
                     continue;
                 }
@@ -191,12 +192,12 @@ impl Replay {
     /// Replays one recorded input, or checks one recorded output against the node's. Returns a
     /// description of any mismatch.
     fn step(&mut self, step: Entry<'_>) -> Option<String> {
-        if let Some((now, call)) = step.call() {
-            self.now = now;
-            call.make(&mut self.node, now);
-            return None;
-        }
         match step {
+            Entry::Call { now, call } => {
+                self.now = now;
+                call.make(&mut self.node, now);
+                None
+            }
             Entry::Datagrams { now, datagrams } => {
                 self.now = now;
                 self.datagrams(now, &datagrams);

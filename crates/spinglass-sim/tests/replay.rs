@@ -5,6 +5,7 @@ use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use spinglass::{Config, Event, NewFunction, Node, ReplyPorts, SigningKey, ZonePath};
+use spinglass_core::Call;
 use spinglass_core::identity::{SpiffeId, TrustDomain};
 use spinglass_core::record::Entry;
 use spinglass_crypto::certificates::{Authority, Lifetime};
@@ -81,10 +82,10 @@ fn a_node_recording_made_on_real_sockets_replays_byte_for_byte() {
     let mut rest = recording.as_slice();
     while let Ok((entry, length)) = Entry::decode(rest) {
         match entry {
-            Entry::AddSeeds { .. } => verbs.0 += 1,
-            Entry::SetAttributes { .. } => verbs.1 += 1,
-            Entry::SetSummary { .. } => verbs.2 += 1,
-            Entry::SetReplyPort { .. } => verbs.3 += 1,
+            Entry::Call { call: Call::AddSeeds { .. }, .. } => verbs.0 += 1,
+            Entry::Call { call: Call::SetAttributes { .. }, .. } => verbs.1 += 1,
+            Entry::Call { call: Call::SetSummary { .. }, .. } => verbs.2 += 1,
+            Entry::Call { call: Call::SetReplyPort { .. }, .. } => verbs.3 += 1,
             _ => (),
         }
         rest = &rest[length..];

@@ -12,6 +12,7 @@ use bytes::Bytes;
 use spinglass::{
     Builder, Config, Event, GroupKeys, Node, ReplyPorts, Seen, SigningKey, StartError, Subscription,
 };
+use spinglass_core::Call;
 use spinglass_core::Reject;
 use spinglass_core::record::Entry;
 use spinglass_testbed::{HANG_LIMIT, patiently, wait_until};
@@ -389,7 +390,7 @@ async fn a_nodes_recording_contains_its_start_delivered_messages_and_departure()
         rest = &rest[length..];
     }
     assert!(entries.iter().any(|entry| matches!(entry, Entry::Beginnings(_))));
-    assert!(entries.iter().any(|entry| matches!(entry, Entry::Leave { .. })));
+    assert!(entries.iter().any(|entry| matches!(entry, Entry::Call { call: Call::Leave, .. })));
     let is_the_message = |entry: &Entry<'_>| match entry {
         Entry::Event { event: spinglass_core::Event::Message(message) } => {
             message.payload == "to be remembered"

@@ -16,7 +16,6 @@ pub(super) enum Problem {
     Gap,
     RetainedFull,
     WillLost,
-    NotForwarded,
     NoPatterns,
     Replication,
     Disk,
@@ -57,11 +56,6 @@ impl Problem {
                 "mqtt_will_lost",
                 format!("A will on {detail:?} has not reached all subscribers: a queue is full."),
                 "Check the network, and that the workers of queue groups keep up.",
-            ),
-            Self::NotForwarded => (
-                "mqtt_topics_not_forwarded",
-                format!("Too many MQTT topics have other subscribers, who miss {detail:?}."),
-                "Subscribe by MQTT or as a queue group. A restart of this agent resets the count.",
             ),
             Self::NoPatterns => (
                 "mqtt_no_patterns",

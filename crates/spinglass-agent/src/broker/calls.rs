@@ -23,8 +23,7 @@ pub(super) enum Call {
     /// connection timestamp. The response lists the sessions that it holds, after they are saved to
     /// its disk.
     HandOver(Vec<(ClientKey, Stamp)>),
-    /// Like `Copy`, for a client that is connecting, with or without a clean start. Version 0.1.3
-    /// knows neither this call nor the next.
+    /// Like `Copy`, for a client that is connecting, with or without a clean start.
     Connect(ClientKey, Range<Stamp>, bool),
     /// Asks for a [`ReplicaPage`].
     Changes(Changes),

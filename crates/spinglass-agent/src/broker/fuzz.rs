@@ -5,7 +5,7 @@ use std::task::Waker;
 
 use super::calls::{Call, Changes, Page, SessionCopy};
 use super::codec::Codec;
-use super::records::{Claim, SessionRecord};
+use super::records::SessionRecord;
 use super::state::{Answer, Link, Rules, State};
 use super::wire::{Envelope, Heartbeat, Presence};
 use super::{Connect, Limits, Message, Rights, SubscribeOptions, log};
@@ -131,7 +131,6 @@ fn exchange(state: &mut State, (operation, agent, client): (u8, u64, u64), body:
             }
         }
         2 => {
-            Claim::parse(body).into_iter().for_each(|it| state.receive_claim(agent, client, it));
             let changes =
                 Changes { run: state.run, since: 0, completed: None, wants_first_messages: true };
             let page = state.changes(changes).and_then(|page| patched(&page, body));

@@ -69,7 +69,7 @@ impl Codec for SessionRecord {
     }
 }
 
-/// The ancestry of a session in version 0.1.3, which merges copies by it. Only `created` is read.
+/// The ancestry of a session, as its file has it. Only `created` is read.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) struct Lineage {
     pub(super) created: Stamp,
@@ -81,20 +81,11 @@ pub(super) struct Lineage {
 codec!(Lineage { created, replaces, merged, connections, forgotten });
 
 impl Lineage {
-    /// Shows version 0.1.3 that a session needs nothing from its copies before `epoch`.
+    /// Of a session that needs nothing from its copies before `epoch`.
     pub(super) fn covering(created: Stamp, epoch: Stamp) -> Self {
         Self { created, replaces: created.saturating_sub(1), forgotten: epoch, ..Self::default() }
     }
 }
-
-/// The item by which version 0.1.3 learns who has a session. Without a lineage, it has ended.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Claim {
-    pub(super) run: Stamp,
-    pub(super) connection: Stamp,
-    pub(super) lineage: Option<Lineage>,
-}
-codec!(Claim { run, connection, lineage });
 
 /// The saved record of an MQTT session's rarely changing state, such as its user and subscriptions.
 /// Its fields mirror those of `Session`.
@@ -105,7 +96,7 @@ pub(super) struct Head {
     pub(super) rights: Rights,
     pub(super) epoch: Stamp,
     pub(super) lineage: Lineage,
-    /// Only version 0.1.3 uses this and `subscribed_at`.
+    /// This and `subscribed_at` are part of the file's format, and are not used.
     pub(super) last_subscribed: (AgentId, Stamp),
     pub(super) expiry: u32,
     /// The wall-clock time in milliseconds at which the session's expiry interval began; `None`

@@ -43,7 +43,7 @@ impl Stamps {
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Phase {
-    /// The owner is an agent of version 0.1.3, which replicates no filters or positions.
+    /// The replica has neither filters nor positions.
     #[default]
     Unreplicated,
     /// The owner has yet to save the session, so the previous one keeps its copy.

@@ -265,11 +265,10 @@ pub(super) struct Heartbeat {
     /// The oldest timestamp among the sender's retained messages that are not yet replicated as
     /// items.
     pub(super) oldest_pending: Stamp,
-    /// The sender's stream length and other status. `None` from earlier releases, which also answer
-    /// no broker-to-broker calls.
-    pub(super) status: Option<Status>,
-    /// The revision of the sender's last change to a replica. Released agents have none.
-    pub(super) revision: Option<u64>,
+    /// The sender's stream length and other status.
+    pub(super) status: Status,
+    /// The revision of the sender's last change to a replica.
+    pub(super) revision: u64,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -295,8 +294,8 @@ impl Heartbeat {
         let mut out = vec![FORMAT];
         let fields = [self.run, self.stamp, self.replicated, self.oldest_pending];
         fields.into_iter().for_each(|it| out.put_u64(it));
-        self.status.inspect(|it| it.encode(&mut out));
-        self.revision.inspect(|it| it.encode(&mut out));
+        self.status.encode(&mut out);
+        self.revision.encode(&mut out);
         out
     }
 
@@ -307,8 +306,8 @@ impl Heartbeat {
             stamp: reader.u64()?,
             replicated: reader.u64()?,
             oldest_pending: reader.u64()?,
-            status: Status::read(&mut reader).ok(),
-            revision: reader.varint().ok(),
+            status: Status::read(&mut reader)?,
+            revision: reader.varint()?,
         })
     }
 }
@@ -330,7 +329,6 @@ impl Presence {
         let mut out = vec![FORMAT];
         out.put_u64(self.run);
         out.put_u64(self.connection);
-        // Released agents ignore what follows a will, and the delay of a missing one.
         if let Some(will) = &self.will {
             out.put_u32(self.will_delay);
             will.encode(&mut out);

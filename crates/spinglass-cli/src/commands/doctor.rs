@@ -439,9 +439,6 @@ fn free_ports() -> Vec<Finding> {
 
 fn troubles(counters: &BTreeMap<String, u64>) -> Vec<Finding> {
     let trouble = |(name, says, advice): (&str, &str, &str)| {
-        // Older agents do not count their own topics apart.
-        let is_older = name == TOPIC_PACKETS_LOST && !counters.contains_key(name);
-        let name = if is_older { "packets_lost" } else { name };
         let count = counters.get(name).copied().filter(|count| *count > 0)?;
         Some(Finding::warning("counters", format!("{says}: {count} ({name})"), advice))
     };

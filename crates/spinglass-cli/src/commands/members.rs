@@ -63,11 +63,7 @@ pub(crate) async fn members(options: &Members, format: Format) -> Result<Verdict
     let Answer::Members(members) = client.call(&Request::Members).await? else {
         return Err(unexpected());
     };
-    let (machines, is_complete) = match client.machines(all.then_some(ALL_TIMEOUT_MS)).await {
-        // An older agent knows no names.
-        Err(_) if !all => (Vec::new(), true),
-        answer => answer?,
-    };
+    let (machines, is_complete) = client.machines(all.then_some(ALL_TIMEOUT_MS)).await?;
     let row = |member: MemberInfo| {
         let key = (member.region.clone(), member.id.clone());
         (key, Row { member, name: "-".into(), state: "alive".into(), version: None })

@@ -61,7 +61,6 @@ pub(crate) async fn query(command: &QueryCommand, format: Format) -> Result<Verd
     let hosts = client.hosts(zone, sql, within).await?;
     let warning = match client.call(&Request::LostWarning { zone: zone.clone() }).await {
         Ok(Answer::Warning(warning)) => warning,
-        // An older agent knows no lost zones.
         _ => None,
     };
     let answer = QueryInfo::new(hosts, warning);

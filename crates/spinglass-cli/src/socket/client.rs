@@ -35,15 +35,11 @@ const BEGIN_WITHIN: Duration = Duration::from_secs(10);
 /// The maximum number of published messages that may await the agent's acknowledgement.
 const UNTAKEN_MAX: usize = 1024;
 const UNTAKEN_BYTES_MAX: usize = 4 << 20;
-/// The prefix of the error that an agent returns for a request that its release does not support.
-pub(crate) const UNKNOWN_REQUEST: &str = "this is no request";
 
 /// The outcome of trying to open a subscribe or publish stream through the local agent.
 #[derive(Debug)]
 pub(crate) enum Connected<T> {
     Agent(T),
-    /// An agent is listening, but its release is too old to support subscribe and publish streams.
-    Older,
     /// No agent is listening on the local socket.
     NoAgent,
 }
@@ -124,7 +120,6 @@ impl Client {
             Code::Unavailable.with(format!("the agent at {} does not answer", path.display()))
         })? {
             Ok(Answer::Begun) => Ok(Connected::Agent((stream, socket))),
-            Ok(Answer::Error(error)) if error.starts_with(UNKNOWN_REQUEST) => Ok(Connected::Older),
             Ok(Answer::Error(error)) => bail!(error),
             Ok(Answer::Failure(failure)) => bail!(failure),
             Ok(_) => Err(unexpected()),
@@ -153,7 +148,6 @@ impl Client {
                     path: socket.path().into(),
                 })
             }
-            Connected::Older => Connected::Older,
             Connected::NoAgent => Connected::NoAgent,
         })
     }
@@ -165,7 +159,6 @@ impl Client {
     pub(crate) async fn publish(&self, publication: &Publication) -> Result<Connected<Publisher>> {
         Ok(match self.begin(&Request::Publish(publication.clone())).await? {
             Connected::Agent((stream, _)) => Connected::Agent(Publisher::new(stream)),
-            Connected::Older => Connected::Older,
             Connected::NoAgent => Connected::NoAgent,
         })
     }
@@ -193,7 +186,7 @@ async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Resu
     stream.get_mut().write_all(line.as_bytes()).await?;
     let mut answer = String::new();
     stream.take(LINE_BYTES_MAX as u64).read_line(&mut answer).await?;
-    Ok(serde_json::from_str(&answer)?)
+    Ok(Answer::parse(answer.as_bytes())?)
 }
 
 /// The client end of a topic subscription, whose events arrive over the agent's socket.
@@ -407,8 +400,7 @@ impl Client {
     }
 }
 
-/// The maximum length of a response line. Older agents return the whole store in one line, and JSON
-/// escaping can expand each byte to six.
+/// The maximum length of a response line. JSON escaping can expand each byte of the store to six.
 const ANSWER_BYTES_MAX: u64 = 8 * spinglass::STORE_BYTES_MAX as u64;
 
 /// Reads and parses the agent's next response line. Returns `None` if the connection closes, even
@@ -419,7 +411,7 @@ pub(crate) async fn next(agent: &mut BufReader<UnixStream>) -> Result<Option<Ans
     if read.is_err() || !line.ends_with(b"\n") {
         return Ok(None);
     }
-    Ok(Some(serde_json::from_slice(&line)?))
+    Ok(Some(Answer::parse(&line)?))
 }
 
 #[cfg(test)]

@@ -146,7 +146,7 @@ async fn exchange(stream: &mut BufReader<UnixStream>, request: &Request) -> Resu
     if written.and(read).is_err() || answer.is_empty() {
         bail!(NoAnswer::new("the agent closed the connection: it is stopping, or has crashed"));
     }
-    serde_json::from_str(&answer).context("the agent's response is invalid: check its version")
+    Answer::parse(answer.as_bytes()).context("the agent's response is invalid: check its version")
 }
 
 /// Returns the error for an agent response whose type does not match the request.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use anyhow::{Error, Result, bail};
+use anyhow::{Result, bail};
 use serde::{Deserialize, Serialize};
 pub(crate) use spinglass_agent::items::ItemWrite;
 use spinglass_agent::items::{ItemInfo, ItemUpdate};
@@ -10,7 +10,7 @@ use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::net::UnixStream;
 use tokio::time::timeout;
 
-use super::client::{Client, UNKNOWN_REQUEST};
+use super::client::Client;
 use super::endpoint::{ANSWER_TIMEOUT, LINE_BYTES_MAX, unexpected};
 use super::protocol::{Answer, Request};
 use crate::error::{Code, Failure};
@@ -46,7 +46,7 @@ impl Client {
     /// result.
     pub(crate) async fn write_item_batch(&self, batch: &[ItemWrite]) -> Result<Vec<Written>> {
         let request = Request::WriteItems { writes: batch.to_vec() };
-        match self.call(&request).await.map_err(explain_older_agent)? {
+        match self.call(&request).await? {
             Answer::ItemsWritten(written) => Ok(written),
             _ => Err(unexpected()),
         }
@@ -98,18 +98,11 @@ impl ItemStream {
         if read.is_err() || !self.line.ends_with(b"\n") {
             return Ok(None);
         }
-        match serde_json::from_slice(&std::mem::take(&mut self.line))? {
+        match Answer::parse(&std::mem::take(&mut self.line))? {
             Answer::Item(update) => Ok(Some(*update)),
             Answer::Failure(failure) => bail!(failure),
-            Answer::Error(error) => Err(explain_older_agent(Error::msg(error))),
+            Answer::Error(error) => bail!(error),
             _ => Err(unexpected()),
         }
     }
-}
-
-fn explain_older_agent(error: Error) -> Error {
-    if !error.to_string().starts_with(UNKNOWN_REQUEST) {
-        return error;
-    }
-    Code::Unsupported.with("the agent's release has no items: upgrade and restart it").into()
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use spinglass::Route;
 use spinglass::internal::{LockSession, MemberNames};
@@ -310,12 +309,12 @@ pub(crate) struct LockOptions {
     /// skip it.
     pub(crate) once: Option<String>,
     /// Whether the client supports the [`Answer::Leased`] response, which lets it query the lock's
-    /// lease. Older agents ignore this field.
+    /// lease.
     #[serde(default)]
     pub(crate) lease: bool,
-    /// How long to try to acquire the lock, in milliseconds. Older agents ignore this field.
+    /// How long to try to acquire the lock, in milliseconds.
     pub(crate) timeout_ms: Option<u64>,
-    /// The least length of the lease, in milliseconds. Older agents ignore this field.
+    /// The least length of the lease, in milliseconds.
     pub(crate) lease_ms: Option<u64>,
     /// The session to begin or resume. An agent that knows this field and `lease_ms` first answers
     /// with [`Answer::LockSession`].
@@ -446,8 +445,6 @@ pub(crate) enum Answer {
     Machine(Machine),
     #[serde(rename = "happened")]
     Event(HandlerEvent),
-    /// The lock is held, with this fencing token.
-    Locked(u64),
     /// The lock is held, as with `Locked`, and the client may query its remaining lease time with
     /// [`LEASE_QUERY`].
     Leased(u64),
@@ -497,7 +494,7 @@ pub(crate) enum Answer {
     Failure(Failure),
 }
 
-/// Wraps a request with a flag for the client's capabilities. Older agents ignore the extra field.
+/// Wraps a request with a flag for the client's capabilities.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct Envelope<R> {
     #[serde(flatten)]
@@ -507,15 +504,25 @@ pub(crate) struct Envelope<R> {
     pub(crate) error_codes: bool,
 }
 
+/// The prefix of the error with which an agent answers a request that it does not know.
+pub(crate) const UNKNOWN_REQUEST: &str = "this is no request";
+
 impl Answer {
-    /// Converts `error` into a response: `Failure` if the request in `line` asked for error codes,
-    /// and otherwise `Error`. Member ids in its text are replaced by names.
-    pub(crate) fn failure(error: &anyhow::Error, line: &str, names: &MemberNames) -> Self {
-        let failure = Code::of(error).with(names.substitute(&format!("{error:#}")));
-        match serde_json::from_str::<Envelope<IgnoredAny>>(line) {
-            Ok(Envelope { error_codes: true, .. }) => Self::Failure(failure),
-            _ => Self::Error(failure.to_string()),
-        }
+    /// Parses a line from the agent.
+    pub(crate) fn parse(line: &[u8]) -> serde_json::Result<Self> {
+        Ok(match serde_json::from_slice(line)? {
+            Self::Error(error) if error.starts_with(UNKNOWN_REQUEST) => Self::Failure(
+                Code::Unsupported.with(
+                    "the agent is of an older release, which cannot do this: upgrade and restart it",
+                ),
+            ),
+            answer => answer,
+        })
+    }
+
+    /// Converts `error` into a response. Member ids in its text are replaced by names.
+    pub(crate) fn failure(error: &anyhow::Error, names: &MemberNames) -> Self {
+        Self::Failure(Code::of(error).with(names.substitute(&format!("{error:#}"))))
     }
 }
 

@@ -39,7 +39,7 @@ pub(super) struct Counts {
     pub(super) down: u64,
     /// The number of machines with at least one active alarm.
     pub(super) alarms: u64,
-    /// Whether the `down` count is reliable. Older agents do not report failed machines.
+    /// Whether the `down` count is reliable. A zone of programs alone reports none.
     pub(super) knows_failures: bool,
 }
 
@@ -265,13 +265,8 @@ impl Fleet {
         alarms
     }
 
-    /// Whether the agent reports which machines of its region are down.
-    pub(super) const fn reports_failures(&self) -> bool {
-        self.snapshot.lost.is_some()
-    }
-
     fn lost(&self) -> &[FailedMachineInfo] {
-        self.snapshot.lost.as_deref().unwrap_or_default()
+        &self.snapshot.lost
     }
 
     /// Returns the name and failure time of each failed machine in the agent's region.
@@ -340,7 +335,7 @@ impl Fleet {
     /// reports failures.
     fn down_in(&self, zone: &ZoneInfo) -> Option<u64> {
         let is_own = self.region().is_some_and(|region| region.path == zone.path);
-        self.snapshot.lost.as_ref().filter(|_| is_own).map(|lost| lost.len() as u64)
+        is_own.then_some(self.lost().len() as u64)
     }
 
     /// Returns the rows of `zone`, excluding machines that are known to have failed but still have

@@ -7,7 +7,7 @@ use spinglass_agent::history::FailedMachineInfo;
 use spinglass_agent::types::{AlarmInfo, HostsInfo, ZoneInfo};
 
 use crate::commands::table::zones;
-use crate::socket::client::{Client, UNKNOWN_REQUEST};
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
 
@@ -17,9 +17,9 @@ use crate::socket::protocol::{Answer, Request};
 pub(crate) struct Snapshot {
     /// The zones that contain the agent, from the root down to its region.
     pub(crate) path: Vec<ZoneInfo>,
-    /// The machines of the agent's region that failed; `None` if its release does not report them.
-    pub(crate) lost: Option<Vec<FailedMachineInfo>>,
-    /// The agent's alarms; empty if its release does not report them.
+    /// The machines of the agent's region that failed.
+    pub(crate) lost: Vec<FailedMachineInfo>,
+    /// The agent's alarms.
     pub(crate) alarms: Vec<AlarmInfo>,
 }
 
@@ -32,16 +32,9 @@ impl Client {
     pub(crate) async fn snapshot(&self) -> Result<Snapshot> {
         let (lost, alarms) = (Request::Lost, Request::Alarms);
         let (path, lost, alarms) =
-            tokio::try_join!(zones(self, None), self.try_call(&lost), self.try_call(&alarms))?;
-        let lost = match lost {
-            Some(Answer::Lost(lost)) => Some(lost),
-            None => None,
-            Some(_) => return Err(unexpected()),
-        };
-        let alarms = match alarms {
-            Some(Answer::Alarms(alarms)) => alarms,
-            None => Vec::new(),
-            Some(_) => return Err(unexpected()),
+            tokio::try_join!(zones(self, None), self.call(&lost), self.call(&alarms))?;
+        let (Answer::Lost(lost), Answer::Alarms(alarms)) = (lost, alarms) else {
+            return Err(unexpected());
         };
         Ok(Snapshot { path, lost, alarms })
     }
@@ -64,15 +57,5 @@ impl Client {
         let request = Request::Query { sql: sql.into(), zone: zone.into(), within_ms };
         let Answer::Hosts(hosts) = self.call(&request).await? else { return Err(unexpected()) };
         Ok(hosts)
-    }
-
-    /// Sends `request` to the agent and returns the response, or `None` if the agent's release does
-    /// not support the request.
-    async fn try_call(&self, request: &Request) -> Result<Option<Answer>> {
-        match self.call(request).await {
-            Ok(answer) => Ok(Some(answer)),
-            Err(error) if error.to_string().starts_with(UNKNOWN_REQUEST) => Ok(None),
-            Err(error) => Err(error),
-        }
     }
 }

@@ -54,7 +54,7 @@ pub(super) fn lost(name: &str, zone: &str, since: &str) -> FailedMachineInfo {
 
 /// Builds a test snapshot with the zones in `path`, and no failed machines or alarms.
 pub(super) fn snapshot(path: Vec<ZoneInfo>) -> Snapshot {
-    Snapshot { path, lost: Some(Vec::new()), alarms: Vec::new() }
+    Snapshot { path, lost: Vec::new(), alarms: Vec::new() }
 }
 
 /// Builds a complete host query result with the given rows, for tests.

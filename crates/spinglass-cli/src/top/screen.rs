@@ -437,10 +437,6 @@ impl Screen {
             let says = [&alarm.says, &alarm.advice].map(|text| sentence(&plain(text))).join(" ");
             notes.push((Health::Alarm, says + &more));
         }
-        if !self.fleet.reports_failures() {
-            let says = "The agent's release does not report which machines are down: update it.";
-            notes.push((Health::Alarm, says.into()));
-        }
         // Without rows, it stands in their place.
         let trouble = self.trouble.as_ref().filter(|_| !self.rows.is_empty());
         notes.extend(trouble.map(|trouble| (Health::Doubtful, trouble.clone())));
@@ -662,9 +658,9 @@ mod tests {
         assert_eq!(screen(alone.clone()).zone(), "/usa", "it has two zones");
         alone.path[1].rows.truncate(1);
         assert_eq!(screen(alone.clone()).zone(), "/");
-        alone.lost = Some(vec![lost("web3", "/usa/ithaca", &at(14, 5))]);
+        alone.lost = vec![lost("web3", "/usa/ithaca", &at(14, 5))];
         assert_eq!(screen(alone.clone()).zone(), "/usa/ithaca", "a machine there is down");
-        alone.lost = None;
+        alone.lost.clear();
         alone.path[0].rows.truncate(1);
         let mut only = screen(alone);
         assert_eq!(only.zone(), "/usa/ithaca");
@@ -675,7 +671,7 @@ mod tests {
     #[test]
     fn the_top_command_keeps_listing_machines_that_are_down() {
         let mut snapshot = fleet();
-        snapshot.lost = Some(vec![lost("web10", "/usa/ithaca", &at(14, 5))]);
+        snapshot.lost = vec![lost("web10", "/usa/ithaca", &at(14, 5))];
         // Two others report it as silent.
         for name in ["web2", "web3"] {
             let mut deaf = machine_row(name, 1.0);
@@ -863,20 +859,6 @@ mod tests {
         assert!(text.contains("No agent listens.") && text.contains("web10"), "{text}");
         screen.apply(Update::Snapshot(Ok(fleet())), now());
         assert!(!drawn(&mut screen, 80, 20).contains("does not answer"));
-    }
-
-    #[test]
-    fn the_top_command_explains_when_an_older_agent_version_provides_less_data() {
-        let mut snapshot = fleet();
-        snapshot.lost = None;
-        snapshot.path[2].summary.remove("fleet_down");
-        snapshot.path[0].rows.truncate(1);
-        let text = drawn(&mut screen(snapshot), 80, 20);
-        assert!(text.contains("● 6 machines are up"), "not all are known: {text}");
-        assert!(
-            text.contains("release does not report which machines are down: update it."),
-            "{text}"
-        );
     }
 
     #[test]

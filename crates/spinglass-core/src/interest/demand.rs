@@ -16,7 +16,6 @@ pub struct Demand {
     patterns: BTreeSet<Tag>,
     filters: BTreeSet<Filter>,
     has_unlisted: bool,
-    has_stream_limit: bool,
 }
 
 /// The kind of subscription that matches a topic: by name, by wildcard, or only possibly.
@@ -45,19 +44,12 @@ impl Demand {
 
     pub(crate) fn add(&mut self, row: &Row) {
         let Said { topics, patterns, .. } = Said::read(said(row).map(AsRef::as_ref));
-        self.has_stream_limit |= super::is_released(row);
         self.patterns.extend(active(patterns));
         match topics {
             SaidTopics::Some(topics) => self.topics.extend(active(topics)),
             SaidTopics::Many(filter, _) => self.filters.extend([*filter]),
             SaidTopics::All => self.has_unlisted = true,
         }
-    }
-
-    /// Whether some member runs an older release that can track at most 4,096 streams.
-    #[must_use]
-    pub const fn has_stream_limit(&self) -> bool {
-        self.has_stream_limit
     }
 
     /// Returns the most specific way in which any member subscribes to the topic with this id and

@@ -66,6 +66,8 @@ const SCALES: u8 = 2;
 /// Feature flag: the agent reads histories, and hides the header that orders messages across
 /// topics. A zone has the flag if all its agents do.
 const HISTORY: u8 = 4;
+/// The most bytes that the feature flags add: their own, and one of the value's length.
+pub(crate) const FEATURES_BYTES: usize = 2;
 
 type Filter = [u8; FILTER_BYTES];
 
@@ -203,7 +205,7 @@ fn put_entry((tag, fraction): (&Tag, &Rating), buffer: &mut Vec<u8>) {
 }
 
 /// Adds the feature flags byte to encoded subscriptions, if the result fits in `capacity` bytes. It
-/// goes where older agents ignore it: after a list, or before a filter's bits.
+/// goes after a list, or before a filter's bits.
 pub(crate) fn with_features(encoded: Value, has_history: bool, capacity: usize) -> Value {
     let Value::Bytes(bytes) = &encoded else { return encoded };
     let bits = if bytes.first() == Some(&FILTER) { FILTER_BYTES } else { 0 };
@@ -223,9 +225,9 @@ pub(crate) fn scales(row: &Row) -> bool {
     features(said(row).map(AsRef::as_ref)) & SCALES != 0
 }
 
-/// Whether a table row is from an older release: it lists subscriptions without the flag
-/// [`SCALES`]. A joining member's row has neither.
-pub(crate) fn is_released(row: &Row) -> bool {
+/// Whether a table row lists subscriptions without the flag [`SCALES`]. A joining member's row has
+/// neither.
+pub(crate) fn lacks_scales(row: &Row) -> bool {
     said(row).is_some() && !scales(row)
 }
 

@@ -1,6 +1,6 @@
 //! The application's calls to a node as values, so that they can be recorded and repeated.
 //!
-//! To add a call, write the method of [`Node`], a row under `added` below, and a method of
+//! To add a call, write the method of [`Node`], a row under `extensions` below, and a method of
 //! [`Driver`](crate::Driver). Recordings and their replay need nothing else.
 
 use alloc::borrow::Cow;
@@ -29,51 +29,70 @@ use crate::time::Now;
 use crate::transport::Traffic;
 use crate::wire::{Malformed, Put as _, Reader};
 
-/// Defines [`Call`], the enum of a node's recordable API calls. Each entry has a name, arguments,
-/// and a function that executes the call.
+/// Defines [`Call`]. Each row has a number, a name, the [arguments](Argument) in the order of their
+/// encoding, and a function that executes the call. Files contain the numbers and the arguments,
+/// so neither may change.
 ///
-/// The `released` calls have entries of their own in recordings. An `added` one is recorded as its
-/// number and its [arguments](Argument), in order. Neither may ever change.
+/// The number of one of the `entries` is its entry type in recordings. The `extensions` share one
+/// entry type.
 macro_rules! calls {
     (
-        released { $($Name:ident $({ $($argument:ident: $Type:ty),* })? => $make:expr,)* }
-        added {
+        entries {
+            $($kind:literal $Name:ident $({ $($argument:ident: $Type:ty),* })? => $make:expr,)*
+        }
+        extensions {
             $($number:literal $Added:ident $({ $($value:ident: $Value:ty),* })? => $run:expr,)*
         }
     ) => {
-        /// An API call to a node, with its arguments. Each variant is documented by the
-        /// corresponding method of [`Node`].
+        /// An application's call to a node, with its arguments.
         #[derive(Debug, Clone, PartialEq, Eq)]
-        pub(crate) enum Call<'a> {
+        #[expect(missing_docs, reason = "each variant is documented by a method of `Node`")]
+        pub enum Call<'a> {
             $($Name $({ $($argument: $Type),* })?,)*
             $($Added $({ $($value: $Value),* })?,)*
         }
 
+        /// The types of all entries that hold a call.
+        pub(super) const ENTRY_TYPES: &[u8] = &[$($kind),*];
+
         impl<'a> Call<'a> {
             /// Executes this call on `node` and discards the result.
-            pub(crate) fn make(self, node: &mut Node, now: Now) {
+            pub fn make(self, node: &mut Node, now: Now) {
                 match self {
                     $(Self::$Name $({ $($argument),* })? => make(node, now, $make),)*
                     $(Self::$Added $({ $($value),* })? => make(node, now, $run),)*
                 }
             }
 
-            /// Encodes an API call as its number and arguments. Empty for the calls of earlier
-            /// versions (`released`), which have their own recording entries.
-            pub(crate) fn encode_added(&self) -> Vec<u8> {
-                let mut bytes = Vec::new();
+            /// `None` for an extension.
+            pub(super) const fn entry_type(&self) -> Option<u8> {
                 match self {
-                    $(Self::$Added $({ $($value),* })? => {
-                        bytes.put_u8($number);
-                        $($($value.write(&mut bytes);)*)?
-                    })*
-                    _ => (),
+                    $(Self::$Name { .. } => Some($kind),)*
+                    _ => None,
                 }
-                bytes
             }
 
-            /// Decodes a call that `encode_added` wrote to a recording.
-            pub(crate) fn decode_added(bytes: &'a [u8]) -> Result<Self, Malformed> {
+            /// An extension's arguments follow its number.
+            pub(super) fn write_arguments(&self, buffer: &mut Vec<u8>) {
+                match self {
+                    $(Self::$Name $({ $($argument),* })? => {
+                        $($($argument.write(buffer);)*)?
+                    })*
+                    $(Self::$Added $({ $($value),* })? => {
+                        buffer.put_u8($number);
+                        $($($value.write(buffer);)*)?
+                    })*
+                }
+            }
+
+            pub(super) fn read_entry(kind: u8, reader: &mut Reader<'a>) -> Result<Self, Malformed> {
+                Ok(match kind {
+                    $($kind => Self::$Name $({ $($argument: Argument::read(reader)?),* })?,)*
+                    _ => return Err(Malformed),
+                })
+            }
+
+            pub(super) fn read_extension(bytes: &'a [u8]) -> Result<Self, Malformed> {
                 let mut reader = Reader::new(bytes);
                 let call = match reader.u8()? {
                     $($number => Self::$Added $({ $($value: Argument::read(&mut reader)?),* })?,)*
@@ -91,41 +110,42 @@ fn make<T>(node: &mut Node, now: Now, make: impl FnOnce(&mut Node, Now) -> T) {
 }
 
 calls! {
-    released {
-        Publish { topic: TopicId, draft: Draft } => |node, now| node.publish(now, topic, draft),
-        Subscribe { topic: TopicId, start: Start } => |node, now| node.subscribe(now, topic, start),
-        Leave => |node, now| node.leave(now),
-        SetAttributes { attributes: Cow<'a, [(Name, Value)]> }
+    entries {
+        3 Publish { topic: TopicId, draft: Draft } => |node, now| node.publish(now, topic, draft),
+        4 Subscribe { topic: TopicId, start: Start }
+            => |node, now| node.subscribe(now, topic, start),
+        5 Leave => |node, now| node.leave(now),
+        15 SetAttributes { attributes: Cow<'a, [(Name, Value)]> }
             => |node, now| node.set_attributes(now, &attributes),
-        SetSummary { zone: ZonePath, name: String, lasts: Option<Duration>, sql: Option<String> }
+        16 SetSummary { zone: ZonePath, name: String, lasts: Option<Duration>, sql: Option<String> }
             => |node, now| {
             let function = sql.as_deref().map(|sql| NewFunction { sql, lasts });
             node.set_summary(now, &zone, &name, function)
         },
-        OfferSummary { zone: ZonePath, name: String, sql: Cow<'a, str> }
+        45 OfferSummary { zone: ZonePath, name: String, sql: Cow<'a, str> }
             => |node, now| node.offer_summary(now, &zone, &name, &sql),
-        Ask { question: Question } => |node, now| node.ask(now, &question),
-        PutObject { name: Name, bytes: Bytes } => |node, now| node.put_object(now, name, bytes),
-        FetchObject { object: ObjectName } => |node, now| node.fetch_object(now, object),
-        AddSeeds { seeds: Vec<SocketAddr> } => |node, now| node.add_seeds(now, &seeds),
-        Order { order: NewDirective } => |node, now| node.give_directive(now, order),
-        Renew { security: Security } => |node, now| node.renew_security(now, &security),
-        Heed { list: Cow<'a, [u8]> } => |node, now| node.heed_revocations(now, &list),
-        SetReplyPort { port: Option<NonZeroU16> } => |node, now| node.set_reply_port(now, port),
-        SetAddress { address: SocketAddr } => |node, now| node.set_address(now, address),
-        AskPath { whom: SocketAddr, question: PathQuestion }
+        17 Ask { question: Question } => |node, now| node.ask(now, &question),
+        24 PutObject { name: Name, bytes: Bytes } => |node, now| node.put_object(now, name, bytes),
+        25 FetchObject { object: ObjectName } => |node, now| node.fetch_object(now, object),
+        28 AddSeeds { seeds: Vec<SocketAddr> } => |node, now| node.add_seeds(now, &seeds),
+        33 Order { order: NewDirective } => |node, now| node.give_directive(now, order),
+        34 Renew { security: Security } => |node, now| node.renew_security(now, &security),
+        35 Heed { list: Cow<'a, [u8]> } => |node, now| node.heed_revocations(now, &list),
+        36 SetReplyPort { port: Option<NonZeroU16> } => |node, now| node.set_reply_port(now, port),
+        38 SetAddress { address: SocketAddr } => |node, now| node.set_address(now, address),
+        39 AskPath { whom: SocketAddr, question: PathQuestion }
             => |node, now| node.ask_path(now, whom, question),
-        Roots { roots: Cow<'a, [Vec<u8>]> } => |node, now| node.trust_roots(now, &roots),
-        Rate { topic: TopicId, rating: Rating } => |node, now| node.rate(now, topic, rating),
-        Keep { topic: TopicId, keep: Keep } => |node, now| node.keep(now, topic, keep),
-        Stretch { topic: TopicId, times: usize } => |node, now| node.stretch(now, topic, times),
-        Emptied => |node, now| node.emptied(now),
-        SubscribePattern { start: Start, rating: Rating, pattern: Cow<'a, str> } => |node, now| {
+        40 Roots { roots: Cow<'a, [Vec<u8>]> } => |node, now| node.trust_roots(now, &roots),
+        41 Rate { topic: TopicId, rating: Rating } => |node, now| node.rate(now, topic, rating),
+        42 Keep { topic: TopicId, keep: Keep } => |node, now| node.keep(now, topic, keep),
+        47 Stretch { topic: TopicId, times: usize } => |node, now| node.stretch(now, topic, times),
+        46 Emptied => |node, now| node.emptied(now),
+        43 SubscribePattern { start: Start, rating: Rating, pattern: Cow<'a, str> } => |node, now| {
             let pattern = Pattern::new(&pattern);
             pattern.map(|pattern| node.subscribe_pattern(now, &pattern, start, rating))
         },
     }
-    added {
+    extensions {
         1 SetFastRejoin { is_on: bool } => |node, now| node.set_fast_rejoin(now, is_on),
         2 SkipStale { topic: TopicId } => |node, now| node.skip_stale(now, topic),
         3 Replay { topic: TopicId } => |node, now| node.replay(now, topic),

@@ -13,7 +13,6 @@ use crate::security::crypto::Hash;
 use crate::table::{Inventory, RowKey};
 use crate::time::Instant;
 use crate::timer::Timer;
-use crate::transport::Answer;
 use crate::wire::frame::types::Frame;
 use crate::wire::origin::Peer;
 use crate::wire::outbox::Content;
@@ -65,8 +64,6 @@ impl Node {
             }
             Frame::Answer(number) => {
                 self.path_table.on_answer(from.address, number, now, &mut self.outbox.post(None));
-                self.on_ack(from, Answer { number, counts: None, is_busy: false }, now);
-                self.multicast.on_probe_answer(from, number);
                 let agent = RowKey::of_hash(Hash(from.id.0));
                 let was_asked = self.detector.on_answer(number, agent, &mut self.table);
                 if was_asked {

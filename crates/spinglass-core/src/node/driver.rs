@@ -12,7 +12,6 @@ use core::time::Duration;
 use bytes::Bytes;
 use spinglass_summary::{Name, Value};
 
-use crate::compat;
 use crate::config::{Keep, Security, Start};
 use crate::error::{NodeError, PublishError};
 use crate::event::{Datagram, Event, Gap, Transmit};
@@ -133,7 +132,7 @@ impl Driver {
     /// datagrams that were read last, and not more often than every 10 ms. A member whose host
     /// never calls it counts as one that keeps up.
     pub fn emptied(&mut self, now: Now) {
-        self.make(now, Call::Emptied);
+        self.call(now, Call::Emptied);
     }
 
     /// Runs the timers that are due.
@@ -145,17 +144,7 @@ impl Driver {
 
     /// Records and executes an API call on the node, discarding its result. Calls with a result
     /// also have their own methods.
-    pub fn call(&mut self, now: Now, call: compat::Call<'_>) {
-        let now = self.node.date(now);
-        if let Some(recorder) = &mut self.recorder {
-            recorder.record(&call.clone().at(now));
-        }
-        call.make(&mut self.node, now);
-    }
-
-    /// Records and executes an API call on the node, even one that the backward-compatible
-    /// `compat::Call` cannot express.
-    pub(super) fn make(&mut self, now: Now, call: Call<'_>) {
+    pub fn call(&mut self, now: Now, call: Call<'_>) {
         let now = self.note(now, || call.clone());
         call.make(&mut self.node, now);
     }
@@ -171,12 +160,12 @@ impl Driver {
     /// Lets the node forget a topic name that the application no longer uses: see
     /// [`Node::release_topic`].
     pub fn release_topic(&mut self, now: Now, topic: TopicId) {
-        self.make(now, Call::ReleaseTopic { topic });
+        self.call(now, Call::ReleaseTopic { topic });
     }
 
     /// Ends a subscription: see [`Node::unsubscribe`].
     pub fn unsubscribe(&mut self, now: Now, topic: TopicId) {
-        self.make(now, Call::Unsubscribe { topic });
+        self.call(now, Call::Unsubscribe { topic });
     }
 
     /// Publishes a message: see [`Node::publish`].
@@ -205,7 +194,7 @@ impl Driver {
 
     /// Sets the fraction of a topic's messages that this member receives: see [`Node::rate`].
     pub fn rate(&mut self, now: Now, topic: TopicId, fraction: Rating) {
-        self.make(now, Call::Rate { topic, rating: fraction });
+        self.call(now, Call::Rate { topic, rating: fraction });
     }
 
     /// Subscribes to all topics that a pattern matches: see [`Node::subscribe_pattern`].
@@ -229,12 +218,12 @@ impl Driver {
 
     /// Retains messages of a topic for later subscribers: see [`Node::keep`].
     pub fn keep(&mut self, now: Now, topic: TopicId, keep: Keep) {
-        self.make(now, Call::Keep { topic, keep });
+        self.call(now, Call::Keep { topic, keep });
     }
 
     /// Sends a busy topic in larger bursts: see [`Node::stretch`].
     pub fn stretch(&mut self, now: Now, topic: TopicId, times: usize) {
-        self.make(now, Call::Stretch { topic, times });
+        self.call(now, Call::Stretch { topic, times });
     }
 
     /// Sets attributes of this agent's row: see [`Node::set_attributes`].
@@ -362,14 +351,14 @@ impl Driver {
 
     /// Keeps a history, and reads those of others: see [`Node::keep_history`].
     pub fn keep_history(&mut self, now: Now, bytes: usize, age: Duration) {
-        self.make(now, Call::KeepHistory { bytes, age });
+        self.call(now, Call::KeepHistory { bytes, age });
     }
 
     /// Asks the publishers that have sent on a subscribed topic within `age` to make themselves
     /// known, by [`HistoryEvent::Offered`].
     #[doc(hidden)]
     pub fn find_publishers(&mut self, now: Now, age: Duration) {
-        self.make(now, Call::FindPublishers { age });
+        self.call(now, Call::FindPublishers { age });
     }
 
     /// Makes sure that no message is missing that `publisher` has published within `ages` before
@@ -390,7 +379,7 @@ impl Driver {
     /// most patient subscription to a topic decides.
     #[doc(hidden)]
     pub fn limit_age(&mut self, now: Now, filter: &str, age: Option<Duration>) {
-        self.make(now, Call::LimitAge { age, filter: filter.into() });
+        self.call(now, Call::LimitAge { age, filter: filter.into() });
     }
 
     /// Removes a lost zone: see [`Node::remove_lost_zone`].
@@ -404,50 +393,50 @@ impl Driver {
 
     /// Turns fast rejoin on or off: see [`Node::set_fast_rejoin`].
     pub fn set_fast_rejoin(&mut self, now: Now, is_on: bool) {
-        self.make(now, Call::SetFastRejoin { is_on });
+        self.call(now, Call::SetFastRejoin { is_on });
     }
 
     /// Probes the path to a member: see [`Node::measure_path`].
     pub fn measure_path(&mut self, now: Now, member: MemberId) {
-        self.make(now, Call::MeasurePath { member });
+        self.call(now, Call::MeasurePath { member });
     }
 
     /// Probes the paths to other zones: see [`Node::measure_zones`].
     pub fn measure_zones(&mut self, now: Now) {
-        self.make(now, Call::MeasureZones);
+        self.call(now, Call::MeasureZones);
     }
 
     /// Allows larger datagrams on network paths that can carry them: see
     /// [`Node::allow_jumbo_datagrams`].
     pub fn allow_jumbo_datagrams(&mut self, now: Now) {
-        self.make(now, Call::AllowJumboDatagrams);
+        self.call(now, Call::AllowJumboDatagrams);
     }
 
     /// Gives up a topic's stale packets early: see [`Node::skip_stale`].
     pub fn skip_stale(&mut self, now: Now, topic: TopicId) {
-        self.make(now, Call::SkipStale { topic });
+        self.call(now, Call::SkipStale { topic });
     }
 
     /// Verifies and holds another member's certificate: see [`Node::offer_certificate`].
     pub fn offer_certificate(&mut self, now: Now, chain: &[u8]) {
-        self.make(now, Call::OfferCertificate { chain: chain.into() });
+        self.call(now, Call::OfferCertificate { chain: chain.into() });
     }
 
     /// Sends a signed datagram to one member: see [`Node::send_direct`].
     pub fn send_direct(&mut self, now: Now, to: MemberId, address: SocketAddr, payload: &[u8]) {
-        self.make(now, Call::SendDirect { to, address, payload: payload.into() });
+        self.call(now, Call::SendDirect { to, address, payload: payload.into() });
     }
 
     /// Sends an [unsigned](Node::send_unsigned) datagram in place of a signed one: it takes the
     /// [room](Node::direct_room) of those.
     #[doc(hidden)]
     pub fn send_tagged(&mut self, now: Now, to: SocketAddr, payload: &[u8]) {
-        self.make(now, Call::SendTagged { address: to, payload: payload.into() });
+        self.call(now, Call::SendTagged { address: to, payload: payload.into() });
     }
 
     /// Sends a datagram that the host authenticates: see [`Node::send_unsigned`].
     pub fn send_unsigned(&mut self, now: Now, to: SocketAddr, is_urgent: bool, payload: &[u8]) {
-        self.make(now, Call::SendUnsigned { address: to, is_urgent, payload: payload.into() });
+        self.call(now, Call::SendUnsigned { address: to, is_urgent, payload: payload.into() });
     }
 
     /// Encrypts `payload` into a datagram that the host sends itself: see [`Node::seal_signal`].
@@ -465,28 +454,28 @@ impl Driver {
     /// Lowers the limit on cached topic names, so that a small test can reach it.
     #[doc(hidden)]
     pub fn limit_topic_names(&mut self, now: Now, limit: usize) {
-        self.make(now, Call::LimitTopicNames { limit });
+        self.call(now, Call::LimitTopicNames { limit });
     }
 
     /// Delivers a topic's retained messages again: see [`Node::replay`].
     pub fn replay(&mut self, now: Now, topic: TopicId) {
-        self.make(now, Call::Replay { topic });
+        self.call(now, Call::Replay { topic });
     }
 
     /// Changes the address at which others reach this member: see [`Node::set_address`].
     pub fn set_address(&mut self, now: Now, address: SocketAddr) {
-        self.make(now, Call::SetAddress { address });
+        self.call(now, Call::SetAddress { address });
     }
 
     /// Asks another member to report or test this member's external address: see
     /// [`Node::ask_path`].
     pub fn ask_path(&mut self, now: Now, whom: SocketAddr, question: PathQuestion) {
-        self.make(now, Call::AskPath { whom, question });
+        self.call(now, Call::AskPath { whom, question });
     }
 
     /// Sets the port at which this member wants answers: see [`Node::set_reply_port`].
     pub fn set_reply_port(&mut self, now: Now, port: Option<NonZeroU16>) {
-        self.make(now, Call::SetReplyPort { port });
+        self.call(now, Call::SetReplyPort { port });
     }
 
     /// Starts a distributed query of other agents: see [`Node::ask`].
@@ -500,7 +489,7 @@ impl Driver {
 
     /// Leaves the group: see [`Node::leave`].
     pub fn leave(&mut self, now: Now) {
-        self.make(now, Call::Leave);
+        self.call(now, Call::Leave);
     }
 
     /// Swaps `buffer` with the driver's datagram buffer, so that a host of many drivers can share
@@ -601,7 +590,7 @@ impl Driver {
     fn note<'a>(&mut self, now: Now, call: impl FnOnce() -> Call<'a>) -> Now {
         let now = self.node.date(now);
         if let Some(recorder) = &mut self.recorder {
-            recorder.record(&compat::Call::of(call()).at(now));
+            recorder.record(&Entry::Call { now, call: call() });
         }
         now
     }

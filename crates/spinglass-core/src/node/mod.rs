@@ -111,6 +111,7 @@ mod incarnations;
 mod jumbo;
 mod member_records;
 mod object;
+mod outdated;
 mod packets;
 mod path;
 mod query;
@@ -210,6 +211,7 @@ pub struct Node {
     /// Another host with this member's key, if one was detected.
     twin: Option<Box<incarnations::Twin>>,
     twin_probes: incarnations::TwinProbes,
+    outdated: outdated::Outdated,
     /// The per-stream rate ceiling last published in this member's table row; `None` if its
     /// subscriptions have changed since.
     published_ceiling: Option<Load>,
@@ -305,6 +307,7 @@ impl Node {
             later: incarnations::Later::default(),
             twin: None,
             twin_probes: incarnations::TwinProbes::default(),
+            outdated: outdated::Outdated::default(),
             published_ceiling: None,
             has_left: false,
             config,
@@ -558,7 +561,7 @@ impl Node {
             let Some(frame) = frame else { break };
             match &frame {
                 Frame::AckRequest(request) => acknowledged = Some(request.number),
-                // It is for released agents. An answer could make this member look like one.
+                // Agents of 0.1.4 add this probe, and take an answer to it for a missing `Ack`.
                 Frame::Probe(number) if acknowledged == Some(*number) => continue,
                 // These come from any port.
                 Frame::Signal(_) | Frame::PathQuestion(_) | Frame::PathAnswer(_) => {

@@ -13,9 +13,11 @@
 
 mod arguments;
 mod beginnings;
+mod calls;
 mod certificates;
 mod codec;
 mod directives;
+mod entry;
 mod outputs;
 mod settings;
 #[cfg(test)]
@@ -26,7 +28,7 @@ use core::net::SocketAddr;
 
 pub(crate) use self::arguments::Argument;
 pub use self::codec::is_cut_off;
-pub use crate::compat::Entry;
+pub use self::entry::Entry;
 use crate::event::Datagram;
 use crate::security::crypto::PublicKey;
 use crate::time::Now;

@@ -57,7 +57,7 @@ pub fn save_directives(node: &Node) -> Vec<u8> {
 /// Applies saved directives, before the node's first datagram. `has_key` says whether the node was
 /// started with the key that it held then; if not, the epoch and its directive are left out.
 pub fn restore_directives(driver: &mut Driver, now: Now, saved: &[u8], has_key: bool) {
-    driver.make(now, Call::RestoreDirectives { has_key, saved: saved.into() });
+    driver.call(now, Call::RestoreDirectives { has_key, saved: saved.into() });
 }
 
 pub(super) fn field<'a>(reader: &mut Reader<'a>) -> Result<&'a [u8], Malformed> {

@@ -52,7 +52,7 @@ pub fn save_functions(node: &Node) -> Vec<u8> {
 
 /// Applies saved functions, after the directives and before the node's first datagram.
 pub fn restore_functions(driver: &mut Driver, now: Now, saved: &[u8]) {
-    driver.make(now, Call::RestoreFunctions { saved: saved.into() });
+    driver.call(now, Call::RestoreFunctions { saved: saved.into() });
 }
 
 impl Node {

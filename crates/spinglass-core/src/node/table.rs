@@ -126,13 +126,6 @@ impl Node {
         })
     }
 
-    /// Whether all agents accept a row that names forwarders. Released ones apply the rules to it.
-    pub(crate) fn may_name_forwarders(&self) -> bool {
-        let write = Action::Write { attribute: VIA, zone: self.table.region().clone() };
-        self.trust.as_ref().is_none_or(|trust| trust.decide_own(&write).is_ok())
-            || !self.table.has_agents_without_forwarding()
-    }
-
     /// Checks that this agent may install or remove the summary function `name` in `zone`.
     fn may_install(&self, zone: &ZonePath, name: &str) -> Result<(), SetError> {
         if self.has_left {
@@ -185,6 +178,7 @@ impl Node {
         self.maintain_objects(at);
         self.maintain_directives(at);
         self.watch_zones(now);
+        self.refuse_outdated();
     }
 
     /// Frees what is kept about members that have left, unless messages of theirs are retained.

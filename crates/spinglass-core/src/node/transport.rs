@@ -73,7 +73,7 @@ impl Node {
         self.other_zones().filter_map(path).collect()
     }
 
-    fn other_zones(&self) -> impl Iterator<Item = Arc<TableRow>> {
+    pub(super) fn other_zones(&self) -> impl Iterator<Item = Arc<TableRow>> {
         let tables = self.table.zones_above();
         tables.flat_map(|(children, own)| children.filter(move |row| row.key() != own))
     }
@@ -143,9 +143,6 @@ impl Node {
         let stream = request.stream.map(|id| (id, self.multicast.delay(id, to, cx)));
         Frame::AckRequest(AckRequest { number: request.number, stream, runs: request.runs })
             .encode(buffer);
-        if request.needs_probe {
-            Frame::Probe(request.number).encode(buffer);
-        }
     }
 
     /// Replies to an acknowledgment request with the bytes received and the packets missing.
@@ -200,11 +197,8 @@ impl Node {
             windows.on_link_report(from.address, number, ack.is_uplink_full, now);
             windows.resend(from.address, number, &ack.missing, now);
         }
-        self.on_ack(from, Answer { number, counts: Some((received, subtree)), is_busy }, now);
-    }
-
-    pub(super) fn on_ack(&mut self, from: &Peer, mut answer: Answer, now: Instant) {
-        answer.is_busy |= self.multicast.pace.overload.is_busy();
+        let is_busy = is_busy || self.multicast.pace.overload.is_busy();
+        let answer = Answer { number, received, subtree, is_busy };
         self.note_socket_state();
         self.path_table.on_ack(from.address, answer, now);
     }

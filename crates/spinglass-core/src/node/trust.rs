@@ -25,6 +25,7 @@ impl Node {
     /// has a valid certificate.
     pub(super) fn check_sealer(&mut self, from: MemberId, now: Now) -> Result<(), Reject> {
         self.check_equivocator(from)?;
+        self.check_outdated(from)?;
         let Some(trust) = &mut self.trust else { return Ok(()) };
         let checked = trust.check(from, now.wall_s());
         if trust.is_wanting(&checked)
@@ -44,6 +45,7 @@ impl Node {
         now: Now,
     ) -> Result<(), Reject> {
         self.check_equivocator(record.id())?;
+        self.check_outdated_record(record)?;
         let Some(trust) = &mut self.trust else { return Ok(()) };
         let checked = trust.check_record(record, now.wall_s());
         let is_missing = trust.is_wanting(&checked) || trust.is_behind(record);

@@ -47,11 +47,6 @@ impl Table {
         self.levels.iter().flat_map(Level::children).map(|line| &line.row)
     }
 
-    /// Whether any row held is that of agents which predate forwarding.
-    pub(crate) fn has_agents_without_forwarding(&self) -> bool {
-        self.children().any(|row| interest::lacks_history(row.attributes()))
-    }
-
     /// The forwarders of the edge members in this table, and of those in `records` whose zone is an
     /// edge zone, by the members' addresses.
     pub(crate) fn edges<'a>(

@@ -210,8 +210,6 @@ impl Summaries {
         });
         let tags = proved.into_iter().filter_map(|index| functions.get(index)?.tag);
         let tags: Vec<u8> = tags.take(PROVED_MAX).flatten().collect();
-        // A released agent would compute the row without what it does not know, and report it as
-        // false.
         let has_history = !rows.iter().any(|(_, row)| interest::lacks_history(row));
         if has_history && lines.iter().any(|line| line.row.is_edge()) {
             let summary = builder.build();
@@ -228,7 +226,7 @@ impl Summaries {
         let capacity = left.saturating_sub(attribute_bytes(&topics, 0));
         let encoded = Interest::of_rows(rows.iter().map(|(_, row)| *row)).encode(capacity);
         let scales = rows.iter().any(|(_, row)| interest::scales(row))
-            && !rows.iter().any(|(_, row)| interest::is_released(row));
+            && !rows.iter().any(|(_, row)| interest::lacks_scales(row));
         let with_features = |it| interest::with_features(it, has_history, capacity);
         let encoded = encoded.map(|it| if scales { with_features(it) } else { it });
         for value in encoded.iter().filter(|_| !rows.is_empty()) {

@@ -103,7 +103,6 @@ impl Table {
         self.bytes_left = BytesLeft::of(self.config.bytes_per_round);
         self.listing_bytes = self.config.bytes_per_round.saturating_mul(BUDGET_TIMES);
         self.begin_news_round();
-        self.precede_released();
         self.count_sync();
         self.drop_silent(lost);
         self.drop_lapsed(cx.wall_ms);

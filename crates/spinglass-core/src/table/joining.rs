@@ -17,7 +17,7 @@ use crate::interest;
 const JOIN_ROUNDS: u32 = 10;
 const SEARCH_ROUNDS: u32 = 100;
 /// Fast gossip rounds that an agent runs after finding its region, if no synchronized member sent
-/// it a full table listing (all may be new, or of an older release). Several are needed, since any
+/// it a full table listing (all may be new). Several are needed, since any
 /// one partner may lack a new row.
 const SYNC_ROUNDS: u8 = 6;
 /// Announcing changed subscriptions may use at most a round's byte budget divided by this number.

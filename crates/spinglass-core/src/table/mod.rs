@@ -87,7 +87,7 @@ pub use text::NewFunction;
 use crate::config::TableConfig;
 use crate::event::Event;
 use crate::id::{Incarnation, MemberId};
-use crate::interest::{Interest, TOPICS, with_features};
+use crate::interest::{FEATURES_BYTES, Interest, TOPICS, with_features};
 use crate::members::discovery::Seeds;
 use crate::rng::Prng;
 use crate::security::crypto::Crypto;
@@ -106,8 +106,7 @@ use level::Level;
 /// The names of the reserved row attributes, which the agent maintains and users cannot set.
 pub(crate) const RESERVED: [&str; 6] = ["id", "contacts", "nmembers", "depth", CAPPED, TOPICS];
 /// Name of the attribute that ranks candidates for zone representative, lowest first: 1 for an
-/// agent that caps its receive rate and for an edge zone, -1 for an agent that should precede those
-/// of an older release.
+/// agent that caps its receive rate and for an edge zone.
 const CAPPED: &str = "capped";
 
 /// Whether the agent itself sets the attribute of this name.
@@ -255,9 +254,6 @@ pub struct Table {
     join: Join,
     /// This round's remaining byte budget for serving table downloads to joining agents.
     listing_bytes: usize,
-    /// The last round in which the region contained an agent of an older release, which can track
-    /// only a fixed number of streams.
-    released_round: Option<u32>,
     /// Departed agents whose final table rows have since been dropped.
     departed: Vec<(MemberId, Incarnation)>,
     /// Whether the region has yet to be sent this agent's changed subscriptions.
@@ -370,7 +366,6 @@ impl Table {
             is_subscriber: false,
             has_history: false,
             join: Join::default(),
-            released_round: None,
             departed: Vec::new(),
             has_new_interest: false,
             has_news: false,
@@ -605,7 +600,8 @@ impl Table {
         let taken = row.encoded_bytes() + attribute_bytes(&topics, 0);
         let capacity = ATTRIBUTE_BYTES_MAX.saturating_sub(taken);
         // Without this attribute, others assume that the agent subscribes to every topic.
-        let Some(encoded) = self.interest.clone().and_then(|it| it.encode(capacity)) else {
+        let list_capacity = capacity.saturating_sub(FEATURES_BYTES);
+        let Some(encoded) = self.interest.clone().and_then(|it| it.encode(list_capacity)) else {
             return row;
         };
         let mut builder = RowBuilder::default();
@@ -623,8 +619,8 @@ impl Table {
         builder.set(reserved("contacts"), Value::list([address]));
         builder.set(reserved("nmembers"), Value::Int(1));
         builder.set(reserved("depth"), Value::Int(0));
-        if self.is_capped || self.released_round.is_some() {
-            builder.set(reserved(CAPPED), Value::Int(if self.is_capped { 1 } else { -1 }));
+        if self.is_capped {
+            builder.set(reserved(CAPPED), Value::Int(1));
         }
         builder.build()
     }

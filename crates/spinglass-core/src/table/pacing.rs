@@ -5,8 +5,8 @@
 //! Comparisons within a region are not paced. They cost no link anything, and let an agent that has
 //! missed news find it within a round.
 
-use super::Table;
 use super::level::Level;
+use super::{ATTRIBUTE_BYTES_MAX, Table, TableRow};
 use crate::interest;
 use crate::trickle::Trickle;
 
@@ -28,6 +28,16 @@ impl Table {
     pub(crate) fn all_read_histories(&self) -> bool {
         let mut lines = self.levels.iter().flat_map(Level::children);
         lines.all(|line| !interest::lacks_history(line.row.attributes()))
+    }
+
+    /// Whether a row lacks the flag for histories although it has room for it, while this agent
+    /// has that flag.
+    pub(crate) fn is_outdated(&self, row: &TableRow) -> bool {
+        let attributes = row.attributes();
+        self.has_history
+            && row.key() != self.own
+            && interest::lacks_history(attributes)
+            && attributes.encoded_bytes() + interest::FEATURES_BYTES <= ATTRIBUTE_BYTES_MAX
     }
 
     /// Whether gossip may slow down. A member without histories depends on steady gossip, and so

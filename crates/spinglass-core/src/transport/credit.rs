@@ -83,11 +83,9 @@ impl Credit {
         }
     }
 
-    /// Unless `is_exact`, the sample includes the loss of the way back, so twice as much is
-    /// tolerated.
-    pub(super) fn on_ack(&mut self, sample: &Sample, is_exact: bool, common: &CommonLoss) {
+    pub(super) fn on_ack(&mut self, sample: &Sample, common: &CommonLoss) {
         let [sent, arrived] = [sample.acknowledged, sample.delivered].map(u64::cast_signed);
-        let tolerated = TOLERATED_LOSS.cast_signed() * if is_exact { 1 } else { 2 };
+        let tolerated = TOLERATED_LOSS.cast_signed();
         // Reordering moves bytes from one sample to the next, so this may be negative.
         let lost = sent - arrived;
         self.add(if sample.is_uncertain {

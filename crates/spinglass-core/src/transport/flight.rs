@@ -220,22 +220,17 @@ impl Flight {
         (self.requested, self.last_request) = (sent, now);
     }
 
-    /// Turns the acknowledgment of request `number` into a sample. Agents of older releases report
-    /// no `received` count, in which case bytes before unanswered requests count as lost.
-    pub(super) fn on_ack(
-        &mut self,
-        number: u64,
-        received: Option<u64>,
-        now: Instant,
-    ) -> Option<Sample> {
+    /// Turns the acknowledgment of request `number` into a sample. Without an earlier count of
+    /// `received` bytes, those before unanswered requests count as lost.
+    pub(super) fn on_ack(&mut self, number: u64, received: u64, now: Instant) -> Option<Sample> {
         let position = self.requests.iter().position(|request| request.number == number)?;
         let previous_ack = core::mem::replace(&mut self.last_ack, now);
         let unanswered = self.requests.drain(..position).next_back();
         let Request { stream, at, sent, base, is_path_limited, .. } = self.requests.pop_front()?;
         let acknowledged = sent - self.acknowledged;
-        let counted = core::mem::replace(&mut self.received, received).zip(received);
+        let counted = self.received.replace(received);
         let missing = self.acknowledged.saturating_sub(self.delivered);
-        let delivered = match counted.and_then(|(before, now)| now.checked_sub(before)) {
+        let delivered = match counted.and_then(|before| received.checked_sub(before)) {
             // A request may overtake earlier data, and later data may overtake it.
             Some(bytes) => bytes.min(self.sent.saturating_sub(self.delivered)),
             None => sent - unanswered.map_or(self.acknowledged, |request| request.sent),

@@ -85,8 +85,10 @@ impl Member {
             if !self.rng.chance_ppm(loss_ppm(count)) {
                 let received = self.received.entry(to).or_default();
                 *received += bytes;
-                let (counts, is_busy) = (Some((*received, Subtree::default())), false);
-                self.answers.extend(number.map(|number| (to, Answer { number, counts, is_busy })));
+                let (received, is_busy) = (*received, false);
+                self.answers.extend(number.map(|number| {
+                    (to, Answer { number, received, subtree: Subtree::default(), is_busy })
+                }));
             }
         }
         count
@@ -135,11 +137,11 @@ fn paths_with_total_loss_stop_gossiping_and_spare_healthy_and_new_paths() {
         let Member { windows, now, .. } = &mut member;
         assert!(windows.admits(healthy, 0, *now), "in round {round}");
         windows.on_sent(healthy, Sent { bytes: 300, stream: None, has_waited: false }, *now);
-        let (number, counts) = (
-            windows.on_request(healthy, false, *now).number,
-            Some((300 * round, Subtree::default())),
-        );
-        member.answers.push((healthy, Answer { number, counts, is_busy: false }));
+        let (number, received) = (windows.on_request(healthy, false, *now).number, 300 * round);
+        member.answers.push((
+            healthy,
+            Answer { number, received, subtree: Subtree::default(), is_busy: false },
+        ));
         member.round((16, 10), |_| 1_000_000);
     }
     assert!(member.round((16, 10), |_| 1_000_000) < 4);
@@ -161,10 +163,13 @@ fn a_sender_requests_another_ack_if_its_ack_request_arrived_before_the_data() {
     let (mut windows, to, mut now) = (Windows::new(DATAGRAM), address(1), Instant::START);
     let mut exchange = |windows: &mut Windows, bytes, received| {
         windows.on_sent(to, Sent { bytes, stream: None, has_waited: false }, now);
-        let (number, counts) =
-            (windows.on_request(to, false, now).number, Some((received, Subtree::default())));
+        let (number, received) = (windows.on_request(to, false, now).number, received);
         now = now + ROUND;
-        windows.on_ack(to, Answer { number, counts, is_busy: false }, now);
+        windows.on_ack(
+            to,
+            Answer { number, received, subtree: Subtree::default(), is_busy: false },
+            now,
+        );
         now
     };
     exchange(&mut windows, 0, 0);
@@ -182,10 +187,13 @@ fn send_credit_for_reordered_data_is_refunded_even_if_acked_together_with_gossip
     for (data, gossip, received) in [(0, 0, 0), (0, 0, 0), (4_000, 0, 0), (0, 40, 4_040)] {
         windows.on_sent(to, Sent { bytes: data, stream: None, has_waited: false }, now);
         windows.on_gossip(to, gossip, now);
-        let (number, counts) =
-            (windows.on_request(to, false, now).number, Some((received, Subtree::default())));
+        let (number, received) = (windows.on_request(to, false, now).number, received);
         now = now + ROUND;
-        windows.on_ack(to, Answer { number, counts, is_busy: false }, now);
+        windows.on_ack(
+            to,
+            Answer { number, received, subtree: Subtree::default(), is_busy: false },
+            now,
+        );
     }
     assert!(windows.get(to).unwrap().credit.available() >= 4_000);
 }
@@ -248,20 +256,27 @@ fn a_low_rate_stream_can_still_burst_after_bbr_remeasures_the_minimum_rtt() {
     let (mut windows, to, mut now) = (Windows::new(DATAGRAM), address(1), Instant::START);
     for round in 1..=130 {
         windows.on_sent(to, Sent { bytes: 300, stream: None, has_waited: false }, now);
-        let (number, counts) =
-            (windows.on_request(to, false, now).number, Some((300 * round, Subtree::default())));
+        let (number, received) = (windows.on_request(to, false, now).number, 300 * round);
         now = now + if round == 1 { ROUND * 3 / 4 } else { ROUND };
-        windows.on_ack(to, Answer { number, counts, is_busy: false }, now);
+        windows.on_ack(
+            to,
+            Answer { number, received, subtree: Subtree::default(), is_busy: false },
+            now,
+        );
     }
     assert!(windows.burst_bytes(to) >= Some(12 * DATAGRAM as u64));
 }
 
 /// Simulates an acknowledgment request that is answered after `rtt`.
 fn acknowledge(windows: &mut Windows, received: u64, rtt: Duration, now: &mut Instant) {
-    let (to, counts) = (address(1), Some((received, Subtree::default())));
+    let to = address(1);
     let number = windows.on_request(to, false, *now).number;
     *now = *now + rtt;
-    windows.on_ack(to, Answer { number, counts, is_busy: false }, *now);
+    windows.on_ack(
+        to,
+        Answer { number, received, subtree: Subtree::default(), is_busy: false },
+        *now,
+    );
 }
 
 #[test]

@@ -76,9 +76,6 @@ pub(crate) struct Request {
     pub(crate) number: u64,
     pub(crate) stream: Option<StreamId>,
     pub(crate) runs: Vec<Run>,
-    /// Whether a probe must be sent too, because the receiver may run an older release that does
-    /// not answer acknowledgment requests.
-    pub(crate) needs_probe: bool,
 }
 
 impl Windows {
@@ -396,8 +393,7 @@ impl Windows {
         let stream = window.on_request(number, now);
         let runs =
             if stream.is_some() { window.list(number, is_attached, now) } else { Vec::new() };
-        // A released agent may have taken the place of a silent receiver.
-        Request { number, stream, runs, needs_probe: !window.has_acks || window.is_silent(now) }
+        Request { number, stream, runs }
     }
 
     /// Records whether `from`, in its reply to acknowledgment request `number`, asked for packet
@@ -477,7 +473,7 @@ impl Windows {
 
     /// The highest recent delivery rate of a path; 0 if its receiver does not count bytes.
     pub(crate) fn delivery_rate(&self, to: SocketAddr) -> u64 {
-        self.get(to).filter(|it| it.has_acks).map_or(0, |it| it.controller().bandwidth())
+        self.get(to).filter(|it| it.has_answered()).map_or(0, |it| it.controller().bandwidth())
     }
 
     pub(crate) fn burst_bytes(&self, to: SocketAddr) -> Option<u64> {
@@ -585,7 +581,7 @@ mod tests {
         windows.allowance(address(port), at(sent));
         let number =
             windows.on_request(address(port), false, at(sent)).number ^ u64::from(is_blind);
-        let answer = Answer { number, counts: None, is_busy: false };
+        let answer = Answer { number, received: 0, subtree: Subtree::default(), is_busy: false };
         windows.on_ack(address(port), answer, at(answered));
     }
 

@@ -37,7 +37,7 @@ const PATHS_MAX: usize = 256;
 
 /// An MTU probe or its acknowledgment. Both carry the gossip round in which the probe was sent.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum MtuFrame {
+pub enum MtuFrame {
     Probe(u32),
     Ack(u32),
 }

@@ -19,7 +19,7 @@ pub(crate) const RUN_PACKETS_MAX: u8 = 64;
 /// A frame that asks the peer for a congestion-control [`Ack`]. If it names a stream, it is larger
 /// than the reply.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct AckRequest {
+pub struct AckRequest {
     /// An unpredictable request id, which the acknowledgment must echo.
     pub(crate) number: u64,
     /// A stream that the sender forwards to the receiver, with the queueing that its packets
@@ -75,7 +75,7 @@ pub(crate) struct Delay {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Ack {
+pub struct Ack {
     pub(crate) number: u64,
     /// The total bytes of data received from the requester since its first acknowledgment request.
     pub(crate) received: u64,
@@ -94,14 +94,13 @@ pub(crate) struct Ack {
     pub(crate) missing: Vec<u64>,
 }
 
-/// A reply to an acknowledgment request: an [`Ack`] or, from an agent of an older release, the
-/// reply to the probe sent with the request.
+/// The part of an [`Ack`] that congestion control uses.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Answer {
     pub(crate) number: u64,
-    /// The peer's total of received bytes and its downstream subscriber counts. `None` from agents
-    /// of older releases, which report neither.
-    pub(crate) counts: Option<(u64, Subtree)>,
+    /// The peer's total of received bytes.
+    pub(crate) received: u64,
+    pub(crate) subtree: Subtree,
     /// Whether the sender or the receiver has a backlog of unread datagrams in its sockets.
     pub(crate) is_busy: bool,
 }

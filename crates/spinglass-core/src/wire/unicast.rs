@@ -8,7 +8,7 @@ use crate::wire::{Malformed, Put as _, Reader};
 
 /// The frame body of a signed point-to-point datagram: its recipient, signature and payload.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct SignedDirect<'a> {
+pub struct SignedDirect<'a> {
     pub(crate) to: MemberId,
     pub(crate) signature: Signature,
     pub(crate) payload: &'a [u8],
@@ -30,7 +30,7 @@ impl<'a> SignedDirect<'a> {
 
 /// The frame body of a path test datagram: its payload and the sender's signature.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct SignedSignal<'a> {
+pub struct SignedSignal<'a> {
     pub(crate) signature: Signature,
     pub(crate) payload: &'a [u8],
 }

@@ -246,9 +246,9 @@ pub fn recording(mut bytes: &[u8]) {
         let (taken, rest) = bytes.split_at(length);
         let mut again = Vec::new();
         entry.encode(&mut again);
-        assert_eq!(again, taken, "{entry:?}");
-        assert!(entry.call().is_none_or(|(now, call)| call.at(now) == entry));
-        assert_eq!(Entry::decode(&again), Ok((entry, length)));
+        // A call that was marked by a sentinel is written as an extension.
+        assert!(again == taken || matches!(entry, Entry::Call { .. }), "{entry:?}");
+        assert_eq!(Entry::decode(&again), Ok((entry, again.len())));
         bytes = rest;
     }
 }

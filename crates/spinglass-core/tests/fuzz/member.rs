@@ -183,9 +183,7 @@ impl Run {
                 let length = reader.u16().ok()?;
                 let body = reader.bytes(reader.rest().len().min(length.into())).ok()?;
                 let entry = [&(body.len() as u32).to_le_bytes()[..], body].concat();
-                if let Ok((entry, _)) = Entry::decode(&entry)
-                    && let Some((_, call)) = entry.call()
-                {
+                if let Ok((Entry::Call { call, .. }, _)) = Entry::decode(&entry) {
                     self.driver.call(now, call);
                 }
             }

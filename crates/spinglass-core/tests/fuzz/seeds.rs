@@ -1,14 +1,13 @@
 //! The corpus: small, real encodings, one or a few for each target. The files under `fuzz/corpus`
 //! hold these bytes; a test checks that, and writes them if `SPINGLASS_BLESS` is set.
 
-#![expect(deprecated, reason = "released functions make the same bytes")]
-
 use std::borrow::Cow;
 use std::net::SocketAddr;
 use std::num::NonZeroU16;
 use std::time::Duration;
 
 use bytes::Bytes;
+use spinglass_core::Call;
 use spinglass_core::crypto::{
     Crypto, Domain, Epoch, Hash, Offer, PublicKey, SEALED_KEY_BYTES, Salt, SealedKey, Signature,
 };
@@ -144,9 +143,9 @@ fn table_frames(buffer: &mut Vec<u8>) {
     };
     let (from, to) = (RowKey(1), RowKey(u64::MAX));
     let inventory = Inventory { depth: 0, from, to, lines: vec![line(5), line(6)] };
-    frame::put_table_digest(&TableDigest { levels: vec![[1; 8], [2; 8]] }, buffer);
-    frame::put_inventory(&inventory, buffer);
-    frame::put_want(&Want { depth: 0, keys: vec![RowKey(5), RowKey(9)] }, buffer);
+    Frame::TableDigest(TableDigest { levels: vec![[1; 8], [2; 8]] }).encode(buffer);
+    Frame::Inventory(inventory).encode(buffer);
+    Frame::Want(Want { depth: 0, keys: vec![RowKey(5), RowKey(9)] }).encode(buffer);
     frame::put_row(&a_row(0, "/", 3), buffer);
     frame::put_row(&a_row(2, "/", 0), buffer);
 }
@@ -163,16 +162,16 @@ fn detector_frames(buffer: &mut Vec<u8>) {
         incarnation: Incarnation(3),
         accusations: vec![word(5), word(6)],
     };
-    frame::put_probe(1, buffer);
-    frame::put_answer(1, buffer);
-    frame::put_doubt(RowKey(4), buffer);
-    frame::put_accusations(&verdict, buffer);
-    frame::put_announce(buffer);
+    Frame::Probe(1).encode(buffer);
+    Frame::Answer(1).encode(buffer);
+    Frame::Doubt(RowKey(4)).encode(buffer);
+    Frame::Accusations(verdict).encode(buffer);
+    Frame::Announce.encode(buffer);
     let passed = "[::1]:1".parse().expect("the address parses");
     for task in [Task::Look, Task::Try, Task::Pass(passed)] {
-        frame::put_path_question(&PathQuestion { number: 7, task }, buffer);
+        Frame::PathQuestion(PathQuestion { number: 7, task }).encode(buffer);
     }
-    frame::put_path_answer(&PathAnswer { number: 7, is_try: true, address: passed }, buffer);
+    Frame::PathAnswer(PathAnswer { number: 7, is_try: true, address: passed }).encode(buffer);
 }
 
 /// Returns one sample query response of each kind, with its name in the fuzz corpus.
@@ -215,7 +214,7 @@ fn about_questions() -> Vec<(&'static str, About)> {
 
 /// Encodes a query protocol message as its frame type followed by its body.
 fn about_bytes(message: &About) -> Vec<u8> {
-    let framed = bytes(|buffer| frame::put_query(message, buffer));
+    let framed = bytes(|buffer| Frame::Query(message.clone()).encode(buffer));
     let (head, body) = framed.split_at(3);
     [&head[..1], body].concat()
 }
@@ -247,9 +246,9 @@ fn an_ask() -> AskPieces {
 
 fn object_frames(buffer: &mut Vec<u8>) {
     let (name, ..) = an_object();
-    frame::put_seek(name, buffer);
-    frame::put_have(name, buffer);
-    frame::put_ask(&an_ask(), buffer);
+    Frame::Seek(name).encode(buffer);
+    Frame::Have(name).encode(buffer);
+    Frame::Ask(an_ask()).encode(buffer);
     frame::put_piece(buffer, |buffer| buffer.put(&a_piece()));
 }
 
@@ -272,27 +271,29 @@ fn all_frames() -> Vec<u8> {
     bytes(|buffer| {
         frame::put_record(|buffer| peer_record().encode(buffer), buffer);
         let port = NonZeroU16::new(40_123).expect("the port is not zero");
-        frame::put_reply_port(ReplyPort { port, has_met: true }, buffer);
+        Frame::ReplyPort(ReplyPort { port, has_met: true }).encode(buffer);
         for packet in burst() {
             frame::put_packet(PacketKind::Spread, &packet, buffer);
             frame::put_packet(PacketKind::Repair, &packet, buffer);
         }
         frame::put_digest(false, buffer, |buffer| a_digest().encode(buffer));
         frame::put_digest(true, buffer, |buffer| a_digest().encode(buffer));
-        frame::put_solicit(&a_solicit(), buffer);
-        frame::put_who_is(&[MemberId([9; 16])], buffer);
-        frame::put_what_topic(&[TopicId([1; 8]), TopicId([2; 8])], buffer);
-        frame::put_topic("grid/ny/hz", buffer);
-        frame::put_whose(&[MemberId([9; 16]), peer_boot().sender], buffer);
+        Frame::Solicit(a_solicit()).encode(buffer);
+        Frame::WhoIs(vec![MemberId([9; 16])]).encode(buffer);
+        Frame::WhatTopic(vec![TopicId([1; 8]), TopicId([2; 8])]).encode(buffer);
+        Frame::Topic("grid/ny/hz").encode(buffer);
+        Frame::Whose(vec![MemberId([9; 16]), peer_boot().sender]).encode(buffer);
         let chain = Chain::new(vec![vec![1; 40], vec![2; 30]]).expect("the chain is valid");
         frame::put_certificate(&chain, buffer);
         let (offer, signature) = (Offer([7; 32]), Signature([8; 64]));
-        frame::put_key_ask(&KeyAsk { epoch: 258, offer, signature }, buffer);
+        Frame::KeyAsk(KeyAsk { epoch: 258, offer, signature }).encode(buffer);
         let sealed = SealedKey([9; SEALED_KEY_BYTES]);
-        frame::put_key_give(&KeyGive { epoch: 258, sealed }, buffer);
+        Frame::KeyGive(KeyGive { epoch: 258, sealed }).encode(buffer);
         table_frames(buffer);
         detector_frames(buffer);
-        about_questions().iter().for_each(|(_, message)| frame::put_query(message, buffer));
+        about_questions()
+            .iter()
+            .for_each(|(_, message)| Frame::Query(message.clone()).encode(buffer));
         object_frames(buffer);
         let (mark, strains) = (7, 1);
         Frame::PaceAsk(PaceAsk { mark, rate: 1 << 10, wants_more: true }).encode(buffer);
@@ -326,43 +327,68 @@ fn member_run() -> Vec<u8> {
 fn table_entries() -> Vec<Entry<'static>> {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 6 };
     vec![
-        Entry::SetAttributes {
+        Entry::Call {
             now,
-            attributes: vec![(Name::new("load").expect("the name is valid"), Value::Int(7))].into(),
+            call: Call::SetAttributes {
+                attributes: vec![(Name::new("load").expect("the name is valid"), Value::Int(7))]
+                    .into(),
+            },
         },
-        Entry::SetSummary {
+        Entry::Call {
             now,
-            zone: ZonePath::root(),
-            name: "x".into(),
-            sql: Some("y".into()),
-            lasts: Some(Duration::from_secs(3)),
-        },
-        Entry::SetSummary { now, zone: ZonePath::root(), name: "x".into(), sql: None, lasts: None },
-        Entry::PutObject {
-            now,
-            name: Name::new("doc").expect("the name is valid"),
-            bytes: Bytes::from_static(b"x"),
-        },
-        Entry::FetchObject { now, object: an_object().0 },
-        Entry::Heed { now, list: Cow::Borrowed(b"list") },
-        Entry::Roots { now, roots: Cow::Owned(vec![b"root".to_vec(), Vec::new()]) },
-        Entry::Exchanged(None),
-        Entry::Exchanged(Some(Cow::Borrowed(b"sealed"))),
-        Entry::Order { now, order: NewDirective::Rotate },
-        Entry::Order {
-            now,
-            order: NewDirective::Quarantine {
-                who: NamePattern::parse("spiffe://example.org/usa/*").expect("valid pattern"),
+            call: Call::SetSummary {
+                zone: ZonePath::root(),
+                name: "x".into(),
+                sql: Some("y".into()),
                 lasts: Some(Duration::from_secs(3)),
             },
         },
-        Entry::Order { now, order: NewDirective::Revoke(Bytes::from_static(b"list")) },
-        Entry::Ask {
+        Entry::Call {
             now,
-            question: Question {
+            call: Call::SetSummary {
                 zone: ZonePath::root(),
-                sql: Some("SELECT * FROM hosts".into()),
-                within: Duration::from_secs(5),
+                name: "x".into(),
+                sql: None,
+                lasts: None,
+            },
+        },
+        Entry::Call {
+            now,
+            call: Call::PutObject {
+                name: Name::new("doc").expect("the name is valid"),
+                bytes: Bytes::from_static(b"x"),
+            },
+        },
+        Entry::Call { now, call: Call::FetchObject { object: an_object().0 } },
+        Entry::Call { now, call: Call::Heed { list: Cow::Borrowed(b"list") } },
+        Entry::Call {
+            now,
+            call: Call::Roots { roots: Cow::Owned(vec![b"root".to_vec(), Vec::new()]) },
+        },
+        Entry::Exchanged(None),
+        Entry::Exchanged(Some(Cow::Borrowed(b"sealed"))),
+        Entry::Call { now, call: Call::Order { order: NewDirective::Rotate } },
+        Entry::Call {
+            now,
+            call: Call::Order {
+                order: NewDirective::Quarantine {
+                    who: NamePattern::parse("spiffe://example.org/usa/*").expect("valid pattern"),
+                    lasts: Some(Duration::from_secs(3)),
+                },
+            },
+        },
+        Entry::Call {
+            now,
+            call: Call::Order { order: NewDirective::Revoke(Bytes::from_static(b"list")) },
+        },
+        Entry::Call {
+            now,
+            call: Call::Ask {
+                question: Question {
+                    zone: ZonePath::root(),
+                    sql: Some("SELECT * FROM hosts".into()),
+                    within: Duration::from_secs(5),
+                },
             },
         },
         Entry::Answered {
@@ -403,22 +429,34 @@ fn entries() -> Vec<Entry<'static>> {
         })),
         Entry::Datagrams { now, datagrams: vec![(address, (&[7; 44][..]).into(), 900)] },
         Entry::Timeout { now },
-        Entry::Publish { now, topic: TopicId([1; 8]), draft: draft(0) },
-        Entry::Subscribe { now, topic: TopicId([1; 8]), start: Start::Buffered },
-        Entry::AddSeeds { now, seeds: vec![address; 2] },
-        Entry::SetAddress { now, address },
-        Entry::AskPath {
+        Entry::Call { now, call: Call::Publish { topic: TopicId([1; 8]), draft: draft(0) } },
+        Entry::Call {
             now,
-            whom: address,
-            question: PathQuestion { number: 7, task: Task::Look },
+            call: Call::Subscribe { topic: TopicId([1; 8]), start: Start::Buffered },
         },
-        Entry::SetReplyPort { now, port: NonZeroU16::new(40_123) },
-        Entry::SetReplyPort { now, port: None },
-        Entry::Rate { now, topic: TopicId([1; 8]), rating: fraction },
-        Entry::Keep { now, topic: TopicId([1; 8]), keep: Keep::Last(300) },
-        Entry::SubscribePattern { now, pattern: "#".into(), start: Start::Live, rating: fraction },
-        Entry::Emptied { now },
-        Entry::Leave { now },
+        Entry::Call { now, call: Call::AddSeeds { seeds: vec![address; 2] } },
+        Entry::Call { now, call: Call::SetAddress { address } },
+        Entry::Call {
+            now,
+            call: Call::AskPath {
+                whom: address,
+                question: PathQuestion { number: 7, task: Task::Look },
+            },
+        },
+        Entry::Call { now, call: Call::SetReplyPort { port: NonZeroU16::new(40_123) } },
+        Entry::Call { now, call: Call::SetReplyPort { port: None } },
+        Entry::Call { now, call: Call::Rate { topic: TopicId([1; 8]), rating: fraction } },
+        Entry::Call { now, call: Call::Keep { topic: TopicId([1; 8]), keep: Keep::Last(300) } },
+        Entry::Call {
+            now,
+            call: Call::SubscribePattern {
+                pattern: "#".into(),
+                start: Start::Live,
+                rating: fraction,
+            },
+        },
+        Entry::Call { now, call: Call::Emptied },
+        Entry::Call { now, call: Call::Leave },
         Entry::Transmit {
             now,
             segments_max: 64,
@@ -450,7 +488,7 @@ fn entries() -> Vec<Entry<'static>> {
 fn calls() -> Vec<u8> {
     let entries = table_entries().into_iter().chain(entries());
     bytes(|buffer| {
-        for call in entries.filter(|entry| entry.call().is_some()) {
+        for call in entries.filter(|entry| matches!(entry, Entry::Call { .. })) {
             let entry = bytes(|to| call.encode(to));
             buffer.put_u8(CALL);
             buffer.put_sized(&entry[4..]);

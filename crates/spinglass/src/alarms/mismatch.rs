@@ -1,5 +1,5 @@
 //! Alarms about members that this one can't talk to: members with another key, whose datagrams it
-//! can't open, and seeds, if none of them ever answers.
+//! can't open, members that are too old, and seeds, if none of them ever answers.
 //!
 //! A member never answers a datagram that it can't open. So of two members with different keys,
 //! only the receiver knows the reason for certain. The sender receives nothing, and its alarm lists
@@ -37,6 +37,8 @@ const KEY: &str = "key";
 /// The alarm kind for peers in this fleet that use an older or newer generation (epoch) of the
 /// group key.
 const EPOCH: &str = "key_epoch";
+/// The alarm kind for members that are older than 0.1.4.
+const OUTDATED: &str = "outdated";
 /// The alarm kind raised when none of the seed nodes answers.
 const ALONE: &str = "alone";
 
@@ -44,6 +46,8 @@ const ALONE: &str = "alone";
 /// whether anything has been received from a peer.
 struct Seen {
     strangers: Vec<Stranger>,
+    /// The addresses of members that are too old, and the zones that have such members.
+    outdated: Vec<String>,
     epoch: u32,
     has_received: bool,
 }
@@ -53,7 +57,10 @@ impl Seen {
         let stats = node.stats();
         let refused: u64 = stats.rejected.iter().sum();
         let has_received = stats.datagrams_received > refused || node.member_count() > 1;
-        Self { strangers: node.strangers().collect(), epoch: node.epoch(), has_received }
+        let members = node.outdated_members().map(|(_, address)| address.to_string());
+        let zones = node.outdated_zones().into_iter().map(|zone| format!("zone {zone}"));
+        let outdated = members.chain(zones).collect();
+        Self { strangers: node.strangers().collect(), outdated, epoch: node.epoch(), has_received }
     }
 }
 
@@ -67,6 +74,7 @@ pub(crate) async fn watch(own: SocketAddr, seeds: Vec<Seed>, shared: Arc<Shared>
         let Some(seen) = shared.inspect(Seen::of).await else { return };
         set_alarm(&shared, KEY, of_another_group(&seen));
         set_alarm(&shared, EPOCH, of_another_epoch(&seen));
+        set_alarm(&shared, OUTDATED, of_outdated(&seen));
         checks = checks.saturating_add(1);
         if has_received {
             continue;
@@ -98,6 +106,16 @@ fn named(addresses: impl Iterator<Item = String>) -> Option<String> {
     let named = addresses.join(", ");
     let more = if more > 0 { format!(" and {more} more") } else { String::new() };
     (!named.is_empty()).then(|| named + &more)
+}
+
+fn of_outdated(seen: &Seen) -> Option<Alarm> {
+    let outdated = named(seen.outdated.iter().cloned())?;
+    Some(Alarm::new(
+        OUTDATED,
+        format!("members older than 0.1.4 are refused in their region: {outdated}"),
+        "upgrade them. A running fleet of that age must be upgraded to 0.1.4 first; or stop all \
+         its agents, and start this version on their files",
+    ))
 }
 
 fn of_another_group(seen: &Seen) -> Option<Alarm> {

@@ -19,22 +19,17 @@ use crate::alarms::Alarm;
 /// The timeout for a response from the local agent's command socket.
 const ANSWER_WITHIN: Duration = Duration::from_secs(2);
 const REPORT_AGAIN_AFTER: Duration = Duration::from_secs(5);
-/// The maximum size of a response from the local agent: enough for a region's table with all its
-/// agents' attributes.
-const ANSWER_BYTES_MAX: u64 = 40 << 20;
-/// The maximum number of seed addresses taken from the member list of a local agent of an older
-/// release.
-const SEEDS_MAX: usize = 8;
+/// The maximum size of a response from the local agent.
+const ANSWER_BYTES_MAX: u64 = 64 << 10;
 
-/// The region, seed addresses and key mode that this machine's agent reports over its command
+/// The region, address and key mode that this machine's agent reports over its command
 /// socket.
 #[derive(Debug)]
 pub(super) struct Agent {
     pub(super) region: String,
-    /// The member addresses through which to join the local agent's fleet.
-    pub(super) seeds: Vec<SocketAddr>,
-    /// Whether the agent was given no group key; `None` if the agent is too old to report it.
-    pub(super) development: Option<bool>,
+    pub(super) address: SocketAddr,
+    /// Whether the agent was given no group key.
+    pub(super) development: bool,
     /// The key that such an agent uses instead.
     pub(super) user_key: Option<GroupKeys>,
     /// The path of the agent's command socket, for log and alarm messages.
@@ -47,20 +42,6 @@ pub(super) struct Agent {
 enum Answer {
     Place { region: String, address: SocketAddr, development: bool },
     UserKey(Option<String>),
-    Zones(Vec<Zone>),
-    Members(Vec<Member>),
-    Error(#[expect(dead_code, reason = "an older agent says that it does not understand")] String),
-}
-
-#[derive(Deserialize)]
-struct Zone {
-    path: String,
-    region: bool,
-}
-
-#[derive(Deserialize)]
-struct Member {
-    address: SocketAddr,
 }
 
 /// The local agent's possible sockets: `$SPINGLASS_SOCKET` if set, or else this user's and the
@@ -85,23 +66,14 @@ async fn ask(socket: &AgentSocket) -> Option<Agent> {
         tracing::warn!(socket, "ignoring this machine's agent: it belongs to another user");
     }
     let stream = &mut BufReader::new(connected.ok()?);
-    if let Answer::Place { region, address, development } = exchange(stream, "place").await? {
-        let seeds = vec![address];
-        let user_key = match exchange(stream, "user_key").await {
-            Some(Answer::UserKey(Some(text))) => GroupKeys::parse(&text, socket.as_ref()).ok(),
-            _ => None,
-        };
-        return Some(Agent { region, seeds, development: Some(development), user_key, socket });
-    }
-    // The agent is an older one, and does not know `place`.
-    let Answer::Zones(zones) = exchange(stream, "zones").await? else { return None };
-    let region = zones.into_iter().find(|zone| zone.region)?.path;
-    let Answer::Members(members) = exchange(stream, "members").await? else { return None };
-    let here = members.iter().map(|member| member.address).filter(|it| it.ip().is_loopback());
-    let seeds: Vec<SocketAddr> = here.take(SEEDS_MAX).collect();
-    // An agent without a group key is on loopback only.
-    let development = seeds.is_empty().then_some(false);
-    Some(Agent { region, seeds, development, user_key: None, socket })
+    let Answer::Place { region, address, development } = exchange(stream, "place").await? else {
+        return None;
+    };
+    let user_key = match exchange(stream, "user_key").await {
+        Some(Answer::UserKey(Some(text))) => GroupKeys::parse(&text, socket.as_ref()).ok(),
+        _ => None,
+    };
+    Some(Agent { region, address, development, user_key, socket })
 }
 
 /// Passes a program's losses on to its agent, where operators and their alerts look. While the

@@ -53,8 +53,8 @@ impl Builder {
         if !self.is_of_this_machine() {
             return None;
         }
-        let Agent { region, seeds, development, user_key, socket } = agent::find().await?;
-        if development == Some(false) {
+        let Agent { region, address, development, user_key, socket } = agent::find().await?;
+        if !development {
             let says = format!("the agent at {socket} has a group key, and this member has not");
             let advice = "give this member the same key (`group_key_file`, or --group-key)";
             return Some(Alarm::new(AGENT_KEY, says, advice));
@@ -62,10 +62,9 @@ impl Builder {
         tracing::info!(region, socket, "joining through this machine's agent");
         self.region = region;
         self.user_key = user_key.map(UserKey::of_agent);
-        let known = std::mem::take(&mut self.seeds);
-        let seeds = seeds.into_iter().map(Seed::Address).filter(|seed| !known.contains(seed));
-        self.seeds = seeds.collect();
-        self.seeds.extend(known);
+        if !self.seeds.contains(&Seed::Address(address)) {
+            self.seeds.insert(0, Seed::Address(address));
+        }
         None
     }
 

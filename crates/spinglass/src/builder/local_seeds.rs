@@ -75,11 +75,10 @@ impl Builder {
     async fn join_at(&mut self, seed: SocketAddr, bound: IpAddr) -> Option<IpAddr> {
         let mut advertised = None;
         if let Some(agent) = agent::find().await
-            && let Some(address) = agent.seeds.first()
             // A NAT changes the port.
-            && (address.port() == seed.port() || !is_local(address.ip()))
+            && (agent.address.port() == seed.port() || !is_local(agent.address.ip()))
         {
-            advertised = Some(*address);
+            advertised = Some(agent.address);
             if self.region.is_empty() && !self.credentials.is_certified() {
                 self.region = agent.region;
             }

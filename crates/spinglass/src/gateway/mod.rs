@@ -16,7 +16,7 @@ use spinglass_core::rules::Action;
 pub use spinglass_core::wire::{Malformed, Put, Reader};
 
 pub use self::calls::{Calls, IncomingCall};
-use self::routes::{DemandFeed, Route, Routes};
+use self::routes::{DemandFeed, Routes};
 pub use self::subscription::PatternSet;
 pub use crate::items::ItemSpace;
 use crate::items::Items;
@@ -78,10 +78,7 @@ impl Gateway {
     pub fn try_forward(&self, message: &impl Forward) -> bool {
         let topic = message.topic();
         let route = self.routes().route(topic, &self.shared);
-        let stream = match &route {
-            Route::Stream(name) => Some(name.topic()),
-            Route::Unwanted | Route::OverLimit => None,
-        };
+        let stream = route.as_ref().map(|name| name.topic());
         let is_queued = self.shared.rpc.may_queue(topic);
         if stream.is_none() && !is_queued {
             return true;
@@ -98,18 +95,6 @@ impl Gateway {
 
     pub(crate) fn shared(&self) -> &Shared {
         &self.shared
-    }
-
-    /// Sets the number of gateways that share the fleet's budget of forwarded topics.
-    pub fn set_gateway_count(&self, count: usize) {
-        self.routes().gateways = count;
-    }
-
-    /// Takes the name of a subscribed topic that was not forwarded since the last call because the
-    /// limit on forwarded topics was reached.
-    #[must_use]
-    pub fn take_skipped_topic(&self) -> Option<Arc<str>> {
-        self.routes().skipped.take()
     }
 
     /// Creates a subscription whose topic patterns can be changed, and which does not trigger

@@ -1,11 +1,10 @@
 //! Decides which of a gateway's topics get a stream of their own.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use spinglass_core::{Demand, DemandKind};
+use spinglass_core::Demand;
 
-use crate::TopicId;
 use crate::node::Shared;
 use crate::pubsub::names::Name;
 use crate::pubsub::topics::id_of;
@@ -15,63 +14,25 @@ use crate::runtime::layer::{Layer, Next, Turn};
 /// full.
 const CACHE_MAX: usize = 16_384;
 
-/// Returns the limit on topic streams across all gateways. It applies while the fleet has members
-/// of older releases, which can track only 4,096 streams and free none while their sender runs.
-/// Broad subscriptions get a lower limit, so that they cannot crowd out specific ones.
-const fn budget(kind: DemandKind) -> usize {
-    match kind {
-        DemandKind::Name => 3_000,
-        DemandKind::Pattern => 2_000,
-        _ => 1_000,
-    }
-}
-
-#[derive(Debug, Clone)]
-pub(super) enum Route {
-    Unwanted,
-    OverLimit,
-    Stream(Name),
-}
-
 #[derive(Debug, Default)]
 pub(super) struct Routes {
     demand: Demand,
-    cache: HashMap<Arc<str>, Route>,
-    opened: BTreeSet<TopicId>,
-    pub(super) gateways: usize,
-    pub(super) skipped: Option<Arc<str>>,
+    /// `None` for a topic that no member subscribes to.
+    cache: HashMap<Arc<str>, Option<Name>>,
 }
 
 impl Routes {
-    pub(super) fn route(&mut self, topic: &Arc<str>, shared: &Arc<Shared>) -> Route {
-        let route = self.cache.get(topic).cloned().unwrap_or_else(|| self.decide(topic, shared));
-        if matches!(route, Route::OverLimit) {
-            self.skipped = Some(Arc::clone(topic));
+    /// Returns the topic's stream, if some member may subscribe to it.
+    pub(super) fn route(&mut self, topic: &Arc<str>, shared: &Arc<Shared>) -> Option<Name> {
+        if let Some(route) = self.cache.get(topic) {
+            return route.clone();
         }
-        route
-    }
-
-    fn decide(&mut self, topic: &Arc<str>, shared: &Arc<Shared>) -> Route {
-        let id = id_of(topic);
-        let route = match self.demand.kind(id, topic) {
-            None => Route::Unwanted,
-            Some(kind) if self.demand.has_stream_limit() && !self.open(id, kind) => {
-                Route::OverLimit
-            }
-            Some(_) => Route::Stream(shared.names.named(topic)),
-        };
+        let route = self.demand.kind(id_of(topic), topic).map(|_| shared.names.named(topic));
         if self.cache.len() >= CACHE_MAX {
             self.cache.clear();
         }
         self.cache.insert(Arc::clone(topic), route.clone());
         route
-    }
-
-    /// Reserves a stream for the topic if the gateways' stream limit allows. Returns whether the
-    /// topic now has one.
-    fn open(&mut self, id: TopicId, kind: DemandKind) -> bool {
-        self.opened.contains(&id)
-            || self.opened.len() * self.gateways.max(1) < budget(kind) && self.opened.insert(id)
     }
 }
 
@@ -105,22 +66,5 @@ impl Layer for DemandFeed {
             }
         }
         Next::By(None)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn wildcard_subscriptions_cannot_use_gateway_streams_reserved_for_exact_topics() {
-        let mut routes = Routes { gateways: 2, ..Routes::default() };
-        let mut open = |prefix: &str, kind| {
-            (0..1200).filter(|it| routes.open(id_of(&format!("{prefix}/{it}")), kind)).count()
-        };
-        assert_eq!(open("wanted", DemandKind::Pattern), 1000);
-        assert_eq!(open("named", DemandKind::Name), 500);
-        assert_eq!(open("wanted", DemandKind::Pattern), 1000, "open topics stay open");
-        assert_eq!(open("more", DemandKind::Name), 0);
     }
 }

@@ -98,7 +98,7 @@ struct World {
     /// queue drains.
     slow_link: Option<(u64, u64)>,
     /// Whether all members refuse connections, as agents of older releases do.
-    is_legacy: bool,
+    uses_topics: bool,
     /// A member that receives, but whose messages and calls are all lost.
     mute: Option<usize>,
     /// The answers to calls, by the time at which they arrive.
@@ -128,7 +128,7 @@ impl World {
             numbers,
             sent,
             slow_link: None,
-            is_legacy: false,
+            uses_topics: false,
             mute: None,
             answers: BTreeMap::new(),
         };
@@ -245,7 +245,7 @@ impl World {
         let caller = self.members[at].id();
         let holder = self.members.iter().position(|it| it.id() == request.to);
         let mut result = Err(CallError::Unavailable);
-        if let Some(holder) = holder.filter(|it| self.reaches(at, *it) && !self.is_legacy) {
+        if let Some(holder) = holder.filter(|it| self.reaches(at, *it) && !self.uses_topics) {
             let now = self.now(holder);
             result =
                 self.members[holder].replica.serve(caller, &request, now).ok_or(CallError::Refused);
@@ -346,7 +346,7 @@ fn random_history(seed: u64) {
     let limits = Limits { garbage_bytes, ..Limits::DEFAULT };
     let mut world = World::new(seed, 3 + (seed % 3) as u8, limits);
     world.loss_ppm = [0, 50_000, 200_000, 500_000][rng.index(4)];
-    world.is_legacy = seed % 5 == 4;
+    world.uses_topics = seed % 5 == 4;
     for step in 0..150 {
         let (at, key) = (rng.index(world.members.len()), rng.below(6));
         let ttl_ms = [500, 5_000, HOUR_MS, HOUR_MS][rng.index(4)];
@@ -491,8 +491,8 @@ fn refetch(world: &mut World, members: usize, seconds: u64) -> usize {
 
 #[test]
 fn an_item_reader_on_a_250_kbit_link_fetches_each_record_about_once() {
-    for (publishers, is_legacy) in [(1, false), (8, false), (1, true), (8, true)] {
-        let mut world = World { is_legacy, ..World::new(1, 1 + publishers, Limits::DEFAULT) };
+    for (publishers, uses_topics) in [(1, false), (8, false), (1, true), (8, true)] {
+        let mut world = World { uses_topics, ..World::new(1, 1 + publishers, Limits::DEFAULT) };
         for key in 0..8_000 {
             world.write(1 + key % usize::from(publishers), key as u64, Some(HOUR_MS)).unwrap();
         }
@@ -505,8 +505,8 @@ fn an_item_reader_on_a_250_kbit_link_fetches_each_record_about_once() {
 
 #[test]
 fn item_replicas_that_restart_together_share_multicast_fetch_responses() {
-    for is_legacy in [false, true] {
-        let mut world = World { is_legacy, ..World::new(1, 11, Limits::DEFAULT) };
+    for uses_topics in [false, true] {
+        let mut world = World { uses_topics, ..World::new(1, 11, Limits::DEFAULT) };
         (0..3_000).for_each(|key| world.write(10, key, Some(HOUR_MS)).unwrap());
         let sent = refetch(&mut world, 10, 10);
         assert!(sent < 6_000, "{sent} records");

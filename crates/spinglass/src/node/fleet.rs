@@ -29,8 +29,6 @@ pub(crate) struct Fleet {
     pub(crate) is_cut_off: bool,
     /// Whether the others accept another host with this member's identity, and refuse this one.
     pub(crate) is_displaced: bool,
-    /// Whether all members accept that an idle fleet is quiet, which those of 0.1.3 do not.
-    pub(crate) may_be_quiet: bool,
     /// The other members of the region that run the store.
     pub(crate) near_stores: Vec<MemberId>,
     /// The remaining members of the region.
@@ -93,7 +91,6 @@ impl Shared {
                 region: node.table().region().to_string(),
                 size: node.member_count(),
                 is_cut_off: node.is_isolated(),
-                may_be_quiet: node.all_read_histories(),
                 is_displaced: node.duplicate_incarnation().is_some(),
                 near_stores,
                 near_others,

@@ -28,7 +28,7 @@ use spinglass_order::{
     codec,
 };
 
-use super::legacy::Credit;
+use super::over_topics::Credit;
 
 /// A control message within an ordered group: consensus traffic, or a request or response for
 /// payloads, snapshots or reads.

@@ -24,8 +24,8 @@ use super::control::ControlMessage;
 use super::deadline::{Deadline, Validity};
 use super::engine::{Engine, Step};
 use super::gate::Progress;
-use super::legacy::{self, LARGE_ANSWER_BYTES, SnapshotPacing};
 use super::outgoing::{Outgoing, OwnBatch, StoreMessages};
+use super::over_topics::{self, LARGE_ANSWER_BYTES, SnapshotPacing};
 use super::pending::PendingCalls;
 use super::position::Position;
 use super::readers::{OrderedEvents, Readers};
@@ -426,7 +426,7 @@ impl Task {
         }
         let stays = self.carry_out(now);
         let is_sending = self.outgoing.is_empty() && self.engine.is_sending_snapshot();
-        self.retry = is_sending.then(|| self.now() + legacy::AGAIN_AFTER);
+        self.retry = is_sending.then(|| self.now() + over_topics::AGAIN_AFTER);
         self.publish_status();
         stays
     }

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use spinglass_core::rules::Action;
-use spinglass_core::{Driver, Instant, Now, internal};
+use spinglass_core::{Driver, Instant, Now};
 use tokio::sync::{oneshot, watch};
 
 use super::client::CallId;
@@ -319,8 +319,7 @@ fn receive(shared: &Shared, driver: &mut Driver) -> Vec<(Remote, Bytes)> {
 /// channel are too rare to be worth a handshake.
 fn send(shared: &Shared, driver: &mut Driver, (to, address): Remote, packet: &Packet, now: Now) {
     let bytes = Bytes::from(packet.encode());
-    let may_tag = matches!(packet.kind, Kind::ToServer | Kind::ToClient)
-        && internal::is_fleet_upgraded(driver.node());
+    let may_tag = matches!(packet.kind, Kind::ToServer | Kind::ToClient);
     match may_tag.then(|| shared.connections.tag(to, bytes.clone(), now.monotonic)).flatten() {
         Some(tagged) => driver.send_tagged(now, address, &tagged),
         None => driver.send_direct(now, to, address, &bytes),

@@ -169,9 +169,9 @@ pub(super) struct Leader {
     #[serde(skip_serializing_if = "is_default")]
     pub(super) failing_keepers: Vec<u128>,
     /// The number of machines that host voting replicas. `tolerated_failures` says how many may
-    /// fail, and is `None` from a leader of an earlier release.
+    /// fail.
     pub(super) machines: usize,
-    pub(super) tolerated_failures: Option<usize>,
+    pub(super) tolerated_failures: usize,
     /// The priority [class](Traits::class) from which voting replicas are chosen.
     pub(super) voting_class: Option<u8>,
     /// The ids of the machines that have a working voting replica (keeper), if each machine is

@@ -11,11 +11,11 @@ use spinglass_core::{MESSAGE_BYTES_MAX, MemberId};
 use tokio::sync::Notify;
 
 use super::codec;
-use super::legacy_calls::TopicCalls;
 use super::rpc::{ANSWERS, Answer, CALLS, Call, View};
 use super::server::LONG_POLL;
 use super::snapshot::Snapshot;
 use super::state::State;
+use super::topic_calls::TopicCalls;
 use super::write_expiry::{EXTEND_EVERY, Reading};
 use crate::connection::{CallError, Priority, Request};
 use crate::env::{self, Instant};
@@ -101,7 +101,7 @@ pub(super) struct Client {
     call_time: CallTime,
     /// Notified when a store server is suspected of having failed, to trigger failover.
     suspicion: Arc<Notify>,
-    legacy: Arc<TopicCalls>,
+    topic_calls: Arc<TopicCalls>,
 }
 
 impl Client {
@@ -114,17 +114,17 @@ impl Client {
             next: AtomicU64::new(env::random() >> 1),
             call_time: CallTime::default(),
             suspicion,
-            legacy: TopicCalls::new(answers.subscribe()),
+            topic_calls: TopicCalls::new(answers.subscribe()),
         })
     }
 
     /// Aborts all pending requests to a store server, leaving their outcomes unknown.
     pub(super) fn on_server_down(&self, server: MemberId) {
-        self.legacy.on_server_down(server);
+        self.topic_calls.on_server_down(server);
     }
 
     /// Returns a handle for requests to a server's replica. `run` identifies the replica's current
-    /// start, and is 0 for an agent of an earlier release.
+    /// start.
     pub(super) fn connect(self: &Arc<Self>, server: MemberId, run: u64) -> Remote {
         let (client, calls) = (Arc::clone(self), self.calls.for_member(server));
         Remote {
@@ -160,10 +160,6 @@ impl Remote {
 
     pub(super) fn is_suspect(&self) -> bool {
         self.is_suspect.load(Ordering::Relaxed)
-    }
-
-    pub(super) const fn is_released(&self) -> bool {
-        self.run == 0
     }
 
     /// Marks the server as suspect, to trigger failover. Returns `Unknown`, since a pending write
@@ -238,7 +234,7 @@ impl Remote {
         if call.len() > MESSAGE_BYTES_MAX {
             return Err(OrderedError::TooLarge(call.len()));
         }
-        let mut pending = self.client.legacy.register(id, self.server);
+        let mut pending = self.client.topic_calls.register(id, self.server);
         let result = tokio::select! {
             biased;
             result = self.call(&call, patience) => result,
@@ -258,9 +254,6 @@ impl Remote {
     /// Sends a store request over the connection, and retries if the connection is reset or the
     /// server is not ready.
     async fn call(&self, call: &Bytes, patience: Patience) -> Result<Bytes, CallError> {
-        if self.is_released() {
-            return Err(CallError::Unavailable);
-        }
         let request = Request {
             to: self.server,
             service: self.calls.topic(),
@@ -309,23 +302,15 @@ impl Remote {
         Ok((more, codec::read_state(&part).ok_or_else(|| self.suspect())?))
     }
 
-    /// Reads the keys with a prefix page by page. A server of an earlier release reads each page
-    /// from its current state, not from one snapshot.
+    /// Reads the keys with a prefix page by page.
     pub(super) async fn snapshot(&self, prefix: &str) -> Result<Snapshot, OrderedError> {
         let (snapshot, mut all) = (env::random(), Snapshot::new(Position(0), Vec::new()));
         loop {
             let after = all.entries.last().map(|(key, _)| key.clone());
-            let (more, part) = if self.is_released() {
-                let (more, part) = self.read_view(View::Prefix(prefix.into(), after)).await?;
-                all.revision =
-                    part.entries.values().map(|it| it.revision).fold(all.revision, Ord::max);
-                (more, part)
-            } else {
-                let page = self.ask(Call::Page { prefix: prefix.into(), snapshot, after }).await?;
-                let Answer::Page(revision, more, part) = page else { return Err(self.suspect()) };
-                all.revision = revision;
-                (more, codec::read_state(&part).ok_or_else(|| self.suspect())?)
-            };
+            let page = self.ask(Call::Page { prefix: prefix.into(), snapshot, after }).await?;
+            let Answer::Page(revision, more, part) = page else { return Err(self.suspect()) };
+            let part = codec::read_state(&part).ok_or_else(|| self.suspect())?;
+            all.revision = revision;
             all.entries.extend(part.entries.iter().map(|(key, it)| (key.clone(), it.clone())));
             if !more || part.entries.is_empty() {
                 return Ok(all.with_prefix(prefix));

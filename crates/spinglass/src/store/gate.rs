@@ -1,10 +1,8 @@
-//! The gate of the store's group. It keeps apart the control messages of different stores, and
-//! keeps released agents out of an upgraded one.
+//! The gate of the store's group. It keeps apart the control messages of different stores.
 //!
-//! Each control message has the header [`TAG`], which released agents ignore and do not send:
+//! Each control message has the header [`TAG`]:
 //! `store id u64, failure domain u32, flags u8, machine u64`. The flags are 1: durable, 2: may
-//! keep, 4: stalled, 8: server, 16: client, 32: program without state. Agents of `be049dba` send
-//! the first three flags and no machine, and ignore the rest.
+//! keep, 4: stalled, 8: server, 16: client, 32: program without state.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -12,12 +10,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use bytes::Buf as _;
 use spinglass_core::table::{Row, Value};
 use spinglass_core::{Draft, MemberId, Message};
-use spinglass_order::{Generation, MEMBERS_MAX};
+use spinglass_order::message::Body;
+use spinglass_order::{Generation, Index, MEMBERS_MAX, codec};
 use tokio::sync::Notify;
 
 use super::beacon::Traits;
 use super::identity::StoreId;
-use super::legacy::{self, Sign};
 use super::route::Link;
 use super::signals::Signals;
 use crate::env::Instant;
@@ -35,23 +33,16 @@ pub(super) struct Observed {
     /// Whether this agent has joined the store's consensus group. Until then it accepts only
     /// messages of the store that it knows.
     pub(super) is_inside: bool,
-    /// The voting properties that each sender of control messages reported; agents of earlier
-    /// releases have no entry.
+    /// The voting properties that each sender of control messages reported.
     pub(super) senders: BTreeMap<MemberId, Traits>,
     /// When a store control message was last received from each agent.
     pub(super) last_seen_at: BTreeMap<MemberId, Instant>,
     /// When each voting replica (keeper) last sent the empty message that checks its link to this
     /// agent.
     pub(super) link_checked_at: BTreeMap<MemberId, Instant>,
-    /// When a control message from an agent of an earlier release was last accepted.
-    pub(super) released_at: Option<Instant>,
     /// When this agent, while outside the consensus group, last saw a message from the group's
     /// leader.
     pub(super) leader_at: Option<Instant>,
-    /// When an agent of an earlier release was last seen leading another store.
-    pub(super) released_leader_at: Option<Instant>,
-    /// Whether an agent of an earlier release is about to create another store.
-    sees_released_founder: bool,
     /// When a message was last seen from a member of a separate store that uses the current format.
     pub(super) foreign_at: Option<Instant>,
     /// The store id and generation of an observed consensus group that takes precedence over this
@@ -87,11 +78,6 @@ impl StoreGate {
     pub(super) fn observed(&self) -> MutexGuard<'_, Observed> {
         self.observed.lock().unwrap_or_else(PoisonError::into_inner)
     }
-
-    /// Whether a released agent was about to found another store since the last call.
-    pub(super) fn take_released_founder(&self) -> bool {
-        std::mem::take(&mut self.observed().sees_released_founder)
-    }
 }
 
 /// Adds to a control message the header that carries the sender's store id and voting properties.
@@ -105,9 +91,8 @@ pub(super) fn tag(draft: Draft, store: StoreId, traits: Traits) -> Draft {
     draft.header(TAG, Value::bytes(&bytes)).unwrap_or_default()
 }
 
-/// Parses the sender's store id and voting properties from a control message. `None` for agents of
-/// earlier releases, which send no such header.
-pub(super) fn tag_of(message: &Message) -> Option<(StoreId, Traits)> {
+/// Parses the sender's store id and voting properties from a control message.
+fn tag_of(message: &Message) -> Option<(StoreId, Traits)> {
     let Value::Bytes(bytes) = message.headers.get(TAG)? else { return None };
     let mut bytes = &bytes[..];
     let (store, failure_domain) = (bytes.try_get_u64_le().ok()?, bytes.try_get_u32_le().ok()?);
@@ -119,12 +104,21 @@ pub(super) fn tag_of(message: &Message) -> Option<(StoreId, Traits)> {
         is_durable,
         is_stalled,
         failure_domain,
-        machine: bytes.try_get_u64_le().unwrap_or_default(),
+        machine: bytes.try_get_u64_le().ok()?,
         is_server,
         is_client,
         is_transient,
     };
     Some((StoreId(store), traits))
+}
+
+/// Whether a control message shows that its sender leads a group that has committed an entry.
+fn is_from_leader(message: &Message) -> bool {
+    let Some((0, bytes)) = message.payload.split_first() else { return false };
+    let sender = spinglass_order::MemberId(message.stream.sender.0);
+    codec::parse(sender, bytes).is_ok_and(|(_, message, ..)| {
+        matches!(message.body, Body::Append(append) if append.settled > Index(0))
+    })
 }
 
 impl Gate for StoreGate {
@@ -141,26 +135,14 @@ impl Gate for StoreGate {
     }
 
     fn admit(&self, message: &Message) -> bool {
-        let (own, sender, tag) = (self.signals.id(), message.stream.sender, tag_of(message));
+        let Some((store, traits)) = tag_of(message) else { return false };
+        let (own, sender) = (self.signals.id(), message.stream.sender);
         let mut observed = self.observed();
-        match tag {
-            None if own == StoreId::LEGACY => observed.released_at = Some(Instant::now()),
-            None => {
-                match legacy::sign_of(message) {
-                    Some(Sign::Leads) => observed.released_leader_at = Some(Instant::now()),
-                    Some(Sign::Founds) => observed.sees_released_founder = true,
-                    None => return false,
-                }
-                self.wake.notify_one();
-                return false;
-            }
-            Some((store, _)) if store == own || own == StoreId::LEGACY => (),
-            // A member that has not applied the upgrade yet.
-            Some((StoreId::LEGACY, _)) if observed.is_inside => (),
-            Some(_) => {
-                observed.foreign_at = Some(Instant::now());
-                return false;
-            }
+        // A member that has not applied the upgrade of its store has no id for it.
+        let is_behind = store == StoreId::LEGACY && observed.is_inside;
+        if store != own && own != StoreId::LEGACY && !is_behind {
+            observed.foreign_at = Some(Instant::now());
+            return false;
         }
         if observed.last_seen_at.len() > 4 * MEMBERS_MAX {
             observed.senders.clear();
@@ -168,17 +150,13 @@ impl Gate for StoreGate {
             observed.link_checked_at.clear();
         }
         observed.last_seen_at.insert(sender, Instant::now());
-        let former = match tag {
-            Some((_, traits)) => observed.senders.insert(sender, traits),
-            None => observed.senders.remove(&sender),
-        };
-        if former != tag.map(|(_, traits)| traits) {
+        if observed.senders.insert(sender, traits) != Some(traits) {
             self.wake.notify_one();
         }
-        if !observed.is_inside && legacy::sign_of(message) == Some(Sign::Leads) {
+        if !observed.is_inside && is_from_leader(message) {
             observed.leader_at = Some(Instant::now());
         }
-        observed.last_store = tag.map(|(store, _)| store);
+        observed.last_store = Some(store);
         if message.payload.is_empty() {
             observed.link_checked_at.insert(sender, Instant::now());
         }

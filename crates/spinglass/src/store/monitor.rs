@@ -81,8 +81,6 @@ struct Announcement {
     store: Option<StoreId>,
     leader: MemberId,
     keepers: Vec<MemberId>,
-    /// Whether the leader is of a release that says which keepers fail.
-    names_failing: bool,
 }
 
 #[derive(Debug, Default)]
@@ -106,7 +104,6 @@ impl Monitor {
             store: beacon.store.filter(|store| *store != StoreId::LEGACY),
             leader: from,
             keepers: leader.roster.iter().map(learn).collect(),
-            names_failing: leader.tolerated_failures.is_some(),
         };
         let mut announcements = self.announcements();
         announcements.retain(|it| it.store != announcement.store);
@@ -156,8 +153,8 @@ pub fn store_details(store: &Store) -> StoreDetails {
         }
         (None, None) => (None, Vec::new()),
     };
-    let is_assessed = leader == Some(store.0.own)
-        || announcement.is_some_and(|it| Some(it.leader) == leader && it.names_failing);
+    let is_assessed =
+        leader == Some(store.0.own) || announcement.is_some_and(|it| Some(it.leader) == leader);
     // In an election, only the keepers exchange messages.
     let voter = replica.as_ref().filter(|it| leader.is_none() && keepers.contains(&it.own));
     let state = |id: &MemberId| match voter {

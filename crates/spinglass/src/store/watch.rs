@@ -1,10 +1,9 @@
 //! Watches: every change under a prefix, in order.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use super::backend::Backend;
-use super::client::Remote;
-use super::history::{Batch, KeyEvents};
+use super::history::Batch;
 use super::replica::Replica;
 use super::rpc::{Answer, Call};
 use super::signals::Watcher;
@@ -49,9 +48,6 @@ pub struct Watch {
     /// later replacement.
     epoch: Option<u64>,
     watcher: Option<Watcher>,
-    /// The last key listing from a server of an earlier release, which has no history; changes are
-    /// found by comparing with it.
-    listed: Option<BTreeMap<String, Entry>>,
 }
 
 impl Store {
@@ -66,7 +62,6 @@ impl Store {
             ready: VecDeque::new(),
             epoch: None,
             watcher: None,
-            listed: None,
         }
     }
 }
@@ -93,17 +88,14 @@ impl Watch {
     async fn fetch(&mut self, backend: &Backend) -> Result<(), OrderedError> {
         let Some(after) = self.after else {
             let snapshot = backend.snapshot(&self.prefix).await?;
-            let is_released = matches!(backend, Backend::Remote(remote) if remote.is_released());
-            self.listed = is_released.then(|| snapshot.entries.iter().cloned().collect());
             (self.after, self.watcher) = (Some(snapshot.revision), None);
             self.ready.push_back(WatchEvent::Snapshot { snapshot, is_reset: self.is_reset });
             return Ok(());
         };
         let batch = match backend {
             Backend::Local(replica) => self.read_local(replica, after).await?,
-            Backend::Remote(remote) if remote.is_released() => self.compare(remote, after).await?,
             Backend::Remote(remote) => {
-                (self.watcher, self.listed) = (None, None);
+                self.watcher = None;
                 match remote.ask(Call::Changes { prefix: self.prefix.clone(), after }).await? {
                     Answer::Changes(batch) => Some(batch),
                     _ => None,
@@ -122,7 +114,6 @@ impl Watch {
         replica: &Replica,
         after: Position,
     ) -> Result<Option<Batch>, OrderedError> {
-        self.listed = None;
         self.watcher.take_if(|watcher| !watcher.is_of(&replica.signals));
         if self.watcher.is_none() && !replica.has_reached(after).await? {
             return Ok(None);
@@ -134,25 +125,5 @@ impl Watch {
             watcher.woken().await;
         }
         Ok(batch)
-    }
-
-    /// Derives changes by comparing successive key listings from a server of an earlier release.
-    /// Changes between two listings are merged.
-    async fn compare(
-        &mut self,
-        remote: &Remote,
-        after: Position,
-    ) -> Result<Option<Batch>, OrderedError> {
-        let Some(listed) = &mut self.listed else { return Ok(None) };
-        let changed = Backend::Remote(remote.clone()).changed(after).await?;
-        let snapshot = remote.snapshot(&self.prefix).await?;
-        let until = changed.max(snapshot.revision);
-        let before = std::mem::replace(listed, snapshot.entries.into_iter().collect());
-        let deleted = before.keys().filter(|key| !listed.contains_key(*key));
-        let mut changes: KeyEvents = deleted.map(|key| (key.clone(), None)).collect();
-        let set = listed.iter().filter(|(key, entry)| before.get(*key) != Some(entry));
-        changes.extend(set.map(|(key, entry)| (key.clone(), Some(entry.clone()))));
-        let revisions = if changes.is_empty() { Vec::new() } else { vec![(until, changes)] };
-        Ok(Some(Batch { revisions, until }))
     }
 }

@@ -12,6 +12,7 @@ use spinglass::{
     Builder, Event, GroupKeys, MemberId, Node, PathChoice, PolicyFile, RelayError, SigningKey,
     StartError, Store, StoreOptions, Value, VotingRole, ZonePath,
 };
+use spinglass_core::Call;
 use spinglass_core::Reject;
 use spinglass_core::record::Entry;
 use spinglass_relay::{Door, Doorkeeper, Guard, Limits, Refusal, Relay, Settings, Watch};
@@ -396,7 +397,8 @@ async fn a_directly_reachable_member_leaves_its_relay() {
         loop {
             // A separate thread writes the recording.
             let recording = std::fs::read(&recording).expect("the recording exists");
-            let has_left = entries(&recording).any(|entry| matches!(entry, Entry::Leave { .. }));
+            let has_left = entries(&recording)
+                .any(|entry| matches!(entry, Entry::Call { call: Call::Leave, .. }));
             if has_left && recording.len() == before {
                 break recording;
             }
@@ -424,8 +426,11 @@ fn entries(mut rest: &[u8]) -> impl Iterator<Item = Entry<'_>> {
 /// Checks that a recording contains the probes and the switch between relayed and direct paths, and
 /// that it replays identically.
 fn replays(recording: &[u8]) {
-    let asked = entries(recording).filter(|entry| matches!(entry, Entry::AskPath { .. })).count();
-    let moves = |entry: &Entry<'_>| matches!(entry, Entry::SetAddress { .. });
+    let asked = entries(recording)
+        .filter(|entry| matches!(entry, Entry::Call { call: Call::AskPath { .. }, .. }))
+        .count();
+    let moves =
+        |entry: &Entry<'_>| matches!(entry, Entry::Call { call: Call::SetAddress { .. }, .. });
     let moved = entries(recording).filter(moves).count();
     assert!(asked >= 2 && moved >= 1, "asked {asked} times, moved {moved} times");
     let report = replay(recording).expect("the replay matches the recording");

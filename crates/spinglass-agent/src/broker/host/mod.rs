@@ -7,7 +7,6 @@ mod handover;
 mod moves;
 mod readiness;
 mod receive;
-mod released;
 mod send;
 mod shares;
 
@@ -38,8 +37,6 @@ use crate::{Error, ErrorKind, Result};
 const MESSAGES: &str = "&mqtt/messages";
 const RETAINED: &str = "&mqtt/retained";
 const CLIENTS: &str = "&mqtt/clients";
-/// The key prefix of the items by which agents of version 0.1.3 learn who has a session.
-const CLAIM_PREFIX: &str = "session/";
 /// The maximum size of one of the broker's replicated items: the largest MQTT packet plus message
 /// headers.
 const ITEM_BYTES_MAX: usize = Limits::PACKET_BYTES_CEILING + (64 << 10);
@@ -249,20 +246,17 @@ impl Host {
         let heartbeats = self.topic.for_all();
         loop {
             interval.tick().await;
-            let (heartbeat, mut problems, agents, now_ms) = self.with(|state| {
+            let (heartbeat, problems, now_ms) = self.with(|state| {
                 let (wall_ms, machine_ms) = (wall_ms(&self.gateway), unix_ms(env::wall()));
                 state.clock.epoch_ms = wall_ms.saturating_sub(state.clock.ms);
                 state.clock.correction_ms = wall_ms.cast_signed() - machine_ms.cast_signed();
                 state.tick();
                 let problems = std::mem::take(&mut state.problems);
-                (state.heartbeat.take(), problems, state.agent_count(), state.clock.ms)
+                (state.heartbeat.take(), problems, state.clock.ms)
             });
             // The next heartbeat replaces one that is refused.
             let _ = heartbeat.map(|it| heartbeats.try_publish(it));
             self.update_patterns();
-            self.gateway.set_gateway_count(agents);
-            let skipped = self.gateway.take_skipped_topic();
-            problems.extend(skipped.map(|topic| (Problem::NotForwarded, topic.to_string())));
             alarms.update(problems, now_ms, &self.gateway);
         }
     }

@@ -8,12 +8,10 @@ use spinglass::items::{Item, ItemEvent, ItemWatch};
 use spinglass::{Event, Gap, Lagged};
 use tokio::task::{consume_budget, yield_now};
 
-use super::{CLAIM_PREFIX, Host, RETAINED};
+use super::{Host, RETAINED};
 use crate::broker::alarms::Problem;
 use crate::broker::client::FAN_OUT_MAX;
-use crate::broker::codec::Codec as _;
 use crate::broker::native::{self, agent_id};
-use crate::broker::records::Claim;
 use crate::broker::topic;
 use crate::broker::wire::{ClientKey, Envelope, Heartbeat, Presence};
 
@@ -129,12 +127,6 @@ impl Host {
             let topic = &*topic::from_wire(item.key());
             let envelope = envelope.filter(|it| *it.message.topic == *topic && may_publish(topic));
             self.with(|state| state.receive_retained(agent, topic, envelope.as_ref()));
-        } else if let Some(key) = item.key().strip_prefix(CLAIM_PREFIX)
-            && let Ok(client) = ClientKey::from_str_radix(key, 16)
-        {
-            if let Some(claim) = payload.and_then(|it| Claim::parse(it).ok()) {
-                self.with(|state| state.receive_claim(agent, client, claim));
-            }
         } else if let Ok(client) = ClientKey::from_str_radix(item.key(), 16) {
             let presence = payload.and_then(|it| Presence::parse(it).ok());
             let presence =

@@ -3,15 +3,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use spinglass::PublishError;
 use spinglass::env::sleep;
 use spinglass::items::{ItemError, TTL_MAX};
-use spinglass::{Keep, PublishError};
 use tokio::task::{consume_budget, yield_now};
 
-use super::released::KeptBatches;
-use super::{CLAIM_PREFIX, CLIENTS, File, Host, RETAINED, TICK};
+use super::{CLIENTS, File, Host, RETAINED, TICK};
 use crate::broker::alarms::Problem;
-use crate::broker::codec::Codec as _;
 use crate::broker::native::Outgoing;
 use crate::broker::state::State;
 use crate::broker::topic;
@@ -19,19 +17,12 @@ use crate::broker::topic;
 /// The size of a replicated record above which the publishing task yields after writing it, because
 /// signing a large record is slow.
 const LARGE_ITEM_BYTES: usize = 16 << 10;
-/// A claim only has to reach the agent that the session came from.
-const CLAIM_TTL: Duration = Duration::from_secs(20);
 
 impl Host {
     pub(super) async fn send_batches(self: Arc<Self>) {
-        let mut kept = KeptBatches::default();
         loop {
             self.has_batches.notified().await;
             while let Some(batch) = self.with(State::take_batch) {
-                let agents = self.with(|it| it.knows_released_agent().then(|| it.agent_count()));
-                if let Some(count) = agents.and_then(|agents| kept.add(batch.len(), agents)) {
-                    self.topic.keep(Keep::Last(count));
-                }
                 let bytes = batch.len() as u64;
                 match self.topic.publish(batch).await {
                     Ok(()) | Err(PublishError::Closed) => (),
@@ -63,11 +54,8 @@ impl Host {
             if !arrivals.is_empty() && self.lock().agent_count() > 1 {
                 self.save(File::Sessions).await;
             }
-            for arrival @ (client, _) in arrivals {
-                if let Some(claim) = self.with(|state| state.settle_arrival(arrival)) {
-                    let key = format!("{CLAIM_PREFIX}{client:016x}");
-                    self.write_item(CLIENTS, &key, Some(claim.to_bytes()), CLAIM_TTL).await;
-                }
+            for arrival in arrivals {
+                self.with(|state| state.settle_arrival(arrival));
             }
         }
     }

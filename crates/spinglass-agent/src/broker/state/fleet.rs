@@ -34,7 +34,6 @@ pub(super) struct Peer {
     /// last alive.
     pub(super) last_alive: Stamp,
     status: Option<Status>,
-    is_released: bool,
     /// The peer's digest of how far it has delivered unreachable brokers' messages, as of the last
     /// request for those positions. `has_other_orphans` is set if the digest has changed since.
     listed: u32,
@@ -107,20 +106,6 @@ impl State {
         self.clock.before(peer.map_or(0, |it| (self.ticks - it.last_seen_tick) * TICK_MS))
     }
 
-    /// Whether this peer incarnation runs an earlier release that does not answer broker-to-broker
-    /// calls.
-    pub(super) fn is_released(&self, (agent, run): RunId) -> bool {
-        self.peers.get(&(run, agent)).is_some_and(|it| it.is_released)
-    }
-
-    pub(crate) fn knows_released_agent(&self) -> bool {
-        self.peers.values().any(|it| it.is_released)
-    }
-
-    pub(super) fn reaches_released_agent(&self) -> bool {
-        self.reachable().any(|id| self.peers[id].is_released)
-    }
-
     pub(crate) fn reaches_stopping_agent(&self) -> bool {
         self.reachable().any(|id| self.peers[id].status.is_some_and(|it| it.is_stopping))
     }
@@ -167,22 +152,19 @@ impl State {
         let oldest_pending = pending.map(|it| it.version.stamp).min().unwrap_or(Stamp::MAX);
         let replicated =
             self.retained.count().saturating_sub(self.retained.unreplicated().count()) as u64;
-        let status = Some(Status {
+        let status = Status {
             sent: self.outbox.sent(),
             orphans: self.orphans_digest(),
             address: self.address,
             region: self.region,
             is_durable: self.is_durable,
             is_stopping: self.is_stopping,
-        });
+        };
         let (run, stamp) = (self.run, self.clock.after(0));
         self.heartbeat_revision = self.replicas.announced();
-        let revision = Some(self.heartbeat_revision);
+        let revision = self.heartbeat_revision;
         let heartbeat = Heartbeat { run, stamp, replicated, oldest_pending, status, revision };
         self.heartbeat = Some(heartbeat.to_bytes());
-        if self.knows_released_agent() {
-            self.broadcast(None, None);
-        }
     }
 
     pub(super) fn watch_peers(&mut self) {
@@ -253,9 +235,8 @@ impl State {
         }
         self.on_revision((agent, run), revision);
         let Some(peer) = self.peers.get_mut(&(run, agent)) else { return };
-        let last = std::mem::replace(&mut peer.status, status);
-        (peer.replicated, peer.is_released) = (replicated, status.is_none());
-        let Some(status) = status else { return };
+        let last = peer.status.replace(status);
+        peer.replicated = replicated;
         // Agents notice a loss at different times, so only a lasting difference counts.
         let differs = ![0, orphans, peer.listed].contains(&status.orphans);
         if std::mem::replace(&mut peer.has_other_orphans, differs) && differs {

@@ -11,7 +11,6 @@ use super::fleet::at_any_agent;
 use super::order::Author;
 use super::sessions::{Session, Standing};
 use crate::broker::calls::{Call, Context, SessionCopy};
-use crate::broker::records::{Claim, Lineage};
 use crate::broker::replica::{Owner, Phase};
 use crate::broker::wire::{AgentId, ClientKey, Stamp, client_key};
 use crate::broker::{Connect, Refusal};
@@ -41,10 +40,8 @@ impl State {
     pub(crate) fn begin_search(&mut self, login: &Connect) -> Option<Search> {
         let (client, is_clean) = (client_key(login.user.as_deref(), &login.id), login.clean_start);
         let standing = self.sessions.get(&client).map(|it| it.standing);
-        // All agents are asked, since a client can move faster than replicas spread. A clean start
-        // needs its last message, which older agents do not know.
-        let mut agents = self.callable_agents();
-        agents.retain(|it| !is_clean || self.replicates(*it));
+        // All agents are asked, since a client can move faster than replicas spread.
+        let agents = self.callable_agents();
         let has_elsewhere = !is_clean
             && (standing == Some(Standing::Lent)
                 || self
@@ -58,10 +55,7 @@ impl State {
         }
         let epoch = self.next_connection(client);
         let later = self.sessions.get(&client).map_or(0, |it| it.epoch.saturating_add(1));
-        let call = |agent| match self.replicates(agent) {
-            true => (agent, Call::Connect(client, later..epoch, is_clean)),
-            false => (agent, Call::Copy(client, later..epoch)),
-        };
+        let call = |agent| (agent, Call::Connect(client, later..epoch, is_clean));
         let calls = agents.into_iter().map(call).collect();
         Some(Search { calls, failed: Vec::new(), client, epoch })
     }
@@ -277,15 +271,16 @@ impl State {
         !self.arrivals.is_empty()
     }
 
-    /// Lets the previous owner drop its copy. Returns the claim to send, if that may be an
-    /// agent of version 0.1.3.
-    pub(crate) fn settle_arrival(&mut self, (client, number): (ClientKey, u64)) -> Option<Claim> {
-        (self.arrivals.get(&client) == Some(&number)).then(|| self.arrivals.remove(&client))?;
-        let has_released = self.callable_agents().iter().any(|it| !self.replicates(*it));
-        let session = self.sessions.get_mut(&client)?;
-        session.changed.mark();
-        let lineage = Some(Lineage::covering(session.stamps.created, session.epoch));
-        has_released.then_some(Claim { run: self.run, connection: session.epoch, lineage })
+    /// Lets the previous owner drop its copy.
+    pub(crate) fn settle_arrival(&mut self, arrival: (ClientKey, u64)) {
+        let (client, number) = arrival;
+        if self.arrivals.get(&client) != Some(&number) {
+            return;
+        }
+        self.arrivals.remove(&client);
+        if let Some(session) = self.sessions.get_mut(&client) {
+            session.changed.mark();
+        }
     }
 
     /// Takes the sessions to fetch back from the agents that they were handed to.

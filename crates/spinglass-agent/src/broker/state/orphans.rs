@@ -146,7 +146,7 @@ impl State {
     /// longer-running agents can do it first.
     fn turn_ms(&self) -> u64 {
         match self.retained.turn() {
-            turn if turn == 0 || self.reaches_released_agent() => 0,
+            0 => 0,
             turn => turn * TURN_MS + if self.has_backlog() { BACKLOG_WAIT_MS } else { 0 },
         }
     }
@@ -213,8 +213,7 @@ impl State {
             self.has_retained(&will) && current.cause != Cause::Publish
                 || cause == Cause::Will && current.stamp > stamp
         } else {
-            // A replica outlasts the item of a connection. For version 0.1.3, a handover counts as
-            // a connection, but takes no whole step.
+            // A replica outlasts the item of a connection. A handover takes no whole step.
             let replica = self.replicas.peek(client);
             replica.is_some_and(|it| it.summary.stamps.connected >= connection.saturating_add(STEP))
         };
@@ -257,18 +256,13 @@ impl State {
             return self.publish_orphan(will);
         }
         self.mark_delivered(will.version);
-        // A released agent that has retained it leaves native subscribers to the first in turn.
-        if self.has_retained(&will) && self.reaches_released_agent() {
-            self.forward_if_first(Envelope { wall_ms: self.clock.wall_ms(), ..will });
-        }
     }
 
     /// Publishes the will of a failed agent's client. Delivery is local only if access rules forbid
-    /// publishing it, or if older agents are reachable: they deliver such wills themselves and do
-    /// not deduplicate.
+    /// publishing it.
     fn publish_orphan(&mut self, will: Envelope) {
         self.mark_delivered(will.version);
-        if self.rules.may_publish(&will.message.topic) && !self.reaches_released_agent() {
+        if self.rules.may_publish(&will.message.topic) {
             self.broadcast_will(will, None, None);
         } else {
             self.accept(&will, Origin::local(None, None));

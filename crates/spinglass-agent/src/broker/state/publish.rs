@@ -21,8 +21,6 @@ const CORRECTION_DELAY_MS: u64 = 2_000;
 /// The extra delay before resending a retained message to subscribers while catch-up is running,
 /// since that may still bring the live copy.
 const CATCH_UP_DELAY_MS: u64 = 20_000;
-/// The largest retained payload that agents of earlier releases replicate.
-const RELEASED_BYTES_MAX: usize = 2 << 20;
 /// How long the cached total size of a user's retained messages is used before it is recomputed.
 const RECOUNT_MS: u64 = 1_000;
 /// The maximum bytes of retained messages resent per tick to subscribers that have a stale value.
@@ -166,8 +164,6 @@ impl State {
         if let Err(refusal) = self.retained.check_room(message, 1) {
             self.problems.insert(Problem::RetainedFull, message.topic.to_string());
             return Err(refusal);
-        } else if message.payload.len() > RELEASED_BYTES_MAX && self.reaches_released_agent() {
-            return Err(Refusal::Quota("a retained message while older agents serve MQTT (2 MiB)"));
         }
         self.charge_retained(client, message)
     }

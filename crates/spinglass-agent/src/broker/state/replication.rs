@@ -10,12 +10,11 @@ use std::sync::Arc;
 use super::State;
 use super::fleet::{HEARTBEAT_TICKS, REACHABLE_TICKS};
 use super::replicas::Replicas;
-use super::sessions::{EXPIRY_MAX, Session, Standing};
+use super::sessions::{Session, Standing};
 use crate::broker::Refusal;
 use crate::broker::alarms::Problem;
 use crate::broker::calls::{Call, Changes};
-use crate::broker::records::Claim;
-use crate::broker::replica::{Checkpoint, Owner, Phase, Replica, ReplicaPage, Stamps, Summary};
+use crate::broker::replica::{Checkpoint, Owner, Phase, Replica, ReplicaPage, Summary};
 use crate::broker::wire::{AgentId, ClientKey, RunId, Stamp};
 
 /// The longest time without a page for which messages are held. An agent that is reachable only
@@ -192,16 +191,9 @@ impl State {
             && (!hold.agents.is_empty() || lost() > self.agent_count())
     }
 
-    /// Notes the revision in a heartbeat. Released agents send none.
-    pub(super) fn on_revision(&mut self, run: RunId, revision: Option<u64>) {
-        match revision {
-            Some(it) => self.replication.sources.entry(run).or_default().announced = it,
-            None => _ = self.replication.hold.awaited.remove(&run),
-        }
-    }
-
-    pub(super) fn replicates(&self, agent: AgentId) -> bool {
-        self.replication.sources.range((agent, 0)..=(agent, Stamp::MAX)).next().is_some()
+    /// Notes the revision in a heartbeat.
+    pub(super) fn on_revision(&mut self, run: RunId, revision: u64) {
+        self.replication.sources.entry(run).or_default().announced = revision;
     }
 
     pub(super) fn release_hold(&mut self) {
@@ -299,25 +291,6 @@ impl State {
             self.problems.insert(Problem::Replication, "the sessions' replicas are full".into());
         }
         self.reconcile(clients);
-    }
-
-    /// Notes that an agent of version 0.1.3 has a session, or has ended it.
-    pub(crate) fn receive_claim(&mut self, agent: AgentId, client: ClientKey, claim: Claim) {
-        let Claim { run, connection, lineage } = claim;
-        if agent != self.agent && !self.replicates(agent) {
-            let created = lineage.map_or(0, |it| it.created);
-            let summary = Summary {
-                owner: Owner { epoch: connection, run: (agent, run) },
-                revision: self.replicas.next_revision(),
-                phase: lineage.map_or(Phase::Ended, |_| Phase::Unreplicated),
-                stamps: Stamps { created, connected: connection, ..Stamps::default() },
-                expiry: EXPIRY_MAX,
-                ..Summary::default()
-            };
-            let replica = Replica { summary, ..Replica::default() };
-            self.replicas.merge(client, replica, false, self.clock.before(0));
-            self.reconcile([client]);
-        }
     }
 
     /// Returns the replica of a session that has not expired.

@@ -123,14 +123,13 @@ impl State {
         // After a restart, a fetch must show first where the earlier runs have ended.
         let is_first_run = self.streams.range((agent, 0)..run).next().is_none();
         let (ticks, has_room) = (self.ticks, self.pending_bytes.total() <= PENDING_BYTES_MAX);
-        let is_released = self.is_released(run);
         let stream = self.extend_stream(run, end)?;
         stream.next = stream.next.or_else(|| (first == 0 && is_first_run).then_some(0));
         let is_next = stream.next >= Some(first) && stream.pending.is_empty();
         if is_next && stream.next < Some(end) {
             stream.attempts.await_multicast(ticks);
         }
-        if has_room || is_next || is_released {
+        if has_room || is_next {
             self.add_pending(pending);
         }
         Some(())
@@ -173,7 +172,7 @@ impl State {
     /// are still missing, or the changes to its sessions are.
     pub(super) fn is_blocked(&self, run: RunId) -> bool {
         let has_earlier = self.streams.range((run.0, 0)..run).any(|(_, it)| it.is_behind());
-        (has_earlier || self.is_held(run.0)) && !self.is_released(run)
+        has_earlier || self.is_held(run.0)
     }
 
     /// Whether the first batch of a stream waits for a message of another stream.
@@ -202,13 +201,8 @@ impl State {
     fn deliver_from(&mut self, run: RunId) -> Option<usize> {
         let stream = self.streams.get(&run)?;
         let (&first, Pending { is_begun, .. }) = stream.pending.first_key_value()?;
-        if !is_begun && self.is_blocked(run) {
-            return None;
-        } else if stream.next < Some(first) {
-            // A released agent answers no fetch.
-            self.is_released(run).then_some(())?;
-            self.skip_to(run, first);
-        } else if self.awaits_predecessor(run).is_some() {
+        let is_held = !is_begun && self.is_blocked(run);
+        if is_held || stream.next < Some(first) || self.awaits_predecessor(run).is_some() {
             return None;
         }
         let stream = self.streams.get_mut(&run)?;

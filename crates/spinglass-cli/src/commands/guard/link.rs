@@ -7,7 +7,6 @@ use tokio::io::{AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
 use tokio::time::timeout;
 
-use super::OLDER_AGENT;
 use crate::error::Code;
 use crate::socket::client::{self, Client};
 use crate::socket::endpoint::{ANSWER_TIMEOUT, unexpected};
@@ -85,9 +84,6 @@ async fn exchange(agent: &mut BufReader<UnixStream>, line: &str) -> Result<Guard
     match answer.await.context("the agent does not answer")?? {
         Answer::Guard(ack) => Ok(ack),
         Answer::Failure(failure) => bail!(failure),
-        Answer::Error(_) => {
-            bail!(Code::Unsupported.with(OLDER_AGENT))
-        }
         _ => Err(unexpected()),
     }
 }

@@ -33,14 +33,12 @@ use crate::duration;
 use crate::error::Code;
 use crate::logs::Logging;
 use crate::output::{Format, Verdict, table};
-use crate::socket::client::{Client, UNKNOWN_REQUEST};
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::items::Selection;
 use crate::socket::protocol::{Answer, Request};
 use crate::socket::reconnect::RECONNECT_INTERVAL;
 
-/// The error if the agent does not know the guard's requests.
-const OLDER_AGENT: &str = "the agent's release has no guard: upgrade and restart it";
 /// The most pardons from the control socket that may wait for the guard's main loop.
 const PARDONS_MAX: usize = 64;
 const NO_GUARD: &str = "no guard runs on this machine: start one with `spinglass guard`";
@@ -187,14 +185,8 @@ async fn run_guard(config: Config, client: &Client) -> Result<Infallible> {
 }
 
 async fn bans(client: &Client) -> Result<Option<Vec<BanInfo>>> {
-    match client.call(&Request::Bans).await {
-        Ok(Answer::Bans(bans)) => Ok(bans),
-        Ok(_) => Err(unexpected()),
-        Err(error) if error.to_string().starts_with(UNKNOWN_REQUEST) => {
-            Err(Code::Unsupported.with(OLDER_AGENT).into())
-        }
-        Err(error) => Err(error),
-    }
+    let Answer::Bans(bans) = client.call(&Request::Bans).await? else { return Err(unexpected()) };
+    Ok(bans)
 }
 
 async fn order(kind: OrderKind, target: &Target, ttl: Duration, format: Format) -> Result<()> {

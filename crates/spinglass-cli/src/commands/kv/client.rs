@@ -1,8 +1,8 @@
-//! Requests of `kv` to the agent, which may be of an older release.
+//! Requests of `kv` to the agent.
 
 use std::time::Duration;
 
-use anyhow::{Error, Result, anyhow, bail};
+use anyhow::{Result, anyhow, bail};
 use spinglass_agent::kv::{SNAPSHOT_TIMEOUT, UNKNOWN_OUTCOME};
 use spinglass_agent::types::EntryInfo;
 use tokio::io::BufReader;
@@ -10,26 +10,16 @@ use tokio::net::UnixStream;
 use tokio::time::timeout;
 
 use crate::error::{Code, NoAnswer};
-use crate::socket::client::{Client, UNKNOWN_REQUEST, next};
+use crate::socket::client::{Client, next};
 use crate::socket::endpoint::{ANSWER_TIMEOUT, unexpected};
 use crate::socket::protocol::{Answer, Request, StoreRequest};
-
-/// Returns the error for a request that the running agent is too old to support.
-fn older_agent() -> Error {
-    anyhow!(
-        Code::Unsupported
-            .with("the agent is of an older release, which cannot do this: upgrade and restart it")
-    )
-}
 
 /// Sends one store request to the local agent and waits for its answer. An unanswered write is
 /// reported as having an unknown outcome.
 pub(super) async fn call(client: &Client, request: StoreRequest) -> Result<Answer> {
     let is_write = request.is_write();
     client.call(&Request::Store(request)).await.map_err(|error| {
-        if error.to_string().starts_with(UNKNOWN_REQUEST) {
-            older_agent()
-        } else if is_write && error.is::<NoAnswer>() {
+        if is_write && error.is::<NoAnswer>() {
             anyhow!(Code::UnknownOutcome.with(format!("{error}; {UNKNOWN_OUTCOME}")))
         } else {
             error

@@ -11,7 +11,6 @@ use crate::socket::protocol::{Answer, StoreRequest, StoreStatus, SurvivorsInfo};
 pub(super) async fn recover(yes: bool, client: &Client, format: Format) -> Result<()> {
     let answer = client::call(client, StoreRequest::Survivors).await?;
     let Answer::Survivors(survivors) = answer else { return Err(unexpected()) };
-    // Older agents have no status, and recover only as members.
     let status = StoreStatus::of(client).await.ok().filter(|_| survivors.members == 0);
     let own_copy = status.map(|status| status.revision);
     if yes {

@@ -35,8 +35,6 @@ pub(super) enum Acquired {
 pub(super) struct Grant {
     pub(super) connection: UnixStream,
     pub(super) holding: Holding,
-    /// Whether the agent reports the time left of the lease. Older agents do not.
-    pub(super) has_lease: bool,
 }
 
 pub(super) fn acquire(name: &str, options: &LockCommand, format: Format) -> Result<Acquired> {
@@ -54,7 +52,7 @@ pub(super) fn acquire(name: &str, options: &LockCommand, format: Format) -> Resu
         lease_ms: options.lease.map(millis),
         session: (!options.end_with_agent).then(LockSession::random),
     };
-    let mut waiter = Waiter { request, deadline, has_session: false, outage: Outage::default() };
+    let mut waiter = Waiter { request, deadline, outage: Outage::default() };
     let mut connection = connect(&options.client, &waiter.request)?;
     let answer = loop {
         match waiter.answer(&connection)? {
@@ -62,22 +60,17 @@ pub(super) fn acquire(name: &str, options: &LockCommand, format: Format) -> Resu
             None => connection = waiter.reconnect(&options.client, format)?,
         }
     };
-    let (fence, has_lease) = match answer {
-        Answer::Leased(fence) => (fence, true),
-        Answer::Locked(fence) => (fence, false),
+    let fence = match answer {
+        Answer::Leased(fence) => fence,
         Answer::Busy => return Ok(Acquired::Busy),
         Answer::WasDone => return Ok(Acquired::WasDone),
         Answer::Error(error) => bail!(error),
         Answer::Failure(failure) => bail!(failure),
         _ => return Err(unexpected()),
     };
-    ensure!(
-        waiter.has_session || options.lease.is_none(),
-        "the agent is too old for --lease, so the command was not run: upgrade and restart it"
-    );
     let socket = options.client.socket.clone().map(Into::into);
     let holding = Holding { socket, request: waiter.request, fence };
-    Ok(Acquired::Held(Grant { connection, holding, has_lease }))
+    Ok(Acquired::Held(Grant { connection, holding }))
 }
 
 fn millis(time: Duration) -> u64 {
@@ -100,8 +93,6 @@ pub(super) fn connect(client: &Client, request: &LockOptions) -> Result<UnixStre
 struct Waiter {
     request: LockOptions,
     deadline: Option<Instant>,
-    /// Whether the agent has accepted the session. Older agents ignore it.
-    has_session: bool,
     outage: Outage,
 }
 
@@ -124,7 +115,7 @@ impl Waiter {
         loop {
             match agent.receive(self.time_left(MARGIN)?) {
                 Received::Message(Answer::LockSession(session)) => {
-                    (self.request.session, self.has_session) = (Some(session), true);
+                    self.request.session = Some(session);
                     self.outage.end();
                 }
                 Received::Message(answer) => return Ok(Some(answer)),
@@ -141,7 +132,6 @@ impl Waiter {
             Code::Unavailable
                 .with("the agent has ended, so the command was not run: try again once it is back")
         );
-        self.has_session = false;
         loop {
             block_on(self.outage.wait(format))?;
             self.request.timeout_ms = self.time_left(Duration::ZERO)?.map(millis);

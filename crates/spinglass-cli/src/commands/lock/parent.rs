@@ -90,8 +90,8 @@ fn start_supervisor(
     program.arg0(supervisor::NAME).args(sockets.iter().map(|it| it.as_raw_fd().to_string()));
     let child = program.spawn()?;
     drop((theirs, sockets));
-    let (holding, has_lease) = (grant.holding.clone(), grant.has_lease);
-    send(&ours, &Job { command: command.to_vec(), holding, has_lease })?;
+    let holding = grant.holding.clone();
+    send(&ours, &Job { command: command.to_vec(), holding })?;
     Ok((child, Channel::new(ours)))
 }
 

@@ -20,7 +20,6 @@ use rustix::io::{FdFlags, fcntl_setfd};
 use rustix::process::{Pid, Signal, WaitStatus, getpid, set_parent_process_death_signal, setsid};
 use serde::{Deserialize, Serialize};
 use spinglass::LOCK_GRACE;
-use spinglass_agent::kv::TIMEOUT;
 
 use super::channel::{Channel, send};
 use super::lease::Lease;
@@ -56,7 +55,6 @@ const CANNOT_RUN: u8 = 69;
 pub(super) struct Job {
     pub(super) command: Vec<OsString>,
     pub(super) holding: Holding,
-    pub(super) has_lease: bool,
 }
 
 /// A message from `spinglass lock` to its supervisor process, after the initial `Job`.
@@ -126,7 +124,7 @@ struct Supervisor {
     is_agent_down: bool,
     deposit: Deposit,
     events: Receiver<Event>,
-    lease: Option<Lease>,
+    lease: Lease,
     /// The process group of the parent, in which the command starts.
     group: Option<i32>,
     command: Option<Pid>,
@@ -166,7 +164,7 @@ impl Supervisor {
             signals.forever().try_for_each(|info| sender.send(Event::Signal(info.si_signo)).ok())
         })?;
         Ok(Self {
-            lease: job.has_lease.then(|| Lease::new(Instant::now())),
+            lease: Lease::new(Instant::now()),
             job,
             parent,
             agent,
@@ -198,12 +196,8 @@ impl Supervisor {
     /// code, and the signal that killed the command, if any.
     fn run_command(&mut self) -> (u8, Option<i32>) {
         // The grant may be old: this process or its parent may have been stopped since.
-        if self.lease.is_some() {
-            self.query_lease();
-            self.run_until(|it| {
-                it.is_lost || it.interrupt.is_some() || it.lease.iter().all(Lease::is_confirmed)
-            });
-        }
+        self.query_lease();
+        self.run_until(|it| it.is_lost || it.interrupt.is_some() || it.lease.is_confirmed());
         if self.is_lost {
             return (1, None);
         }
@@ -266,7 +260,7 @@ impl Supervisor {
     fn time_to_next_timer(&self) -> Duration {
         let now = Instant::now();
         let until = |time: Instant| time.saturating_duration_since(now);
-        let lease = self.lease.as_ref().filter(|_| !self.is_lost).map(|it| until(it.next_timer()));
+        let lease = (!self.is_lost).then(|| until(self.lease.next_timer()));
         let interval = if self.has_reported_survivors { SLOW_KILL_INTERVAL } else { KILL_INTERVAL };
         let kill = self.kill_at.filter(|_| self.has_descendants);
         let kill = kill.map(|time| if time > now { until(time) } else { interval });
@@ -292,16 +286,14 @@ impl Supervisor {
 
     fn on_agent(&mut self, event: FromAgent) {
         match event {
-            FromAgent::Answer(answer) => match (*answer, &mut self.lease) {
-                (Answer::LeaseLeft(left_ms), Some(lease)) => {
-                    lease.on_answer(Duration::from_millis(left_ms));
-                }
+            FromAgent::Answer(answer) => match *answer {
+                Answer::LeaseLeft(left_ms) => self.lease.on_answer(Duration::from_millis(left_ms)),
                 _ => self.on_lost("the agent could not renew it"),
             },
             FromAgent::Restarting => self.is_agent_down = true,
             FromAgent::Resumed(connection) => {
                 (self.agent, self.is_agent_down) = (connection, false);
-                self.lease.iter_mut().for_each(|lease| lease.on_resumed(Instant::now()));
+                self.lease.on_resumed(Instant::now());
                 self.query_lease();
             }
             FromAgent::NotHeld => self.on_lost("the restarted agent does not hold it"),
@@ -310,12 +302,12 @@ impl Supervisor {
     }
 
     fn on_timers(&mut self, now: Instant) {
-        if let Some(lease) = self.lease.as_mut().filter(|_| !self.is_lost) {
-            if now >= lease.deadline() {
+        if !self.is_lost {
+            if now >= self.lease.deadline() {
                 let (down, late) =
                     ("the agent has not returned in time", "it was not renewed in time");
                 self.on_lost(if self.is_agent_down { down } else { late });
-            } else if lease.poll_query(now) {
+            } else if self.lease.poll_query(now) {
                 self.query_lease();
             }
         }
@@ -352,7 +344,7 @@ impl Supervisor {
             return;
         }
         let now = Instant::now();
-        let lost_at = self.lease.as_ref().map_or(now, |lease| lease.deadline().min(now));
+        let lost_at = self.lease.deadline().min(now);
         self.terminate_by(lost_at + SHORT_GRACE);
         let name = &self.job.holding.request.name;
         let text = format!("the lock {name:?} is lost ({reason}): stopping the command");
@@ -393,8 +385,7 @@ impl Supervisor {
         // A command that was asked to stop may exit with 0 without having done its work.
         let is_done = has_succeeded && self.interrupt.is_none();
         let _ = send(&self.agent, &Finished { is_done });
-        let deadline = self.lease.as_ref().map(|lease| lease.deadline() + LOCK_GRACE);
-        let deadline = deadline.unwrap_or_else(|| Instant::now() + TIMEOUT);
+        let deadline = self.lease.deadline() + LOCK_GRACE;
         let left = || deadline.saturating_duration_since(Instant::now());
         while let Ok(event) = self.events.recv_timeout(left()) {
             let Event::Agent(event) = event else { continue };

@@ -9,14 +9,13 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail};
+use anyhow::{Context as _, Result};
 use spinglass::Node;
 use spinglass_agent::Agent;
 use tokio::sync::mpsc::{self, Receiver};
 use tokio::time::{Instant, sleep_until};
 
 use super::dedup::{Dedup, Positions};
-use crate::error::Code;
 use crate::join::{Join, check_region_conflict};
 use crate::socket::client::{Client, Connected, Subscription};
 use crate::socket::delivery::Delivery;
@@ -203,21 +202,11 @@ impl<'a> Feed<'a> {
     /// Looks for an agent, and subscribes through it.
     async fn find_agent(&mut self) -> Result<()> {
         self.poll_at = Instant::now() + RECONNECT_INTERVAL;
-        let (mut connected, mut missing) = (self.client.subscribe(&self.options()).await?, "");
-        if matches!(connected, Connected::Older) {
-            if self.options.since.is_some() || self.options.max_age.is_some() {
-                bail!(
-                    Code::Invalid
-                        .with("this agent is too old for --since and --max-age: upgrade it")
-                );
-            }
-            connected = self.client.subscribe(&self.options).await?;
-            missing = "; what came in between may be missing";
-        }
+        let connected = self.client.subscribe(&self.options()).await?;
         let Connected::Agent(subscription) = connected else { return Ok(()) };
         let path = subscription.path().display();
         if self.outage.end() {
-            eprintln!("spinglass: the agent at {path} is back{missing}");
+            eprintln!("spinglass: the agent at {path} is back");
         } else if self.own.is_some() {
             eprintln!("spinglass: an agent listens at {path}: continuing through it");
         }

@@ -174,7 +174,6 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
                 sleep(RECONNECT_INTERVAL).await;
                 End::AgentChanged
             }
-            Connected::Older => sending.via_own_member(&headers, false).await?,
             Connected::NoAgent => sending.via_own_member(&headers, seeks_agent).await?,
         };
         if end == End::InputEnded {

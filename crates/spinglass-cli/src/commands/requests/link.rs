@@ -11,7 +11,7 @@ use tokio::net::UnixStream;
 
 use crate::error::Code;
 use crate::join::{Join, check_region_conflict, meet, synchronize};
-use crate::socket::client::{Client, UNKNOWN_REQUEST, next};
+use crate::socket::client::{Client, next};
 use crate::socket::protocol::{Answer, Request};
 use crate::socket::server::serve_in_process;
 
@@ -42,11 +42,6 @@ pub(super) async fn to_agent(
 pub(super) async fn first_answer(link: &mut Link) -> Result<Option<Answer>> {
     match next(link).await? {
         Some(Answer::Failure(failure)) => bail!(failure),
-        Some(Answer::Error(error)) if error.starts_with(UNKNOWN_REQUEST) => {
-            let text =
-                "the agent's release has no requests, or no --repeats: upgrade and restart it";
-            bail!(Code::Unsupported.with(text))
-        }
         Some(Answer::Error(error)) => bail!(error),
         answer => Ok(answer),
     }

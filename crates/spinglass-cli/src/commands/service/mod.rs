@@ -23,7 +23,7 @@ use self::render::Render;
 use crate::duration;
 use crate::error::Code;
 use crate::output::{Format, Verdict};
-use crate::socket::client::{Client, UNKNOWN_REQUEST};
+use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request, ServiceRequest};
 
@@ -293,23 +293,9 @@ impl Client {
         self.call(&Request::Services(about)).await
     }
 
-    /// Sends a service request, and falls back to `older` if the agent's release does not know it.
-    pub(super) async fn call_services_or(
-        &self,
-        about: ServiceRequest,
-        older: ServiceRequest,
-    ) -> Result<Answer> {
-        match self.call_services(about).await {
-            Err(error) if error.to_string().starts_with(UNKNOWN_REQUEST) => {
-                self.call_services(older).await
-            }
-            answer => answer,
-        }
-    }
-
     /// Fetches the list of services in all regions from the local agent.
     pub(super) async fn all_services(&self) -> Result<Vec<ServiceInfo>> {
-        let answer = self.call_services_or(ServiceRequest::ListAll, ServiceRequest::List).await?;
+        let answer = self.call_services(ServiceRequest::ListAll).await?;
         if let Answer::Services(all) = answer { Ok(all) } else { Err(unexpected()) }
     }
 }

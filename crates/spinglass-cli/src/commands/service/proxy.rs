@@ -14,11 +14,7 @@ impl Client {
     /// Fetches a service's instances for a proxy. Returns `None` while the agent is starting, so
     /// that the proxy keeps its current server list.
     pub(super) async fn proxy_instances(&self, name: &str) -> Result<Option<Vec<InstanceInfo>>> {
-        let older = ServiceRequest::Show { name: name.into(), zone: None };
-        match self
-            .call_services_or(ServiceRequest::ProxyInstances { name: name.into() }, older)
-            .await?
-        {
+        match self.call_services(ServiceRequest::ProxyInstances { name: name.into() }).await? {
             Answer::Instances(all) => Ok(Some(all)),
             Answer::Starting => Ok(None),
             _ => Err(unexpected()),
@@ -27,9 +23,8 @@ impl Client {
 
     /// The names of the region's services. `None` while the agent is starting.
     pub(super) async fn proxy_names(&self) -> Result<Option<Vec<String>>> {
-        match self.call_services_or(ServiceRequest::ProxyNames, ServiceRequest::List).await? {
+        match self.call_services(ServiceRequest::ProxyNames).await? {
             Answer::Names(names) => Ok(Some(names)),
-            Answer::Services(all) => Ok(Some(all.into_iter().map(|it| it.name).collect())),
             Answer::Starting => Ok(None),
             _ => Err(unexpected()),
         }

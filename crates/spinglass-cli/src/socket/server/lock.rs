@@ -25,7 +25,7 @@ const SESSION_CHECK: Duration = Duration::from_millis(250);
 struct Connection<'a> {
     agent: &'a Agent,
     client: BufReader<UnixStream>,
-    /// The session as the client knows it. Older clients have none.
+    /// The session as the client knows it.
     session: Option<LockSession>,
 }
 
@@ -57,16 +57,13 @@ pub(crate) async fn serve(
     };
     let answer = match locked {
         Ok(Locked::Held(guard)) => {
-            let granted = if request.lease { Answer::Leased } else { Answer::Locked };
             connection.update_session().await?;
-            reply(&mut connection.client, &granted(guard.fence().0)).await?;
+            reply(&mut connection.client, &Answer::Leased(guard.fence().0)).await?;
             return connection.hold(guard).await;
         }
         Ok(Locked::Busy) => Answer::Busy,
         Ok(Locked::WasDone) => Answer::WasDone,
-        // Released clients know neither leases nor error codes.
-        Err(error) if request.lease => Answer::Failure(Failure::of(&error.into())),
-        Err(error) => Answer::Error(error.to_string()),
+        Err(error) => Answer::Failure(Failure::of(&error.into())),
     };
     connection.finish(&answer).await
 }

@@ -35,8 +35,8 @@ use tokio::time::Instant;
 use self::proxy_alarm::ProxyAlarm;
 use self::store::Session;
 use self::streams::{Stream, Streams, reply};
-use super::client::UNKNOWN_REQUEST;
 use super::endpoint::LINE_BYTES_MAX;
+use super::protocol::UNKNOWN_REQUEST;
 use super::protocol::{Answer, Request};
 use crate::daemon::events::EventSource;
 use crate::join::synchronize;
@@ -229,8 +229,7 @@ async fn serve(
                 Ok(begun) => After::Stream(begun, Box::new(stream)),
                 Err(error) => {
                     let _gone =
-                        reply(&mut stream, &Answer::failure(&error, &line, member_names(node)))
-                            .await;
+                        reply(&mut stream, &Answer::failure(&error, member_names(node))).await;
                     After::Nothing
                 }
             };
@@ -272,7 +271,7 @@ async fn serve(
                 () = store::until_closed(&mut stream), if is_write => return After::Nothing,
                 answer = answer(request, agent, streams, datagram) => {
                     let names = member_names(node);
-                    answer.unwrap_or_else(|error| Answer::failure(&error, &line, names))
+                    answer.unwrap_or_else(|error| Answer::failure(&error, names))
                 }
             },
             Err(error) => Answer::Error(format!("{UNKNOWN_REQUEST}: {error}")),

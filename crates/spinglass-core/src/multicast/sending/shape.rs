@@ -133,7 +133,7 @@ mod tests {
     }
 
     #[test]
-    fn many_repairs_or_a_released_agent_end_the_narrow_trees() {
+    fn many_repairs_or_a_member_without_histories_end_the_narrow_trees() {
         for (repaired, is_known, stays) in
             [(1_000, true, true), (3_500, true, false), (0, false, false)]
         {

@@ -6,9 +6,9 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 
 use super::arguments::rest;
-use super::{Argument, Entry};
-use crate::compat::CALLS;
+use super::{Argument, Entry, calls};
 use crate::config::MESSAGE_BYTES_MAX;
+use crate::node::call::ENTRY_TYPES;
 use crate::security::crypto::Hash;
 use crate::security::handshake::clear_bytes;
 use crate::table::query::QuestionId;
@@ -28,7 +28,7 @@ pub fn is_cut_off(bytes: &[u8]) -> bool {
 
 /// The type codes of the recording entries that are not application calls.
 const OTHERS: [u8; 17] = [0, 1, 2, 6, 7, 8, 9, 10, 11, 12, 13, 14, 18, 29, 30, 32, 44];
-const _: () = assert!(are_disjoint(CALLS, &OTHERS), "two entries have one type");
+const _: () = assert!(are_disjoint(ENTRY_TYPES, &OTHERS), "two entries have one type");
 
 impl<'a> Entry<'a> {
     /// Appends the entry; nothing if it is longer than any that [`decode`](Self::decode) accepts,
@@ -120,7 +120,7 @@ impl<'a> Entry<'a> {
                 buffer.put_u8(44);
                 version.write(buffer);
             }
-            call => call.encode_call(buffer),
+            Self::Call { now, call } => calls::write(call, *now, buffer),
         }
     }
 
@@ -171,7 +171,7 @@ impl<'a> Entry<'a> {
                 Self::Exchanged(is_some.then(|| Cow::Borrowed(rest(reader))))
             }
             44 => Self::Version(Argument::read(reader)?),
-            kind => Self::decode_call(kind, reader)?,
+            kind => Self::Call { now: Argument::read(reader)?, call: calls::read(kind, reader)? },
         })
     }
 }

@@ -15,6 +15,7 @@ use crate::id::{Incarnation, Sequence, StreamId, TopicId};
 use crate::interest::share::Rating;
 use crate::members::path::{PathQuestion, Task};
 use crate::multicast::format::draft::Draft;
+use crate::node::call::Call;
 use crate::security::crypto::Hash;
 use crate::security::directives::NewDirective;
 use crate::security::identity::Refusal;
@@ -32,21 +33,25 @@ fn requests_round_trip_through_a_replay_recording() {
     let sent =
         |to: fn(SocketAddr) -> Destinations| Some(Transmit { to: to(address), segment_bytes: 5 });
     come_back(&[
-        Entry::AddSeeds { now, seeds: alloc::vec![address; 2] },
-        Entry::SetAddress { now, address },
-        Entry::AskPath {
+        Entry::Call { now, call: Call::AddSeeds { seeds: alloc::vec![address; 2] } },
+        Entry::Call { now, call: Call::SetAddress { address } },
+        Entry::Call {
             now,
-            whom: address,
-            question: PathQuestion { number: 7, task: Task::Look },
+            call: Call::AskPath {
+                whom: address,
+                question: PathQuestion { number: 7, task: Task::Look },
+            },
         },
         Entry::Transmit { now, segments_max: 1, transmit: sent(Destinations::Own), bytes: 5 },
         Entry::Transmit { now, segments_max: 1, transmit: sent(Destinations::Fresh), bytes: 5 },
-        Entry::Ask {
+        Entry::Call {
             now,
-            question: Question {
-                zone: ZonePath::root(),
-                sql: Some("SELECT * FROM hosts".into()),
-                within: Duration::from_secs(5),
+            call: Call::Ask {
+                question: Question {
+                    zone: ZonePath::root(),
+                    sql: Some("SELECT * FROM hosts".into()),
+                    within: Duration::from_secs(5),
+                },
             },
         },
         Entry::Answered {
@@ -85,35 +90,52 @@ fn replay_recording_entries_round_trip() {
         },
         Entry::Event { event: Event::Message(message) },
         Entry::Event { event: Event::Gap(Gap { stream, from: Sequence(3), packets: 4 }) },
-        Entry::SetAttributes {
+        Entry::Call {
             now,
-            attributes: Cow::Owned(Vec::from([
-                (Name::new("load").unwrap(), Value::list([Value::Int(3), Value::text("x")])),
-                (Name::new("role").unwrap(), Value::Null),
-            ])),
+            call: Call::SetAttributes {
+                attributes: Cow::Owned(Vec::from([
+                    (Name::new("load").unwrap(), Value::list([Value::Int(3), Value::text("x")])),
+                    (Name::new("role").unwrap(), Value::Null),
+                ])),
+            },
         },
-        Entry::SetSummary {
+        Entry::Call {
             now,
-            zone: ZonePath::parse("/usa").unwrap(),
-            name: "load".into(),
-            sql: Some("SELECT MIN(load) AS load FROM zone".into()),
-            lasts: Some(Duration::from_millis(7)),
+            call: Call::SetSummary {
+                zone: ZonePath::parse("/usa").unwrap(),
+                name: "load".into(),
+                sql: Some("SELECT MIN(load) AS load FROM zone".into()),
+                lasts: Some(Duration::from_millis(7)),
+            },
         },
-        Entry::SetSummary {
+        Entry::Call {
             now,
-            zone: ZonePath::root(),
-            name: "load".into(),
-            sql: None,
-            lasts: None,
+            call: Call::SetSummary {
+                zone: ZonePath::root(),
+                name: "load".into(),
+                sql: None,
+                lasts: None,
+            },
         },
-        Entry::OfferSummary {
+        Entry::Call {
             now,
-            zone: ZonePath::root(),
-            name: "load".into(),
-            sql: "SELECT MIN(load) AS load FROM zone".into(),
+            call: Call::OfferSummary {
+                zone: ZonePath::root(),
+                name: "load".into(),
+                sql: "SELECT MIN(load) AS load FROM zone".into(),
+            },
         },
-        Entry::PutObject { now, name: Name::new("doc").unwrap(), bytes: Bytes::from_static(b"x") },
-        Entry::FetchObject { now, object: ObjectName::new(Hash([7; 16]), 300).unwrap() },
+        Entry::Call {
+            now,
+            call: Call::PutObject {
+                name: Name::new("doc").unwrap(),
+                bytes: Bytes::from_static(b"x"),
+            },
+        },
+        Entry::Call {
+            now,
+            call: Call::FetchObject { object: ObjectName::new(Hash([7; 16]), 300).unwrap() },
+        },
         Entry::Signed([3; 64]),
         Entry::Verified(true),
         Entry::Certified(Err(Refusal::Revoked)),
@@ -133,12 +155,15 @@ fn topic_api_calls_round_trip_through_a_replay_recording() {
     let (topic, start, fraction) = (TopicId([1; 8]), Start::Buffered, Rating::NONE);
     come_back(&[
         Entry::Topic("news/ithaca".into()),
-        Entry::Publish { now, topic, draft: "x".into() },
-        Entry::Subscribe { now, topic, start },
-        Entry::Rate { now, topic, rating: fraction },
-        Entry::Keep { now, topic, keep: Keep::Last(300) },
-        Entry::Keep { now, topic, keep: Keep::Latest(b' ') },
-        Entry::SubscribePattern { now, pattern: "grid/#".into(), start, rating: fraction },
+        Entry::Call { now, call: Call::Publish { topic, draft: "x".into() } },
+        Entry::Call { now, call: Call::Subscribe { topic, start } },
+        Entry::Call { now, call: Call::Rate { topic, rating: fraction } },
+        Entry::Call { now, call: Call::Keep { topic, keep: Keep::Last(300) } },
+        Entry::Call { now, call: Call::Keep { topic, keep: Keep::Latest(b' ') } },
+        Entry::Call {
+            now,
+            call: Call::SubscribePattern { pattern: "grid/#".into(), start, rating: fraction },
+        },
     ]);
 }
 
@@ -159,7 +184,9 @@ fn admin_directives_round_trip_through_a_replay_recording() {
         NewDirective::Quarantine { who: who.clone(), lasts: None },
         NewDirective::Quarantine { who, lasts: Some(Duration::ZERO) },
     ];
-    come_back(&directives.map(|directive| Entry::Order { now, order: directive }));
+    come_back(
+        &directives.map(|directive| Entry::Call { now, call: Call::Order { order: directive } }),
+    );
 }
 
 #[test]
@@ -167,11 +194,12 @@ fn oversized_api_arguments_leave_the_replay_recording_readable() {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 6 };
     let mut bytes = Vec::new();
     let huge = Bytes::from(alloc::vec![0; 18 << 20]);
-    Entry::PutObject { now, name: Name::new("doc").unwrap(), bytes: huge }.encode(&mut bytes);
+    Entry::Call { now, call: Call::PutObject { name: Name::new("doc").unwrap(), bytes: huge } }
+        .encode(&mut bytes);
     assert!(bytes.is_empty(), "no entry is that long");
     let summary = |name: &str| {
         let (zone, name) = (ZonePath::root(), name.into());
-        Entry::SetSummary { now, zone, name, lasts: None, sql: None }
+        Entry::Call { now, call: Call::SetSummary { zone, name, lasts: None, sql: None } }
     };
     summary(&"x".repeat(65)).encode(&mut bytes);
     assert_eq!(Entry::decode(&bytes), Ok((summary(""), bytes.len())), "a part could be valid");

@@ -13,8 +13,8 @@ const CLEAN_DATAGRAMS: u64 = 4096;
 /// The number of datagrams that a low-latency path must deliver before packet batches are sent as
 /// fragments, if it has never lost any.
 const FIRST_DATAGRAMS: u64 = 256;
-/// How long a receiver's request for fragmented packet batches stays valid. It expires because an
-/// agent of an older release may take over the address.
+/// How long a receiver's request for fragmented packet batches stays valid. It expires because
+/// another member may take over the address.
 const INVITATION_TTL: Duration = REQUEST_INTERVAL;
 
 #[derive(Debug, Default)]
@@ -46,7 +46,7 @@ impl Window {
         let Record { is_invited, has_lost, clean_bytes } = self.fragments;
         let least = if self.is_short() && !has_lost { FIRST_DATAGRAMS } else { CLEAN_DATAGRAMS };
         is_invited
-            && self.has_acks
+            && self.has_answered()
             && clean_bytes >= least * self.datagram
             && now.since(self.last_ack()) < INVITATION_TTL
     }

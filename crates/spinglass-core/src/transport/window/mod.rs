@@ -179,9 +179,6 @@ pub(super) struct Window {
     /// The fraction of recent acknowledgment requests that went unanswered, in parts per million,
     /// excluding outages.
     unanswered_ppm: u64,
-    /// Whether the receiver supports acknowledgment requests. Agents of older releases answer only
-    /// the accompanying probe.
-    pub(super) has_acks: bool,
     /// The receiver's latest subscriber counts for each stream, oldest report first.
     reports: Vec<Report>,
     /// The stream whose packets were most recently sent on this path.
@@ -215,7 +212,6 @@ impl Window {
             retries: 0,
             first_retry: now,
             unanswered_ppm: 0,
-            has_acks: false,
             reports: Vec::new(),
             stream: None,
         }
@@ -449,15 +445,15 @@ impl Window {
         common: &mut CommonLoss,
         now: Instant,
     ) -> Option<(Sample, u64)> {
-        let Answer { number, counts, is_busy } = answer;
+        let Answer { number, received, subtree, is_busy } = answer;
         // Check for silence first: the acknowledgment resets the retries that show it.
         let (was_silent, last_ack) = (self.is_silent(now), self.last_ack());
-        let sample = self.flight.on_ack(number, counts.map(|(received, _)| received), now)?;
+        let sample = self.flight.on_ack(number, received, now)?;
         self.fragments.on_sample(&sample);
         self.note_stall(&sample, is_busy, now);
-        (self.retries, self.has_acks) = (0, counts.is_some());
+        self.retries = 0;
         self.unconfirmed.relist(|number| self.flight.is_open(number));
-        if let (Some(stream), Some((_, subtree))) = (sample.stream, counts) {
+        if let Some(stream) = sample.stream {
             let last = self.blocked_reports(now).find(|report| report.stream == stream);
             let blocked_since = last.map_or(now, |report| report.blocked_since);
             self.reports.retain(|report| report.stream != stream);
@@ -471,14 +467,10 @@ impl Window {
             self.credit.restart(common);
         } else if self.credit.is_local || is_busy {
             // The loss of a busy host is left to the publishers' pace.
-            self.credit.on_ack(&Sample { delivered: sample.acknowledged, ..sample }, true, common);
+            self.credit.on_ack(&Sample { delivered: sample.acknowledged, ..sample }, common);
         } else {
-            self.credit.on_ack(&sample, self.has_acks, common);
-            // A released agent reports no byte counts, so its samples include the loss of the way
-            // back. They would overstate the loss that all paths share.
-            if self.has_acks {
-                common.loss.add(&sample);
-            }
+            self.credit.on_ack(&sample, common);
+            common.loss.add(&sample);
         }
         self.loss.fade(now.since(last_ack));
         if !was_silent {
@@ -598,7 +590,7 @@ impl Window {
         };
         self.directs.expire(directs);
         self.unconfirmed.expire(match self.is_congested(now) {
-            true if self.has_acks => forwarded,
+            true if self.has_answered() => forwarded,
             true => now - SILENT_QUEUE_TIME,
             false => now - (REQUEST_INTERVAL + 2 * self.rtt()),
         });
@@ -730,7 +722,7 @@ mod tests {
         window.on_sent(Sent { bytes: DATAGRAM, stream: Some(stream), has_waited: false }, now);
         window.on_request(0, now);
         let subtree = Subtree { subscribers: 1, blocked: 0 };
-        let answer = Answer { number: 0, counts: Some((DATAGRAM, subtree)), is_busy: false };
+        let answer = Answer { number: 0, received: DATAGRAM, subtree, is_busy: false };
         window.on_ack(answer, &mut common, now);
         assert_eq!(window.subtree(stream, 5, now + 2 * POLL_TIME).subscribers, 1);
     }
@@ -758,10 +750,11 @@ mod tests {
                 if !open.is_empty() && rng.index(3) > 0 {
                     let step = [0, bytes, bytes, rng.next_u64()][rng.index(4)];
                     count = count.wrapping_add(step);
-                    let counts = (rng.index(9) > 0).then(|| (count, Subtree::default()));
                     let (number, is_busy) =
                         (open.swap_remove(rng.index(open.len())), rng.index(9) == 0);
-                    window.on_ack(Answer { number, counts, is_busy }, &mut common, now);
+                    let answer =
+                        Answer { number, received: count, subtree: Subtree::default(), is_busy };
+                    window.on_ack(answer, &mut common, now);
                 }
                 window.poll(now);
                 let (least, most) = (2 * DATAGRAM, 12 * DATAGRAM + sent);

@@ -27,7 +27,7 @@ impl Window {
     /// Returns the sent packets that are retained for resending in case of loss, or `None` if there
     /// are none or the path is not congested.
     pub(in crate::transport) fn unconfirmed(&self, now: Instant) -> Option<&Unconfirmed> {
-        let resends = self.has_acks && self.may_congest(now) && self.is_congested(now);
+        let resends = self.has_answered() && self.may_congest(now) && self.is_congested(now);
         Some(&self.unconfirmed).filter(|it| resends && !it.is_empty())
     }
 

@@ -10,23 +10,22 @@ use crate::wire::frame::Role;
 
 impl Windows {
     /// Whether another member should forward in place of `to`, which recently stalled or was slow.
-    /// Never for an agent of an older release, which would keep forwarding and cause duplicates.
     pub(crate) fn needs_substitute(&self, to: SocketAddr, now: Instant) -> bool {
-        let window = self.get(to).filter(|it| it.has_acks || !it.has_answered());
-        window.is_some_and(|it| it.was_slow(now) || self.has_stalled(it, now))
+        self.get(to).is_some_and(|it| it.was_slow(now) || self.has_stalled(it, now))
     }
 
     /// Whether the link of `to` recently lacked the bandwidth for the packets that it should
     /// forward.
     pub(crate) fn was_narrow(&self, to: SocketAddr, now: Instant) -> bool {
-        self.get(to).is_some_and(|it| it.has_acks && it.was_narrow(now))
+        self.get(to).is_some_and(|it| it.has_answered() && it.was_narrow(now))
     }
 
     /// Whether `to` is fit to replace a stalled forwarder. Slowness does not disqualify it: every
     /// substitute is slow while its windows grow, and each change causes repairs.
     pub(crate) fn may_substitute(&self, to: SocketAddr, now: Instant) -> bool {
-        self.get(to)
-            .is_some_and(|it| it.has_acks && !it.was_narrow(now) && !self.has_stalled(it, now))
+        self.get(to).is_some_and(|it| {
+            it.has_answered() && !it.was_narrow(now) && !self.has_stalled(it, now)
+        })
     }
 
     /// Whether this member's own uplink is probably the bottleneck, because packets are queued long
@@ -91,7 +90,7 @@ impl Windows {
     /// Returns the forwarding role that a flow's next packets assign to `to`. Agents of older
     /// releases always get the default role.
     pub(crate) fn role(&self, to: SocketAddr, flow: &FlowId) -> Role {
-        let window = self.get(to).filter(|window| window.has_acks);
+        let window = self.get(to).filter(|window| window.has_answered());
         window.and_then(|it| it.queue.flow(flow)).map(Flow::role).unwrap_or_default()
     }
 }

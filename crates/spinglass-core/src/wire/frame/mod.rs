@@ -9,6 +9,7 @@ pub(crate) mod types;
 use alloc::vec::Vec;
 use core::num::NonZeroU16;
 
+pub use self::types::Frame;
 use self::types::{
     CERTIFICATE, DIGEST, EXHIBIT, FRAGMENT, PIECE, PROVEN, RECORD, REPAIR, ROW, SPREAD,
     SPREAD_TO_ASSISTANT, SPREAD_TO_LEAF, SPREAD_TO_SUBSTITUTE, TAIL,
@@ -16,8 +17,6 @@ use self::types::{
 use super::members::record::RECORDS_PER_DATAGRAM;
 use super::multicast::fragment::Fragment;
 use super::multicast::packet::PacketRef;
-pub use crate::compat::Frame;
-pub use crate::compat::put_frame::*;
 use crate::security::identity::Chain;
 use crate::wire::{Malformed, Put as _, Reader};
 

@@ -51,7 +51,7 @@ macro_rules! frames {
 
         /// One parsed protocol message from a decrypted datagram.
         #[derive(Debug, Clone)]
-        pub(crate) enum Frame<'a> {
+        pub enum Frame<'a> {
             $($(#[$doc])* $name($body),)*
             $($others)*
         }
@@ -66,7 +66,7 @@ macro_rules! frames {
             }
 
             /// Appends the frame's wire encoding to `buffer`. Frames of unknown type write nothing.
-            pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
+            pub fn encode(&self, buffer: &mut Vec<u8>) {
                 match self {
                     $(Self::$name(body) => put($number, buffer, |buffer| body.encode(buffer)),)*
                     others => others.encode_others(buffer),
@@ -230,7 +230,7 @@ impl<'a> Frame<'a> {
     ///
     /// # Errors
     /// The frame does not parse.
-    pub(crate) fn next(reader: &mut Reader<'a>) -> Option<Result<Self, Reject>> {
+    pub fn next(reader: &mut Reader<'a>) -> Option<Result<Self, Reject>> {
         if reader.is_empty() {
             return None;
         }
@@ -392,15 +392,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn newer_frame_types_round_trip_and_are_unknown_to_the_legacy_parser() {
+    fn short_frames_of_random_bytes_encode_back_to_the_same_bytes() {
         let (mut rng, mut accepted) = (crate::Prng::new(1), [0; 5]);
         for _ in 0..100_000 {
             let (offset, length) = (rng.index(5), rng.index(100));
             let (mut bytes, mut again) = (Vec::new(), Vec::new());
             let body: Vec<u8> = (0..length).map(|_| rng.index(256) as u8).collect();
             put(POSITION_REQUEST + offset as u8, &mut bytes, |buffer| buffer.put(&body));
-            let released = crate::frame::Frame::next(&mut Reader::new(&bytes));
-            assert!(matches!(released, Some(Ok(crate::frame::Frame::Unknown))));
             if let Some(Ok(frame)) = Frame::next(&mut Reader::new(&bytes)) {
                 frame.encode(&mut again);
                 assert_eq!(again, bytes);

@@ -47,7 +47,7 @@ pub(crate) fn is_valid(shape: Shape) -> bool {
 
 /// One datagram's part of a compactly encoded batch of consecutive packets.
 #[derive(Debug, Clone, Copy)]
-pub(crate) struct Fragment<'a> {
+pub struct Fragment<'a> {
     pub(crate) role: Role,
     pub(crate) run: RunHeader,
     pub(crate) number: u8,

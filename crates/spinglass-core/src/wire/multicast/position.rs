@@ -12,7 +12,7 @@ use crate::wire::{Malformed, Put as _, Reader};
 /// A request or reply about a stream's sequence number at an earlier time. Both have the same
 /// length, so a sender cannot be used to amplify traffic.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Position {
+pub enum Position {
     /// Asks which packet was the stream's next one `age` ago.
     Request { stream: StreamId, age: Duration },
     /// Gives the sequence number that was the stream's next one at the requested time.
@@ -56,7 +56,7 @@ impl Position {
 mod tests {
     use super::*;
     use crate::rng::Prng;
-    use crate::wire::frame::{Frame, types};
+    use crate::wire::frame::Frame;
 
     #[test]
     fn random_stream_position_frames_are_rejected_or_round_trip() {
@@ -65,9 +65,8 @@ mod tests {
             let (kind, length) = (POSITION_REQUEST + rng.index(3) as u8, rng.index(64));
             let mut bytes = Vec::new();
             put(kind, &mut bytes, |body| body.extend((0..length).map(|_| rng.index(256) as u8)));
-            assert!(matches!(Frame::next(&mut Reader::new(&bytes)), Some(Ok(Frame::Unknown))));
-            let parsed = types::Frame::next(&mut Reader::new(&bytes));
-            if let Some(Ok(types::Frame::Position(message))) = parsed {
+            let parsed = Frame::next(&mut Reader::new(&bytes));
+            if let Some(Ok(Frame::Position(message))) = parsed {
                 let mut again = Vec::new();
                 message.encode(&mut again);
                 assert_eq!(again, bytes);

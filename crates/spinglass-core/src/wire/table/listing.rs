@@ -15,7 +15,7 @@ const FULL: u8 = 2;
 /// A position (zone depth and row key) in an agent's tables. Sent as a frame, it requests the page
 /// of rows that begins there.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Cursor {
+pub struct Cursor {
     pub(crate) depth: u8,
     pub(crate) key: RowKey,
 }
@@ -44,7 +44,7 @@ impl Cursor {
 
 /// One page of a joining agent's table download: the keys of all live rows between two cursors.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct Page {
+pub struct Page {
     /// Whether the page's sender has itself finished learning its region's membership.
     pub(crate) is_synchronized: bool,
     /// Whether the table of the page's sender is too full to admit the requesting member's row.

@@ -9,7 +9,7 @@ pub(crate) const LOST_MAX: usize = 256;
 
 /// Asks for the last rows of lost zones, and for the tombstones that have removed such zones.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct LostRequest {
+pub struct LostRequest {
     /// Whether the asker wants the zones' rows. Otherwise it wants only the tombstones.
     pub(crate) is_newcomer: bool,
     /// The short hashes of the rows that the asker has.

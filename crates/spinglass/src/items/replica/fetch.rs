@@ -53,10 +53,10 @@ pub(super) struct Paging {
     open: Option<u64>,
     /// Whether the remote replica accepts no connections, so that the next page request must be
     /// multicast instead.
-    is_legacy: bool,
+    uses_topics: bool,
     /// The estimated size of the outstanding page that was requested by multicast instead of over a
     /// connection.
-    legacy_bytes: u64,
+    topic_bytes: u64,
     /// Whether the remote replica has answered the last request and has more pages to send.
     pub(super) is_under_way: bool,
     /// Whether new records have arrived since the last page.
@@ -96,13 +96,13 @@ impl Replica {
     /// Queues the page requests that are due, most overdue first, within the limits on outstanding
     /// bytes.
     pub(super) fn request_pages(&mut self, now_ms: u64) {
-        let (mut due, mut legacy_bytes) = (Vec::new(), 0);
+        let (mut due, mut topic_bytes) = (Vec::new(), 0);
         for (id, source) in &mut self.sources {
             let Some(fetch) = &mut source.fetch else { continue };
             if fetch.request_at <= now_ms && !self.open_calls.contains_key(id) {
                 due.push((id, &source.records, fetch));
             } else if fetch.paging.open.is_some_and(|at| now_ms < at + 2 * RETRY_MS) {
-                legacy_bytes += fetch.paging.legacy_bytes;
+                topic_bytes += fetch.paging.topic_bytes;
             }
         }
         due.sort_by_key(|(.., fetch)| fetch.request_at);
@@ -114,17 +114,17 @@ impl Replica {
         for (id @ (topic, publisher), records, fetch) in due {
             let paging = &mut fetch.paging;
             if paging.open.take().is_some() {
-                (paging.is_under_way, paging.is_legacy, paging.legacy_bytes) = (false, false, 0);
+                (paging.is_under_way, paging.uses_topics, paging.topic_bytes) = (false, false, 0);
             }
             let of_holder = of_holders.entry(fetch.from).or_default();
-            let has_room = match paging.is_legacy {
-                true => legacy_bytes < SMALL_PAGE_BYTES,
+            let has_room = match paging.uses_topics {
+                true => topic_bytes < SMALL_PAGE_BYTES,
                 false => *of_holder < REQUESTED_BYTES_MAX && of_all < ALL_REQUESTED_BYTES_MAX,
             };
             if !has_room {
                 continue;
             }
-            let is_small = paging.is_legacy || paging.start == 0;
+            let is_small = paging.uses_topics || paging.start == 0;
             let page = if is_small { SMALL_PAGE_BYTES } else { PAGE_BYTES };
             let bytes = page.min(fetch.theirs.bytes.saturating_add(OVERHEAD_BYTES));
             let count = ((records.live.count + records.dead.count) / 2).clamp(1, LIST_MAX);
@@ -136,8 +136,8 @@ impl Replica {
                 bytes,
                 buckets: records.buckets(count),
             };
-            if paging.is_legacy {
-                (paging.legacy_bytes, legacy_bytes) = (bytes, legacy_bytes + bytes);
+            if paging.uses_topics {
+                (paging.topic_bytes, topic_bytes) = (bytes, topic_bytes + bytes);
                 self.control.push_back(Message::Request(request));
             } else {
                 let bytes = bytes.max(CALL_BYTES_MIN);
@@ -173,7 +173,7 @@ impl Replica {
             // The page comes by multicast.
             Ok(()) => fetch.request_at = now.ms + fetch.retry_ms(),
             Err(CallError::Unavailable) => {
-                (fetch.paging.open, fetch.paging.is_legacy) = (None, true);
+                (fetch.paging.open, fetch.paging.uses_topics) = (None, true);
                 (fetch.request_at, fetch.attempts) = (now.ms, fetch.attempts.saturating_sub(1));
             }
             Err(_) => (),
@@ -194,7 +194,7 @@ impl Replica {
             fetch.attempts = fetch.attempts.saturating_sub(1).min(most);
             (fetch.from, fetch.last_seen_at, fetch.request_at) = (from, now.ms, now.ms);
         }
-        let is_legacy = is_under_way && fetch.paging.is_legacy;
-        fetch.paging = Paging { start: end.next, is_legacy, is_under_way, ..Paging::default() };
+        let uses_topics = is_under_way && fetch.paging.uses_topics;
+        fetch.paging = Paging { start: end.next, uses_topics, is_under_way, ..Paging::default() };
     }
 }

@@ -10,14 +10,10 @@ use super::routes::{Hop, Path};
 /// A message that tests a path. In each, `local` is its sender's address on its own network.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Message {
-    /// A hint that a member may be reachable at this local address. Only 0.1.3 needs it.
-    Offer { local: SocketAddr },
-    /// A request of 0.1.3 to send an `Offer` to the member that advertises `target`.
-    PassOffer { local: SocketAddr, target: SocketAddr },
-    /// Asks the member at the end of a path to identify itself. 0.1.3 sends no `terms`.
-    Challenge { nonce: u64, local: SocketAddr, terms: Option<Terms> },
-    /// The answer to a `Challenge`. 0.1.3 sends no `report`.
-    Response { nonce: u64, local: SocketAddr, report: Option<Report> },
+    /// Asks the member at the end of a path to identify itself.
+    Challenge { nonce: u64, local: SocketAddr, terms: Terms },
+    /// The answer to a `Challenge`.
+    Response { nonce: u64, local: SocketAddr, report: Report },
     /// An MTU probe: a datagram padded to `bytes`, to test whether the path carries that size.
     SizeProbe { nonce: u64, bytes: u32 },
     /// Acknowledges an MTU probe. Unlike the probe, it is not padded.
@@ -57,8 +53,6 @@ pub(super) struct Report {
 impl Message {
     pub(super) fn encode(self) -> Vec<u8> {
         let mut out = vec![match self {
-            Self::Offer { .. } => 0,
-            Self::PassOffer { .. } => 1,
             Self::Challenge { .. } => 2,
             Self::Response { .. } => 3,
             Self::SizeProbe { .. } => 4,
@@ -70,30 +64,21 @@ impl Message {
             Self::Knocked { .. } => 10,
         }];
         match self {
-            Self::Offer { local } => out.put_address(local),
-            Self::PassOffer { local, target } => {
-                out.put_address(local);
-                out.put_address(target);
-            }
             Self::Challenge { nonce, local, terms } => {
                 out.put_u64(nonce);
                 out.put_address(local);
-                if let Some(Terms { path, is_mutual }) = terms {
-                    put_path(path, &mut out);
-                    out.put_u8(is_mutual.into());
-                }
+                put_path(terms.path, &mut out);
+                out.put_u8(terms.is_mutual.into());
             }
             Self::Response { nonce, local, report } => {
                 out.put_u64(nonce);
                 out.put_address(local);
-                if let Some(Report { path, observed, token, counter }) = report {
+                put_path(report.path, &mut out);
+                out.put_address(report.observed);
+                out.put_u64(report.token);
+                if let Some((nonce, path)) = report.counter {
                     put_path(path, &mut out);
-                    out.put_address(observed);
-                    out.put_u64(token);
-                    if let Some((nonce, path)) = counter {
-                        put_path(path, &mut out);
-                        out.put_u64(nonce);
-                    }
+                    out.put_u64(nonce);
                 }
             }
             Self::SizeProbe { nonce, bytes } | Self::SizeAck { nonce, bytes } => {
@@ -117,12 +102,11 @@ impl Message {
     pub(super) fn parse(payload: &[u8]) -> Result<Self, Malformed> {
         let reader = &mut Reader::new(payload);
         Ok(match reader.u8()? {
-            0 => Self::Offer { local: reader.address()? },
-            1 => Self::PassOffer { local: reader.address()?, target: reader.address()? },
             2 => Self::Challenge {
                 nonce: reader.u64()?,
                 local: reader.address()?,
-                terms: after_path(reader, |path, it| Ok(Terms { path, is_mutual: it.u8()? > 0 }))?,
+                terms: after_path(reader, |path, it| Ok(Terms { path, is_mutual: it.u8()? > 0 }))?
+                    .ok_or(Malformed)?,
             },
             3 => Self::Response {
                 nonce: reader.u64()?,
@@ -131,7 +115,8 @@ impl Message {
                     let (observed, token) = (reader.address()?, reader.u64()?);
                     let counter = after_path(reader, |path, reader| Ok((reader.u64()?, path)))?;
                     Ok(Report { path, observed, token, counter })
-                })?,
+                })?
+                .ok_or(Malformed)?,
             },
             4 => Self::SizeProbe { nonce: reader.u64()?, bytes: reader.u32()? },
             5 => Self::SizeAck { nonce: reader.u64()?, bytes: reader.u32()? },
@@ -206,13 +191,11 @@ mod tests {
     fn mutated_messages_parse_only_to_what_encodes_back() {
         let (local, mut rng) = ("[fd00::1]:7710".parse().unwrap(), Prng::new(1));
         let (path, counter) = (Path::Via(local), Some((9, Path::Local(local))));
-        let terms = Some(Terms { path, is_mutual: true });
-        let report = Some(Report { path, observed: local, token: 8, counter });
+        let terms = Terms { path, is_mutual: true };
+        let report = Report { path, observed: local, token: 8, counter };
         for message in [
             Message::Challenge { nonce: 7, local, terms },
-            Message::Challenge { nonce: 7, local, terms: None },
             Message::Response { nonce: 7, local, report },
-            Message::Response { nonce: 7, local, report: None },
             Message::PassDialBack { nonce: 7, contacted: Hosts([5; _]) },
             Message::KnockFor { nonce: 7, target: local },
             Message::Knocked { nonce: 7, target: local },

@@ -286,13 +286,7 @@ impl Prober {
                 );
             }
             _ if !self.may_answer() => (),
-            Message::Offer { .. } | Message::Challenge { .. } => return Some((signal, message)),
-            Message::PassOffer { local, target } => {
-                // Only to addresses that this member sends to anyway.
-                if host.traffic.get(target).is_some() {
-                    out.push(Outgoing::Routed(target, Message::Offer { local }));
-                }
-            }
+            Message::Challenge { .. } => return Some((signal, message)),
             Message::DialBack { .. } | Message::PassDialBack { .. } | Message::KnockFor { .. }
                 if signal.bytes < CHALLENGE_BYTES => {}
             // Behind a relay, this member's own port may be blocked, which would prove nothing.
@@ -364,7 +358,6 @@ impl Prober {
         for (signal, message) in signals {
             let from = &origin(&signal.sender, signal.source, signal.bytes);
             match *message {
-                Message::Offer { local } => peers.on_offer(local, cx, out),
                 Message::Challenge { nonce, local, terms } => {
                     peers.on_challenge(from, (nonce, local, terms), cx, out);
                 }
@@ -408,7 +401,6 @@ impl Prober {
             tracing::info!(%address, "advertising a new address");
             driver.set_address(now, address);
         }
-        let forwarders = forwarders.filter(|_| internal::may_name_forwarders(driver.node()));
         if forwarders != self.named
             && let Some(name) = Name::new(VIA)
         {

@@ -213,7 +213,7 @@ impl Peer {
                 true
             }
             true => round >= if is_wanting { ROUNDS } else { 1 },
-            // An agent of 0.1.3 sends, but does not respond.
+            // A member that sends on its present route needs no other.
             false => round >= ROUNDS && last_seen > self.challenged,
         };
         if is_over {

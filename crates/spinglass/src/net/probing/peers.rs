@@ -265,20 +265,6 @@ impl Peers {
         }
     }
 
-    /// Challenges an address that an agent of 0.1.3 has offered. Its member is not known yet.
-    pub(super) fn on_offer(&mut self, local: SocketAddr, cx: &Cx<'_>, out: &mut Vec<Outgoing>) {
-        let path = Path::Local(local);
-        if cx.is_nearby(local)
-            && cx.is_other(local)
-            && self.budget.take(cx.now)
-            && let Some(peer) = self.peer(local, cx.now)
-        {
-            let (nonce, _) = peer.add(path, 0, cx);
-            let challenge = Message::Challenge { nonce, local: cx.local(), terms: None };
-            out.extend(path.hop().map(|it| Outgoing::Over(it, local, challenge, Size::Introduced)));
-        }
-    }
-
     /// Adds a candidate, and returns its nonce. A search begins if it is new.
     fn offer(&mut self, name: SocketAddr, path: Path, credit: usize, cx: &Cx<'_>) -> Option<u64> {
         let peer = self.peer(name, cx.now)?;
@@ -330,12 +316,9 @@ impl Peers {
                 (true, false) if round.is_multiple_of(2) => Size::Full,
                 _ => Size::Introduced,
             };
-            let terms = Some(Terms { path, is_mutual });
+            let terms = Terms { path, is_mutual };
             let challenge = Message::Challenge { nonce, local: cx.local(), terms };
             out.extend(self.hop(path, cx).map(|hop| Outgoing::Over(hop, name, challenge, size)));
-        }
-        if cx.is_translated() && !is_confirmed && round == 1 {
-            out.push(Outgoing::Routed(name, Message::Offer { local: cx.local() }));
         }
     }
 
@@ -374,7 +357,7 @@ impl Peers {
     pub(super) fn on_challenge(
         &mut self,
         from: &Origin,
-        (nonce, local, terms): (u64, SocketAddr, Option<Terms>),
+        (nonce, local, terms): (u64, SocketAddr, Terms),
         cx: &Cx<'_>,
         out: &mut Vec<Outgoing>,
     ) {
@@ -383,17 +366,7 @@ impl Peers {
             let mut paths = peers.peers.get(&name).into_iter().flat_map(|peer| &peer.paths);
             paths.any(|it| it.member == from.member && cx.is_same(it.path, path))
         };
-        let Some(Terms { path, is_mutual }) = terms else {
-            if source == local && cx.is_nearby(local) {
-                let response = Message::Response { nonce, local: cx.local(), report: None };
-                let (back, size) = (Path::Local(local), Size::AtMost(CHALLENGE_BYTES));
-                out.extend(back.hop().map(|hop| Outgoing::Over(hop, name, response, size)));
-                if !is_validated(self, back) {
-                    self.on_offer(local, cx, out);
-                }
-            }
-            return;
-        };
+        let Terms { path, is_mutual } = terms;
         let (back, credit) = match path {
             Path::Via(_) => (path, UNLIMITED),
             Path::Local(_) if cx.is_nearby(source) => (Path::Local(source), 0),
@@ -418,7 +391,7 @@ impl Peers {
         if let Path::Via(forwarder) = back {
             self.refresh(forwarder, KEEPALIVE, true, cx);
         }
-        let report = Some(Report { path, observed: source, token: cx.token(source), counter });
+        let report = Report { path, observed: source, token: cx.token(source), counter };
         let response = Message::Response { nonce, local: cx.local(), report };
         let size = Size::AtMost(from.bytes);
         out.extend(self.hop(back, cx).map(|hop| Outgoing::Over(hop, name, response, size)));
@@ -428,7 +401,7 @@ impl Peers {
     pub(super) fn on_response(
         &mut self,
         from: &Origin,
-        (nonce, local, report): (u64, SocketAddr, Option<Report>),
+        (nonce, local, report): (u64, SocketAddr, Report),
         cx: &Cx<'_>,
         out: &mut Vec<Outgoing>,
     ) -> Option<SocketAddr> {
@@ -438,7 +411,7 @@ impl Peers {
         let asked = *usual.chain(&self.peers).find(|(_, peer)| has_it(peer))?.0;
         let mut candidates = self.peers.get_mut(&asked)?.candidates.iter_mut();
         let candidate = candidates.find(|it| it.nonce == nonce)?;
-        let (taken, covered) = (candidate.path, report.map_or(Path::Local(local), |it| it.path));
+        let (taken, covered) = (candidate.path, report.path);
         let is_own = cx.is_nearby(local) && (local != name || cx.own.by_relay);
         let path = match taken.hop() {
             _ if !cx.is_same(taken, covered) => return None,
@@ -452,7 +425,7 @@ impl Peers {
         (candidate.path, candidate.nonce, candidate.credit) = (path, env::random(), UNLIMITED);
         let rtt = candidate.sent.take().map(|sent| cx.now.since(sent));
         let (source, now) = (from.source, cx.now);
-        let observed = report.filter(|_| path.hop().is_some()).map(|it| (it.observed, it.token));
+        let observed = path.hop().map(|_| (report.observed, report.token));
         let peer = self.peers.get(&asked)?;
         let before = peer.paths.iter().find(|it| it.member == member);
         // A seed may be given by another address than it advertises.
@@ -487,13 +460,9 @@ impl Peers {
             self.peer(key, now)?.adopt(key, validated.clone(), is_live, cx);
         }
         self.on_hint(from, local, cx);
-        if let Some((nonce, back)) = report.and_then(|it| it.counter) {
-            let report = Some(Report {
-                path: back,
-                observed: source,
-                token: cx.token(source),
-                counter: None,
-            });
+        if let Some((nonce, back)) = report.counter {
+            let report =
+                Report { path: back, observed: source, token: cx.token(source), counter: None };
             let response = Message::Response { nonce, local: cx.local(), report };
             let size = Size::AtMost(CHALLENGE_BYTES);
             out.extend(self.hop(path, cx).map(|hop| Outgoing::Over(hop, name, response, size)));

@@ -56,8 +56,6 @@ pub(super) struct Confirmations {
 /// A sender's confirmations, each with its expiry.
 #[derive(Debug, Default)]
 struct Sender {
-    /// Whether it runs version 0.1.3 or older, and confirms nothing. All its messages are ordered.
-    is_older: bool,
     /// The numbers of its latest messages with a header. Later messages have left later, so a
     /// header confirms them too.
     headers: VecDeque<(u64, u64)>,
@@ -110,9 +108,9 @@ impl Confirmations {
         let is_valid = |expiry: u64| {
             self.covers(expiry, since) && self.clock(now) <= expiry.saturating_add(millis(GRACE))
         };
-        let Sender { is_older, headers, awaited } = self.senders.get(&sender)?;
+        let Sender { headers, awaited } = self.senders.get(&sender)?;
         let is_prompt = |(number, expiry): &(u64, u64)| *number <= of.from && is_valid(*expiry);
-        if *is_older || headers.iter().rev().any(is_prompt) {
+        if headers.iter().rev().any(is_prompt) {
             return Some(of);
         }
         let (awaited, _) =
@@ -171,7 +169,6 @@ impl Engine {
         (number, expiry): (u64, Option<u64>),
     ) {
         match expiry {
-            None if self.gate.is_some() => self.confirmations.sender(sender).is_older = true,
             Some(expiry) if self.confirmations.covers(expiry, now) => {
                 let headers = &mut self.confirmations.sender(sender).headers;
                 if headers.len() >= HEADERS_MAX {
@@ -266,13 +263,5 @@ mod tests {
         let decided_at = |now| leader.confirmed(sender, packets(0, 9), WAIT, now);
         assert_eq!(decided_at(WAIT + GRACE), Some(packets(2, 4)));
         assert_eq!(decided_at(2 * WAIT + GRACE), None, "the confirmation has lapsed");
-    }
-
-    #[test]
-    fn an_older_sender_needs_no_confirmation() {
-        let (mut leader, sender) = (Confirmations::new(0), MemberIncarnation::default());
-        assert_eq!(leader.confirmed(sender, packets(0, 9), WAIT, WAIT), None);
-        leader.sender(sender).is_older = true;
-        assert_eq!(leader.confirmed(sender, packets(0, 9), WAIT, WAIT), Some(packets(0, 9)));
     }
 }

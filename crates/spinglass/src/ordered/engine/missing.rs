@@ -13,7 +13,7 @@ use spinglass_order::{Input, MemberId, MemberIncarnation, Packets};
 use super::{Engine, Fetch, SLOW_BYTE_TIME, holders, sent_by};
 use crate::connection::CallError;
 use crate::ordered::control::ControlMessage;
-use crate::ordered::legacy::LARGE_ANSWER_BYTES;
+use crate::ordered::over_topics::LARGE_ANSWER_BYTES;
 use crate::ordered::payloads::Run;
 use crate::ordered::snapshot_transfer::core_id;
 

@@ -86,13 +86,11 @@ impl Client {
             if peer.is_silent() || !(cx.allows)(advert.member.id, &Action::Subscribe(&work.topic)) {
                 continue;
             }
-            // A released member does not report, so this sender's own jobs have to show.
-            let is_released = !peer.uses_permits && peer.confirm(now);
             let slot = peer.slots.entry(entry).or_default();
             if !slot.has_room(now) || now < slot.absent_until {
                 continue;
-            } else if slot.is_idle || is_released && slot.open == 0 {
-                let room = if is_released { 1 } else { slot.capacity.max(1) - slot.open };
+            } else if slot.is_idle {
+                let room = slot.capacity.max(1) - slot.open;
                 idle.push((advert.member.id, entry, room as usize));
             } else if peer.uses_permits && now >= slot.watched_until {
                 slot.watched_until = now + WATCH_TIME;

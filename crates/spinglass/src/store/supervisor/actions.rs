@@ -2,12 +2,10 @@
 
 use std::sync::Arc;
 
-use spinglass_core::MemberId;
-
 use super::Supervisor;
 use super::facts::{Log, Member, Phase, member_ids, number};
 use super::rules::{Action, Start};
-use super::timing::{FRESH, SETTLE};
+use super::timing::SETTLE;
 use crate::env::{self, Instant, Scoped};
 use crate::ordered::{Founders, OrderedError, Position, Replicated, Survivors};
 use crate::store::command::Extended;
@@ -19,7 +17,7 @@ use crate::store::replica::Replica;
 use crate::store::server::Server;
 use crate::store::signals::Signals;
 use crate::store::state::{Lost, State};
-use crate::store::{StoreError, expiry, legacy};
+use crate::store::{StoreError, expiry};
 
 /// The handles of a replica that runs. The facts about it are in [`Member`].
 pub(super) struct Running {
@@ -86,7 +84,6 @@ impl Supervisor {
                 facts.member.as_mut()?.leadership.as_mut()?.frozen_for.extend(rivals);
                 self.propose(Extended::Freeze(keepers));
             }
-            Action::Evict(server) => self.evict(server),
         }
         Some(())
     }
@@ -141,42 +138,16 @@ impl Supervisor {
         }
     }
 
-    fn propose(&mut self, command: Extended) {
-        self.spawn_proposal(|replica| async move { drop(replica.propose(&command.into()).await) });
-    }
-
     /// A proposal blocks while there is no quorum, which is when the supervisor must keep running
     /// to report the outage. No queue is needed: the rules ask again for one that still applies.
-    fn spawn_proposal<F>(&mut self, proposal: impl FnOnce(Replica) -> F)
-    where
-        F: Future<Output = ()> + Send + 'static,
-    {
+    fn propose(&mut self, command: Extended) {
         let (Some(running), Some(member)) = (&mut self.running, &mut self.facts.member) else {
             return;
         };
-        let proposal = env::timeout(SETTLE, proposal(running.replica.clone()));
+        let replica = running.replica.clone();
+        let proposal = env::timeout(SETTLE, async move { replica.propose(&command.into()).await });
         running.proposal = Some(Scoped::spawn(async move { _ = proposal.await }));
         member.is_proposing = true;
-    }
-
-    fn evict(&mut self, server: MemberId) {
-        let (remote, control) = (self.client().connect(server, 0), self.control.for_all());
-        let (files, own) = (self.link.files.clone(), self.facts.own);
-        self.spawn_proposal(|replica| async move {
-            // Read the keys before the eviction makes them unreachable. If the read fails, the
-            // legacy store keeps running, and a later turn tries again.
-            let Ok(keys) = remote.snapshot("").await else { return };
-            if !keys.entries.is_empty() {
-                let (id, floor) = (StoreId::random(), keys.revision.0);
-                files.save_displaced(id, keys).await;
-                let stores =
-                    vec![Absorbed { id, has_ended: true, writes_kept: 0, is_alarming: true }];
-                drop(replica.propose(&Extended::Absorb { stores, floor }.into()).await);
-            }
-            let _ = control.publish(legacy::heartbeat(own, true)).await;
-            // Its last messages must not count as a sign of life.
-            env::sleep(FRESH).await;
-        });
     }
 
     async fn answer_recovery(&mut self, mut result: Result<(), StoreError>) {
@@ -272,7 +243,7 @@ impl Supervisor {
 
     async fn start(&mut self, start: Start) {
         match start {
-            Start::Found | Start::FoundLegacy => {
+            Start::Found => {
                 debug_assert!(self.facts.known.is_none(), "only an operator replaces a store");
                 // A log that a crash leaves now must not be taken for knowledge of a store.
                 self.link.files.save_record(&self.recorded).await;
@@ -305,10 +276,10 @@ impl Supervisor {
         let signals = Arc::new(Signals::new(link.changed.clone(), known));
         let gate = Arc::new(StoreGate::new(Arc::clone(&signals), facts.traits(), link));
         let founded = |lost| State::founded(StoreId::random(), lost, Arc::clone(&signals));
-        let legacy = || State::legacy(Arc::clone(&signals));
         let (state, builder) = match start {
-            Start::Join | Start::Rejoin => (legacy(), self.group.ordered(Founders::none())),
-            Start::FoundLegacy => (legacy(), self.group.ordered(Founders::of(1))),
+            Start::Join | Start::Rejoin => {
+                (State::legacy(Arc::clone(&signals)), self.group.ordered(Founders::none()))
+            }
             Start::Found => {
                 let state = match &facts.copy {
                     Some(copy) => copy.resume(StoreId::random(), Arc::clone(&signals)),

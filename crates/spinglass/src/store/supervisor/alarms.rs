@@ -29,8 +29,7 @@ impl Facts {
     /// Each alarm that follows a condition: whether that holds, and how long it must.
     fn conditions(&self, report: &StoreReport) -> [(bool, Duration, Alarm); 5] {
         let is_other = |store| self.known.is_some() && store != self.known;
-        let sees_rival = self.beacons(LIVE).any(|it| it.1.leader.is_some() && is_other(it.1.store))
-            || self.is_within(self.released.leads_at, LIVE) && is_other(Some(StoreId::LEGACY));
+        let sees_rival = self.beacons(LIVE).any(|it| it.1.leader.is_some() && is_other(it.1.store));
         let keeper = self.keeper();
         let name = |id: &MemberId| match keeper.and_then(|it| it.profiles.address(*id)) {
             Some(address) => format!("{id} at {address}"),
@@ -47,7 +46,7 @@ impl Facts {
         let rival = Alarm::new(
             "store_rival",
             "other agents of this fleet use a different store than this one",
-            "the two become one when each has a quorum and runs on upgraded agents; if this \
+            "the two become one when each has a quorum; if this \
              agent's store is permanently lost, run `spinglass kv recover` here, or at a server if \
              this is a client",
         );

@@ -12,7 +12,7 @@ use super::timing::{BEAT, FRESH, POLL, REPORT, SILENCE, TICK};
 use crate::env::{self, Instant};
 use crate::store::beacon::{Beacon, Query, Stage};
 use crate::store::identity::StoreId;
-use crate::store::{gate, legacy, monitor};
+use crate::store::{gate, monitor};
 
 /// The least time between two beacons of an agent.
 const GAP: Duration = TICK.saturating_mul(2);
@@ -38,8 +38,6 @@ pub(super) struct Announcer {
     poll_since: Option<Instant>,
     /// When another agent last polled. All agents receive the answers.
     asked_at: Option<Instant>,
-    called_released_at: Option<Instant>,
-    answered_released_at: Option<Instant>,
     checked_links_at: Option<Instant>,
     link_polls: u32,
 }
@@ -139,7 +137,7 @@ impl Announcer {
         let (query, may_wait) = match facts.leader_query() {
             _ if facts.fleet.size == 1 => (Query::None, false),
             _ if awaits_all => (Query::All, false),
-            Some((query, _)) => (query, false),
+            Some(query) => (query, false),
             None if is_searching => (Query::Keepers, facts.known.is_some()),
             None => (Query::None, false),
         };
@@ -184,59 +182,32 @@ impl Announcer {
 impl Supervisor {
     pub(super) fn announce(&mut self) {
         let (facts, announcer) = (&self.facts, &mut self.announcer);
-        let (now, route) = (Some(facts.now), self.route.borrow());
+        let route = self.route.borrow();
         let is_connected = facts.member.is_some() || route.is_serving;
         let is_searching = facts.is_wanted() && !is_connected && facts.fleet.size > 1;
         let mut beacon = facts.beacon(announcer.query(facts, is_searching));
-        // A released agent that calls in vain founds a second store.
-        let answers_released = beacon.stage != Stage::Outside
-            && facts.is_within(facts.released.called_at, FRESH)
-            && facts.released.called_at > announcer.answered_released_at
-            && !facts.is_within(announcer.answered_released_at, BEAT / 2);
-        if announcer.is_due(facts, &mut beacon) || answers_released && facts.fleet.size > 1 {
+        if announcer.is_due(facts, &mut beacon) {
             // A beacon that is lost is sent again when it is asked for.
             let mut sent = Beacon { revision: route.report.revision.0, ..beacon.clone() };
             let keepers = facts.inside().map_or(&[][..], |member| member.keepers());
             monitor::add_names(&mut sent, facts.own, keepers, &self.node.shared().member_names);
             drop(self.beacons.try_publish(sent.encode()));
             (announcer.last, announcer.due) = (Some((facts.now, beacon)), Due::No);
-            let calls = facts.is_candidate()
-                || is_searching && facts.known.is_none_or(|known| known == StoreId::LEGACY)
-                || facts.leader_query().is_some_and(|(_, calls)| calls);
-            if calls && !facts.is_within(announcer.called_released_at, BEAT / 2) {
-                announcer.called_released_at = now;
-                let founder = if facts.is_candidate() { facts.own } else { MemberId::default() };
-                drop(self.beacons.try_publish(legacy::call(founder)));
-            }
-        }
-        if answers_released {
-            announcer.answered_released_at = now;
-            drop(self.beacons.try_publish(legacy::STANDS));
         }
         drop(route);
-        let listens = facts.member.is_none() && (facts.is_candidate() || facts.is_probing());
-        if listens != self.listener.is_some() {
-            self.listener = listens.then(|| self.control.subscribe());
-        }
         self.send_control_messages();
     }
 
     fn send_control_messages(&mut self) {
         let facts = &self.facts;
-        let (Some(running), Some(member)) = (&self.running, facts.inside()) else { return };
+        let Some(member) = facts.inside() else { return };
         let Some(identity) = &member.identity else { return };
-        if facts.leadership().is_some() && running.replica.gate.take_released_founder() {
-            // If it is lost, the released agent founds a store, which is then evicted.
-            drop(self.control.for_all().try_publish(legacy::heartbeat(facts.own, false)));
-        }
         if !facts.is_within(self.announcer.checked_links_at, POLL - TICK) {
             self.announcer.checked_links_at = Some(facts.now);
             self.announcer.link_polls += 1;
             let is_due = |id: &&MemberId| {
                 let polls = polls_per_check(&facts.host, member.profiles.traits(**id));
-                **id != member.status.sequencer
-                    && (!facts.fleet.may_be_quiet
-                        || self.announcer.link_polls.is_multiple_of(polls))
+                **id != member.status.sequencer && self.announcer.link_polls.is_multiple_of(polls)
             };
             for id in facts.linked_keepers().iter().filter(is_due) {
                 let message = gate::tag(Draft::default(), identity.id, facts.traits());

@@ -25,7 +25,6 @@ use crate::store::beacon::{Beacon, Leader, Peers, Stage, Traits};
 use crate::store::copy::Copy;
 use crate::store::gate::Observed;
 use crate::store::identity::{Absorbed, Identity, StoreId};
-use crate::store::legacy::LegacyPeers;
 use crate::store::replica::is_live;
 use crate::store::{StoreOptions, VotingRole};
 
@@ -128,7 +127,6 @@ pub(super) struct Facts {
     pub(super) grown_at: Option<Instant>,
     pub(super) census: Census,
     pub(super) peers: Peers,
-    pub(super) released: LegacyPeers,
     /// Whether any caller has ever used the store, and when one last waited for it.
     pub(super) is_used: bool,
     pub(super) wanted_at: Option<Instant>,
@@ -230,7 +228,6 @@ impl Facts {
     /// Forgets what a member has said, since it is gone.
     pub(super) fn forget(&mut self, member: MemberId) {
         self.peers.forget(member);
-        self.released.forget(member);
         self.fleet.near_stores.retain(|id| *id != member);
     }
 

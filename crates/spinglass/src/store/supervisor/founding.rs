@@ -124,7 +124,6 @@ impl Facts {
         let own_rank = (lacks_seeds, !self.is_candidate(), self.own);
         let mut candidates = self.beacons(POLL + round_trips).filter(|(_, it)| it.is_candidate);
         candidates.any(|(id, it)| (it.awaits_seeds, false, id) < own_rank)
-            || self.is_within(self.released.founds_at, FRESH)
     }
 
     /// How many agents, this one included, must note a new store before it serves.
@@ -152,11 +151,6 @@ impl Facts {
 
     pub(super) fn is_asked_to_found(&self) -> bool {
         self.beacons(FRESH).any(|(_, it)| it.needs_founder)
-            || self.is_within(self.released.named_at, FRESH)
-    }
-
-    fn sees_released(&self) -> bool {
-        self.is_within(self.released.last_seen_at, FRESH)
     }
 
     fn founding(&self) -> Founding {
@@ -185,16 +179,15 @@ impl Facts {
         }
         let answers = 1 + self.beacons(FRESH).count();
         let is_most = 2 * answers > self.fleet.size || answers >= ANSWERS_ENOUGH;
-        // Released agents answer no poll. An agent without seeds would also found a store if it
-        // were alone. The long wait is the time in which an agent notices that it is cut off.
-        let is_quick = is_most || self.sees_released() || !self.census.has_other_seeds;
+        // An agent without seeds would also found a store if it were alone. The long wait is the time in which an agent notices that it is cut off.
+        let is_quick = is_most || !self.census.has_other_seeds;
         let wait = if is_quick { (2 * ANSWER + round_trips).min(3 * FRESH) } else { 3 * FRESH };
         let seen = 1 + self.beacons(FRESH).filter(|it| it.1.traits.counts_for(&self.host)).count();
         if candidacy.is_none_or(|time| time < wait) {
             Founding::Polling(Availability::Starting)
-        } else if lacks_seeds && !self.sees_released() {
+        } else if lacks_seeds {
             Founding::Polling(Availability::NoPeers)
-        } else if self.sees_released() || seen >= self.acknowledgements() {
+        } else if seen >= self.acknowledgements() {
             Founding::Due
         } else {
             Founding::Polling(Availability::TooFewAgents { seen, expected: self.options.expect })
@@ -203,9 +196,6 @@ impl Facts {
 
     pub(super) fn campaign(&self) -> Option<Action> {
         let phase = match self.founding() {
-            Founding::Due if self.sees_released() => {
-                return Some(Action::Start(Start::FoundLegacy));
-            }
             Founding::Due => return Some(Action::Start(Start::Found)),
             Founding::Polling(_) => Phase::Campaigning,
             Founding::NotNeeded | Founding::Blocked(_) => Phase::Outside,

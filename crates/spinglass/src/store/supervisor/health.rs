@@ -1,8 +1,6 @@
 //! The leader's assessment of its keepers, and the number of failures that the store tolerates.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::iter::{repeat, repeat_n};
-use std::net::SocketAddr;
 use std::time::Duration;
 
 use spinglass_core::MemberId;
@@ -11,7 +9,6 @@ use spinglass_order::placement::tolerated_failures;
 
 use super::facts::{Facts, Member, number};
 use super::leader::Leadership;
-use super::profiles::host;
 use super::timing::{FRESH, POLL, REPORT, SILENCE, TICK};
 use crate::env::Instant;
 use crate::ordered::Progress;
@@ -81,16 +78,6 @@ pub(super) struct Health {
     pub(super) stalled_since: Option<Instant>,
     /// Whether the store has ever had several keepers, so that a single one raises an alarm.
     pub(super) was_replicated: bool,
-    /// The number of members on each machine, for an estimate under a released leader.
-    crowds: Vec<usize>,
-}
-
-impl Health {
-    pub(super) fn count_crowds(&mut self, members: Vec<SocketAddr>) {
-        let mut crowds = BTreeMap::<_, usize>::new();
-        members.into_iter().for_each(|address| *crowds.entry(host(address)).or_default() += 1);
-        self.crowds = crowds.into_values().collect();
-    }
 }
 
 impl Facts {
@@ -149,7 +136,7 @@ impl Facts {
                 failing.len()
             },
             machines,
-            tolerated_failures: Some(tolerated_failures(keepers())),
+            tolerated_failures: tolerated_failures(keepers()),
             voting_machines: working.filter(|_| machines >= 3).collect(),
             lost_keepers: view.keepers.iter().filter(is_lost).map(number).collect(),
             failing_keepers: failing.clone(),
@@ -157,18 +144,13 @@ impl Facts {
         }
     }
 
-    /// Estimates the number of voters' machines and how many may fail, under a leader of an earlier
-    /// release, which at most reports how many voters are silent.
-    pub(super) fn estimate_tolerance(&self, keepers: usize, silent: usize) -> (usize, usize) {
-        let machines: Vec<u64> = match self.inside() {
-            Some(Member { status, profiles, .. }) => {
-                let traits = status.view.keepers.iter().filter_map(|id| profiles.traits(*id));
-                traits.map(|traits| traits.machine).collect()
-            }
-            None => worst_placement(&self.health.crowds, keepers),
-        };
+    /// The number of voters' machines and how many may fail, before any leader has reported.
+    pub(super) fn estimate_tolerance(&self) -> (usize, usize) {
+        let Some(Member { status, profiles, .. }) = self.inside() else { return (0, 0) };
+        let traits = status.view.keepers.iter().filter_map(|id| profiles.traits(*id));
+        let machines: Vec<u64> = traits.map(|traits| traits.machine).collect();
         let tolerated = tolerated_failures(machines.iter().map(|machine| (*machine, true)));
-        (machines.iter().collect::<BTreeSet<_>>().len(), tolerated.saturating_sub(silent))
+        (machines.iter().collect::<BTreeSet<_>>().len(), tolerated)
     }
 }
 
@@ -181,25 +163,9 @@ fn is_replicated(member: &Member, own: &Traits) -> bool {
     !own.is_transient && (peers >= 2 || lasting.len() >= 3)
 }
 
-/// Assigns voters whose machines are unknown to machines in the worst way for fault tolerance,
-/// filling the most populated first. `crowds` gives each machine's member count.
-fn worst_placement(crowds: &[usize], keepers: usize) -> Vec<u64> {
-    let mut crowds = crowds.to_vec();
-    crowds.sort_unstable();
-    let machines = (0..).zip(crowds.into_iter().rev().chain(repeat(1)));
-    machines.flat_map(|(machine, members)| repeat_n(machine, members)).take(keepers).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn fault_tolerance_assumes_the_worst_placement_for_voters_whose_machine_is_unknown() {
-        assert_eq!(worst_placement(&[1, 2], 3), [0, 0, 1]);
-        assert_eq!(worst_placement(&[1, 1, 1, 1], 3), [0, 1, 2]);
-        assert_eq!(worst_placement(&[2], 5), [0, 0, 1, 2, 3]);
-    }
 
     #[test]
     fn a_new_leader_counts_a_voter_as_healthy_only_after_it_acknowledges_an_entry() {

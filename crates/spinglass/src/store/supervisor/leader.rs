@@ -8,10 +8,10 @@ use spinglass_core::MemberId;
 use super::facts::{Facts, Member, Phase, number};
 use super::health::Confirmations;
 use super::rules::Action;
-use super::timing::{FRESH, POLL, SETTLE, SILENCE};
+use super::timing::{FRESH, POLL, SILENCE};
 use crate::env::Instant;
 use crate::store::REPLICAS_MAX;
-use crate::store::beacon::{Leader, Query, Stage};
+use crate::store::beacon::{Leader, Query};
 use crate::store::command::Extended;
 use crate::store::identity::{Identity, Rank, StoreId};
 use crate::store::placement::{self, Agent, KEEPERS};
@@ -26,7 +26,6 @@ pub(super) struct Leadership {
     /// The rivals for which the store has frozen its rank.
     pub(super) frozen_for: BTreeSet<StoreId>,
     rival_at: Option<Instant>,
-    legacy_rival_since: Option<Instant>,
     /// The number of keepers that the fleet can provide.
     keepers_possible: usize,
     pub(super) report: Leader,
@@ -68,7 +67,7 @@ impl Facts {
             leadership.confirmations.update(&member.progress, self.now);
             leadership.report = self.assess(&member, &leadership);
             if let Some(identity) = &member.identity {
-                self.note_other_stores(&member, identity, &mut leadership);
+                self.note_other_stores(identity, &mut leadership);
             }
             // The choice leaves out the keepers that the new report calls lost.
             member.leadership = Some(leadership);
@@ -77,7 +76,7 @@ impl Facts {
         self.member = Some(member);
     }
 
-    fn note_other_stores(&mut self, member: &Member, own: &Identity, leadership: &mut Leadership) {
+    fn note_other_stores(&self, own: &Identity, leadership: &mut Leadership) {
         if !own.is_open {
             let counted = self.beacons(FRESH).filter(|(_, it)| it.traits.counts_for(&self.host));
             let knowing = counted.filter(|(_, it)| it.store == self.known).map(|(id, _)| id);
@@ -88,11 +87,6 @@ impl Facts {
         } else if own.frozen.is_none() {
             leadership.frozen_for.clear();
         }
-        let leader_at = member.observed.released_leader_at;
-        self.released.leads_at = self.released.leads_at.max(leader_at);
-        let has_rival = self.is_within(leader_at, FRESH) || self.newer_in_legacy_store(member) > 0;
-        let since = leadership.legacy_rival_since.unwrap_or(self.now);
-        leadership.legacy_rival_since = has_rival.then_some(since);
     }
 
     /// Completes the leader's report with the agents that it invites.
@@ -117,8 +111,8 @@ impl Facts {
         *keepers_possible = placement::keepers_among(all());
     }
 
-    /// Returns the poll that the leader sends, and whether it also calls released agents.
-    pub(super) fn leader_query(&self) -> Option<(Query, bool)> {
+    /// Returns the poll that the leader sends.
+    pub(super) fn leader_query(&self) -> Option<Query> {
         let (member, leadership) = self.inside().zip(self.leadership())?;
         let (report, identity) = (&leadership.report, member.identity.as_ref());
         let has_outsiders = self.fleet.size > report.live_members();
@@ -126,16 +120,15 @@ impl Facts {
             || self.is_within(self.grown_at, POLL)
                 && (self.fleet.size <= REPLICAS_MAX || report.has_vacancy)
             || self.is_within(member.observed.foreign_at, POLL) && leadership.frozen_for.is_empty();
-        let has_legacy_rival = leadership.legacy_rival_since.is_some();
         let is_closed = identity.is_some_and(|it| !it.is_open);
         let query = if has_outsiders && has_changed || !report.invited.is_empty() || is_closed {
             Query::All
-        } else if has_legacy_rival || leadership.rival_at == Some(self.now) {
+        } else if leadership.rival_at == Some(self.now) {
             Query::Keepers
         } else {
             Query::None
         };
-        Some((query, has_legacy_rival || identity.is_none() && has_outsiders && report.has_vacancy))
+        Some(query)
     }
 
     pub(super) fn lead(&self) -> Option<Action> {
@@ -143,9 +136,8 @@ impl Facts {
         if member.is_proposing || self.phase == Phase::Ended {
             return None;
         }
-        let Some(identity) = &member.identity else { return self.upgrade(member, leadership) };
+        let Some(identity) = &member.identity else { return self.upgrade(member) };
         (self.meet(member, identity, leadership))
-            .or_else(|| self.meet_legacy(member, leadership))
             .or_else(|| self.open(member, identity, leadership))
             .or_else(|| self.replace_lost_store())
     }
@@ -168,18 +160,14 @@ impl Facts {
         is_due.then_some(Action::Propose(Extended::Open))
     }
 
-    /// The upgrade cannot be undone, and released agents cannot apply the commands that follow it.
-    /// The command lists the members that were checked, since the view may change before it
-    /// commits.
-    fn upgrade(&self, member: &Member, leadership: &Leadership) -> Option<Action> {
-        let (members, observed) = (&member.status.view.members, &member.observed);
-        let are_new = members.iter().all(|id| *id == self.own || observed.senders.contains_key(id));
-        // A released agent that was just restarted, or is about to join, gets the time for it.
-        let since = leadership.since.filter(|_| self.fleet.size > 1);
-        let last = observed.released_at.max(self.released.called_at).max(since);
+    /// Upgrades a legacy store. The command lists the members that were checked, since the view may
+    /// change before it commits.
+    fn upgrade(&self, member: &Member) -> Option<Action> {
+        let members = &member.status.view.members;
+        let is_heard = |id: &MemberId| *id == self.own || member.observed.senders.contains_key(id);
+        let are_heard = members.iter().all(is_heard);
         let (id, members) = (member.generation(), members.iter().map(number).collect());
-        let upgrade = Action::Propose(Extended::Upgrade { id, members });
-        (are_new && !self.is_within(last, SETTLE)).then_some(upgrade)
+        are_heard.then_some(Action::Propose(Extended::Upgrade { id, members }))
     }
 
     /// The other stores whose leaders are seen, with their frozen ranks.
@@ -211,25 +199,5 @@ impl Facts {
         };
         let best = ranks.into_iter().flatten().reduce(|a, b| if a.beats(b) { a } else { b })?;
         best.beats(frozen).then_some(Action::Propose(Extended::GiveWay(best)))
-    }
-
-    /// The number of agents that send beacons and are members of a separate legacy store.
-    fn newer_in_legacy_store(&self, member: &Member) -> usize {
-        let live = self.beacons(2 * FRESH).filter(|(_, it)| it.stage >= Stage::Live);
-        let legacy = live.filter(|(_, it)| it.store == Some(StoreId::LEGACY));
-        legacy.filter(|(id, _)| !member.status.view.members.contains(id)).count()
-    }
-
-    /// Once a legacy rival's members are counted, a store without writes gives way. If the rival
-    /// has more members, both continue with an alarm until it is upgraded. Otherwise it is evicted.
-    fn meet_legacy(&self, member: &Member, leadership: &Leadership) -> Option<Action> {
-        leadership.legacy_rival_since.filter(|since| self.now.since(*since) >= FRESH)?;
-        if member.writes == 0 {
-            let rank = Rank { keepers: 0, writes: 0, id: StoreId::LEGACY };
-            return Some(Action::Propose(Extended::GiveWay(rank)));
-        }
-        let released: Vec<MemberId> = self.released.members(self.now, FRESH).collect();
-        let size = released.len() + self.newer_in_legacy_store(member);
-        (size <= member.status.view.members.len()).then_some(Action::Evict(*released.first()?))
     }
 }

@@ -35,8 +35,8 @@ impl Facts {
     pub(super) fn update_links(&mut self) {
         let (mut others, failing) = (self.linked_keepers(), self.failing_keepers());
         let Some(member) = &mut self.member else { return };
-        // The leader gets acknowledgments instead. Released agents send no such messages.
-        others.retain(|id| member.leadership.is_none() && member.profiles.is_upgraded(*id));
+        // The leader gets acknowledgments instead.
+        others.retain(|id| member.leadership.is_none() && member.profiles.reported(*id).is_some());
         let Links { expected_since, is_broken } = &mut member.links;
         expected_since.retain(|id, _| others.contains(id));
         let mut is_missed = |id: &MemberId| {

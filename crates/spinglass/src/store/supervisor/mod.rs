@@ -10,8 +10,8 @@
 //! `actions`, `program_log`, `routing`, `alarms` and `announcements` do I/O; the other files are
 //! functions of [`Facts`].
 //!
-//! A *keeper* is a voting replica. A *released* agent runs an older version, and a *legacy* store
-//! is one that has not been upgraded, so that such agents can still join it. When two stores meet,
+//! A *keeper* is a voting replica. A *legacy* store was read from the files of a release whose stores
+//! had no id and no leases; its first leader upgrades it. When two stores meet,
 //! one *gives way*: it ends, and its agents join the other. A store has *accounted for* a copy once
 //! it has recorded where the copy came from, and its revisions have caught up with those of the
 //! copy.
@@ -43,7 +43,6 @@ use std::future::pending;
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass_core::Message;
 use tokio::sync::{mpsc, oneshot, watch};
 
 use self::actions::Running;
@@ -61,9 +60,7 @@ use super::{Link, Route, STORE, StoreError, StoreOptions};
 use crate::env::{self, Instant};
 use crate::node::NodeHandle;
 use crate::ordered::{self, LOG, OrderedError, OrderedStatus, Survivors};
-use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
-use crate::pubsub::subscription::Subscription;
 
 /// More actions in a row would mean that rules undo each other.
 const ACTIONS_MAX: usize = 16;
@@ -96,8 +93,6 @@ pub(super) struct Supervisor {
     route: watch::Sender<Route>,
     running: Option<Running>,
     program_logs: Option<Directory>,
-    /// The group's control messages, while this agent listens from outside for released agents.
-    listener: Option<Subscription>,
     fleet_at: Option<Instant>,
     /// The record that was last written.
     recorded: Record,
@@ -129,7 +124,6 @@ impl Supervisor {
             route,
             running: None,
             program_logs: None,
-            listener: None,
             fleet_at: None,
             recorded: Record::default(),
             retried_at: None,
@@ -165,9 +159,6 @@ impl Supervisor {
                 count = beacons.next_batch(&mut events) => if count == 0 {
                     break;
                 },
-                Some(message) = next_message(&mut self.listener) => {
-                    self.facts.released.on_control(&message);
-                }
                 () = self.link.wake.notified() => (),
                 () = replica_changed(self.running.as_ref().zip(status)) => (),
                 () = pause => (),
@@ -192,8 +183,7 @@ impl Supervisor {
             self.observe().await?;
             let Some(action) = rules::next_action(&self.facts) else { break };
             debug_assert!(count < ACTIONS_MAX, "the rules do not come to rest: {action:?}");
-            let is_last =
-                matches!(action, Action::Propose(_) | Action::Freeze(..) | Action::Evict(_));
+            let is_last = matches!(action, Action::Propose(_) | Action::Freeze(..));
             self.execute(action).await?;
             if is_last {
                 break;
@@ -234,7 +224,7 @@ impl Supervisor {
             || self.announcer.is_pending()
             || !self.route.borrow().is_ready
             || facts.member.as_ref().is_some_and(|member| member.is_proposing)
-            || facts.leader_query().is_some_and(|(query, _)| query != Query::None);
+            || facts.leader_query().is_some_and(|query| query != Query::None);
         match facts.member {
             _ if is_busy => TICK,
             None if facts.is_wanted() => 3 * TICK,
@@ -260,14 +250,6 @@ impl Supervisor {
                 Err(error) => drop(answer.send(Err(error.into()))),
             },
             Request::Dismiss => self.dismiss(),
-        }
-    }
-}
-
-async fn next_message(listener: &mut Option<Subscription>) -> Option<Message> {
-    loop {
-        if let Event::Message(message) = listener.as_mut()?.next().await? {
-            return Some(message);
         }
     }
 }

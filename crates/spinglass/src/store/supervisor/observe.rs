@@ -44,7 +44,6 @@ pub(super) fn first_facts(node: &NodeHandle, options: StoreOptions, is_durable: 
             ..Census::default()
         },
         peers: Default::default(),
-        released: Default::default(),
         is_used: false,
         wanted_at: None,
         has_slow_calls: false,
@@ -100,11 +99,6 @@ impl Supervisor {
             facts.grown_at = self.fleet_at;
         }
         (facts.host.failure_domain, facts.fleet) = (fleet.failure_domain(), fleet);
-        let is_released = facts.remote_leader().is_some_and(|it| it.1.tolerated_failures.is_none());
-        if is_released && facts.member.is_none() {
-            let addresses = |node: &Node| node.members().skip(1).map(|it| it.address).collect();
-            facts.health.count_crowds(shared.inspect(addresses).await.unwrap_or_default());
-        }
         Some(())
     }
 
@@ -138,7 +132,7 @@ impl Supervisor {
         let now = Instant::now();
         member.update_profiles((own, presumed), &self.facts.peers, addresses, now);
         let members = member.status.view.members.iter().copied();
-        let extending = members.filter(|id| member.profiles.is_upgraded(*id)).collect();
+        let extending = members.filter(|id| member.profiles.reported(*id).is_some()).collect();
         replica.lease_terms.send_replace(LeaseTerms { round_trip, extending });
         member.progress = replica.group().place(member.placement(now)).await;
     }
@@ -147,10 +141,6 @@ impl Supervisor {
         let facts = &mut self.facts;
         facts.now = Instant::now();
         match event {
-            Event::Message(message) if message.headers.is_empty() => {
-                let has_beacon = facts.peers.get(message.stream.sender).is_some();
-                facts.released.on_call(&message, facts.own, has_beacon);
-            }
             Event::Message(message) => {
                 let Some(beacon) = Beacon::read(&message) else { return };
                 let names = &self.node.shared().member_names;

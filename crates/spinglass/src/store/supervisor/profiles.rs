@@ -69,12 +69,6 @@ impl Profiles {
         self.addresses.get(&member).copied()
     }
 
-    /// Whether a member is known to run a version that reports its machine id and supports extended
-    /// lock leases.
-    pub(super) fn is_upgraded(&self, member: MemberId) -> bool {
-        self.sent.get(&member).is_some_and(|traits| traits.machine != 0)
-    }
-
     pub(super) fn is_stopping(&self, member: MemberId) -> bool {
         self.stopping.contains_key(&member)
     }
@@ -107,7 +101,7 @@ impl Profiles {
 }
 
 impl Facts {
-    /// The traits assumed for an agent of the release `13de4b8a`, which reports none.
+    /// The traits assumed for an agent that has reported none yet.
     pub(super) fn presumed_traits(&self) -> Traits {
         let failure_domain = self.host.failure_domain;
         Traits { may_keep: true, is_durable: true, failure_domain, ..Traits::default() }

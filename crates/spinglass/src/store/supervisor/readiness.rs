@@ -7,9 +7,9 @@
 use super::facts::{Facts, Log, Member, Phase, number};
 use super::timing::{FRESH, LIVE, POLL, SETTLE, SILENCE};
 use crate::env::Instant;
+use crate::store::REPLICAS_MAX;
 use crate::store::beacon::{Leader, Stage};
 use crate::store::placement::{KEEPERS, keepers_among};
-use crate::store::{REPLICAS_MAX, StoreId};
 
 /// An agent's search for a store after its start. The times are when it first met another member.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -114,8 +114,7 @@ impl Facts {
     /// Ignores reports from just after this agent's start, which may not yet show a crashed keeper.
     fn is_spare(&self) -> bool {
         let Some((at, leader)) = self.remote_leader().filter(|_| !self.is_one_of_many()) else {
-            // A released leader sends no beacon.
-            return self.is_one_of_many() || self.known == Some(StoreId::LEGACY);
+            return self.is_one_of_many();
         };
         let is_full = (leader.keepers, leader.silent_keepers) == (KEEPERS, 0);
         // With fewer than five machines, five members are enough for fewer keepers.
@@ -133,9 +132,7 @@ impl Facts {
         let is_late = !self.is_within(member.view_since, FRESH);
         let own = self.leadership().map(|it| &it.report);
         let report = own.or_else(|| remote.filter(|it| it.view == view.number));
-        // A released leader sends no beacon.
-        let is_released = remote.is_none() && member.identity.is_none();
-        let are_reachable = report.map_or(is_late && is_released, |it| it.silent_keepers == 0);
+        let are_reachable = report.is_some_and(|it| it.silent_keepers == 0);
         let agents = member.profiles.agents();
         let wanted = (agents.len() == view.members.len()).then(|| keepers_among(agents.iter()));
         let are_enough = is_late || wanted.unwrap_or(KEEPERS) == view.keepers.len();

@@ -61,13 +61,10 @@ impl Facts {
         let has_quorum = matches!(availability, Availability::Available | Availability::Starting);
         let id = self.known.filter(|known| *known != StoreId::LEGACY);
         let presumed = if self.host.is_durable { keepers } else { 0 };
-        let silent = leader.map_or(0, |leader| leader.silent_keepers);
-        let assessed = leader.and_then(|it| Some((it.machines, it.tolerated_failures?)));
-        let (machines, spare) =
-            assessed.unwrap_or_else(|| self.estimate_tolerance(keepers, silent));
-        // The leader of a legacy store may send no beacon. Otherwise, no news is bad news.
-        let is_current =
-            id.is_none() || self.leader(SILENCE).is_some_and(|it| it.keepers == keepers);
+        let assessed = leader.map(|it| (it.machines, it.tolerated_failures));
+        let (machines, spare) = assessed.unwrap_or_else(|| self.estimate_tolerance());
+        // No news is bad news.
+        let is_current = self.leader(SILENCE).is_some_and(|it| it.keepers == keepers);
         StoreReport {
             id,
             availability,

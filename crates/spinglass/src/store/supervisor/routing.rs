@@ -13,7 +13,6 @@ use crate::store::Route;
 use crate::store::backend::Backend;
 use crate::store::beacon::Stage;
 use crate::store::client::{Client, Remote};
-use crate::store::identity::StoreId;
 use crate::store::report::{Availability, StoreReport};
 
 #[derive(Debug, Default)]
@@ -63,9 +62,6 @@ impl Supervisor {
         let members = facts.beacons(FRESH).filter(|(_, it)| it.store == facts.known);
         let serving = members.filter(|(_, it)| it.stage == Stage::Serving);
         let mut servers: Vec<(MemberId, u64)> = serving.map(|(id, it)| (id, it.run)).collect();
-        if servers.is_empty() && facts.known == Some(StoreId::LEGACY) {
-            servers.extend(facts.released.members(facts.now, FRESH).map(|id| (id, 0)));
-        }
         let has_healthy = servers.iter().any(|(id, _)| !failing.contains(id));
         let avoided = if has_healthy { failing } else { lost };
         servers.retain(|(id, _)| !avoided.contains(id));

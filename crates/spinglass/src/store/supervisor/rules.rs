@@ -8,8 +8,6 @@ use crate::ordered::Position;
 use crate::store::beacon::Stage;
 use crate::store::command::Extended;
 use crate::store::identity::{Absorbed, StoreId};
-use crate::store::legacy::EVICTING;
-use crate::store::placement::KEEPERS;
 use crate::store::{REPLICAS_MAX, StoreError};
 
 #[derive(Debug)]
@@ -40,8 +38,6 @@ pub(super) enum Action {
     Propose(Extended),
     /// Propose to freeze the store's rank for these rivals, with this number of keepers.
     Freeze(Vec<StoreId>, u8),
-    /// Save a legacy store's keys by way of this member, and then end that store.
-    Evict(MemberId),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -51,8 +47,6 @@ pub(super) enum Start {
     /// Discard the log, and join as a new member.
     Rejoin,
     Found,
-    /// Found a store that released agents can join.
-    FoundLegacy,
     /// Found a store in place of the lost one, from the copy.
     Recover,
 }
@@ -108,11 +102,8 @@ impl Facts {
     /// Learns the id of the fleet's store, or of a store that has replaced the known one.
     fn learn_store(&self) -> Option<Action> {
         let Some(known) = self.known else {
-            let has_legacy = self.is_within(self.released.leads_at, FRESH)
-                || self.released.members(self.now, FRESH).next().is_some();
             let best = self.live_beacons().max_by_key(|it| it.stage).and_then(|it| it.store);
-            let store = best.or_else(|| has_legacy.then_some(StoreId::LEGACY));
-            return store.filter(|_| self.member.is_none()).map(Action::Learn);
+            return best.filter(|_| self.member.is_none()).map(Action::Learn);
         };
         if known == StoreId::LEGACY {
             // The store was upgraded. A member finds that in its log.
@@ -149,7 +140,7 @@ impl Facts {
             (Log::Unconfirmed | Log::Current, _) => Some(Start::Join),
             // An unreachable store may still be serving elsewhere. Founding another one would let
             // both grant the same lock, so only an operator may decide that.
-            (Log::Absent, Some(known)) => self.should_join(known).then_some(Start::Join),
+            (Log::Absent, Some(_)) => self.should_join().then_some(Start::Join),
         };
         start.map(Action::Start)
     }
@@ -177,17 +168,12 @@ impl Facts {
         (has_polled && is_safe).then_some(Start::Join)
     }
 
-    fn should_join(&self, known: StoreId) -> bool {
+    fn should_join(&self) -> bool {
         let (own, leader) = (number(&self.own), self.leader(FRESH));
-        // A released leader invites no agent in particular: it calls while it has too few members.
-        let is_called = self.is_small()
-            || self.is_within(self.released.called_at, FRESH)
-                && own.is_multiple_of(self.fleet.size.div_ceil(2 * KEEPERS) as u128);
         let is_server = self.host.is_server && self.host.may_keep;
         leader.is_some_and(|it| it.invited.contains(&own) || is_server && it.members < REPLICAS_MAX)
             || self.is_used && self.wants_replica()
             || self.has_foreign_copy()
-            || known == StoreId::LEGACY && is_called && self.host.may_keep
     }
 
     /// Lets the store account for this agent's saved copy.
@@ -218,11 +204,10 @@ impl Facts {
     }
 }
 
-/// Whether the store was recovered without this member, or is a legacy store that has met an older
-/// one.
+/// Whether the store was recovered without this member.
 fn is_outranked(member: &Member, known: StoreId) -> bool {
-    member.observed.outranked_by.is_some_and(|(store, generation)| {
-        [known, member.generation()].contains(&store)
-            || known == StoreId::LEGACY && generation.number == EVICTING
-    })
+    member
+        .observed
+        .outranked_by
+        .is_some_and(|(store, _)| [known, member.generation()].contains(&store))
 }

@@ -12,7 +12,6 @@ use core::cmp::Reverse;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-use super::legacy::NonVoters;
 use crate::members::sampling::Feeder;
 use crate::rng::Prng;
 use crate::time::Instant;
@@ -58,7 +57,6 @@ pub(super) struct Feedback {
     votes: BTreeMap<SocketAddr, Vote>,
     /// The minimum round trip time to each receiver, without queueing delay.
     shortest_trips: BTreeMap<SocketAddr, Duration>,
-    pub(super) non_voters: NonVoters,
     /// The number of subscribers to the sender's packets, and the round in which it was counted.
     subscribers: Option<(usize, u32)>,
     /// The members that forward this sender's packets in its multicast tree.
@@ -73,8 +71,6 @@ struct Question {
     at: Instant,
     /// The sender's rate, in bytes per second.
     rate: u64,
-    /// Whether the receiver answered the liveness probe sent with the flow control request.
-    is_alive: bool,
     /// Whether the flow control request has timed out.
     is_late: bool,
 }
@@ -99,14 +95,6 @@ struct Vote {
     /// The estimated queueing delay: how far the answer's round trip exceeded the receiver's
     /// minimum, allowing a quarter for jitter.
     queued: Duration,
-}
-
-/// A flow control request that is ready to be sent.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Asked {
-    pub(super) mark: u64,
-    /// Whether to send a liveness probe with the same number along with the flow control request.
-    pub(super) probes: bool,
 }
 
 /// A summary of the receivers' recent flow control reports, from which the sender sets its rate.
@@ -146,7 +134,6 @@ impl Feedback {
             questions: VecDeque::new(),
             votes: BTreeMap::new(),
             shortest_trips: BTreeMap::new(),
-            non_voters: NonVoters::default(),
             subscribers: None,
             feeders: Vec::new(),
         }
@@ -219,32 +206,19 @@ impl Feedback {
         feeder.map(|feeder| feeder.address)
     }
 
-    /// Registers a flow control request to `to`; `None` if it was just asked or its version cannot
-    /// answer. `rate` is the send rate in bytes per second.
-    pub(super) fn ask(
-        &mut self,
-        to: SocketAddr,
-        rate: u64,
-        now: Instant,
-        round: u32,
-    ) -> Option<Asked> {
+    /// Registers a flow control request to `to`, and returns its mark; `None` if it was just asked.
+    /// `rate` is the send rate in bytes per second.
+    pub(super) fn ask(&mut self, to: SocketAddr, rate: u64, now: Instant) -> Option<u64> {
         let mut just_asked = self.questions.iter().rev().take_while(|it| it.at == now);
-        if just_asked.any(|it| it.to == to) || self.non_voters.skips(to, round) {
+        if just_asked.any(|it| it.to == to) {
             return None;
         }
         if self.questions.len() >= QUESTIONS_MAX {
             self.questions.pop_front();
         }
         let mark = self.rng.next_u64();
-        self.questions.push_back(Question {
-            mark,
-            to,
-            at: now,
-            rate,
-            is_alive: false,
-            is_late: false,
-        });
-        Some(Asked { mark, probes: !self.shortest_trips.contains_key(&to) })
+        self.questions.push_back(Question { mark, to, at: now, rate, is_late: false });
+        Some(mark)
     }
 
     /// Records a receiver's flow control report and its round trip time. Returns whether it matched
@@ -269,7 +243,6 @@ impl Feedback {
             self.shortest_trips.clear();
         }
         self.shortest_trips.insert(from, least);
-        self.non_voters.on_report(from);
         let PaceReport { strains, level, lost, behind, .. } = *report;
         let reported = u64::from(level) << 10;
         let (level, mean) = if strains == 0 { (u64::MAX, reported) } else { (reported, 0) };
@@ -280,15 +253,8 @@ impl Feedback {
         true
     }
 
-    /// Records that a receiver answered the liveness probe sent with the flow control request
-    /// `mark`.
-    pub(super) fn on_probe_answer(&mut self, from: SocketAddr, mark: u64) {
-        let asked = self.questions.iter_mut().find(|it| (it.mark, it.to) == (mark, from));
-        asked.into_iter().for_each(|question| question.is_alive = true);
-    }
-
     /// Times out unanswered flow control requests and expires old reports, once per round.
-    pub(super) fn on_round(&mut self, now: Instant, round: u32, rtt: Duration) {
+    pub(super) fn on_round(&mut self, now: Instant, rtt: Duration) {
         let within = ANSWER_WITHIN.max(rtt * 3);
         let ttl = VOTE_TTL + rtt;
         let mut questions = core::mem::take(&mut self.questions);
@@ -296,17 +262,16 @@ impl Feedback {
         let late = questions.iter_mut().filter(|it| !it.is_late && now.since(it.at) > within);
         for question in late {
             question.is_late = true;
-            self.on_silence(question, round);
+            self.on_silence(question);
         }
         self.questions = questions;
         self.votes.retain(|_, vote| now.since(vote.at) <= ttl);
     }
 
-    fn on_silence(&mut self, question: &Question, round: u32) {
-        let Question { mark, to, at, rate, is_alive, .. } = *question;
-        if is_alive {
-            self.non_voters.on_skipped(to, round);
-        } else if self.shortest_trips.contains_key(&to) || self.non_voters.are_absent() {
+    fn on_silence(&mut self, question: &Question) {
+        let Question { mark, to, at, rate, .. } = *question;
+        // Before the first answer, silence says nothing about load: the round trip is unknown.
+        if !self.shortest_trips.is_empty() {
             let (mean, lost, behind, is_prompt, queued) = (0, 0, 0, false, Duration::ZERO);
             self.vote(
                 to,
@@ -329,7 +294,7 @@ impl Feedback {
         // Of those asked at the same time, chance decides.
         votes.sort_unstable_by_key(|vote| (Reverse(vote.at), vote.mark));
         votes.truncate(SAMPLE_SIZE);
-        let voters = self.non_voters.voters(self.subscribers().unwrap_or(0));
+        let voters = self.subscribers().unwrap_or(0);
         let feeders = self.feeders.iter();
         let received = feeders.filter_map(|it| Some((it.feeds, self.votes.get(&it.address)?)));
         let received: Vec<(usize, &Vote)> = received.filter(|(_, vote)| is_known(vote)).collect();
@@ -397,9 +362,9 @@ mod tests {
         let feeder = |(member, feeds)| Feeder { address: address(member), feeds };
         feedback.note_feeders([(1, 8), (2, 8), (3, 7)].map(feeder).into());
         for member in 1..=31 {
-            let asked = feedback.ask(address(member), 1 << 20, Instant::START, 1).unwrap();
+            let mark = feedback.ask(address(member), 1 << 20, Instant::START).unwrap();
             let strains = u8::from(overloaded.contains(&member));
-            let report = PaceReport { mark: asked.mark, strains, level: 900, lost: 0, behind };
+            let report = PaceReport { mark, strains, level: 900, lost: 0, behind };
             assert!(feedback.on_report(address(member), &report, Instant::START));
         }
         feedback.count(1 << 20)
@@ -420,14 +385,13 @@ mod tests {
     fn an_unanswered_flow_control_request_counts_as_overload_of_unknown_capacity() {
         let mut feedback = Feedback::new(Prng::new(1));
         feedback.note_subscribers(1, 1);
-        let ask =
-            |feedback: &mut Feedback, at| feedback.ask(address(1), 1 << 20, at, 1).unwrap().mark;
+        let ask = |feedback: &mut Feedback, at| feedback.ask(address(1), 1 << 20, at).unwrap();
         let at = |ms| Instant::START + Duration::from_millis(ms);
         let report = |mark| PaceReport { mark, strains: 1, level: 700, lost: 0, behind: 0 };
         let mark = ask(&mut feedback, at(0));
         feedback.on_report(address(1), &report(mark), at(1));
         let mark = ask(&mut feedback, at(100));
-        feedback.on_round(at(500), 5, Duration::ZERO);
+        feedback.on_round(at(500), Duration::ZERO);
         assert_eq!(feedback.count(1 << 20).level, SILENT);
         assert!(feedback.on_report(address(1), &report(mark), at(600)));
         assert_eq!(feedback.count(1 << 20).level, 700 << 10);

@@ -4,7 +4,7 @@ use core::net::SocketAddr;
 use core::time::Duration;
 
 use super::controller::{Controller, ECHO_ROUNDS, FAST, FEW_SENDERS, Round, START};
-use super::feedback::{Asked, Feedback, Votes};
+use super::feedback::{Feedback, Votes};
 use super::loss::{Loss, repairable};
 use super::overload::UNREAD;
 use super::per_second;
@@ -331,10 +331,10 @@ impl Finder {
 
     /// Starts timing the answer to a flow control request. Overloaded receivers are left out, since
     /// a minority of them would often dominate a small sample.
-    pub(super) fn track(&mut self, to: SocketAddr, asked: Asked, now: Instant) {
+    pub(super) fn track(&mut self, to: SocketAddr, mark: u64, now: Instant) {
         if !self.feedback.is_overloaded(to) || self.feedback.feeders_of_most().contains(&to) {
             let expected = now + self.feedback.shortest_trip(to);
-            self.tracker.on_ask(Sample { mark: asked.mark, to, expected, delay: None });
+            self.tracker.on_ask(Sample { mark, to, expected, delay: None });
         }
     }
 
@@ -393,8 +393,7 @@ impl Finder {
             if has_lost { LOSSY_ROUNDS } else { self.lossy_rounds.saturating_sub(1) };
         self.last = (outcome.votes, self.rate());
         self.polls.count = 0;
-        self.polls.are_off =
-            outcome.is_new || self.feedback.non_voters.are_most() || !self.feedback.is_local();
+        self.polls.are_off = outcome.is_new || !self.feedback.is_local();
         outcome
     }
 
@@ -408,14 +407,14 @@ impl Finder {
         self.lately = self.lately / 10 * 9 + self.published;
         self.most = self.most.max(self.published);
         self.published = 0;
-        self.feedback.on_round(now, round, pulse.rtt);
+        self.feedback.on_round(now, pulse.rtt);
         let mut votes = self.feedback.count(self.controller.rate());
         // A question waits longer behind a larger burst, though no queue stands.
         votes.queued /= pulse.stretch;
         let is_alone =
             self.feedback.subscribers().map_or(self.is_free, |subscribers| subscribers <= 1);
         let is_alone = is_alone && !self.controller.has_fallen();
-        let is_free = self.feedback.non_voters.are_most() || is_alone && votes.overloaded == 0;
+        let is_free = is_alone && votes.overloaded == 0;
         if is_free {
             if !core::mem::replace(&mut self.is_free, true) {
                 self.bound = self.controller.rate();
@@ -437,7 +436,7 @@ impl Finder {
         let is_held = is_held && !is_tracked && before < self.loss.growth_limit(pulse.repair_bytes);
         if is_free {
             self.controller.adjust(&votes, Round { number: round, is_held, echo });
-            let is_guided = votes.received > 0 && !self.feedback.non_voters.are_most();
+            let is_guided = votes.received > 0;
             self.controller.set(self.unguided.max(if is_guided { self.rate() } else { 0 }));
             return Outcome { votes, ..Outcome::default() };
         }

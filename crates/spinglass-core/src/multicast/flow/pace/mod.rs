@@ -21,7 +21,6 @@ mod controller;
 mod feedback;
 mod finder;
 mod intake;
-mod legacy;
 mod loss;
 pub(crate) mod overload;
 #[cfg(test)]
@@ -36,7 +35,6 @@ use core::ops::Range;
 use core::time::Duration;
 
 use self::controller::{FAST, FEW_SENDERS, FLOOR};
-use self::feedback::Asked;
 use self::finder::{Finder, Pulse, Rates};
 pub(in crate::multicast) use self::intake::Arrival;
 use self::intake::Intake;
@@ -214,13 +212,6 @@ impl Multicast {
         }
     }
 
-    /// Records the answer to a liveness probe that may have accompanied a flow control request.
-    pub(crate) fn on_probe_answer(&mut self, from: &Peer, number: u64) {
-        if let Some(finder) = &mut self.pace.finder {
-            finder.feedback.on_probe_answer(from.address, number);
-        }
-    }
-
     /// Bytes of messages that may wait to be sent.
     pub(crate) fn queue_bytes_max(&self) -> usize {
         let most = self.config.send_queue_bytes;
@@ -298,9 +289,9 @@ impl Multicast {
             self.set_rate(finder.rate(), cx.now);
             let feeder = asks_feeder.then(|| finder.feedback.draw_feeder()).flatten();
             if let Some(to) = feeder.or_else(|| self.draw_subscriber(&mut finder, cx))
-                && let Some(asked) = self.ask_about_pace(&mut finder, to, cx)
+                && let Some(mark) = Self::ask_about_pace(&mut finder, to, cx)
             {
-                finder.track(to, asked, cx.now);
+                finder.track(to, mark, cx.now);
             }
         }
         // The bursts of a fast stream wake this member often enough.
@@ -311,22 +302,14 @@ impl Multicast {
         is_due
     }
 
-    fn ask_about_pace(
-        &self,
-        finder: &mut Finder,
-        to: SocketAddr,
-        cx: &mut Cx<'_>,
-    ) -> Option<Asked> {
-        let asked = finder.feedback.ask(to, finder.rate(), cx.now, self.round)?;
+    /// Returns the mark of the request, if one was sent.
+    fn ask_about_pace(finder: &mut Finder, to: SocketAddr, cx: &mut Cx<'_>) -> Option<u64> {
+        let mark = finder.feedback.ask(to, finder.rate(), cx.now)?;
         let rate = u32::try_from(finder.rate() >> 10).unwrap_or(u32::MAX);
-        let ask = Frame::PaceAsk(PaceAsk { mark: asked.mark, rate, wants_more: finder.is_held() });
+        let ask = Frame::PaceAsk(PaceAsk { mark, rate, wants_more: finder.is_held() });
         cx.stats.pace_asks_sent += 1;
-        if asked.probes {
-            cx.outbox.ask(to, &[ask, Frame::Probe(asked.mark)]);
-        } else {
-            cx.outbox.ask(to, &[ask]);
-        }
-        Some(asked)
+        cx.outbox.ask(to, &[ask]);
+        Some(mark)
     }
 
     /// Runs one round of flow control: updates this member's overload state, adjusts its send rate
@@ -382,7 +365,7 @@ impl Multicast {
         cx.stats.pace_brakes += u64::from(outcome.fell);
         cx.stats.pace_strained_ppm = (votes.overloaded * 1_000_000 / votes.received.max(1)) as u32;
         for to in drawn.into_iter().filter(|_| !outcome.is_new) {
-            self.ask_about_pace(&mut finder, to, cx);
+            Self::ask_about_pace(&mut finder, to, cx);
         }
         self.set_rate(finder.rate(), cx.now);
         self.pace.finder = finder.stays(round, interval).then_some(finder);

@@ -41,8 +41,8 @@ struct Setup {
     delay: u32,
     /// The rounds in which senders start.
     starts: Vec<u32>,
-    /// Selects, by index, the receivers that do not support flow control.
-    is_old: fn(usize) -> bool,
+    /// Selects, by index, the receivers that never answer.
+    is_silent: fn(usize) -> bool,
     seed: u64,
 }
 
@@ -54,7 +54,7 @@ impl Default for Setup {
             buffer: 208 * KB,
             delay: 1,
             starts: alloc::vec![0],
-            is_old: |_| false,
+            is_silent: |_| false,
             seed: 1,
         }
     }
@@ -191,14 +191,11 @@ fn run(setup: &Setup, rounds: u32) -> Vec<Seen> {
             assert!(!outcome.fell || may_fall, "{before} to {rate}: {votes:?}");
             for _ in 0..if outcome.is_new { 0 } else { asks } {
                 let to = sender.feedback.rng.index(setup.receivers);
-                let Some(asked) = sender.feedback.ask(address(to), rate, now, round) else {
+                let Some(mark) = sender.feedback.ask(address(to), rate, now) else {
                     continue;
                 };
-                let ask = PaceAsk { mark: asked.mark, rate: (rate / KB) as u32, wants_more: true };
-                if (setup.is_old)(to) {
-                    assert!(asked.probes, "it has never answered");
-                    sender.feedback.on_probe_answer(address(to), asked.mark);
-                } else {
+                let ask = PaceAsk { mark, rate: (rate / KB) as u32, wants_more: true };
+                if !(setup.is_silent)(to) {
                     let report = receivers[to].report(at, &ask, round);
                     under_way.push((round + setup.delay, at, address(to), report));
                 }
@@ -304,15 +301,10 @@ fn the_send_rate_adapts_when_receiver_capacity_drops_and_recovers() {
 }
 
 #[test]
-fn receivers_without_flow_control_support_do_not_limit_the_send_rate() {
-    let late = |receivers, is_old, capacity| {
-        let setup = Setup { receivers, is_old, capacity, ..Setup::default() };
-        used(&run(&setup, 20 * SECOND)[5 * SECOND as usize..], 20 * MB)
-    };
-    let all = late(31, |_| true, |_, _| 20 * MB);
-    assert!(all > 3.1, "the rate is the ceiling: {all}");
-    let third = late(31, |at| at % 3 == 0, |_, _| 20 * MB);
-    assert!((0.9..1.02).contains(&third), "{third}");
+fn a_minority_of_receivers_that_never_answer_does_not_limit_the_send_rate() {
+    let setup = Setup { is_silent: |at| at % 3 == 0, capacity: |_, _| 20 * MB, ..Setup::default() };
+    let share = used(&run(&setup, 20 * SECOND)[5 * SECOND as usize..], 20 * MB);
+    assert!((0.9..1.02).contains(&share), "{share}");
 }
 
 #[test]

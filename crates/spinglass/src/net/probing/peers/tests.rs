@@ -68,10 +68,9 @@ impl Fixture {
         self.out.iter().filter_map(nonce).collect()
     }
 
-    /// Has the member that advertises `name` respond. Without a `path`, it does so as 0.1.3 does.
-    fn respond(&mut self, name: SocketAddr, nonce: u64, local: SocketAddr, path: Option<Path>) {
-        let report =
-            path.map(|path| Report { path, observed: at("192.0.2.1"), token: 1, counter: None });
+    /// Has the member that advertises `name` respond.
+    fn respond(&mut self, name: SocketAddr, nonce: u64, local: SocketAddr, path: Path) {
+        let report = Report { path, observed: at("192.0.2.1"), token: 1, counter: None };
         self.with(|peers, cx, out| {
             peers.on_response(&from(name, local, 0), (nonce, local, report), cx, out)
         });
@@ -89,14 +88,23 @@ impl Fixture {
             .map_or_else(|| vec![name], |it| it.iter().map(|hop| hop.to).collect())
     }
 
-    /// Offers several addresses, of which only `10.0.0.2` is challenged. Returns that nonce.
-    fn offer(&mut self) -> u64 {
-        for local in ["10.0.0.1", "127.0.0.1", "203.0.113.1", "[fd00::1]", "10.0.0.2"] {
-            self.with(|peers, cx, out| peers.on_offer(at(local), cx, out));
+    /// Has `name` hint at several addresses, of which only `10.0.0.2` is challenged. Returns that
+    /// nonce.
+    fn hint(&mut self, name: SocketAddr) -> u64 {
+        let hints = ["10.0.0.1", "127.0.0.1", "203.0.113.1", "[fd00::1]", "10.0.0.2"].map(at);
+        for local in hints {
+            self.with(|peers, cx, _| peers.on_hint(&from(name, name, 10_000), local, cx));
         }
-        assert_eq!(self.out.len(), 1, "only the nearby address is challenged: {:?}", self.out);
+        self.run(1);
+        let challenged = hints.map(|local| !self.challenges(local).is_empty());
+        assert_eq!(challenged, [false, false, false, false, true], "{:?}", self.out);
         self.challenges(at("10.0.0.2"))[0]
     }
+}
+
+/// The address of a member behind the same NAT.
+fn neighbour() -> SocketAddr {
+    SocketAddr::new(at("192.0.2.1").ip(), 9)
 }
 
 fn from(name: SocketAddr, source: SocketAddr, bytes: usize) -> Origin {
@@ -105,22 +113,22 @@ fn from(name: SocketAddr, source: SocketAddr, bytes: usize) -> Origin {
 
 #[test]
 fn a_lan_route_is_added_only_after_a_reply_with_the_probes_nonce_and_address() {
-    let (mut it, name, local) = (Fixture::new(), at("192.0.2.2"), at("10.0.0.2"));
-    let nonce = it.offer();
-    it.respond(name, nonce.wrapping_add(1), local, None);
-    it.respond(name, nonce, at("10.0.0.3"), None);
+    let (mut it, name, local) = (Fixture::new(), neighbour(), at("10.0.0.2"));
+    let nonce = it.hint(name);
+    it.respond(name, nonce.wrapping_add(1), local, Path::Local(local));
+    it.respond(name, nonce, at("10.0.0.3"), Path::Local(at("10.0.0.3")));
     assert_eq!(it.hops(name), [name]);
-    it.respond(name, nonce, local, None);
-    it.respond(at("192.0.2.3"), nonce, local, None);
+    it.respond(name, nonce, local, Path::Local(local));
+    it.respond(at("192.0.2.3"), nonce, local, Path::Local(local));
     assert_eq!(it.hops(name), [local]);
     assert_eq!(it.hops(at("192.0.2.3")), [at("192.0.2.3")], "a replay");
 }
 
 #[test]
 fn a_peer_claiming_a_live_members_address_cannot_divert_its_traffic() {
-    let (mut it, victim, local) = (Fixture::new(), at("192.0.2.2"), at("10.0.0.2"));
-    let nonce = it.offer();
-    it.respond(victim, nonce, local, None);
+    let (mut it, victim, local) = (Fixture::new(), neighbour(), at("10.0.0.2"));
+    let nonce = it.hint(victim);
+    it.respond(victim, nonce, local, Path::Local(local));
     it.now = it.now + SETTLING_TIME * 2;
     it.traffic.turn(it.now);
     it.traffic.sent(victim, 1, 1);
@@ -131,10 +139,11 @@ fn a_peer_claiming_a_live_members_address_cannot_divert_its_traffic() {
 }
 
 #[test]
-fn a_flood_of_address_offers_causes_a_bounded_number_of_connectivity_checks() {
+fn a_flood_of_address_hints_causes_a_bounded_number_of_connectivity_checks() {
     let mut it = Fixture::new();
     for port in 1..10_000 {
-        it.with(|peers, cx, out| peers.on_offer(([10, 0, 0, 3], port).into(), cx, out));
+        let (origin, local) = (from(neighbour(), neighbour(), 300), ([10, 0, 0, 3], port).into());
+        it.with(|peers, cx, _| peers.on_hint(&origin, local, cx));
     }
     it.run(400);
     assert!(it.out.len() <= ROUND_BURST as usize);
@@ -151,10 +160,10 @@ fn a_member_cannot_direct_traffic_at_a_third_party() {
     assert!(!it.challenges(third).is_empty());
     // The member knows only the nonce that went to its true address.
     let nonce = it.challenges(name)[0];
-    it.respond(name, nonce, name, Some(Path::At(third)));
+    it.respond(name, nonce, name, Path::At(third));
     assert_eq!(it.hops(name), [name]);
     let nonce = it.challenges(third)[0];
-    it.respond(name, nonce, name, Some(Path::At(third)));
+    it.respond(name, nonce, name, Path::At(third));
     assert_eq!(it.hops(name), [third], "it can once it receives there");
 }
 
@@ -176,7 +185,7 @@ fn an_unvalidated_address_gets_no_more_bytes_than_came_from_it() {
 #[test]
 fn a_challenge_from_a_forged_source_draws_one_response_of_at_most_its_size() {
     let (mut it, name, third) = (Fixture::new(), at("192.0.2.2"), at("203.0.113.9"));
-    let terms = Some(Terms { path: Path::At(at("192.0.2.1")), is_mutual: true });
+    let terms = Terms { path: Path::At(at("192.0.2.1")), is_mutual: true };
     it.with(|peers, cx, out| {
         peers.on_challenge(&from(name, third, 300), (7, third, terms), cx, out);
     });
@@ -200,7 +209,7 @@ fn a_path_that_answers_is_kept_when_copies_of_datagrams_arrive_by_another() {
         for to in [copier, name] {
             it.challenges(to)
                 .into_iter()
-                .for_each(|nonce| it.respond(name, nonce, name, Some(Path::At(to))));
+                .for_each(|nonce| it.respond(name, nonce, name, Path::At(to)));
             assert_eq!(it.hops(name), [name], "at step {step}");
         }
         it.out.clear();

@@ -1,5 +1,6 @@
-//! Snapshots and missing payloads on topics, as released agents send them. Others use these only
-//! while no connection to the member can be opened.
+//! Snapshots and missing payloads on topics, for a member to which no connection can be opened.
+//! Other members relay and repair a topic's packets, so these pass a link that is broken between
+//! the two alone.
 
 mod chunks;
 mod pacing;

@@ -1,5 +1,5 @@
-//! Calls and answers on topics, as released agents send them. Others use them only while no
-//! connection to the server can be opened.
+//! Calls and answers on topics, for a server to which no connection can be opened. Other members
+//! relay and repair a topic's packets, so these pass a link that is broken between the two alone.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};

@@ -1,8 +1,7 @@
 //! The receiver's flow control for a large snapshot.
 //!
 //! The multicast does not slow down for one member of several. So the receiver grants the provider
-//! about as much as has arrived lately, and has it resume after a loss. Released providers ignore
-//! these credits, and send the whole snapshot.
+//! about as much as has arrived lately, and has it resume after a loss.
 
 use std::collections::VecDeque;
 use std::time::Duration;
