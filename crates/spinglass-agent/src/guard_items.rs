@@ -10,8 +10,9 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
-use spinglass::env::{self, SavedFile, Saver, fs};
+use spinglass::env::{self, fs};
 use spinglass::items::{Items, TTL_MAX};
+use spinglass::storage::{SavedFile, Saver};
 use spinglass::{Draft, Node};
 use tokio::sync::Notify;
 

@@ -15,14 +15,14 @@ pub use crate::account::{
 };
 pub use crate::agent_mark::AgentMark;
 pub use crate::builder::store_owner::check_store_owner;
+pub use crate::delivery::past::{StreamPosition, stream_key};
+pub use crate::delivery::topics::id_of as topic_id;
+pub use crate::directives::unsaved_directives;
 use crate::gateway::Gateway;
 pub use crate::member_names::MemberNames;
 pub use crate::ordered::{Histogram, Measurements};
-pub use crate::pubsub::past::{StreamPosition, stream_key};
-pub use crate::pubsub::topics::id_of as topic_id;
 pub use crate::rpc::overview::{QueueGroup, QueueOverview, own_queue_groups, queue_groups};
 pub use crate::runtime::state_lock::is_held as is_state_in_use;
-pub use crate::security::directives::unsaved_directives;
 pub use crate::store::{KeeperState, LockSession, StoreDetails, is_stopping, store_details};
 use crate::{Builder, Group, Node, StartError, Table};
 

@@ -75,16 +75,20 @@ pub mod agent_socket;
 mod alarms;
 mod builder;
 mod connection;
+mod delivery;
+mod directives;
 #[doc(hidden)]
 pub mod env;
 mod error;
 #[doc(hidden)]
 pub mod gateway;
+mod history;
 #[doc(hidden)]
 pub mod internal;
 pub mod items;
 mod json;
 mod member_names;
+mod monitors;
 mod net;
 mod node;
 mod ordered;
@@ -95,18 +99,26 @@ mod runtime;
 mod security;
 mod services;
 mod stats;
+#[doc(hidden)]
+pub mod storage;
 mod store;
 mod table;
 mod view_sync;
 
 pub use alarms::Alarm;
 pub use builder::{Builder, DATAGRAM_BYTES_LOOPBACK, DATAGRAM_BYTES_PATH, MULTICAST_GROUP};
+pub use delivery::event::{Event, Lagged};
+pub use delivery::loss::Loss;
+pub use delivery::options::Wanted;
+pub use delivery::subscription::Subscription;
+pub use delivery::topics::Topic;
+pub use directives::{Directives, StandingDirective};
 pub use error::{
     Closed, DirectiveError, PublishError, SeedError, StartError, TableError, TryPublishError,
     Unsent,
 };
 pub use json::{JsonPayload, json};
-pub use net::paths::PathChoice;
+pub use monitors::paths::PathChoice;
 pub use net::reply_ports::ReplyPorts;
 pub use net::seed::{HostPort, PORT, Seed};
 pub use net::traffic::Traffic;
@@ -120,16 +132,10 @@ pub use partitions::{
     Assignment, Duty, Layout, PartitionError, PartitionHooks, Partitions, Role, Route, Server, Step,
 };
 pub use pubsub::causal::{Causal, CausalSender};
-pub use pubsub::event::{Event, Lagged};
 pub use pubsub::group::{Group, TopicHandle};
 pub use pubsub::groups::Groups;
-pub use pubsub::loss::Loss;
-pub use pubsub::options::Wanted;
 pub use pubsub::sightings::{Sighting, Sightings};
-pub use pubsub::subscription::Subscription;
-pub use pubsub::topics::Topic;
 pub use security::SecurityError;
-pub use security::directives::{Directives, StandingDirective};
 pub use security::policy::{PolicyError, PolicyFile};
 pub use services::{
     BadService, Catalogue, Contact, Health, Instance, Instances, Lookup, Offer, PolicyInForce,

@@ -11,7 +11,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use spinglass::Value;
-use spinglass::env::{Disk, SavedFile, Saver, fs};
+use spinglass::env::fs;
+use spinglass::storage::{Disk, SavedFile, Saver};
 
 const FORMAT: u32 = 1;
 

@@ -9,7 +9,8 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
-use spinglass::env::{self, Disk, SavedFile, Saver};
+use spinglass::env;
+use spinglass::storage::{Disk, SavedFile, Saver};
 use spinglass::{ObjectName, ObjectState, Row, SERVICES_ATTRIBUTE, SERVICES_MAX, Table, Value};
 
 use super::log::Subject;

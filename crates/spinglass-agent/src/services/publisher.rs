@@ -6,7 +6,8 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Weak;
 use std::time::Duration;
 
-use spinglass::env::{Disk, Ticks, sleep, timeout};
+use spinglass::env::{Ticks, sleep, timeout};
+use spinglass::storage::Disk;
 use spinglass::{Node, Offer, Partitions, Service, ServiceError, Services, Store};
 use tokio::sync::watch;
 

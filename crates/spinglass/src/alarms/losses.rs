@@ -11,7 +11,8 @@ use spinglass_crypto::beside;
 use tokio::sync::mpsc::{self, Receiver, Sender};
 
 use super::Alarm;
-use crate::env::{self, Disk, SavedFile, Saver};
+use crate::env;
+use crate::storage::{Disk, SavedFile, Saver};
 
 const LASTS: Duration = Duration::from_secs(3600);
 /// Losses come in bursts. Those of one kind are logged and saved at most once in this time, and

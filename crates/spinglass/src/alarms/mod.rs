@@ -7,7 +7,6 @@
 pub(crate) mod limits;
 pub(crate) mod link;
 pub(crate) mod losses;
-pub(crate) mod mismatch;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -15,8 +14,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
 use self::losses::Losses;
-use crate::env::{self, Disk};
+use crate::env;
 use crate::member_names::MemberNames;
+use crate::storage::Disk;
 
 /// A problem at this member that a person can solve.
 #[derive(Debug, Clone, PartialEq, Eq)]

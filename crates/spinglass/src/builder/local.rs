@@ -15,7 +15,7 @@ use crate::agent_socket::AgentSocket;
 use crate::alarms::Alarm;
 use crate::env;
 use crate::error::StartError;
-use crate::net::borrowed_port::{self, Bound};
+use crate::monitors::borrowed_port::{self, Bound};
 use crate::net::seed::{PORT, Seed};
 use crate::net::socket::route_to;
 

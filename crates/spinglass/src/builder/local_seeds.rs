@@ -8,10 +8,10 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use super::local::is_of_this_machine;
 use super::{Builder, DATAGRAM_BYTES_PATH, agent};
-use crate::net::address_monitor::external_addresses;
+use crate::monitors::address_monitor::external_addresses;
+use crate::monitors::loopback::{Binding, LoopbackMonitor, wildcard_for};
 use crate::net::interfaces::{self, is_local, is_routable};
 use crate::net::listeners::{self, Listener};
-use crate::net::loopback::{Binding, LoopbackMonitor, wildcard_for};
 use crate::net::seed::Seed;
 use crate::net::socket::route_to;
 

@@ -22,14 +22,16 @@ pub(crate) use self::local::AGENT_KEY;
 use crate::account::key::UserKey;
 use crate::alarms::Alarms;
 use crate::connection::{ConnectionLayer, Connections};
+use crate::delivery::names::Names;
+use crate::delivery::subscription::Limits;
 use crate::env::{self, Scoped};
 use crate::error::{SeedError, StartError};
+use crate::history;
 use crate::member_names::NamesFile;
-use crate::net::address_monitor::{self, AddressMonitor};
-use crate::net::borrowed_port::Bound;
+use crate::monitors::address_monitor::{self, AddressMonitor};
+use crate::monitors::borrowed_port::Bound;
+use crate::monitors::{self, Reachability};
 use crate::net::interfaces::loopback_mtu;
-use crate::net::monitors::{self, Reachability};
-use crate::net::probing::{Addressing, Prober};
 use crate::net::relay::{RelayPlan, RelayStart};
 use crate::net::reply_ports::{ReplyPorts, ReplySockets};
 use crate::net::seed::{HostPort, Seed};
@@ -38,9 +40,6 @@ use crate::node::fleet::Seeds;
 use crate::node::{Node, NodeInfo, Shared};
 use crate::ordered::Registry;
 use crate::pubsub::causal::Causes;
-use crate::pubsub::names::Names;
-use crate::pubsub::past;
-use crate::pubsub::subscription::Limits;
 use crate::runtime::clock::{self, Clock};
 use crate::runtime::directive_file::Found;
 use crate::runtime::exchange::Exchange;
@@ -51,6 +50,7 @@ use crate::runtime::hub::Hub;
 use crate::runtime::identity_lock::{self, IdentityLock};
 use crate::runtime::incarnation::{self, Chosen};
 use crate::runtime::key_file;
+use crate::runtime::probing::{Addressing, Prober};
 use crate::runtime::record::{Log, RecordingCrypto};
 use crate::runtime::state_file::StateFile;
 use crate::runtime::state_lock;
@@ -652,7 +652,7 @@ impl Builder {
         let mut host = RuntimeHost::new(own, multicast, self.replies(address));
         let (reads, wanted_reads) = tokio::sync::mpsc::unbounded_channel();
         host.hub = Hub::new(exchange.names.clone()).with_history(reads, &exchange);
-        let mut background = vec![Scoped::spawn(past::run(Arc::clone(&shared), wanted_reads))];
+        let mut background = vec![Scoped::spawn(history::run(Arc::clone(&shared), wanted_reads))];
         background.push(Scoped::spawn(rpc::saved::resume(Arc::clone(&shared))));
         background.push(Scoped::spawn(rpc::overview::answer_calls(Arc::clone(&shared))));
         host.by_relay = relays.is_some();
@@ -680,7 +680,8 @@ impl Builder {
             )));
         }
         if let Some(state) = self.state.as_deref().filter(|_| self.is_key_unsaved) {
-            let (key, disk) = (Arc::clone(&shared.signer), env::Disk::new(&shared.alarms));
+            let (key, disk) =
+                (Arc::clone(&shared.signer), crate::storage::Disk::new(&shared.alarms));
             background.push(Scoped::spawn(key_file::save(state.into(), key, disk)));
         }
         if let Some(key) = self.user_key.take() {

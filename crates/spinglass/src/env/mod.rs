@@ -16,11 +16,9 @@ macro_rules! if_simulated {
 pub(crate) use if_simulated;
 
 pub(crate) mod crypto;
-mod disk;
 pub mod fs;
 mod locked_file;
 mod log_file;
-mod saver;
 #[cfg(any(test, feature = "simulation"))]
 pub mod simulated;
 mod task;
@@ -28,11 +26,8 @@ mod time;
 pub(crate) mod udp;
 
 pub(crate) use self::crypto::random;
-pub use self::disk::Disk;
 pub(crate) use self::locked_file::LockedFile;
 pub use self::log_file::LogFile;
-pub(crate) use self::saver::advice_for;
-pub use self::saver::{SaveProgress, SavedFile, Saver, Write};
 pub use self::task::{Scoped, blocking, spawn, spawn_with_result};
 pub(crate) use self::task::{Worked, worker};
 pub(crate) use self::time::is_within;

@@ -9,7 +9,7 @@ use spinglass_core::rules::Action;
 use super::Gateway;
 use crate::MemberId;
 use crate::connection::{Incoming, Listener, Priority, Request};
-use crate::pubsub::topics::id_of;
+use crate::delivery::topics::id_of;
 
 /// The maximum size of a response between gateways, large enough for a client's session with full
 /// queues.

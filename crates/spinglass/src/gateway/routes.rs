@@ -5,9 +5,9 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use spinglass_core::Demand;
 
+use crate::delivery::names::Name;
+use crate::delivery::topics::id_of;
 use crate::node::Shared;
-use crate::pubsub::names::Name;
-use crate::pubsub::topics::id_of;
 use crate::runtime::layer::{Layer, Next, Turn};
 
 /// The maximum number of cached per-topic forwarding decisions. The cache is cleared when it is

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
+use crate::delivery::subscription::{Queue, SharedQueue};
 use crate::node::Shared;
-use crate::pubsub::subscription::{Queue, SharedQueue};
 use crate::runtime::inbox::Command;
 use crate::{Pattern, Rating, Start, Subscription, Wanted};
 

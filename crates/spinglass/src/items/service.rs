@@ -16,9 +16,9 @@ use super::replica::{Local, Now, REQUESTED_BYTES_MAX, Replica, SourceId, TICK_MS
 use super::space::ItemSpace;
 use super::{FOLLOWS_MAX, ItemError, ItemStats, access};
 use crate::connection::{self, CallError, Incoming, Listener, Priority};
+use crate::delivery::topics::id_of;
 use crate::env::{self, Instant, Scoped};
 use crate::node::{NodeStatus, Shared};
-use crate::pubsub::topics::id_of;
 use crate::table::display_name;
 use crate::{Alarm, Event, Group, Groups, Subscription};
 

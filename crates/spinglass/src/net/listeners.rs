@@ -3,9 +3,9 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use super::borrowed_port;
-use super::interfaces::is_routable;
 use crate::account::udp_listeners;
+use crate::monitors::borrowed_port;
+use crate::net::interfaces::is_routable;
 
 /// The listener that a seed on loopback stands for.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
 use rustix::net::{AddressFamily, RecvFlags, SendFlags, SocketFlags, SocketType};
 
-use super::interfaces::InterfaceAddress;
+use crate::net::interfaces::InterfaceAddress;
 
 /// The `NLMSG_DONE` message type of `rtnetlink(7)`, which ends a dump. Further message types and
 /// flags follow.

@@ -12,7 +12,7 @@ use spinglass_relay::{
 use crate::builder::Builder;
 use crate::env::Scoped;
 use crate::error::StartError;
-use crate::net::paths::PathChoice;
+use crate::monitors::paths::PathChoice;
 
 /// The maximum number of datagram batches read from the relay tunnel per event-loop iteration.
 const RUNS_PER_TURN: usize = 64;

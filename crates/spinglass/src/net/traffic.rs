@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use spinglass_core::{DATAGRAM_BYTES_MIN, Datagram, Instant};
 
-use crate::net::probing::routes::{Path, Routes, canonical};
+use crate::net::routes::{Path, Routes, canonical};
 
 /// The maximum number of peer addresses whose traffic is tracked: far more than a member gossips
 /// with.

@@ -8,10 +8,10 @@ use std::time::Duration;
 
 use spinglass_core::{Incarnation, MemberId, Node as CoreNode, internal};
 
+use crate::delivery::topics::id_of;
 use crate::net::interfaces;
 use crate::net::seed::HostPort;
 use crate::node::Shared;
-use crate::pubsub::topics::id_of;
 use crate::store::WANTED;
 
 /// The maximum number of its machine's addresses that a node with a wildcard address counts as its

@@ -304,7 +304,8 @@ pub(super) fn is_wide(settings: &Settings) -> bool {
 /// Opens and reads a member's write-ahead log file on another thread.
 async fn open(path: PathBuf, owner: Owner) -> Result<(WalWriter, Content), OrderedError> {
     let name = path.display().to_string();
-    let opened = env::Disk::new(&owner.alarms).run(move || WalWriter::open(&path, &owner)).await;
+    let opened =
+        crate::storage::Disk::new(&owner.alarms).run(move || WalWriter::open(&path, &owner)).await;
     let failed =
         |error: std::io::Error| OrderedError::File { path: name, cause: error.to_string() };
     opened.map_err(|_| OrderedError::Closed)?.map_err(failed)

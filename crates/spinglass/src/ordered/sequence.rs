@@ -12,7 +12,7 @@ use spinglass_core::{Draft, Message};
 use spinglass_order::{MEMBERS_MAX, MemberIncarnation};
 
 use super::payloads::Run;
-use crate::pubsub::counter_header::{count_of, with_count};
+use crate::delivery::counter_header::{count_of, with_count};
 
 /// The name of the header that carries an ordered message's per-sender sequence number.
 const NUMBER: &str = "order.number";

@@ -37,11 +37,11 @@ use super::snapshot_transfer::core_id;
 use super::snapshot_writer::{Saved, SnapshotWriter};
 use super::wal_writer::WalWriter;
 use super::{OrderedError, OrderedStatus, Registry};
+use crate::delivery::counter_header::{count_of, with_count};
+use crate::delivery::event::Event;
+use crate::delivery::subscription::Subscription;
 use crate::env::{self, Instant, Sleep};
-use crate::pubsub::counter_header::{count_of, with_count};
-use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
-use crate::pubsub::subscription::Subscription;
 
 /// How long after joining an ordered group the application may attach a state machine. After that,
 /// delivery starts without one.

@@ -19,10 +19,10 @@ use spinglass_order::Settings;
 use tokio::sync::watch;
 
 use super::{Founders, Ordered, OrderedBuilder, OrderedStatus, builder, rights};
+use crate::delivery::counter_header::{count_of, with_count};
+use crate::delivery::event::Event;
 use crate::env::{Instant, Scoped, sleep, sleep_until, timeout};
 use crate::node::Node;
-use crate::pubsub::counter_header::{count_of, with_count};
-use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
 use crate::runtime::clock::random_part;
 use crate::store::WANTED;

@@ -7,13 +7,13 @@ use spinglass_core::rules::Action;
 use spinglass_core::{Denied, Draft, Keep, MemberId, Rating, Start, TopicId};
 use tokio::sync::oneshot;
 
+use crate::delivery::names::Name;
+use crate::delivery::options::Wanted;
+use crate::delivery::subscription::{Queue, Subscription};
+use crate::delivery::topics::id_of;
 use crate::error::{Closed, PublishError, TryPublishError};
 use crate::node::Shared;
 use crate::pubsub::dispatch::{Outgoing, dispatch};
-use crate::pubsub::names::Name;
-use crate::pubsub::options::Wanted;
-use crate::pubsub::subscription::{Queue, Subscription};
-use crate::pubsub::topics::id_of;
 use crate::rpc::Tracker;
 use crate::runtime::inbox::{Caller, Command, Refused};
 

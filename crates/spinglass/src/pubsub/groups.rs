@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use spinglass_core::{Pattern, Rating, Start};
 
+use crate::delivery::options::Wanted;
+use crate::delivery::subscription::{Queue, Subscription};
 use crate::node::Shared;
-use crate::pubsub::options::Wanted;
-use crate::pubsub::subscription::{Queue, Subscription};
 use crate::runtime::inbox::Command;
 
 /// A handle to all current and future topics that match a wildcard pattern. It stops working once

@@ -19,8 +19,8 @@ use super::discovery::query_timeout;
 use super::service::State;
 use super::wire::{Kind, Packet};
 use crate::connection::{Listener, Priority, Request, UNRESTRICTED};
+use crate::delivery::topics::id_of;
 use crate::node::Shared;
-use crate::pubsub::topics::id_of;
 use crate::{MemberId, Name, Node, Row, TableError, Value, ZonePath, env};
 
 const SERVICE: &str = "&queues/overview";

@@ -262,6 +262,6 @@ pub fn reencode(bytes: &[u8]) -> Vec<Vec<u8>> {
     let message = Message::parse(&bytes).map(|it| it.encode());
     let message = message.map(|(head, payload)| [&head[..], &payload].concat());
     let packet = Packet::parse(&bytes).map(|it| it.encode());
-    let calls = connection::reencode(&bytes).chain(crate::pubsub::past::reencode(&bytes));
+    let calls = connection::reencode(&bytes).chain(crate::history::reencode(&bytes));
     packet.into_iter().chain(message).chain(calls).collect()
 }

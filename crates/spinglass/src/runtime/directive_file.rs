@@ -17,8 +17,9 @@ use spinglass_crypto::internal::{Mirror, Saved, SavedError, Secret};
 use spinglass_crypto::{GroupKeys, beside};
 
 use crate::alarms::Alarms;
-use crate::env::{self, Disk, SaveProgress, SavedFile, Saver};
+use crate::env;
 use crate::error::StartError;
+use crate::storage::{Disk, SaveProgress, SavedFile, Saver};
 
 /// No more of a file is read. A member accepts too few directives and revocations to fill that.
 const FILE_BYTES_MAX: u64 = 2 << 30;

@@ -7,9 +7,9 @@ use spinglass_core::rules::Action;
 
 use super::inbox::Inbox;
 use crate::alarms::Alarms;
+use crate::delivery::loss::GapCounts;
+use crate::delivery::names::Names;
 use crate::member_names::MemberNames;
-use crate::pubsub::loss::GapCounts;
-use crate::pubsub::names::Names;
 use crate::security::Rulebook;
 use crate::stats::Stats;
 

@@ -11,7 +11,8 @@ use spinglass_core::{Driver, Node as CoreNode, Now};
 use spinglass_crypto::beside;
 
 use crate::alarms::Alarms;
-use crate::env::{self, Disk, SaveProgress, SavedFile, Saver};
+use crate::env;
+use crate::storage::{Disk, SaveProgress, SavedFile, Saver};
 
 const MAGIC: &[u8] = b"spinglass functions 1\n";
 

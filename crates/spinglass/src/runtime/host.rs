@@ -19,8 +19,8 @@ use spinglass_relay::Tunnel;
 use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TrySendError;
 
-use crate::net::probing::routes::{Hop, Routes};
 use crate::net::reply_ports::ReplySockets;
+use crate::net::routes::{Hop, Routes};
 use crate::net::socket::BatchedSocket;
 use crate::net::traffic::Ledger;
 use crate::runtime::hub::Hub;

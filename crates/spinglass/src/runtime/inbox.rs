@@ -17,9 +17,9 @@ use spinglass_core::{Draft, Driver, Keep, Now, Pattern, Rating, Sighting, Start,
 use tokio::sync::futures::{Notified, OwnedNotified};
 use tokio::sync::{Notify, mpsc, oneshot};
 
+use crate::delivery::subscription::SharedQueue;
 use crate::env::Instant;
 use crate::net::socket::BatchedSocket;
-use crate::pubsub::subscription::SharedQueue;
 use crate::runtime::clock::Clock;
 use crate::runtime::faults::Dropper;
 use crate::runtime::layer::Layer;

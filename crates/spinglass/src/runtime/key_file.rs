@@ -7,7 +7,8 @@ use std::sync::Arc;
 use spinglass_crypto::{SigningKey, beside};
 
 use crate::account::create_private_directory;
-use crate::env::{self, Disk, SavedFile, Saver};
+use crate::env;
+use crate::storage::{Disk, SavedFile, Saver};
 
 /// Writes the member's key, and its directory, as soon as the disk has room. Never returns.
 pub(crate) async fn save(state: PathBuf, key: Arc<SigningKey>, disk: Disk) {

@@ -15,6 +15,7 @@ pub(crate) mod layer;
 pub(crate) mod linger;
 mod naming;
 mod parked;
+pub(crate) mod probing;
 pub(crate) mod record;
 pub(crate) mod state_file;
 pub(crate) mod state_lock;

@@ -23,8 +23,9 @@ use spinglass_crypto::beside;
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
 use crate::alarms::{Alarm, Alarms};
-use crate::env::{self, advice_for};
+use crate::env;
 use crate::runtime::incarnation;
+use crate::storage::advice_for;
 
 /// The prefix of the first line of the saved peer list. A 32-digit checksum follows it.
 const TAG: &str = "spinglass-peers v1 blake3=";

@@ -1,6 +1,5 @@
 //! Certified mode from files: this member's certificates, its trusted roots, and the rules.
 
-pub(crate) mod directives;
 pub(crate) mod policy;
 
 use std::error::Error;

@@ -13,8 +13,8 @@ use spinglass_core::{Draft, MemberId, Message};
 
 use super::codec;
 use super::identity::{Absorbed, Rank, StoreId};
+use crate::delivery::counter_header::{count_of, with_count};
 use crate::env::Instant;
-use crate::pubsub::counter_header::{count_of, with_count};
 
 /// The topic that carries agents' store status announcements (beacons), store discovery requests
 /// from older versions, and requests for tie-breaking voters.
@@ -264,7 +264,7 @@ impl Peers {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::pubsub::topics::id_of;
+    use crate::delivery::topics::id_of;
 
     #[test]
     fn a_serialized_store_announcement_omits_unset_fields() {

@@ -23,7 +23,8 @@ use super::copy::Copy;
 use super::identity::StoreId;
 use super::snapshot::Snapshot;
 use crate::alarms::Alarm;
-use crate::env::{Disk, Write, advice_for, fs};
+use crate::env::fs;
+use crate::storage::{Disk, Write, advice_for};
 
 const ID: &str = ".id";
 const COPY: &str = ".copy";

@@ -78,9 +78,10 @@ pub use self::state::{Entry, KEY_BYTES_MAX, STORE_BYTES_MAX, VALUE_BYTES_MAX};
 use self::supervisor::{Request, Supervisor};
 use self::topics::Topics;
 pub use self::watch::{Watch, WatchEvent};
-use crate::env::{self, Disk};
+use crate::env;
 use crate::node::{Node, NodeHandle};
 use crate::ordered::{OrderedError, OrderedStatus, Position, Survivors};
+use crate::storage::Disk;
 
 /// The topic on which the store's consensus group communicates.
 const STORE: &str = "&store";

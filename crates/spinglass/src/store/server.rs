@@ -23,11 +23,11 @@ use super::state::{ENTRY_BYTES, Entries, State, with_prefix};
 use super::topic_calls::AnswerTopics;
 use super::write_expiry::ServerClock;
 use crate::connection::{Incoming, Priority, Responder};
+use crate::delivery::counter_header::count_of;
+use crate::delivery::event::Event;
 use crate::env::{self, Instant, Scoped};
 use crate::node::NodeHandle;
 use crate::ordered::{Deadline, OrderedError, Position};
-use crate::pubsub::counter_header::count_of;
-use crate::pubsub::event::Event;
 
 /// The longest time that the server holds a long-poll request, such as a watch or a lock wait,
 /// before replying.

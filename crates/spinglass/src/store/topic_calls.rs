@@ -11,12 +11,12 @@ use tokio::sync::oneshot;
 use super::client::{Patience, RETRY_AFTER, RETRY_AFTER_MAX, Remote};
 use super::rpc::{ANSWERS, Answer, CONFIRMS, Call, REPLICA};
 use crate::connection::CALL_TIMEOUTS;
+use crate::delivery::counter_header::with_count;
+use crate::delivery::event::Event;
+use crate::delivery::subscription::Subscription;
 use crate::env::{self, Scoped};
 use crate::node::NodeHandle;
-use crate::pubsub::counter_header::with_count;
-use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
-use crate::pubsub::subscription::Subscription;
 
 /// The maximum number of callers whose reply topic a server caches. Beyond it, the cache is
 /// cleared.

@@ -32,16 +32,16 @@ use spinglass_core::{Draft, MemberId, Message};
 use tokio::sync::Notify;
 
 use self::flush::{Flush, Tag};
+use crate::delivery::counter_header::{count_of, with_count};
+use crate::delivery::event::Event;
+use crate::delivery::subscription::Subscription;
 use crate::env::{Instant, Scoped, sleep_until};
 use crate::error::{PublishError, TryPublishError};
 use crate::ordered::{
     Ordered, OrderedBuilder, OrderedError, OrderedEvent, OrderedEvents, OrderedStatus, OrderedView,
 };
 use crate::pubsub::causal::{Causal, CausalSender};
-use crate::pubsub::counter_header::{count_of, with_count};
-use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
-use crate::pubsub::subscription::Subscription;
 
 /// The prefix of the topic of the ordered group that agrees on a view-synchronous topic's
 /// membership views.

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass::Alarm;
-use spinglass::env::{self, Disk, Instant, timeout, timeout_at};
+use spinglass::env::{self, Instant, timeout, timeout_at};
 use spinglass::gateway::Gateway;
+use spinglass::storage::Disk;
 use tokio::sync::watch;
 
 use super::Host;

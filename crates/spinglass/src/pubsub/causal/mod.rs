@@ -27,12 +27,12 @@ use spinglass_core::{Draft, MemberId, Message};
 use self::holdback::Holdback;
 pub(crate) use self::sent::Causes;
 use self::sent::{Cause, Sent, cause_of, tag_of};
+use crate::delivery::event::Event;
+use crate::delivery::options::Wanted;
+use crate::delivery::subscription::Subscription;
 use crate::env::{Instant, sleep_until};
 use crate::error::{PublishError, TryPublishError};
-use crate::pubsub::event::Event;
 use crate::pubsub::group::Group;
-use crate::pubsub::options::Wanted;
-use crate::pubsub::subscription::Subscription;
 
 /// The timer duration used while no message is held back, long enough to be effectively idle.
 const IDLE: Duration = Duration::from_secs(3600);

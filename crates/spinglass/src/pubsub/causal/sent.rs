@@ -8,8 +8,8 @@ use bytes::{Buf as _, BufMut as _, Bytes};
 use spinglass_core::table::Value;
 use spinglass_core::{Draft, Message, TopicId};
 
+use crate::delivery::counter_header::{count_of, with_count};
 use crate::error::TryPublishError;
-use crate::pubsub::counter_header::{count_of, with_count};
 use crate::pubsub::group::Group;
 
 /// The name of the header that carries a causally ordered message's per-sender sequence number on

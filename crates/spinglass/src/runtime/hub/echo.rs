@@ -10,10 +10,10 @@ use spinglass_core::multicast::OwnReader;
 use spinglass_core::{Node as CoreNode, Pattern, Rating, Start, TopicId};
 
 use super::Reader;
-use crate::pubsub::event::Event;
-use crate::pubsub::names::{Name, Names};
-use crate::pubsub::options::takes;
-use crate::pubsub::subscription::SharedQueue;
+use crate::delivery::event::Event;
+use crate::delivery::names::{Name, Names};
+use crate::delivery::options::takes;
+use crate::delivery::subscription::SharedQueue;
 
 /// Delivers the messages that this member publishes to the local subscriptions that ask for them.
 #[derive(Debug, Default)]

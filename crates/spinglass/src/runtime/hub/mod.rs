@@ -20,10 +20,10 @@ use self::echo::Echo;
 use self::polling::Polled;
 use self::replay::Floors;
 pub(crate) use self::router::Router;
-use crate::pubsub::delivery::Delivery;
-use crate::pubsub::event::Event;
-use crate::pubsub::names::{Name, Names};
-use crate::pubsub::subscription::SharedQueue;
+use crate::delivery::event::Event;
+use crate::delivery::item::Delivery;
+use crate::delivery::names::{Name, Names};
+use crate::delivery::subscription::SharedQueue;
 
 /// All subscriptions, by topic.
 #[derive(Debug, Default)]
@@ -454,8 +454,8 @@ mod tests {
     use spinglass_core::MemberId;
 
     use super::*;
-    use crate::pubsub::options::Wanted;
-    use crate::pubsub::subscription::{Limits, Queue, Subscription};
+    use crate::delivery::options::Wanted;
+    use crate::delivery::subscription::{Limits, Queue, Subscription};
 
     fn subscribed() -> (Reader, Subscription) {
         let queue = Arc::new(Queue::new(Limits { events: 9, bytes: 9 }, Wanted::live()));

@@ -9,11 +9,11 @@ use spinglass_core::internal::HistoryEvent;
 use spinglass_core::{Driver, Instant, Now};
 
 use super::Hub;
+use crate::delivery::loss::GapCounts;
+use crate::delivery::order::Wait;
+use crate::delivery::past::{Reads, Topics};
+use crate::delivery::subscription::SharedQueue;
 use crate::member_names::{MemberNames, Source};
-use crate::pubsub::loss::GapCounts;
-use crate::pubsub::order::Wait;
-use crate::pubsub::past::{Reads, Topics};
-use crate::pubsub::subscription::SharedQueue;
 use crate::runtime::exchange::Exchange;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use spinglass_core::{Gap, Sequence, StreamId};
 
-use crate::pubsub::event::Event;
+use crate::delivery::event::Event;
 
 /// For each stream that is being replayed, the first packet that is meant for a subscriber.
 #[derive(Debug, Clone, Default)]

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use spinglass_core::{Driver, Host, Now, Pattern, Rating, Start, TopicId};
 
 use super::{Hub, Reader};
-use crate::pubsub::event::Event;
-use crate::pubsub::subscription::SharedQueue;
+use crate::delivery::event::Event;
+use crate::delivery::subscription::SharedQueue;
 
 /// Borrows a member's protocol core and I/O host to keep the core's subscriptions in step with the
 /// application's.

@@ -8,8 +8,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use bytes::Bytes;
 
 use crate::account::{create_private_directory, machine_directory, note_hardware, state_home};
-use crate::env::{self, Disk, LockedFile, SavedFile};
+use crate::env::{self, LockedFile};
 use crate::ordered::AppliedLog;
+use crate::storage::{Disk, SavedFile};
 use crate::store::copy::{Copy, Origin};
 
 const EXTENSION: &str = "log";

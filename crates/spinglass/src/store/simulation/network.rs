@@ -17,12 +17,12 @@ use tokio::sync::{Notify, mpsc};
 
 use super::datagrams::{self, Datagram};
 use super::dice::{Dice, chance};
+use crate::delivery::event::Event;
+use crate::delivery::subscription::SharedQueue;
 use crate::env;
 use crate::env::simulated::{self, Process};
 use crate::node::Shared;
 use crate::node::fleet::Fleet;
-use crate::pubsub::event::Event;
-use crate::pubsub::subscription::SharedQueue;
 use crate::runtime::clock::Clock;
 use crate::runtime::inbox::{Capacity, Command};
 

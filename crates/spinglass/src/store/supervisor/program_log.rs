@@ -6,8 +6,9 @@ use super::Supervisor;
 use super::facts::{Facts, Log, Phase};
 use super::rules::Action;
 use super::timing::POLL;
-use crate::env::{self, Disk, Scoped};
+use crate::env::{self, Scoped};
 use crate::ordered::OrderedError;
+use crate::storage::Disk;
 use crate::store::program_log::{Directory, keep_writing};
 
 /// Whether this member logs the store's commands.

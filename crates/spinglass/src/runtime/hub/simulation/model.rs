@@ -9,9 +9,9 @@ use spinglass_core::table::Filter;
 use spinglass_core::{Draft, Keep, Message, Pattern, Rating, Start};
 
 use super::network::Network;
-use crate::pubsub::event::Event;
-use crate::pubsub::options::{Wanted, takes};
-use crate::pubsub::subscription::{Limits, Queue, Subscription};
+use crate::delivery::event::Event;
+use crate::delivery::options::{Wanted, takes};
+use crate::delivery::subscription::{Limits, Queue, Subscription};
 use crate::runtime::linger::{Linger, is_synchronizing};
 
 pub(super) const TOPICS: [&str; 2] = ["t/a", "t/b"];
