@@ -16,8 +16,8 @@ use spinglass_crypto::beside;
 
 use crate::account::{create_private_directory, machine_directory, state_home};
 use crate::agent_socket::AgentSocket;
+use crate::defaults::PORT;
 use crate::env;
-use crate::net::seed::PORT;
 
 const SUFFIX: &str = ".used";
 /// systemd creates this directory at the first start of the system service.

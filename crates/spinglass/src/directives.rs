@@ -10,7 +10,8 @@ use spinglass_core::table::TableRow;
 
 use crate::env::{sleep, timeout};
 use crate::error::{Closed, DirectiveError};
-use crate::node::{NodeStatus, Shared};
+use crate::runtime::status::NodeStatus;
+use crate::shared::Shared;
 
 /// How long the issuer of a directive waits for the lists and rules of earlier ones. The wait has a
 /// bound so that a member can be banned whose list never arrives.

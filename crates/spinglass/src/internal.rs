@@ -14,31 +14,33 @@ pub use crate::account::{
     tcp_client_user,
 };
 pub use crate::agent_mark::AgentMark;
-pub use crate::builder::store_owner::check_store_owner;
 pub use crate::delivery::past::{StreamPosition, stream_key};
 pub use crate::delivery::topics::id_of as topic_id;
 pub use crate::directives::unsaved_directives;
 use crate::gateway::Gateway;
 pub use crate::member_names::MemberNames;
 pub use crate::ordered::{Histogram, Measurements};
-pub use crate::rpc::overview::{QueueGroup, QueueOverview, own_queue_groups, queue_groups};
+use crate::rpc::overview;
+pub use crate::rpc::overview::{QueueGroup, QueueOverview};
 pub use crate::runtime::state_lock::is_held as is_state_in_use;
-pub use crate::store::{KeeperState, LockSession, StoreDetails, is_stopping, store_details};
-use crate::{Builder, Group, Node, StartError, Table};
+pub use crate::store::{
+    KeeperState, LockSession, StoreDetails, check_store_owner, is_stopping, store_details,
+};
+use crate::{Builder, Group, Node, StartError, Table, TableError};
 
 /// Loads a member's keys, certificates and rules as a start does, and changes nothing.
 ///
 /// # Errors
 /// A start would refuse one of the files.
 pub fn check_files(builder: Builder) -> Result<(), StartError> {
-    builder.check_files()
+    builder.settings.check_files(check_store_owner)
 }
 
 /// Returns a handle whose `job_counts` and `wait_for_jobs` cover only the messages that are
 /// published through it and its clones.
 #[must_use]
 pub fn with_own_jobs(topic: &Group) -> Group {
-    topic.with_tracker()
+    topic.with_own_jobs()
 }
 
 /// Lets the jobs of a gateway's queue groups wait a minute for a worker, as others do.
@@ -95,11 +97,26 @@ pub fn dismiss_losses(node: &Node) -> usize {
 }
 
 /// Gives a member an identity that it must save beside its state file as soon as the disk has room.
-pub fn with_unsaved_key(builder: Builder, key: SigningKey) -> Builder {
-    builder.with_unsaved_key(key)
+pub fn with_unsaved_key(mut builder: Builder, key: SigningKey) -> Builder {
+    builder.settings.is_key_unsaved = true;
+    builder.signing_key(key)
 }
 
 /// Makes the member an agent, which does not rely on another agent of its machine as programs do.
-pub const fn as_agent(builder: Builder) -> Builder {
-    builder.for_agent()
+pub const fn as_agent(mut builder: Builder) -> Builder {
+    builder.settings.is_agent = true;
+    builder
+}
+
+/// Returns a node's own workers, and the jobs that it has published.
+pub async fn own_queue_groups(node: &Node) -> Vec<QueueGroup> {
+    overview::own_queue_groups(node.requests()).await
+}
+
+/// Returns the queue groups of the whole fleet.
+///
+/// # Errors
+/// The node is gone, or the fleet's table does not answer.
+pub async fn queue_groups(node: &Node) -> Result<QueueOverview, TableError> {
+    overview::queue_groups(node.requests(), &node.table()).await
 }

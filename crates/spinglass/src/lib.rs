@@ -75,6 +75,7 @@ pub mod agent_socket;
 mod alarms;
 mod builder;
 mod connection;
+mod defaults;
 mod delivery;
 mod directives;
 #[doc(hidden)]
@@ -82,6 +83,8 @@ pub mod env;
 mod error;
 #[doc(hidden)]
 pub mod gateway;
+mod group;
+mod handle;
 mod history;
 #[doc(hidden)]
 pub mod internal;
@@ -98,6 +101,8 @@ pub mod rpc;
 mod runtime;
 mod security;
 mod services;
+mod shared;
+mod start;
 mod stats;
 #[doc(hidden)]
 pub mod storage;
@@ -106,7 +111,8 @@ mod table;
 mod view_sync;
 
 pub use alarms::Alarm;
-pub use builder::{Builder, DATAGRAM_BYTES_LOOPBACK, DATAGRAM_BYTES_PATH, MULTICAST_GROUP};
+pub use builder::Builder;
+pub use defaults::{DATAGRAM_BYTES_LOOPBACK, DATAGRAM_BYTES_PATH, MULTICAST_GROUP, PORT};
 pub use delivery::event::{Event, Lagged};
 pub use delivery::loss::Loss;
 pub use delivery::options::Wanted;
@@ -117,10 +123,11 @@ pub use error::{
     Closed, DirectiveError, PublishError, SeedError, StartError, TableError, TryPublishError,
     Unsent,
 };
+pub use group::{Group, TopicHandle};
 pub use json::{JsonPayload, json};
-pub use monitors::paths::PathChoice;
+pub use net::relay::PathChoice;
 pub use net::reply_ports::ReplyPorts;
-pub use net::seed::{HostPort, PORT, Seed};
+pub use net::seed::{HostPort, Seed};
 pub use net::traffic::Traffic;
 pub use node::{Node, WaitError};
 pub use ordered::{
@@ -132,7 +139,6 @@ pub use partitions::{
     Assignment, Duty, Layout, PartitionError, PartitionHooks, Partitions, Role, Route, Server, Step,
 };
 pub use pubsub::causal::{Causal, CausalSender};
-pub use pubsub::group::{Group, TopicHandle};
 pub use pubsub::groups::Groups;
 pub use pubsub::sightings::{Sighting, Sightings};
 pub use security::SecurityError;

@@ -15,8 +15,9 @@ use tokio::sync::{oneshot, watch};
 
 use crate::env;
 use crate::error::{Closed, TableError};
-use crate::node::{NodeStatus, Shared};
 use crate::runtime::inbox::Command;
+use crate::runtime::status::NodeStatus;
+use crate::shared::Shared;
 
 /// How long [`Table::zone`] and [`Table::query`] wait for other agents: enough for a few attempts
 /// at each zone level of a fleet of a million machines.
@@ -94,13 +95,6 @@ pub struct SummaryFunction {
     pub steps_per_row: u32,
     /// The time until the function expires; `None` if it stays until it is removed.
     pub left: Option<Duration>,
-}
-
-/// Returns a member's name for display, or its hostname if the name is just a prefix of its id.
-pub(crate) fn display_name(id: crate::MemberId, row: &Row) -> &str {
-    let text = |key| row.get(key).and_then(Value::as_text).filter(|it| it.len() <= u8::MAX.into());
-    let name = text("id").unwrap_or_default();
-    text("hostname").filter(|_| id.to_string().get(..8) == Some(name)).unwrap_or(name)
 }
 
 impl Table {

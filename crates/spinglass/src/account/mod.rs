@@ -12,7 +12,7 @@ pub use self::directory::{create_private_directory, machine_directory, note_hard
 pub use self::sockets::tcp_client_user;
 pub(crate) use self::sockets::udp_listeners;
 use self::sockets::udp_user;
-use crate::net::seed::PORT;
+use crate::defaults::PORT;
 
 /// The ports at which accounts meet whose usual port is another account's. They lie below the
 /// ephemeral ports.

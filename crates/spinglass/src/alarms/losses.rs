@@ -2,53 +2,41 @@
 //! an hour, or until an operator dismisses it. `STATE.losses` keeps it over a restart.
 
 use std::collections::BTreeMap;
-use std::path::Path;
-use std::sync::Arc;
+use std::fmt;
+use std::pin::Pin;
 use std::time::{Duration, SystemTime};
 
-use serde::{Deserialize, Serialize};
-use spinglass_crypto::beside;
 use tokio::sync::mpsc::{self, Receiver, Sender};
 
 use super::Alarm;
-use crate::env;
-use crate::storage::{Disk, SavedFile, Saver};
 
 const LASTS: Duration = Duration::from_secs(3600);
 /// Losses come in bursts. Those of one kind are logged and saved at most once in this time, and
 /// their alarm stays that much longer.
 const REPORT_EVERY: Duration = Duration::from_secs(60);
-const FORMAT: u32 = 1;
 /// No more kinds are read from the file.
-const KINDS_MAX: usize = 64;
+pub(crate) const KINDS_MAX: usize = 64;
 
 /// The alarms about losses, by kind.
 #[derive(Debug, Default)]
 pub(super) struct Losses {
     reports: BTreeMap<&'static str, Report>,
-    saver: Option<Saver>,
+    file: Option<Box<dyn SaveLosses>>,
     follower: Option<Sender<Alarm>>,
 }
 
-#[derive(Debug)]
-struct Report {
-    alarm: Alarm,
-    at: SystemTime,
+#[derive(Debug, Clone)]
+pub(crate) struct Report {
+    pub(crate) alarm: Alarm,
+    pub(crate) at: SystemTime,
 }
 
-#[derive(Serialize, Deserialize)]
-struct Content {
-    format: u32,
-    losses: Vec<SavedReport>,
-}
+/// The file that keeps the reports. It is a trait because the writer of files itself raises alarms.
+pub(crate) trait SaveLosses: fmt::Debug + Send {
+    fn save(&self, reports: Vec<Report>);
 
-#[derive(Serialize, Deserialize)]
-struct SavedReport {
-    kind: String,
-    says: String,
-    advice: String,
-    since: SystemTime,
-    at: SystemTime,
+    /// Waits for the last write.
+    fn finish(self: Box<Self>) -> Pin<Box<dyn Future<Output = ()> + Send>>;
 }
 
 impl Report {
@@ -63,28 +51,13 @@ impl Report {
 }
 
 impl Losses {
-    /// Reads the file beside `state`, and saves changes there.
-    pub(super) fn open(state: &Path, disk: Disk) -> Self {
-        let risk = "a restart would end the alarms about losses";
-        let file = SavedFile { path: beside(state, ".losses"), alarm: "losses_file", risk };
-        let decode = |bytes: &[u8]| {
-            serde_json::from_slice(bytes).ok().filter(|content: &Content| content.format == FORMAT)
-        };
-        let saved = file.read(&disk, decode).map(|content| content.losses).unwrap_or_default();
-        let mut reports = BTreeMap::new();
-        for SavedReport { kind, says, advice, since, at } in saved.into_iter().take(KINDS_MAX) {
-            // Kinds are static strings, and these few are read once for each start.
-            let alarm = Alarm { since, ..Alarm::new(kind.leak(), says, advice).loss() };
-            reports.insert(alarm.kind, Report { alarm, at });
-        }
-        Self { reports, saver: Some(Saver::spawn(disk, file)), follower: None }
-    }
-
-    /// Adds what an earlier run has saved to the losses of this one.
-    pub(super) fn merge(&mut self, mut earlier: Self) {
+    /// Adds the `earlier` reports of a file, and keeps that file up to date from now on.
+    pub(super) fn restore(&mut self, earlier: Vec<Report>, file: Box<dyn SaveLosses>) {
         let has_news = !self.reports.is_empty();
-        earlier.reports.append(&mut self.reports);
-        *self = earlier;
+        for report in earlier {
+            self.reports.entry(report.alarm.kind).or_insert(report);
+        }
+        self.file = Some(file);
         if has_news {
             self.save();
         }
@@ -97,8 +70,8 @@ impl Losses {
         receiver
     }
 
-    pub(super) const fn take_saver(&mut self) -> Option<Saver> {
-        self.saver.take()
+    pub(super) const fn take_file(&mut self) -> Option<Box<dyn SaveLosses>> {
+        self.file.take()
     }
 
     pub(super) fn raise(&mut self, mut alarm: Alarm, now: SystemTime) {
@@ -131,15 +104,9 @@ impl Losses {
     }
 
     fn save(&self) {
-        let Some(saver) = &self.saver else { return };
-        let mut losses = Vec::new();
-        for Report { alarm, at } in self.reports.values() {
-            let Alarm { kind, says, advice, since, .. } = alarm.clone();
-            losses.push(SavedReport { kind: kind.into(), says, advice, since, at: *at });
+        if let Some(file) = &self.file {
+            file.save(self.reports.values().cloned().collect());
         }
-        let content = Content { format: FORMAT, losses };
-        let write = move |path: &Path| env::fs::replace(path, &serde_json::to_vec(&content)?);
-        saver.save(0, Arc::new(write));
     }
 }
 
@@ -165,7 +132,6 @@ pub(crate) fn lagged() -> Alarm {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::alarms::Alarms;
 
     #[test]
     fn a_loss_stays_for_an_hour_after_its_last_occurrence() {
@@ -175,26 +141,5 @@ mod tests {
         losses.raise(lagged(), last);
         assert_eq!(losses.active(last + LASTS).len(), 1);
         assert_eq!(losses.active(last + LASTS + REPORT_EVERY), []);
-    }
-
-    #[tokio::test]
-    async fn a_loss_and_its_dismissal_outlast_a_restart() {
-        let directory = tempfile::tempdir().unwrap();
-        let start = || {
-            let alarms = Arc::<Alarms>::default();
-            alarms.save_losses(&directory.path().join("state"));
-            alarms
-        };
-        let first = start();
-        first.raise(lagged());
-        first.finish_saving().await;
-
-        let second = start();
-        assert_eq!(second.active(), first.active());
-        assert_eq!(second.dismiss_losses(), 1);
-        second.raise(gap(Some("news")).unwrap());
-        second.finish_saving().await;
-        let kinds: Vec<&str> = start().active().iter().map(|alarm| alarm.kind).collect();
-        assert_eq!(kinds, ["messages_lost"]);
     }
 }

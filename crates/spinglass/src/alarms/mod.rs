@@ -9,14 +9,12 @@ pub(crate) mod link;
 pub(crate) mod losses;
 
 use std::collections::BTreeMap;
-use std::path::Path;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::SystemTime;
 
-use self::losses::Losses;
+use self::losses::{Losses, Report, SaveLosses};
 use crate::env;
 use crate::member_names::MemberNames;
-use crate::storage::Disk;
 
 /// A problem at this member that a person can solve.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -134,10 +132,9 @@ impl Alarms {
         count
     }
 
-    /// Raises the alarms about losses that an earlier run has saved, and saves further ones.
-    pub(crate) fn save_losses(self: &Arc<Self>, state: &Path) {
-        let losses = Losses::open(state, Disk::new(self));
-        self.losses().merge(losses);
+    /// Adds the losses of an earlier run, and saves all of them to `file` from now on.
+    pub(crate) fn restore_losses(&self, earlier: Vec<Report>, file: Box<dyn SaveLosses>) {
+        self.losses().restore(earlier, file);
     }
 
     pub(crate) fn follow_losses(&self) -> tokio::sync::mpsc::Receiver<Alarm> {
@@ -146,9 +143,9 @@ impl Alarms {
 
     /// Waits for the last write of the losses. It also frees the saver, which refers to this list.
     pub(crate) async fn finish_saving(&self) {
-        let saver = self.losses().take_saver();
-        if let Some(saver) = saver {
-            saver.finish().await;
+        let file = self.losses().take_file();
+        if let Some(file) = file {
+            file.finish().await;
         }
     }
 

@@ -1,6 +1,7 @@
 //! The way of messages from the event loop to subscribers: events, their queues, and their order.
 
 mod buffer;
+pub(crate) mod causes;
 pub(crate) mod counter_header;
 pub(crate) mod event;
 pub(crate) mod item;

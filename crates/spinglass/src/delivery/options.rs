@@ -19,7 +19,7 @@ const GAP_PACKETS_MAX: u64 = 1 << 12;
 /// one with the same key.
 type KeyOf = Box<dyn Fn(&Message) -> Bytes + Send + Sync>;
 
-/// The options for [`Group::subscribe_to`](crate::Group::subscribe_to): where a subscription
+/// The options for `Group::subscribe_to`: where a subscription
 /// starts, and which messages it receives.
 ///
 /// It chooses among the messages that this member receives by its share: it saves reading messages,
@@ -48,7 +48,7 @@ impl Wanted {
     }
 
     /// Returns subscription options that begin with the messages that are
-    /// [retained](crate::Group::keep) or still buffered for retransmission.
+    /// retained or still buffered for retransmission.
     #[must_use]
     pub fn buffered() -> Self {
         Self::from(Start::Buffered)
@@ -86,7 +86,7 @@ impl Wanted {
     }
 
     /// Delivers only the given `fraction` of each sender's messages, regardless of this member's
-    /// other subscriptions. Without this option, [`Group::set_share`](crate::Group::set_share)
+    /// other subscriptions. Without this option, `Group::set_share`
     /// applies.
     #[must_use]
     pub fn share(self, fraction: Rating) -> Self {

@@ -30,5 +30,5 @@ pub(crate) use self::locked_file::LockedFile;
 pub use self::log_file::LogFile;
 pub use self::task::{Scoped, blocking, spawn, spawn_with_result};
 pub(crate) use self::task::{Worked, worker};
-pub(crate) use self::time::is_within;
 pub use self::time::{Instant, Sleep, Ticks, sleep, sleep_until, timeout, timeout_at, wall};
+pub(crate) use self::time::{is_within, unix_time};

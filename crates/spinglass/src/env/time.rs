@@ -68,6 +68,11 @@ pub fn wall() -> SystemTime {
     SystemTime::now()
 }
 
+/// Time since the Unix epoch; zero for a clock that is set before it.
+pub(crate) fn unix_time() -> Duration {
+    wall().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default()
+}
+
 /// Whether an event happened, and less than `period` ago.
 pub(crate) fn is_within(event: Option<Instant>, period: Duration) -> bool {
     event.is_some_and(|at| at.elapsed() < period)

@@ -20,11 +20,10 @@ use self::routes::{DemandFeed, Routes};
 pub use self::subscription::PatternSet;
 pub use crate::items::ItemSpace;
 use crate::items::Items;
-use crate::node::Shared;
-use crate::pubsub::dispatch::{Outgoing, dispatch};
-use crate::rpc::{QueuePolicy, Service, WorkerBuilder};
+use crate::pubsub::topic::TopicHandle;
+use crate::rpc::{Outgoing, QueuePolicy, Service, Shared, WorkerBuilder, dispatch};
 use crate::runtime::inbox::{Caller, Command, Refused};
-use crate::{Alarm, Draft, Group, MemberId, Subscription, TopicId};
+use crate::{Alarm, Draft, MemberId, Subscription, TopicId};
 
 /// A node's API for a gateway to another messaging protocol, such as MQTT. It is cheap to clone,
 /// and does not keep the node running.
@@ -77,7 +76,7 @@ impl Gateway {
     /// queue is full.
     pub fn try_forward(&self, message: &impl Forward) -> bool {
         let topic = message.topic();
-        let route = self.routes().route(topic, &self.shared);
+        let route = self.routes().route(topic, &self.shared.node);
         let stream = route.as_ref().map(|name| name.topic());
         let is_queued = self.shared.rpc.may_queue(topic);
         if stream.is_none() && !is_queued {
@@ -101,7 +100,7 @@ impl Gateway {
     /// forwarding by gateways. It ends if the node has no capacity for a pattern.
     #[must_use]
     pub fn subscribe(&self) -> (PatternSet, Subscription) {
-        PatternSet::new(Arc::clone(&self.shared))
+        PatternSet::new(Arc::clone(&self.shared.node))
     }
 
     /// Looks up the name of a topic that one of the gateway's pattern subscriptions has matched.
@@ -113,8 +112,8 @@ impl Gateway {
     /// Joins a queue group of gateways. Such a group never slows its publishers, ends when its last
     /// worker withdraws, and passes the jobs of a lost worker to another one.
     pub fn subscribe_queue(&self, topics: &str, group: &str) -> WorkerBuilder {
-        let topics = Group::unregistered(Arc::clone(&self.shared), topics);
-        topics.subscribe_queue(group).policy(QueuePolicy::Transient)
+        let topics = TopicHandle::unregistered(Arc::clone(&self.shared.node), topics);
+        WorkerBuilder::new(&self.shared, topics).queue_group(group).policy(QueuePolicy::Transient)
     }
 
     /// The ids of the gateways' queue groups that a message on this topic would reach now; `None`

@@ -7,8 +7,8 @@ use spinglass_core::Demand;
 
 use crate::delivery::names::Name;
 use crate::delivery::topics::id_of;
-use crate::node::Shared;
 use crate::runtime::layer::{Layer, Next, Turn};
+use crate::shared::Shared;
 
 /// The maximum number of cached per-topic forwarding decisions. The cache is cleared when it is
 /// full.

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use crate::delivery::subscription::{Queue, SharedQueue};
-use crate::node::Shared;
 use crate::runtime::inbox::Command;
+use crate::shared::Shared;
 use crate::{Pattern, Rating, Start, Subscription, Wanted};
 
 /// The patterns of a subscription from [`Gateway::subscribe`](super::Gateway::subscribe).

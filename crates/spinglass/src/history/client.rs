@@ -18,7 +18,7 @@ use crate::delivery::past::{OUTAGE_MAX, Read, Topics};
 use crate::delivery::subscription::SharedQueue;
 use crate::delivery::topics::id_of;
 use crate::env::{self, Instant};
-use crate::node::Shared;
+use crate::shared::Shared;
 
 /// The time without progress that a call may take, beside its path's timeouts.
 const CALL_PATIENCE: Duration = Duration::from_secs(1);

@@ -15,7 +15,7 @@ use crate::delivery::past::{Read, Topics, stream_key};
 use crate::delivery::subscription::SharedQueue;
 use crate::delivery::topics::id_of;
 use crate::env;
-use crate::node::Shared;
+use crate::shared::Shared;
 
 /// A page ends after this many bytes. Looking at a run counts as `VISIT_BYTES`.
 pub(super) const PAGE_BYTES: usize = 256 << 10;

@@ -49,7 +49,8 @@ use self::service::Service;
 pub use self::space::ItemSpace;
 pub use self::watch::{ItemEvent, ItemWatch};
 use crate::env;
-use crate::node::{NodeStatus, Shared};
+use crate::runtime::status::NodeStatus;
+use crate::shared::Shared;
 
 /// Maximum number of live items of one publisher on one topic.
 pub const ITEMS_MAX: usize = 10_000;

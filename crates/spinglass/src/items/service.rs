@@ -18,9 +18,11 @@ use super::{FOLLOWS_MAX, ItemError, ItemStats, access};
 use crate::connection::{self, CallError, Incoming, Listener, Priority};
 use crate::delivery::topics::id_of;
 use crate::env::{self, Instant, Scoped};
-use crate::node::{NodeStatus, Shared};
-use crate::table::display_name;
-use crate::{Alarm, Event, Group, Groups, Subscription};
+use crate::member_names::display_name;
+use crate::pubsub::topic::TopicHandle;
+use crate::runtime::status::NodeStatus;
+use crate::shared::Shared;
+use crate::{Alarm, Event, Groups, Subscription};
 
 /// The number of item changes buffered for a watch. A watch that lags further catches up by diffing
 /// a snapshot.
@@ -159,7 +161,7 @@ impl Service {
             Ok(pattern) if Pattern::has_wildcards(topics) => {
                 Groups::new(shared, pattern).subscribe()
             }
-            _ => Group::new(shared, topics).subscribe(),
+            _ => TopicHandle::new(shared, topics).subscribe(),
         }
     }
 
@@ -325,7 +327,7 @@ impl Service {
                 carriers.clear();
             }
             let topic = carriers.entry(message.topic().cloned()).or_insert_with_key(|topic| {
-                Group::new(Arc::clone(&self.shared), &carrier_of(topic.as_deref()))
+                TopicHandle::new(Arc::clone(&self.shared), &carrier_of(topic.as_deref()))
             });
             if let Err(error) = topic.publish(message.encode()).await {
                 tracing::debug!(%error, "an item message was not sent");

@@ -7,25 +7,17 @@
 mod file;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use spinglass_core::table::Kind;
+use spinglass_core::table::{Kind, Row, Value};
 use spinglass_core::{MemberId, Node as CoreNode};
 
 pub(crate) use self::file::NamesFile;
-use crate::env;
-use crate::node::Shared;
-use crate::table::display_name;
 
 /// The maximum number of remembered names. The least recently used are evicted.
 const NAMES_MAX: usize = 4_096;
 const NAME_BYTES_MAX: usize = 255;
 const ID_DIGITS: usize = 32;
-/// The interval between reads of the table. It starts short, since a new node learns most names at
-/// once, and doubles up to the maximum.
-const REFRESH_MIN: Duration = Duration::from_millis(60);
-const REFRESH_MAX: Duration = Duration::from_secs(1);
 
 /// Where a name comes from. A name is not replaced by one from a less trusted source.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -142,21 +134,11 @@ impl MemberNames {
     }
 }
 
-impl Shared {
-    /// Brings the names of this region's members up to date. `None` if the node has stopped.
-    pub(crate) async fn refresh_member_names(&self) -> Option<()> {
-        let names = Arc::clone(&self.member_names);
-        self.inspect(move |node| names.read_table(node)).await
-    }
-}
-
-/// Learns names from the table until the node stops.
-pub(crate) async fn watch(shared: Arc<Shared>) {
-    let mut interval = REFRESH_MIN;
-    while shared.refresh_member_names().await.is_some() {
-        env::sleep(interval).await;
-        interval = REFRESH_MAX.min(2 * interval);
-    }
+/// Returns a member's name for display, or its hostname if the name is just a prefix of its id.
+pub(crate) fn display_name(id: MemberId, row: &Row) -> &str {
+    let text = |key| row.get(key).and_then(Value::as_text).filter(|it| it.len() <= u8::MAX.into());
+    let name = text("id").unwrap_or_default();
+    text("hostname").filter(|_| id.to_string().get(..8) == Some(name)).unwrap_or(name)
 }
 
 fn parse_id(text: &str) -> Option<MemberId> {

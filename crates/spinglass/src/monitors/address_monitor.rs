@@ -27,8 +27,8 @@ use crate::monitors::resolver;
 use crate::net::interfaces::{self, InterfaceAddress, is_local, is_routable};
 use crate::net::seed::HostPort;
 use crate::net::socket::{BatchedSocket, MulticastPath, route_to};
-use crate::node::Shared;
 use crate::runtime::{self, inbox::Command};
+use crate::shared::Shared;
 
 /// The interval between two checks of the machine's addresses: each takes a few calls to the
 /// system.

@@ -14,7 +14,7 @@ use crate::env::sleep;
 use crate::monitors::paths::{self, Backoff};
 use crate::net::interfaces::is_routable;
 use crate::net::socket::route_to;
-use crate::node::Shared;
+use crate::shared::Shared;
 
 /// The interval between reachability checks of the seeds' networks. `IDLE_INTERVAL` applies while
 /// all seeds are on one network.

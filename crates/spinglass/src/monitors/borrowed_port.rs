@@ -12,19 +12,16 @@ use tokio::net::UnixDatagram;
 
 use crate::env::sleep;
 use crate::error::StartError;
+use crate::net::listeners::loan_name;
 use crate::net::socket::{BatchedSocket, MulticastPath};
 use crate::net::{abstract_socket, interfaces};
-use crate::node::Shared;
 use crate::runtime::inbox::Command;
+use crate::shared::Shared;
 
 /// The maximum number of attempts to bind an address that another local member holds temporarily.
 /// On a busy machine it may be slow to release it.
 const ATTEMPTS: u32 = 250;
 const RETRY_AFTER: Duration = Duration::from_millis(20);
-
-fn name(address: SocketAddr) -> String {
-    format!("port/{address}")
-}
 
 /// A temporarily held seed address, with the Unix socket on which another local member can request
 /// its release.
@@ -53,14 +50,9 @@ pub(crate) fn borrow(
     multicast: Option<MulticastPath>,
 ) -> Result<Bound, StartError> {
     let socket = BatchedSocket::bind(address, multicast)?;
-    let requests = abstract_socket::bind(&name(address)).and_then(UnixDatagram::from_std);
+    let requests = abstract_socket::bind(&loan_name(address)).and_then(UnixDatagram::from_std);
     let loan = requests.ok().map(|requests| Loan { address, requests });
     Ok(Bound { socket, loan, had_borrower: false })
-}
-
-/// Whether a member holds `address` only until another one claims it.
-pub(crate) fn is_borrowed(address: SocketAddr) -> bool {
-    abstract_socket::exists(&name(address))
 }
 
 /// Binds a socket to `address`, first asking any local member that holds it temporarily to move to
@@ -98,7 +90,7 @@ fn ask_borrowers(address: SocketAddr) -> bool {
         ips.push(Ipv4Addr::LOCALHOST.into());
         ips.extend(interfaces::addresses().unwrap_or_default().iter().map(|entry| entry.ip));
     }
-    let ask = |ip| abstract_socket::notify(&name(SocketAddr::new(ip, address.port())));
+    let ask = |ip| abstract_socket::notify(&loan_name(SocketAddr::new(ip, address.port())));
     ips.into_iter().fold(false, |any, ip| ask(ip) | any)
 }
 

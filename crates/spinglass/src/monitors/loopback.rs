@@ -18,8 +18,8 @@ use crate::monitors::address_monitor::{self, AddressMonitor};
 use crate::net::interfaces::{is_local, is_routable};
 use crate::net::listeners::{self, Listener};
 use crate::net::socket::{BatchedSocket, route_to};
-use crate::node::Shared;
 use crate::runtime::inbox::Command;
+use crate::shared::Shared;
 
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 /// The alarm kind raised when this member stays on loopback, although its fleet does not.

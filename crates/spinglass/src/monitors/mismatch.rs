@@ -17,7 +17,7 @@ use tokio::net::{UdpSocket, lookup_host};
 use crate::alarms::Alarm;
 use crate::env::{sleep, timeout};
 use crate::net::seed::Seed;
-use crate::node::Shared;
+use crate::shared::Shared;
 
 /// The interval between checks for key mismatches and unresponsive seeds.
 const CHECK_EVERY: Duration = Duration::from_secs(1);

@@ -4,8 +4,10 @@
 pub(crate) mod address_monitor;
 pub(crate) mod backup;
 pub(crate) mod borrowed_port;
+pub(crate) mod credentials;
 pub(crate) mod loopback;
 pub(crate) mod mismatch;
+mod names;
 pub(crate) mod paths;
 pub(crate) mod peer_monitor;
 pub(crate) mod resolver;
@@ -15,9 +17,8 @@ use std::sync::Arc;
 
 use self::address_monitor::AddressMonitor;
 use crate::env::Scoped;
-use crate::member_names;
 use crate::net::seed::{HostPort, Seed};
-use crate::node::Shared;
+use crate::shared::Shared;
 
 /// Whether other members reach this one directly, through a relay, or either way.
 #[derive(Debug)]
@@ -49,6 +50,6 @@ pub(crate) fn spawn(
         Reachability::Either => tasks.push(Scoped::spawn(paths::choose(Arc::clone(shared)))),
         Reachability::ByRelay => (),
     }
-    tasks.push(Scoped::spawn(member_names::watch(Arc::clone(shared))));
+    tasks.push(Scoped::spawn(names::watch(Arc::clone(shared))));
     tasks.push(Scoped::spawn(peer_monitor::watch(Arc::clone(shared))));
 }

@@ -15,9 +15,9 @@ use spinglass_core::path::{PathAnswer, PathQuestion, Task};
 use spinglass_core::{Driver, Node as CoreNode, Prng};
 
 use crate::env::{self, Instant, sleep};
-use crate::node::Shared;
 use crate::runtime::host::RuntimeHost;
 use crate::runtime::inbox::Command;
+use crate::shared::Shared;
 
 /// The maximum number of members probed per attempt to find a direct path, since each may itself be
 /// behind a NAT or firewall.
@@ -42,20 +42,6 @@ const AGAIN_MIN: Duration = Duration::from_millis(500);
 /// The cap on the doubling delay between attempts to find a direct path. At the cap, a firewalled
 /// member sends a dozen datagrams every five minutes.
 const AGAIN_MAX: Duration = Duration::from_secs(300);
-
-/// The path by which others reach a member that has a relay.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum PathChoice {
-    /// Uses a direct path, possibly through NAT, while other members can reach this one that way,
-    /// and the relay otherwise.
-    #[default]
-    Auto,
-    /// Direct: the relay is not used.
-    Direct,
-    /// Through the relay, always.
-    Relay,
-}
 
 /// Switches between the relay and a direct path according to repeated reachability probes, until
 /// the node stops.

@@ -13,7 +13,7 @@ use crate::alarms::Alarm;
 use crate::alarms::limits::{LimitAlarms, Usage};
 use crate::alarms::link::LinkAlarm;
 use crate::env::sleep;
-use crate::node::Shared;
+use crate::shared::Shared;
 
 /// The interval between checks for peer-related alarms, such as lost contact or a duplicate
 /// identity.

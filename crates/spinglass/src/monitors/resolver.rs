@@ -9,7 +9,7 @@ use spinglass_core::Node as CoreNode;
 
 use crate::env::{sleep, timeout};
 use crate::net::seed::HostPort;
-use crate::node::Shared;
+use crate::shared::Shared;
 
 /// The maximum number of resolved addresses tried per seed host name. Later ones in the DNS answer
 /// are ignored.

@@ -4,7 +4,7 @@
 use std::net::{IpAddr, SocketAddr};
 
 use crate::account::udp_listeners;
-use crate::monitors::borrowed_port;
+use crate::net::abstract_socket;
 use crate::net::interfaces::is_routable;
 
 /// The listener that a seed on loopback stands for.
@@ -22,13 +22,22 @@ pub(crate) enum Listener {
 pub(crate) fn find(seed: SocketAddr) -> Listener {
     crate::env::if_simulated!(Listener::Absent);
     let bound = udp_listeners();
-    if bound.contains(&seed) && !borrowed_port::is_borrowed(seed) {
+    if bound.contains(&seed) && !is_borrowed(seed) {
         return Listener::Loopback;
     }
     let at_port = bound.iter().filter(|it| it.port() == seed.port()).map(SocketAddr::ip);
     let open = at_port.filter(|ip| ip.is_unspecified() || is_routable(*ip));
     // The kernel's order changes, and all programs should choose alike.
     open.min().map_or(Listener::Absent, Listener::Network)
+}
+
+pub(crate) fn loan_name(address: SocketAddr) -> String {
+    format!("port/{address}")
+}
+
+/// Whether a member holds `address` only until another one claims it.
+pub(crate) fn is_borrowed(address: SocketAddr) -> bool {
+    abstract_socket::exists(&loan_name(address))
 }
 
 #[cfg(test)]

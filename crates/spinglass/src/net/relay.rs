@@ -9,52 +9,33 @@ use spinglass_relay::{
     ClientTls, Connection, Credentials, Incoming, Proxy, RelayError, RelayUrl, Tunnel, Way, connect,
 };
 
-use crate::builder::Builder;
 use crate::env::Scoped;
 use crate::error::StartError;
-use crate::monitors::paths::PathChoice;
 
 /// The maximum number of datagram batches read from the relay tunnel per event-loop iteration.
 const RUNS_PER_TURN: usize = 64;
 
+/// The path by which others reach a member that has a relay.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum PathChoice {
+    /// Uses a direct path, possibly through NAT, while other members can reach this one that way,
+    /// and the relay otherwise.
+    #[default]
+    Auto,
+    /// Direct: the relay is not used.
+    Direct,
+    /// Through the relay, always.
+    Relay,
+}
+
 /// A builder's settings for relays.
 #[derive(Debug, Default)]
 pub(crate) struct RelayPlan {
-    url: Option<String>,
-    trust: Vec<PathBuf>,
-    proxy: Option<String>,
-    path: PathChoice,
-}
-
-impl Builder {
-    /// Sets the relay server through which others reach this member, such as
-    /// `wss://relay.example.org`, for networks that allow only outgoing TCP. The member advertises
-    /// the address that the relay assigns, unless [`path`](Self::path) selects or finds a direct
-    /// one.
-    pub fn relay(mut self, url: impl Into<String>) -> Self {
-        self.relay.url = Some(url.into());
-        self
-    }
-
-    /// Adds a PEM file of root certificates for verifying the relay. May be called more than once.
-    /// Default: the system's trust store.
-    pub fn relay_trust_file(mut self, path: impl Into<PathBuf>) -> Self {
-        self.relay.trust.push(path.into());
-        self
-    }
-
-    /// The HTTP proxy for the connection to the relay, such as `http://proxy.example.org:3128`.
-    pub fn relay_proxy(mut self, proxy: impl Into<String>) -> Self {
-        self.relay.proxy = Some(proxy.into());
-        self
-    }
-
-    /// Sets whether a member with a relay is reached through it, directly, or whichever works.
-    /// Default: [`PathChoice::Auto`].
-    pub const fn path(mut self, path: PathChoice) -> Self {
-        self.relay.path = path;
-        self
-    }
+    pub(crate) url: Option<String>,
+    pub(crate) trust: Vec<PathBuf>,
+    pub(crate) proxy: Option<String>,
+    pub(crate) path: PathChoice,
 }
 
 impl RelayPlan {

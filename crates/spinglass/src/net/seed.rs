@@ -4,10 +4,9 @@ use std::fmt;
 use std::net::{IpAddr, SocketAddr};
 use std::str::FromStr;
 
+use crate::defaults::PORT;
 use crate::error::SeedError;
 
-/// The default port of members.
-pub const PORT: u16 = 7710;
 /// The maximum length of a DNS host name in bytes (RFC 1035, section 2.3.4).
 const NAME_BYTES_MAX: usize = 253;
 /// Bytes of the longest part of a name between two dots.

@@ -8,9 +8,10 @@ use std::time::Duration;
 use spinglass_core::path::{PathQuestion, Task};
 use spinglass_core::{MemberId, Node as CoreNode, Prng};
 
-use super::{Node, Shared};
+use super::Node;
 use crate::env::{self, Instant, sleep, timeout};
 use crate::error::Closed;
+use crate::shared::Shared;
 
 const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 /// The average number of members that probe the seeds per interval. Each probes at most `SEEDS_MAX`
@@ -40,7 +41,7 @@ impl Node {
     pub async fn rendezvous(&self) -> Result<(), Closed> {
         let listen = async {
             while self.member_count() == 1 {
-                if let Some(prober) = self.shared.inspect(CoreNode::path_asker).await? {
+                if let Some(prober) = self.shared().inspect(CoreNode::path_asker).await? {
                     return Some(prober);
                 }
                 sleep(POLL_INTERVAL).await;
@@ -48,14 +49,17 @@ impl Node {
             None
         };
         let prober = timeout(LISTEN_TIME, listen).await.flatten();
-        self.shared.act(move |it, now| it.add_seeds(now, prober.as_slice())).await.ok_or(Closed)?;
+        self.shared()
+            .act(move |it, now| it.add_seeds(now, prober.as_slice()))
+            .await
+            .ok_or(Closed)?;
         if prober.is_some() {
             // It may have left meanwhile.
             let _ = self.wait_for_members_within(2, JOIN_TIME).await;
         }
         // A seed that is listed as a member may have been killed and replaced.
         let all = move |_: &Members, seed| Some(seed) != prober;
-        drop(env::spawn_with_result(probe_seeds(Arc::clone(&self.shared), all)));
+        drop(env::spawn_with_result(probe_seeds(Arc::clone(self.shared()), all)));
         Ok(())
     }
 
@@ -73,7 +77,7 @@ impl Node {
                 members.iter().all(|(member, _)| member != id) && at.elapsed() < ABSENCE_MAX
             })
         };
-        drop(env::spawn_with_result(probe_seeds(Arc::clone(&self.shared), is_absent)));
+        drop(env::spawn_with_result(probe_seeds(Arc::clone(self.shared()), is_absent)));
     }
 }
 

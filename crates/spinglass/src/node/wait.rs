@@ -5,10 +5,11 @@ use std::time::Duration;
 
 use spinglass_core::{Node as CoreNode, Reject};
 
-use super::{Node, Shared};
-use crate::builder::AGENT_KEY;
+use super::Node;
 use crate::env;
 use crate::error::Closed;
+use crate::shared::Shared;
+use crate::start::AGENT_KEY;
 
 /// How long `wait_for_members` waits before it logs possible reasons why members are missing.
 const DOUBT: Duration = Duration::from_secs(5);
@@ -52,18 +53,6 @@ impl fmt::Display for Absent {
 
 impl std::error::Error for Absent {}
 
-impl Shared {
-    /// Waits until a new member knows its region's subscribers. See
-    /// [`Node::wait_until_synchronized`].
-    pub(crate) async fn wait_until_synchronized(&self) -> Result<(), Closed> {
-        const POLL_INTERVAL: Duration = Duration::from_millis(5);
-        while self.inspect(crate::runtime::linger::is_synchronizing).await.ok_or(Closed)? {
-            env::sleep(POLL_INTERVAL).await;
-        }
-        Ok(())
-    }
-}
-
 impl Node {
     /// Waits until at least `count` members are known, this one included. After some seconds, the
     /// log lists possible reasons why they are missing.
@@ -102,17 +91,17 @@ impl Node {
     /// # Errors
     /// The node is gone.
     pub async fn wait_until_synchronized(&self) -> Result<(), Closed> {
-        self.shared.wait_until_synchronized().await
+        self.shared().wait_until_synchronized().await
     }
 
     /// Whether this member knows all live members of its region, and the region has capacity for
     /// it.
     pub async fn knows_members(&self) -> bool {
-        self.shared.inspect(|node| node.table().knows_members()).await.unwrap_or(false)
+        self.shared().inspect(|node| node.table().knows_members()).await.unwrap_or(false)
     }
 
     async fn wait(&self, count: usize) -> Result<(), Closed> {
-        let mut node_status = self.node_status.clone();
+        let mut node_status = self.running.status.clone();
         node_status
             .wait_for(|node_status| node_status.members >= count)
             .await
@@ -122,11 +111,11 @@ impl Node {
 
     async fn absent(&self, wanted: usize) -> Result<Absent, Closed> {
         let seen =
-            self.shared.inspect(|node| (node.table().region().to_string(), in_the_way(node)));
+            self.shared().inspect(|node| (node.table().region().to_string(), in_the_way(node)));
         let (region, seen) = seen.await.ok_or(Closed)?;
         let known = self.member_count();
         let mut reasons: Vec<String> = seen.into_iter().collect();
-        reasons.extend(agent_in_the_way(&self.shared));
+        reasons.extend(agent_in_the_way(self.shared()));
         let traffic = self.traffic().await;
         let silent = traffic.iter().filter(|it| it.heard.is_none());
         let silent: Vec<String> =

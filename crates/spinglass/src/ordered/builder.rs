@@ -10,6 +10,7 @@ use tokio::sync::{mpsc, watch};
 
 use super::application::Application;
 use super::engine::Engine;
+use super::fleet::Fleet;
 use super::gate::Gate;
 use super::task::{Channels, JoinOptions, Task};
 use super::wal_format::Content;
@@ -17,7 +18,7 @@ use super::wal_writer::{Owner, WalWriter};
 use super::witness::{self, Witness};
 use super::{Founders, Ordered, OrderedError, OrderedStatus, Registry, rights};
 use crate::env;
-use crate::pubsub::group::Group;
+use crate::pubsub::topic::TopicHandle;
 
 /// Prefix of the topics for the log and for control messages. Patterns like `#` leave it out.
 pub(crate) const LOG: &str = "&order/";
@@ -41,7 +42,8 @@ enum JoinAs {
 /// total order.
 #[derive(Debug)]
 pub struct OrderedBuilder {
-    pub(crate) group: Group,
+    pub(crate) group: TopicHandle,
+    registry: Registry,
     founders: Founders,
     settings: Settings,
     file: Option<PathBuf>,
@@ -50,17 +52,14 @@ pub struct OrderedBuilder {
     yields_when_paused: bool,
 }
 
-impl Group {
-    /// Returns a builder for joining this topic as an ordered group, whose members all get the same
-    /// messages in the same order despite failures. Other subscribers of the topic get the messages
-    /// as usual, in each sender's order.
-    #[must_use]
-    pub fn ordered(&self, founders: Founders) -> OrderedBuilder {
-        let (group, settings) = (self.clone(), Settings::lan());
+impl Registry {
+    /// Returns a builder for joining a topic of this registry's node as an ordered group.
+    pub(crate) fn builder(&self, topic: &TopicHandle, founders: Founders) -> OrderedBuilder {
         OrderedBuilder {
-            group,
+            group: topic.clone(),
+            registry: self.clone(),
             founders,
-            settings,
+            settings: Settings::lan(),
             file: None,
             gate: None,
             founds_now: false,
@@ -157,7 +156,7 @@ impl OrderedBuilder {
 
     /// Returns the group's log topic, after checking that the access rules let this node publish
     /// and subscribe on it and on the group's topic.
-    pub(crate) fn topics(&self) -> Result<Group, OrderedError> {
+    pub(crate) fn topics(&self) -> Result<TopicHandle, OrderedError> {
         let log = self.group.named(&format!("{LOG}{}", self.group.name()));
         for topic in [&self.group, &log] {
             let may = topic.may_publish().and_then(|()| topic.may_subscribe());
@@ -199,6 +198,7 @@ impl OrderedBuilder {
         self.check(role)?;
         let Self {
             group,
+            registry,
             founders: Founders(founders),
             settings,
             file,
@@ -207,7 +207,7 @@ impl OrderedBuilder {
             yields_when_paused,
         } = self;
         let shared = group.shared();
-        let fleet = shared.fleet().await.ok_or(OrderedError::Closed)?;
+        let fleet = Fleet::of(shared).await.ok_or(OrderedError::Closed)?;
         let (id, incarnation) = (shared.id(), fleet.incarnation);
         let topic = group.topic();
         // The store's clients wait for each write, so a longer delay only lowers their rate.
@@ -221,7 +221,7 @@ impl OrderedBuilder {
                 controls.into_iter().for_each(|control| driver.skip_stale(now, control));
             })
             .await;
-        let (registry, is_witness) = (shared.registry.clone(), role == JoinAs::Witness);
+        let is_witness = role == JoinAs::Witness;
         if !is_witness {
             registry.stop_witnessing(group.topic()).await;
         }

@@ -12,7 +12,7 @@ use super::control::ControlMessage;
 use super::engine::{Engine, Fetch};
 use super::snapshot_transfer::core_id;
 use crate::connection::{CallError, Incoming, Listener, Priority, Request};
-use crate::pubsub::group::Group;
+use crate::pubsub::topic::TopicHandle;
 
 /// The maximum number of incoming snapshot or payload requests answered per event-loop iteration.
 const SERVED_MAX: usize = 16;
@@ -22,7 +22,7 @@ type Answer = Pin<Box<dyn Future<Output = Result<Bytes, CallError>> + Send>>;
 /// An ordered group member's outgoing and incoming remote calls for snapshots and missing payloads.
 pub(super) struct Calls {
     /// The topic of the group's log. Each member accepts calls under its own subtopic of it.
-    log: Group,
+    log: TopicHandle,
     own_topic: Arc<str>,
     listener: Listener,
     incoming: Vec<Incoming>,
@@ -31,7 +31,7 @@ pub(super) struct Calls {
 }
 
 impl Calls {
-    pub(super) fn new(log: &Group, own: MemberId) -> Self {
+    pub(super) fn new(log: &TopicHandle, own: MemberId) -> Self {
         let topic = log.for_member(own);
         Self {
             log: log.clone(),

@@ -1,22 +1,6 @@
 //! Ordered groups: all members get the same messages in the same order, and agree on the
 //! membership.
 //!
-//! ```no_run
-//! use spinglass::{Founders, Node, OrderedEvent};
-//!
-//! # async fn example(node: Node) -> Result<(), Box<dyn std::error::Error>> {
-//! let trades = node.group("trades").ordered(Founders::of(3)).join().await?;
-//! let mut events = trades.subscribe().await?;
-//! let position = trades.publish("buy 100").await?;
-//! while let Some(event) = events.next().await {
-//!     if let OrderedEvent::Message(message) = event {
-//!         println!("{} {:?}", message.position, message.payload);
-//!     }
-//! }
-//! # Ok(())
-//! # }
-//! ```
-//!
 //! ```text
 //!  Ordered ──calls──▶ ┌──────┐ ──▶ trades                  payload, with numbers as headers
 //!  events  ◀───────── │ task │ ◀─▶ &order/trades           the log, and joins
@@ -33,6 +17,7 @@ mod calls;
 mod control;
 mod deadline;
 mod engine;
+pub(crate) mod fleet;
 mod gate;
 mod measurements;
 mod outgoing;
@@ -83,7 +68,18 @@ pub use self::snapshot_transfer::STATE_BYTES_MAX;
 use self::task::{Command, Committed};
 pub(crate) use self::wal_writer::{ALARM as DISK_ALARM, log_owner};
 pub use self::witness::Witness;
+pub(crate) use self::witness::serve_as_witness;
 use crate::env::Instant;
+
+/// The topic that carries agents' store status announcements (beacons), store discovery requests
+/// from older versions, and requests for tie-breaking voters.
+///
+/// A search chose the last level, so that the name begins with the same four bytes as that of
+/// `&events`, which every agent takes. Rows list only these bytes, so they do not grow.
+pub(crate) const WANTED: &str = "&store/wanted/aaldgeihjl";
+/// The prefix of the topic of the ordered group that agrees on a view-synchronous topic's
+/// membership views.
+pub(crate) const VIEWS: &str = "&order/&views/";
 
 /// The number of initial members that together create an ordered group if it does not exist yet.
 ///

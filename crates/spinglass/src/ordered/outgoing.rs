@@ -10,7 +10,7 @@ use tokio::sync::futures::OwnedNotified;
 
 use super::sequence::{self, TOGETHER_BYTES_MAX, TOGETHER_MAX};
 use crate::error::TryPublishError;
-use crate::pubsub::group::Group;
+use crate::pubsub::topic::TopicHandle;
 
 /// The maximum number of queued control messages; `BYTES_MAX` limits their size. Excess ones are
 /// dropped, and the protocol resends those still needed.
@@ -40,12 +40,12 @@ pub(super) struct StoreMessages<'a> {
 /// A FIFO queue of outgoing control messages with their topics, and their total size in bytes.
 #[derive(Debug, Default)]
 struct Queue {
-    messages: VecDeque<(Group, Draft)>,
+    messages: VecDeque<(TopicHandle, Draft)>,
     bytes: usize,
 }
 
 impl Queue {
-    fn add(&mut self, group: &Group, draft: Draft) {
+    fn add(&mut self, group: &TopicHandle, draft: Draft) {
         self.bytes += draft.bytes();
         self.messages.push_back((group.clone(), draft));
     }
@@ -106,14 +106,14 @@ impl Outgoing {
     }
 
     /// Queues a snapshot chunk, or a part of a large response, if there is space.
-    pub(super) fn part(&mut self, group: &Group, part: Draft) {
+    pub(super) fn part(&mut self, group: &TopicHandle, part: Draft) {
         if self.parts.bytes < BYTES_MAX {
             self.parts.add(group, part);
         }
     }
 
     /// Queues a control message for sending, or drops it if the queue is full.
-    pub(super) fn control(&mut self, group: &Group, control: impl Into<Draft>) {
+    pub(super) fn control(&mut self, group: &TopicHandle, control: impl Into<Draft>) {
         if self.controls.messages.len() < CONTROLS_MAX && self.controls.bytes < BYTES_MAX {
             self.controls.add(group, control.into());
         }
@@ -129,7 +129,7 @@ impl Outgoing {
     /// that were published on the group's topic.
     pub(super) fn send(
         &mut self,
-        group: &Group,
+        group: &TopicHandle,
         mut store: Option<StoreMessages<'_>>,
     ) -> Vec<OwnBatch> {
         if self.is_empty() {
@@ -147,7 +147,7 @@ impl Outgoing {
     /// Publishes the application's next queued messages, if the node's send queue has space.
     fn send_together(
         &mut self,
-        group: &Group,
+        group: &TopicHandle,
         store: Option<&mut StoreMessages<'_>>,
     ) -> Option<OwnBatch> {
         let (first, _) = *self.payload.front()?;
@@ -187,12 +187,12 @@ impl Outgoing {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Node;
+    use crate::start::Settings;
 
     #[tokio::test]
     async fn unsent_control_messages_are_bounded() {
-        let node = Node::builder().start().await.unwrap();
-        let (group, mut outgoing) = (node.group("x"), Outgoing::default());
+        let node = Settings::default().start(|_, _| Ok(())).await.unwrap().run();
+        let (group, mut outgoing) = (node.handle().topic("x"), Outgoing::default());
         let large = Bytes::from(vec![0; 1 << 20]);
         (0..100).for_each(|_| outgoing.control(&group, large.clone()));
         assert_eq!(outgoing.controls.bytes, BYTES_MAX);

@@ -10,7 +10,7 @@ use tokio::sync::{mpsc, watch};
 use super::OrderedStatus;
 use super::task::Command;
 use crate::env;
-use crate::pubsub::group::Group;
+use crate::pubsub::topic::TopicHandle;
 
 /// A node's join attempt count in an ordered group and its next message number, kept for when it
 /// rejoins.
@@ -39,7 +39,7 @@ impl Registry {
     /// Registers the node in a group. `None` if it is registered already.
     pub(super) fn enter(
         &self,
-        topic: &Group,
+        topic: &TopicHandle,
         status: &watch::Receiver<OrderedStatus>,
         task: Option<mpsc::WeakSender<Command>>,
         is_witness: bool,

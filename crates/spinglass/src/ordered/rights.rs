@@ -6,8 +6,8 @@ use spinglass_core::MemberId;
 use spinglass_core::rules::Action;
 
 use super::OrderedError;
-use crate::pubsub::group::Group;
-use crate::view_sync::VIEWS;
+use super::VIEWS;
+use crate::pubsub::topic::TopicHandle;
 
 /// The maximum number of members whose permissions are cached. The cache is cleared when it is
 /// full.
@@ -34,7 +34,11 @@ pub(super) struct Rights {
 impl Rights {
     /// Looks up and caches the permissions of any `members` not yet cached. Clears the cache first
     /// if the access rules have changed.
-    pub(super) async fn learn(&mut self, group: &Group, members: impl Iterator<Item = MemberId>) {
+    pub(super) async fn learn(
+        &mut self,
+        group: &TopicHandle,
+        members: impl Iterator<Item = MemberId>,
+    ) {
         let revision = group.shared().rules.revision();
         if revision == 0 {
             return;
@@ -69,24 +73,24 @@ impl Rights {
 
 /// The topic name under which the access rules refer to an ordered group, without the internal
 /// `VIEWS` prefix.
-fn subject(group: &Group) -> &str {
+fn subject(group: &TopicHandle) -> &str {
     let name = group.name();
     name.strip_prefix(VIEWS).unwrap_or(name)
 }
 
 /// Checks that the access rules let this node create the ordered group and be one of its voting
 /// replicas.
-pub(crate) fn may_keep(group: &Group) -> Result<(), OrderedError> {
+pub(crate) fn may_keep(group: &TopicHandle) -> Result<(), OrderedError> {
     check(group, &Action::Keep(subject(group)))
 }
 
 /// Checks that the access rules let this node recover the group from a lost quorum, and then be a
 /// voting replica.
-pub(crate) fn may_recover(group: &Group) -> Result<(), OrderedError> {
+pub(crate) fn may_recover(group: &TopicHandle) -> Result<(), OrderedError> {
     check(group, &Action::Recover(subject(group))).and_then(|()| may_keep(group))
 }
 
-fn check(group: &Group, action: &Action<'_>) -> Result<(), OrderedError> {
+fn check(group: &TopicHandle, action: &Action<'_>) -> Result<(), OrderedError> {
     let forbidden = |denied| OrderedError::Forbidden { action: action.to_string(), denied };
     group.shared().rules.check(action).map_err(forbidden)
 }

@@ -7,7 +7,7 @@ use spinglass_core::{Driver, MemberId, Now};
 use spinglass_order::{Protocol, RoundTrips};
 
 use super::snapshot_transfer::core_id;
-use crate::pubsub::group::Group;
+use crate::pubsub::topic::TopicHandle;
 
 /// The interval at which an ordered group refreshes its round-trip times from the node's
 /// measurements.
@@ -55,7 +55,7 @@ impl RoundTripMeter {
         &mut self,
         now: Duration,
         protocol: &Protocol,
-        group: &Group,
+        group: &TopicHandle,
     ) -> Option<Reading> {
         // The probes then show at once which keepers are gone.
         let had_leader = std::mem::replace(&mut self.has_leader, protocol.has_leader());

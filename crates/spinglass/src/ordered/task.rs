@@ -41,7 +41,7 @@ use crate::delivery::counter_header::{count_of, with_count};
 use crate::delivery::event::Event;
 use crate::delivery::subscription::Subscription;
 use crate::env::{self, Instant, Sleep};
-use crate::pubsub::group::Group;
+use crate::pubsub::topic::TopicHandle;
 
 /// How long after joining an ordered group the application may attach a state machine. After that,
 /// delivery starts without one.
@@ -153,11 +153,11 @@ pub(super) struct Task {
     rights: Rights,
     meter: RoundTripMeter,
     start: Instant,
-    group: Group,
-    log: Group,
+    group: TopicHandle,
+    log: TopicHandle,
     calls: Calls,
     /// A cache of the per-member topics used to send control messages to individual members.
-    members: BTreeMap<MemberId, Group>,
+    members: BTreeMap<MemberId, TopicHandle>,
     /// The subscriptions to the group's payload topic, its log topic, and this member's own control
     /// topic, in that order.
     lines: [ControlTopic; 3],
@@ -209,7 +209,7 @@ impl Task {
     pub(super) fn new(
         engine: Engine,
         options: JoinOptions,
-        (group, log): (Group, Group),
+        (group, log): (TopicHandle, TopicHandle),
         subscriptions: [Subscription; 3],
         Channels { commands, urgent, status }: Channels,
         application: Option<Box<dyn Application>>,
@@ -787,7 +787,7 @@ impl Task {
 
     /// Returns the topic on which control messages are sent to `member` alone, creating and caching
     /// it if needed.
-    fn member(&mut self, member: MemberId) -> &Group {
+    fn member(&mut self, member: MemberId) -> &TopicHandle {
         // Learners come and go without a view.
         if self.members.len() >= ADDRESSEES_MAX {
             self.members.clear();

@@ -19,13 +19,13 @@ use spinglass_order::Settings;
 use tokio::sync::watch;
 
 use super::{Founders, Ordered, OrderedBuilder, OrderedStatus, builder, rights};
+use super::{Registry, WANTED};
 use crate::delivery::counter_header::{count_of, with_count};
 use crate::delivery::event::Event;
 use crate::env::{Instant, Scoped, sleep, sleep_until, timeout};
-use crate::node::Node;
-use crate::pubsub::group::Group;
+use crate::handle::NodeHandle;
+use crate::pubsub::topic::TopicHandle;
 use crate::runtime::clock::random_part;
-use crate::store::WANTED;
 
 /// The header that carries the requester's region in a request for a witness (tie-breaking voter).
 /// The payload is the group's topic; the headers `KEEPERS` and `WIDE` carry its voter limit and
@@ -74,7 +74,7 @@ impl Witness {
 /// Requests a witness whenever the group has two members and no third voter. Runs until this member
 /// stops.
 pub(super) async fn recruit(
-    (group, own, region): (Group, MemberId, String),
+    (group, own, region): (TopicHandle, MemberId, String),
     settings: Settings,
     mut status: watch::Receiver<OrderedStatus>,
 ) {
@@ -102,17 +102,15 @@ pub(super) async fn recruit(
     }
 }
 
-impl Node {
-    /// Offers this node as a witness (tie-breaking voter) to two-member [ordered
-    /// groups](Group::ordered), so that they survive the loss of one member. A group must have a
-    /// member in this node's region, and the access rules must allow it. A witness receives the
-    /// group's messages. Runs until the future is dropped or the node stops.
-    pub fn serve_as_witness(&self) -> impl Future<Output = ()> + Send + use<> {
-        serve(self.group(WANTED))
-    }
+/// Serves as a witness of the groups that ask for one, until the node stops.
+pub(crate) fn serve_as_witness(
+    node: &NodeHandle,
+    registry: Registry,
+) -> impl Future<Output = ()> + Send + use<> {
+    serve(node.topic(WANTED), registry)
 }
 
-async fn serve(calls: Group) {
+async fn serve(calls: TopicHandle, registry: Registry) {
     let see = |node: &spinglass_core::Node| node.table().region().to_string();
     let Some(region) = calls.shared().inspect(see).await else { return };
     let (region, mut subscription) = (Value::text(&region), calls.subscribe());
@@ -131,7 +129,7 @@ async fn serve(calls: Group) {
                     waiting.remove(topic);
                 } else if message.headers.get(REGION) == Some(&region)
                     && waiting.len() + loans.len() < WITNESSED_GROUPS_MAX
-                    && let Some(builder) = offer(&calls.named(topic), &message)
+                    && let Some(builder) = offer(&registry, &calls.named(topic), &message)
                 {
                     let due = Instant::now() + random_part(ANSWER_WITHIN);
                     waiting.entry(topic.into()).or_insert((due, builder));
@@ -159,12 +157,12 @@ fn topic_of(message: &Message) -> Option<&str> {
 
 /// Returns a builder for joining the requesting group as a witness, if the access rules allow it
 /// and this node is not already in the group.
-fn offer(group: &Group, call: &Message) -> Option<OrderedBuilder> {
+fn offer(registry: &Registry, group: &TopicHandle, call: &Message) -> Option<OrderedBuilder> {
     let keepers = usize::try_from(count_of(call, KEEPERS)?).ok()?;
-    let builder = group.ordered(Founders::none()).keepers(keepers);
+    let builder = registry.builder(group, Founders::none()).keepers(keepers);
     let is_wide = call.headers.get(WIDE) == Some(&Value::Bool(true));
     let may = builder.topics().is_ok() && rights::may_keep(group).is_ok();
-    let is_free = !group.shared().registry.is_in(group.topic());
+    let is_free = !registry.is_in(group.topic());
     (may && is_free).then(|| if is_wide { builder.wide() } else { builder })
 }
 

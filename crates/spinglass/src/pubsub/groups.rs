@@ -7,8 +7,8 @@ use spinglass_core::{Pattern, Rating, Start};
 
 use crate::delivery::options::Wanted;
 use crate::delivery::subscription::{Queue, Subscription};
-use crate::node::Shared;
 use crate::runtime::inbox::Command;
+use crate::shared::Shared;
 
 /// A handle to all current and future topics that match a wildcard pattern. It stops working once
 /// its [`Node`](crate::Node) stops.
@@ -30,7 +30,7 @@ impl Groups {
     }
 
     /// Sets the fraction of each topic's messages that this member's subscriptions to this pattern
-    /// receive from now on. See [`Group::set_share`](crate::Group::set_share).
+    /// receive from now on. See `Group::set_share`.
     pub fn set_share(&mut self, share: Rating) {
         self.share = share;
         let pattern = self.pattern.clone();
@@ -50,7 +50,7 @@ impl Groups {
         self.subscribe_from(Start::Live)
     }
 
-    /// Subscribes to the pattern from `start`, which can include the [retained](crate::Group::keep)
+    /// Subscribes to the pattern from `start`, which can include the retained
     /// messages of topics that this member does not already subscribe to.
     #[must_use]
     pub fn subscribe_from(&self, start: Start) -> Subscription {
@@ -58,7 +58,7 @@ impl Groups {
     }
 
     /// Subscribes to the pattern with the options in `wanted`, such as a header filter. See
-    /// [`Group::subscribe_to`](crate::Group::subscribe_to).
+    /// `Group::subscribe_to`.
     #[must_use]
     pub fn subscribe_to(&self, wanted: Wanted) -> Subscription {
         let start = wanted.start;

@@ -8,9 +8,9 @@ use spinglass_core::{Seen, Sequence, StreamId};
 use tokio::sync::{mpsc, oneshot};
 
 use crate::error::Closed;
-use crate::node::Shared;
 use crate::runtime::clock::Clock;
 use crate::runtime::inbox::Command;
+use crate::shared::Shared;
 
 /// The capacity of the queue of message trace events that the application has not yet read.
 const SIGHTINGS_MAX: usize = 4096;

@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::directory::GroupId;
 use super::service::POLL_INTERVAL;
-use super::{Reply, RpcError};
-use crate::{Closed, Group, env};
+use super::{Dispatcher, Reply, RpcError};
+use crate::{Closed, env};
 
 /// The maximum number of topics with their own job outcome counters. All further topics share one
 /// set.
@@ -73,38 +73,44 @@ impl Tally {
     }
 }
 
-impl Group {
-    /// Returns how many of the queue group jobs that this node published on this topic are done,
-    /// failed or lost so far.
-    #[must_use]
-    pub fn job_counts(&self) -> JobCounts {
+impl Dispatcher {
+    /// The outcomes of the jobs on the topic `name`, or of those that this dispatcher tracks.
+    pub(crate) fn job_counts(&self, name: &str) -> JobCounts {
         if let Some(tracker) = self.tracker() {
             return *tracker.lock();
         }
         let Tally { topics, others } = &self.shared().rpc.lock().endpoint.client.tally;
-        *topics.get(self.name()).unwrap_or(others)
+        *topics.get(name).unwrap_or(others)
     }
 
-    /// Waits until all queue group jobs that this node has published on this topic so far have
-    /// completed, failed or been abandoned. Then returns [`job_counts`](Self::job_counts).
-    ///
-    /// # Errors
-    /// The node is gone.
-    pub async fn wait_for_jobs(&self) -> Result<JobCounts, Closed> {
+    /// Waits until the jobs that were published so far have an outcome.
+    pub(crate) async fn wait_for_jobs(&self, name: &str) -> Result<JobCounts, Closed> {
         let mut last = None;
         let mut is_over = || {
             let state = self.shared().rpc.lock();
             let client = &state.endpoint.client;
             let is_queued = state.parked.0.is_empty()
-                && !state.startup.as_ref().is_some_and(|log| log.awaits_group(self.name()));
+                && !state.startup.as_ref().is_some_and(|log| log.awaits_group(name));
             last = last.or_else(|| is_queued.then_some(client.last_call));
             let is_over =
-                last.is_some_and(|last| !client.has_open_jobs(self.name(), last, self.tracker()));
+                last.is_some_and(|last| !client.has_open_jobs(name, last, self.tracker()));
             if state.is_closed { Err(Closed) } else { Ok(is_over) }
         };
         while !is_over()? {
             env::sleep(POLL_INTERVAL).await;
         }
-        Ok(self.job_counts())
+        Ok(self.job_counts(name))
+    }
+
+    /// Waits until all pending jobs, on any topic, have been accepted or abandoned.
+    pub(crate) async fn flush(&self) -> Result<(), Closed> {
+        let service = &self.shared().rpc;
+        while !service.lock().is_closed {
+            if service.unaccepted_bytes() == 0 {
+                return Ok(());
+            }
+            env::sleep(POLL_INTERVAL).await;
+        }
+        Err(Closed)
     }
 }

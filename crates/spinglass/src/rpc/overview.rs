@@ -14,14 +14,14 @@ use spinglass_core::wire::{Malformed, Put as _, Reader};
 use spinglass_core::{Driver, Now};
 
 use super::NAME_BYTES_MAX;
+use super::Shared;
 use super::directory::{ATTRIBUTE, Advert, Entry, GroupId};
 use super::discovery::query_timeout;
 use super::service::State;
 use super::wire::{Kind, Packet};
 use crate::connection::{Listener, Priority, Request, UNRESTRICTED};
 use crate::delivery::topics::id_of;
-use crate::node::Shared;
-use crate::{MemberId, Name, Node, Row, TableError, Value, ZonePath, env};
+use crate::{MemberId, Name, Row, Table, TableError, Value, ZonePath, env};
 
 const SERVICE: &str = "&queues/overview";
 /// The attribute of a member with a job older than `BACKLOG_AGE`. It has the member's id.
@@ -223,8 +223,7 @@ fn sum(reports: impl IntoIterator<Item = Report>) -> Vec<QueueGroup> {
 }
 
 /// Returns this node's own workers, and the jobs that it has published.
-pub async fn own_queue_groups(node: &Node) -> Vec<QueueGroup> {
-    let shared = node.shared();
+pub(crate) async fn own_queue_groups(shared: &Shared) -> Vec<QueueGroup> {
     let report = || shared.rpc.lock().report(shared.rpc.clock.monotonic());
     let unnamed = report().into_iter().filter(|(_, it)| it.name.is_empty());
     let worker = |(entry, _)| shared.rpc.lock().endpoint.client.directory.first_worker(entry);
@@ -237,18 +236,20 @@ pub async fn own_queue_groups(node: &Node) -> Vec<QueueGroup> {
 ///
 /// # Errors
 /// The node is gone, or the fleet's table does not answer.
-pub async fn queue_groups(node: &Node) -> Result<QueueOverview, TableError> {
-    let shared = node.shared();
+pub(crate) async fn queue_groups(
+    shared: &Shared,
+    table: &Table,
+) -> Result<QueueOverview, TableError> {
     let condition = format!(r#""{ATTRIBUTE}" IS NOT NULL OR "{BACKLOG_ATTRIBUTE}" IS NOT NULL"#);
     let columns = format!(r#"contacts, "{ATTRIBUTE}", "{BACKLOG_ATTRIBUTE}""#);
     let sql = format!("SELECT {columns} FROM hosts WHERE {condition}");
     let timeout = query_timeout(shared.rpc.lock().endpoint.client.round_trip);
-    let (hosts, _) = node.table().query_once(&ZonePath::root(), &sql, timeout).await?;
+    let (hosts, _) = table.query_once(&ZonePath::root(), &sql, timeout).await?;
     let member = |row: &Row| {
         let has_queues = |it: &Advert| it.entries.iter().any(|it| it.group != GroupId::RESPONDERS);
         let advert = Advert::of_row(row, false).filter(has_queues);
         let advert = advert.or_else(|| Advert::of_attribute(row, BACKLOG_ATTRIBUTE, false))?;
-        Some((advert.member.id, advert.address)).filter(|(id, _)| *id != node.id())
+        Some((advert.member.id, advert.address)).filter(|(id, _)| *id != shared.id())
     };
     let members: Vec<_> = hosts.rows.iter().filter_map(member).collect();
     let reports = ask_all(shared, members.iter().copied().take(MEMBERS_MAX).collect()).await;

@@ -8,12 +8,13 @@ use bytes::Bytes;
 use spinglass_core::Instant;
 use tokio::sync::oneshot;
 
+use super::Shared;
 use super::client::{CallId, Terms};
 use super::directory::GroupId;
 use super::service::POLL_INTERVAL;
 use super::{Pending, RpcError, TIMEOUT_DEFAULT, TIMEOUT_MAX, check_topic};
-use crate::node::Shared;
-use crate::{Draft, Group, MemberId, Pattern, Row, env};
+use crate::pubsub::topic::TopicHandle;
+use crate::{Draft, MemberId, Pattern, Row, env};
 
 /// The name and id of a member whose workers answer requests or process queue group jobs.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -55,7 +56,8 @@ pub struct Replies {
 #[derive(Debug)]
 #[must_use = "a request is only sent when it is awaited"]
 pub struct Request {
-    topic: Group,
+    shared: Arc<Shared>,
+    topic: TopicHandle,
     content: Draft,
     /// How long to wait for the reply; `None` selects the default, which depends on the round-trip
     /// time.
@@ -68,20 +70,15 @@ pub struct Request {
 #[must_use = "a request is only sent when it is awaited"]
 pub struct RequestAll(Request);
 
-impl Group {
-    /// Builds a request to one of the workers that [serve](Self::serve) this topic; awaiting it
-    /// sends it. Ordinary subscribers do not receive it.
-    pub fn request(&self, message: impl Into<Draft>) -> Request {
-        Request { topic: self.clone(), content: message.into(), timeout: None, retries: false }
-    }
-
-    /// Asks every member that serves this topic, and waits until all have answered or timed out.
-    pub fn request_all(&self, message: impl Into<Draft>) -> RequestAll {
-        RequestAll(self.request(message))
-    }
-}
-
 impl Request {
+    pub(crate) fn new(shared: &Arc<Shared>, topic: TopicHandle, content: Draft) -> Self {
+        Self { shared: Arc::clone(shared), topic, content, timeout: None, retries: false }
+    }
+
+    pub(crate) const fn to_all(self) -> RequestAll {
+        RequestAll(self)
+    }
+
     /// The time to wait for the reply, over all attempts. Default: 2 s and five round trips of the
     /// longest path, up to 10 s.
     pub fn timeout(self, timeout: Duration) -> Self {
@@ -106,14 +103,14 @@ impl Request {
         }
         self.content.check()?;
         self.topic.may_publish().map_err(|_| RpcError::Denied(format!("publish {name}")))?;
-        Ok(self.topic.shared().rpc.clock.monotonic())
+        Ok(self.shared.rpc.clock.monotonic())
     }
 
     fn start(&self, begun: Instant, target: Option<MemberId>) -> Result<Call<'_>, RpcError> {
         let deadline = begun + self.timeout.unwrap_or(TIMEOUT_DEFAULT);
         let default_since = self.timeout.is_none().then_some(begun);
         let terms = Terms { deadline, default_since, retries: self.retries, target };
-        let (shared, (caller, result)) = (self.topic.shared(), oneshot::channel());
+        let (shared, (caller, result)) = (&self.shared, oneshot::channel());
         shared.rpc.change(|state, now| {
             if state.is_closed {
                 return Err(RpcError::Closed);
@@ -148,9 +145,9 @@ impl RequestAll {
     /// Discovers the members that serve the topic, and whether that list may be incomplete. Leaves
     /// half of the timeout for replies.
     async fn responders(&self, begun: Instant) -> Result<(BTreeSet<Responder>, bool), RpcError> {
-        let Request { topic, timeout, .. } = &self.0;
+        let Request { shared, topic, timeout, .. } = &self.0;
         loop {
-            let found = topic.shared().rpc.change(|state, now| {
+            let found = shared.rpc.change(|state, now| {
                 let (client, is_complete) =
                     (&mut state.endpoint.client, state.discovery.is_complete(now));
                 client.wants_far = true;

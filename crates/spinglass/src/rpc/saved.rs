@@ -10,12 +10,12 @@ use bytes::Bytes;
 use spinglass_core::Instant;
 use spinglass_core::wire::{Put as _, Reader};
 
+use super::Shared;
 use super::directory::GroupId;
 use super::queueing::Published;
 use super::service::{Service, State};
 use super::wire::{Body, Message, Work};
 use crate::env::{self, fs};
-use crate::node::Shared;
 
 const MAGIC: &[u8] = b"spinglass jobs 1\n";
 const START_POLL_INTERVAL: Duration = Duration::from_millis(100);

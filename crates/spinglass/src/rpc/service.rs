@@ -22,10 +22,14 @@ use super::server::WorkerId;
 use super::startup::StartupLog;
 use super::wire::{Kind, Packet};
 use super::{Reply, RpcError, RpcStats};
-use crate::node::{NodeStatus, Shared};
+use super::{overview, saved};
 use crate::runtime::clock::Clock;
 use crate::runtime::layer::{Layer, Next, Turn};
+use crate::runtime::status::NodeStatus;
+use crate::shared::Shared as NodeShared;
+use crate::start::Starting;
 use crate::{Alarm, Subscription, Table, env};
+use std::ops::Deref;
 
 const LOSS_ALARM: &str = "queue_messages_lost";
 /// How long a publisher that is shutting down keeps reassigning queued jobs to idle workers. It
@@ -285,7 +289,7 @@ impl Service {
         let is_asking = std::mem::take(&mut state.endpoint.client.wants_far)
             && state.discovery.begin_query(cx.now);
         if is_asking {
-            let table = Table::new(Arc::clone(shared), status.subscribe());
+            let table = Table::new(Arc::clone(&shared.node), status.subscribe());
             let round_trip = state.discovery.round_trip(node, now);
             let query = discovery::query(table, node.table().region().clone(), round_trip);
             let shared = Arc::clone(shared);
@@ -315,6 +319,32 @@ fn receive(shared: &Shared, driver: &mut Driver) -> Vec<(Remote, Bytes)> {
     all
 }
 
+/// A node with its service of requests and queue groups.
+#[derive(Debug)]
+pub(crate) struct Shared {
+    pub(crate) node: Arc<NodeShared>,
+    pub(crate) rpc: Service,
+}
+
+impl Deref for Shared {
+    type Target = NodeShared;
+
+    fn deref(&self) -> &NodeShared {
+        &self.node
+    }
+}
+
+/// Adds requests and queue groups to a node that is about to run.
+pub(crate) fn start(node: &mut Starting) -> Arc<Shared> {
+    let jobs = node.state_file().map(SavedJobs::beside);
+    let rpc = Service::new(node.clock(), env::random(), jobs);
+    let shared = Arc::new(Shared { node: Arc::clone(node.shared()), rpc });
+    node.spawn(saved::resume(Arc::clone(&shared)));
+    node.spawn(overview::answer_calls(Arc::clone(&shared)));
+    node.add_layer(RpcLayer(Arc::clone(&shared)));
+    shared
+}
+
 /// Sends a packet with a tag if it can, which costs a hundredth of a signature. Packets outside a
 /// channel are too rare to be worth a handshake.
 fn send(shared: &Shared, driver: &mut Driver, (to, address): Remote, packet: &Packet, now: Now) {
@@ -328,7 +358,7 @@ fn send(shared: &Shared, driver: &mut Driver, (to, address): Remote, packet: &Pa
 
 /// Drives the request/reply and queue group service from its node's event loop.
 #[derive(Debug)]
-pub(crate) struct RpcLayer(pub(crate) Arc<Shared>);
+struct RpcLayer(Arc<Shared>);
 
 impl Layer for RpcLayer {
     fn poll(&mut self, cx: &Context<'_>) -> bool {

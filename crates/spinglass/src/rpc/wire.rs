@@ -7,6 +7,7 @@ use spinglass_core::wire::{Malformed, Put as _, Reader};
 
 use super::directory::{Entry, GroupId};
 use super::{NAME_BYTES_MAX, REASON_BYTES_MAX};
+use crate::history;
 use crate::{Draft, Row, connection};
 
 /// The maximum bytes of overhead in a request/reply packet, besides its data segment.
@@ -262,6 +263,6 @@ pub fn reencode(bytes: &[u8]) -> Vec<Vec<u8>> {
     let message = Message::parse(&bytes).map(|it| it.encode());
     let message = message.map(|(head, payload)| [&head[..], &payload].concat());
     let packet = Packet::parse(&bytes).map(|it| it.encode());
-    let calls = connection::reencode(&bytes).chain(crate::history::reencode(&bytes));
+    let calls = connection::reencode(&bytes).chain(history::reencode(&bytes));
     packet.into_iter().chain(message).chain(calls).collect()
 }

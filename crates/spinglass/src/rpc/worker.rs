@@ -9,18 +9,19 @@ use std::time::Duration;
 use bytes::Bytes;
 use spinglass_core::{Driver, Instant, Now};
 
+use super::Shared;
 use super::directory::{ATTRIBUTE, Advert, Entry, GroupId, QueuePolicy};
 use super::discovery::MARKER_TOPIC;
 use super::server::{Delivery, Ticket, WorkerId};
-use super::service::{POLL_INTERVAL, Service};
+use super::service::Service;
 use super::wire::{Outcome, Work};
 use super::{
     CAPACITY_DEFAULT, CAPACITY_MAX, NAME_BYTES_MAX, Pending, REASON_BYTES_MAX, REPEATS_MAX,
     RpcError, SERVED_MAX, check_topic,
 };
-use crate::node::Shared;
+use crate::pubsub::topic::TopicHandle;
 use crate::runtime::inbox::{Act, Command};
-use crate::{Closed, Draft, Group, MemberId, Name, Pattern, Row, SetError, TooLarge, env};
+use crate::{Draft, MemberId, Name, Pattern, Row, SetError, TooLarge};
 
 /// The time from node startup during which new workers wait for the node to discover its region's
 /// members.
@@ -31,50 +32,24 @@ const JOIN_TIME: Duration = Duration::from_secs(3);
 #[derive(Debug)]
 #[must_use = "a worker only starts when it is awaited"]
 pub struct WorkerBuilder {
-    topics: Group,
+    shared: Arc<Shared>,
+    topics: TopicHandle,
     group: Option<String>,
     capacity: usize,
     repeats: u32,
     policy: QueuePolicy,
 }
 
-impl Group {
-    /// Returns a builder for a worker that answers [requests](Self::request) on this topic, which
-    /// may be a pattern.
-    pub fn serve(&self) -> WorkerBuilder {
-        WorkerBuilder {
-            topics: self.clone(),
-            group: None,
-            capacity: CAPACITY_DEFAULT,
-            repeats: 0,
-            policy: QueuePolicy::Persistent,
-        }
-    }
-
-    /// Joins a queue group on this topic, which may be a pattern. Each message on the topic goes to
-    /// one worker of each queue group, as well as to all ordinary subscribers.
-    pub fn subscribe_queue(&self, group: &str) -> WorkerBuilder {
-        WorkerBuilder { group: Some(group.into()), ..self.serve() }
-    }
-
-    /// Waits until all of this member's pending queue group messages, on any topic, have been
-    /// accepted by workers or abandoned.
-    ///
-    /// # Errors
-    /// The node is gone.
-    pub async fn flush_queues(&self) -> Result<(), Closed> {
-        let service = &self.shared().rpc;
-        while !service.lock().is_closed {
-            if service.unaccepted_bytes() == 0 {
-                return Ok(());
-            }
-            env::sleep(POLL_INTERVAL).await;
-        }
-        Err(Closed)
-    }
-}
-
 impl WorkerBuilder {
+    pub(crate) fn new(shared: &Arc<Shared>, topics: TopicHandle) -> Self {
+        let (shared, policy) = (Arc::clone(shared), QueuePolicy::Persistent);
+        Self { shared, topics, group: None, capacity: CAPACITY_DEFAULT, repeats: 0, policy }
+    }
+
+    pub(crate) fn queue_group(self, group: &str) -> Self {
+        Self { group: Some(group.into()), ..self }
+    }
+
     /// Sets the maximum number of jobs that the worker holds, running or queued. Default: 256. A
     /// queued job moves to another worker that becomes idle first.
     pub fn capacity(self, capacity: usize) -> Self {
@@ -130,7 +105,7 @@ impl IntoFuture for WorkerBuilder {
 
     fn into_future(self) -> Self::IntoFuture {
         Box::pin(async move {
-            let (group, shared) = (self.check()?, Arc::clone(self.topics.shared()));
+            let (group, shared) = (self.check()?, Arc::clone(&self.shared));
             let (node, entry) = (Arc::clone(&shared), Entry::new(self.topics.name(), group));
             let start = move |driver: &mut Driver, now| {
                 let id = shared.rpc.lock().endpoint.server.add(
@@ -195,7 +170,7 @@ fn advertise(shared: &Arc<Shared>, driver: &mut Driver, now: Now) -> Result<(), 
     if entries.iter().all(|entry| entry.group == GroupId::RESPONDERS) {
         state.marker = None;
     } else if state.marker.is_none() {
-        state.marker = Some(Group::new(Arc::clone(shared), MARKER_TOPIC).subscribe());
+        state.marker = Some(TopicHandle::new(Arc::clone(&shared.node), MARKER_TOPIC).subscribe());
     }
     state.discovery.invalidate();
     Service::refresh(shared, &mut state, driver, now.monotonic);

@@ -29,7 +29,7 @@ impl Clock {
     /// Returns the current monotonic and wall-clock time, which every call to the protocol core
     /// takes.
     pub(crate) fn now(&self) -> Now {
-        let wall_ms = u64::try_from(wall().as_millis()).unwrap_or(u64::MAX);
+        let wall_ms = u64::try_from(env::unix_time().as_millis()).unwrap_or(u64::MAX);
         Now { monotonic: self.monotonic(), wall_ms }
     }
 
@@ -88,11 +88,6 @@ fn rounded(time: Duration) -> String {
     let unit = units.into_iter().find(|(unit, _, most)| seconds / unit < *most);
     let (unit, name, _) = unit.unwrap_or((86_400.0, "days", 0.0));
     format!("{:.0} {name}", seconds / unit)
-}
-
-/// Time since the Unix epoch; zero for a clock that is set before it.
-pub(crate) fn wall() -> Duration {
-    env::wall().duration_since(UNIX_EPOCH).unwrap_or_default()
 }
 
 /// Returns a random duration from zero to `time`, as jitter, so that many members do not act at

@@ -11,7 +11,6 @@ use std::time::Duration;
 use spinglass_core::Incarnation;
 
 use crate::env;
-use crate::runtime::clock;
 
 /// The prefix of the state file's only line; the incarnation number follows it.
 const TAG: &str = "spinglass-state v1 incarnation=";
@@ -40,7 +39,7 @@ pub(crate) fn next(state: Option<&Path>) -> io::Result<Chosen> {
         Err(error) if error.kind() == ErrorKind::InvalidData => return Err(error),
         Err(error) => (0, Some(error)),
     };
-    let clock = clock::wall().as_secs();
+    let clock = env::unix_time().as_secs();
     let next = last.max(clock).saturating_add(1);
     let unwritten = unread.or_else(|| state.and_then(|path| store(path, next).err()));
     let is_remembered = state.is_some() && unwritten.is_none();
@@ -99,7 +98,7 @@ fn text(incarnation: u64) -> String {
 /// Waits until the wall clock's next second, so that even an immediate restart chooses a higher
 /// incarnation number.
 pub(crate) async fn next_second() {
-    let into_second = Duration::from_nanos(clock::wall().subsec_nanos().into());
+    let into_second = Duration::from_nanos(env::unix_time().subsec_nanos().into());
     env::sleep(Duration::from_secs(1).saturating_sub(into_second)).await;
 }
 

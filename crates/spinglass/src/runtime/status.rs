@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use spinglass_core::{Incarnation, Node as CoreNode};
 
-use super::clock;
+use crate::env;
 
 /// The node status that the event loop publishes after each iteration, so that handles can wait for
 /// changes.
@@ -44,7 +44,7 @@ impl NodeStatus {
     /// members' clocks.
     pub(crate) fn wall(&self) -> Duration {
         let correction = Duration::from_millis(self.correction_ms.unsigned_abs());
-        let wall = clock::wall();
+        let wall = env::unix_time();
         if self.correction_ms < 0 { wall.saturating_sub(correction) } else { wall + correction }
     }
 }

@@ -78,7 +78,7 @@ pub(crate) struct Task {
     function_file: Option<FunctionFile>,
     _locks: Locks,
     /// Background tasks that are cancelled when the event loop ends.
-    _beside: Vec<Scoped>,
+    beside: Vec<Scoped>,
     /// When the core was last notified that all sockets were drained.
     emptied: Option<Instant>,
     /// The protocol core's next timer deadline.
@@ -168,7 +168,7 @@ impl Task {
             directive_file: None,
             function_file: None,
             _locks: (None, None),
-            _beside: Vec::new(),
+            beside: Vec::new(),
             emptied: None,
             due,
             prober,
@@ -200,7 +200,7 @@ impl Task {
         locks: Locks,
         background: Vec<Scoped>,
     ) -> Self {
-        (self.state_file, self._locks, self._beside) = (state_file, locks, background);
+        (self.state_file, self._locks, self.beside) = (state_file, locks, background);
         self
     }
 
@@ -217,9 +217,13 @@ impl Task {
     }
 
     /// Adds a protocol layer that runs from the first event-loop iteration on.
-    pub(crate) fn with_layer(mut self, layer: impl layer::Layer + 'static) -> Self {
+    pub(crate) fn add_layer(&mut self, layer: impl layer::Layer + 'static) {
         self.layers.add(Box::new(layer));
-        self
+    }
+
+    /// Makes a task end with this one.
+    pub(crate) fn own(&mut self, task: Scoped) {
+        self.beside.push(task);
     }
 
     /// Runs the event loop until the node is closed or dropped.

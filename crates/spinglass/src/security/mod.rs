@@ -2,10 +2,9 @@
 
 pub(crate) mod policy;
 
-use std::error::Error;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use spinglass_core::identity::{Refusal, SpiffeId, VerifyChain as _};
 use spinglass_core::rules::{Action, Policy};
@@ -17,14 +16,7 @@ use spinglass_crypto::certificates::{
 
 use crate::alarms::Alarm;
 use crate::env;
-use crate::node::Shared;
-use crate::runtime::clock::wall;
-use crate::runtime::inbox::Command;
 use crate::security::policy::{PolicyError, PolicyFile};
-
-/// The expiry alarm is raised when less than 1/`RENEWAL_PARTS` of the certificate's validity period
-/// remains.
-const RENEWAL_PARTS: u64 = 4;
 
 /// An error in the configuration or files for certificate-based authentication (certified mode).
 #[derive(Debug, thiserror::Error)]
@@ -186,7 +178,7 @@ impl CredentialFiles {
         sent.retain(is_sent);
         let chain = chain_of(&sent).map_err(refused)?;
         // An issuer that expires earlier ends the certificate's validity too.
-        let verified = verifier.verify_chain(&chain, wall().as_secs());
+        let verified = verifier.verify_chain(&chain, env::unix_time().as_secs());
         let holds = (holds.0, verified.map_or(holds.1, |claims| claims.not_after));
         let policy = self.policy.as_deref().map(load_policy).transpose()?;
         Ok(Some(Loaded {
@@ -212,18 +204,19 @@ impl CredentialFiles {
         self.certificate.iter().chain(lists).chain(&self.policy)
     }
 
-    fn marks(&self) -> Marks {
+    pub(crate) fn marks(&self) -> Marks {
         Marks::of(self.files().map(PathBuf::as_path))
     }
 
     /// Reloads and verifies the credential files. Returns their content and the certificate's
     /// validity period.
-    fn renewal(&self) -> Result<(Renewal, (u64, u64)), SecurityError> {
+    pub(crate) fn renewal(&self) -> Result<(Renewal, (u64, u64)), SecurityError> {
         let loaded = self.load(true)?.ok_or(SecurityError::NoCertificate)?;
         let lists = self.revoked.iter().map(|path| load_revocations(path));
         let lists: Result<Vec<_>, _> = lists.collect();
         // Refuses roots under which this member's own certificate would not be valid.
-        let verified = loaded.verifier.verify_chain(&loaded.security.chain, wall().as_secs());
+        let verified =
+            loaded.verifier.verify_chain(&loaded.security.chain, env::unix_time().as_secs());
         let path = || self.certificate.clone().unwrap_or_default();
         verified.map_err(|refusal| SecurityError::Refused { path: path(), refusal })?;
         let said = format!("{} until {}", loaded.name, date(loaded.holds.1));
@@ -236,62 +229,6 @@ impl CredentialFiles {
 /// The name of the alarm raised when changed certificate, root, revocation or policy files fail to
 /// reload.
 pub(crate) const FILES: &str = "security_files";
-
-/// Polls the certificate and policy files, reloads them when they change, and warns before the
-/// certificate expires. Runs until the node stops.
-pub(crate) async fn watch(
-    credentials: CredentialFiles,
-    mut marks: Marks,
-    holds: (u64, u64),
-    shared: Arc<Shared>,
-) {
-    shared.certificate_expiry.store(holds.1, Ordering::Relaxed);
-    let (mut holds, mut is_warned) = (holds, false);
-    loop {
-        env::sleep(Marks::LOOK_EVERY).await;
-        let new = credentials.marks();
-        if new != marks {
-            marks = new;
-            match credentials.renewal() {
-                Ok((renewal, new)) => {
-                    (holds, is_warned) = (new, false);
-                    shared.alarms.clear("certificate");
-                    if shared.inbox.command(Command::Renew(Box::new(renewal))).is_err() {
-                        return;
-                    }
-                }
-                Err(error) => shared.alarms.raise(reload_failed(&with_causes(&error))),
-            }
-        }
-        let (from, until) = holds;
-        let left = until.saturating_sub(wall().as_secs());
-        if !is_warned && left < until.saturating_sub(from) / RENEWAL_PARTS {
-            is_warned = true;
-            shared.alarms.raise(Alarm::new(
-                "certificate",
-                format!(
-                    "this member's certificate expires at {}: other members ignore it from then on",
-                    date(until)
-                ),
-                "write a new one into its file, which is read while the member runs",
-            ));
-        }
-    }
-}
-
-/// Formats an error with its chain of causes, which some errors omit from their own message.
-fn with_causes(error: &dyn Error) -> String {
-    let mut text = error.to_string();
-    let mut next = error.source();
-    while let Some(cause) = next {
-        let said = cause.to_string();
-        if !text.contains(&said) {
-            text = format!("{text}: {said}");
-        }
-        next = cause.source();
-    }
-    text
-}
 
 /// Builds the alarm for credential files that failed to reload. A successful reload clears it.
 pub(crate) fn reload_failed(error: &str) -> Alarm {

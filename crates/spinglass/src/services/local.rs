@@ -7,10 +7,10 @@ use spinglass_core::table::{Name, SetError, Value};
 use spinglass_core::{Driver, Now};
 use tokio::sync::oneshot;
 
+use super::Shared;
 use super::instance::instance_name;
 use super::service::{Health, Service, written};
 use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, SERVICES_MAX, ServiceError};
-use crate::node::Shared;
 use crate::runtime::inbox::{Act, Command};
 
 /// The longest service list, in bytes, stored inline in the agent's table row, which holds about

@@ -15,6 +15,7 @@ mod selection;
 mod service;
 mod sql;
 
+use std::ops::Deref;
 use std::sync::{Arc, OnceLock};
 
 use spinglass_core::table::{SetError, ZonePath};
@@ -34,7 +35,8 @@ pub use self::sql::SqlPolicy;
 use crate::alarms::Alarms;
 use crate::env;
 use crate::error::{Closed, TableError};
-use crate::node::{NodeStatus, Shared as NodeShared};
+use crate::runtime::status::NodeStatus;
+use crate::shared::Shared as NodeShared;
 use crate::table::Table;
 
 /// The attribute of an agent's row that advertises its services.
@@ -44,13 +46,28 @@ pub const SERVICES_MAX: usize = 160;
 
 /// The service discovery state that all handles of a node share.
 #[derive(Debug, Default)]
-pub(crate) struct Shared {
+struct State {
     own: Offered,
     /// A watch on the region's service catalogue, created on first use.
     seen: OnceLock<watch::Receiver<Arc<Catalogue>>>,
     remote: RemoteServices,
     fallback: Fallback,
     policies: Policies,
+}
+
+/// A node with the state of its services.
+#[derive(Debug)]
+struct Shared {
+    node: Arc<NodeShared>,
+    services: State,
+}
+
+impl Deref for Shared {
+    type Target = NodeShared;
+
+    fn deref(&self) -> &NodeShared {
+        &self.node
+    }
 }
 
 /// An error from registering a service for discovery.
@@ -89,16 +106,13 @@ pub enum ServiceError {
 /// A node's handle for registering and discovering services in the fleet. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct Services {
-    shared: Arc<NodeShared>,
+    shared: Arc<Shared>,
     node_status: watch::Receiver<NodeStatus>,
 }
 
 impl Services {
-    pub(crate) const fn new(
-        shared: Arc<NodeShared>,
-        node_status: watch::Receiver<NodeStatus>,
-    ) -> Self {
-        Self { shared, node_status }
+    pub(crate) fn new(node: Arc<NodeShared>, node_status: watch::Receiver<NodeStatus>) -> Self {
+        Self { shared: Arc::new(Shared { node, services: State::default() }), node_status }
     }
 
     /// Registers a service on this machine for discovery, until the returned handle is dropped.
@@ -181,7 +195,7 @@ impl Services {
         let (Some(region), true) = (seen.region.as_ref().filter(asks), is_name) else {
             return Ok(near.into());
         };
-        let Shared { remote, policies, .. } = &self.shared.services;
+        let State { remote, policies, .. } = &self.shared.services;
         let asked = RemoteQuery { zone, service: name, with_attributes: policies.has(name) };
         let far = remote.find(&self.table(), region, asked).await;
         let all = near.iter().filter(|_| zone.is_none()).chain(&*far.instances).cloned();
@@ -239,7 +253,7 @@ impl Services {
     }
 
     fn table(&self) -> Table {
-        Table::new(Arc::clone(&self.shared), self.node_status.clone())
+        Table::new(Arc::clone(&self.shared.node), self.node_status.clone())
     }
 
     fn seen(&self) -> watch::Receiver<Arc<Catalogue>> {

@@ -1,6 +1,7 @@
 //! Writing files without blocking the event loop, with alarms when the disk hangs or refuses.
 
 mod disk;
+pub(crate) mod loss_file;
 mod saver;
 
 pub use self::disk::Disk;

@@ -16,12 +16,6 @@ use super::identity::{Absorbed, Rank, StoreId};
 use crate::delivery::counter_header::{count_of, with_count};
 use crate::env::Instant;
 
-/// The topic that carries agents' store status announcements (beacons), store discovery requests
-/// from older versions, and requests for tie-breaking voters.
-///
-/// A search chose the last level, so that the name begins with the same four bytes as that of
-/// `&events`, which every agent takes. Rows list only these bytes, so they do not grow.
-pub(crate) const WANTED: &str = "&store/wanted/aaldgeihjl";
 const BEACON: &str = "store.beacon";
 const BEACON_BYTES_MAX: usize = 8 << 10;
 /// The maximum number of agents whose latest store status announcement (beacon) is remembered. The
@@ -265,6 +259,7 @@ impl Peers {
 mod tests {
     use super::*;
     use crate::delivery::topics::id_of;
+    use crate::ordered::WANTED;
 
     #[test]
     fn a_serialized_store_announcement_omits_unset_fields() {

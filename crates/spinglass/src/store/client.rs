@@ -19,9 +19,9 @@ use super::topic_calls::TopicCalls;
 use super::write_expiry::{EXTEND_EVERY, Reading};
 use crate::connection::{CallError, Priority, Request};
 use crate::env::{self, Instant};
-use crate::node::NodeHandle;
+use crate::handle::NodeHandle;
 use crate::ordered::{OrderedError, Position};
-use crate::pubsub::group::Group;
+use crate::pubsub::topic::TopicHandle;
 
 /// The initial delay before a refused request is retried. It doubles each time, up to
 /// `RETRY_AFTER_MAX`.
@@ -94,7 +94,7 @@ impl CallTime {
 /// across servers.
 #[derive(Debug)]
 pub(super) struct Client {
-    calls: Group,
+    calls: TopicHandle,
     /// The name of this agent's reply topic, on which access rules must allow a server to publish.
     answers: Arc<str>,
     next: AtomicU64,
@@ -145,7 +145,7 @@ pub(super) struct Remote {
     client: Arc<Client>,
     pub(super) server: MemberId,
     pub(super) run: u64,
-    pub(super) calls: Group,
+    pub(super) calls: TopicHandle,
     is_suspect: Arc<AtomicBool>,
     expires_writes: bool,
     /// The latest reading of the server's clock.

@@ -27,6 +27,7 @@ mod lock_options;
 mod locks;
 mod monitor;
 mod options;
+mod owner;
 mod placement;
 mod program_log;
 mod replica;
@@ -55,7 +56,6 @@ use bytes::Bytes;
 use spinglass_core::MemberId;
 use tokio::sync::{mpsc, oneshot};
 
-pub(crate) use self::beacon::WANTED;
 pub use self::command::KeyChange;
 use self::command::{Change, Changed, Extended};
 pub use self::error::StoreError;
@@ -67,11 +67,12 @@ pub use self::locks::{Holder, Lock};
 pub use self::monitor::{KeeperState, StoreDetails, store_details};
 use self::options::REPLICAS_MAX;
 pub use self::options::{InvalidRole, StoreOptions, VotingRole};
+pub use self::owner::check_store_owner;
 use self::replica::Replica;
 pub use self::report::{Availability, StoreReport, StoreRole};
 use self::route::{Link, Route};
 use self::rpc::View;
-pub(crate) use self::slot::StoreSlot;
+pub(crate) use self::slot::{HostsStore, StoreSlot};
 pub use self::snapshot::{InvalidSnapshot, Snapshot};
 use self::state::State;
 pub use self::state::{Entry, KEY_BYTES_MAX, STORE_BYTES_MAX, VALUE_BYTES_MAX};
@@ -79,8 +80,8 @@ use self::supervisor::{Request, Supervisor};
 use self::topics::Topics;
 pub use self::watch::{Watch, WatchEvent};
 use crate::env;
-use crate::node::{Node, NodeHandle};
-use crate::ordered::{OrderedError, OrderedStatus, Position, Survivors};
+use crate::handle::NodeHandle;
+use crate::ordered::{OrderedError, OrderedStatus, Position, Registry, Survivors};
 use crate::storage::Disk;
 
 /// The topic on which the store's consensus group communicates.
@@ -103,6 +104,7 @@ pub struct Store(Arc<Shared>);
 struct Shared {
     own: MemberId,
     node: NodeHandle,
+    registry: Registry,
     topics: Topics,
     /// The largest fleet in which every agent becomes a full member of the ordered groups that it
     /// uses.
@@ -115,38 +117,50 @@ struct Shared {
 
 impl Store {
     /// Starts the fleet's key-value store on this node. Every agent should do so, even if it only
-    /// replicates for others. Call this at most once per node, and not after [`Node::store`], which
+    /// replicates for others. Call this at most once per node, and not after `Node::store`, which
     /// may be called any number of times.
     #[must_use]
-    pub fn new(node: &Node) -> Self {
+    pub fn new(node: &impl HostsStore) -> Self {
         Self::with_options(node, StoreOptions::default())
     }
 
     /// Starts the key-value store on this node like `new`, with the given
     /// [`StoreOptions::replicas_max`].
     #[must_use]
-    pub fn held_by_all_of(node: &Node, agents: usize) -> Self {
+    pub fn held_by_all_of(node: &impl HostsStore, agents: usize) -> Self {
         Self::with_options(node, StoreOptions::default().replicas_max(agents))
     }
 
     /// Starts the key-value store on this node like `new`, with the given options.
     #[must_use]
-    pub fn with_options(node: &Node, options: StoreOptions) -> Self {
-        let store = Self::start(node.handle(), options);
-        node.store.register(&store);
-        store
+    pub fn with_options(node: &impl HostsStore, options: StoreOptions) -> Self {
+        node.store_slot().start(options)
     }
 
-    fn start(node: NodeHandle, options: StoreOptions) -> Self {
-        let files = Files::new(node.shared().store_file.clone(), Disk::new(&node.shared().alarms));
+    fn start(node: NodeHandle, registry: Registry, options: StoreOptions) -> Self {
+        let log = node.shared().durable_state.as_deref().map(owner::log_beside);
+        let files = Files::new(log, Disk::new(&node.shared().alarms));
         let report = StoreReport { file: files.log.clone(), ..StoreReport::default() };
         let (routes, route) = tokio::sync::watch::channel(Route { report, ..Route::default() });
         let (link, (requests, inbox)) = (Arc::new(Link::new(files)), mpsc::channel(REQUESTS_MAX));
-        env::spawn(Supervisor::new(&node, options, (Arc::clone(&link), routes)).run(inbox));
+        env::spawn(
+            Supervisor::new(&node, registry.clone(), options, (Arc::clone(&link), routes))
+                .run(inbox),
+        );
         env::spawn(monitor::watch_size(route.clone(), Arc::clone(&node.shared().alarms)));
         let (own, topics, all_join) = (node.shared().id(), Topics::default(), options.replicas_max);
         let role = options.role;
-        Self(Arc::new(Shared { own, node, topics, all_join, role, link, route, requests }))
+        Self(Arc::new(Shared {
+            own,
+            node,
+            registry,
+            topics,
+            all_join,
+            role,
+            link,
+            route,
+            requests,
+        }))
     }
 
     /// Reads a key's current value and revision; `None` if the key does not exist.

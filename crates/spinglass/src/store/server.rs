@@ -26,7 +26,7 @@ use crate::connection::{Incoming, Priority, Responder};
 use crate::delivery::counter_header::count_of;
 use crate::delivery::event::Event;
 use crate::env::{self, Instant, Scoped};
-use crate::node::NodeHandle;
+use crate::handle::NodeHandle;
 use crate::ordered::{Deadline, OrderedError, Position};
 
 /// The longest time that the server holds a long-poll request, such as a watch or a lock wait,

@@ -15,8 +15,8 @@ use crate::delivery::counter_header::with_count;
 use crate::delivery::event::Event;
 use crate::delivery::subscription::Subscription;
 use crate::env::{self, Scoped};
-use crate::node::NodeHandle;
-use crate::pubsub::group::Group;
+use crate::handle::NodeHandle;
+use crate::pubsub::topic::TopicHandle;
 
 /// The maximum number of callers whose reply topic a server caches. Beyond it, the cache is
 /// cleared.
@@ -130,7 +130,7 @@ impl Drop for Pending<'_> {
 
 /// A store server's cache of reply topics, by client.
 #[derive(Default)]
-pub(super) struct AnswerTopics(BTreeMap<MemberId, Group>);
+pub(super) struct AnswerTopics(BTreeMap<MemberId, TopicHandle>);
 
 impl AnswerTopics {
     pub(super) fn send(&mut self, node: &NodeHandle, caller: MemberId, answer: Bytes) {

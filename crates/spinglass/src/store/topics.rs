@@ -11,7 +11,7 @@ use tokio::sync::{Mutex, oneshot, watch};
 use super::{Locked, Shared, Store, StoreError};
 use crate::env::{self, Instant, sleep, timeout};
 use crate::ordered::{Founders, Ordered, OrderedBuilder, OrderedError, OrderedStatus};
-use crate::pubsub::group::Group;
+use crate::pubsub::topic::TopicHandle;
 
 /// The prefix of the store keys that register ordered topics. The value is the id of the agent that
 /// created the topic's group.
@@ -75,10 +75,10 @@ impl Store {
         outcome.await.map_err(|_| OrderedError::Closed)?
     }
 
-    async fn enter(&self, topic: &Group) -> Result<Arc<Ordered>, StoreError> {
+    async fn enter(&self, topic: &TopicHandle) -> Result<Arc<Ordered>, StoreError> {
         let (key, mut was_abandoned) = (format!("{KEYS}{}", topic.name()), false);
         loop {
-            until_left(topic).await;
+            self.until_left(topic).await;
             let Some(entry) = self.get(&key).await? else {
                 let Some(group) = self.found(topic, &key).await?.map(Arc::new) else { continue };
                 if was_abandoned {
@@ -87,7 +87,7 @@ impl Store {
                 return Ok(group);
             };
             let limit = self.join_timeout().await;
-            let leader_seen = || topic.shared().registry.leader_seen(topic.topic());
+            let leader_seen = || self.0.registry.leader_seen(topic.topic());
             let join = self.join_or_follow(topic);
             if let Some(group) = unless_abandoned(limit, leader_seen, join).await {
                 return Ok(Arc::new(group?));
@@ -113,7 +113,7 @@ impl Store {
 
     /// Creates a topic's ordered group under a store lock. Returns `None` if another agent does so
     /// first.
-    async fn found(&self, topic: &Group, key: &str) -> Result<Option<Ordered>, StoreError> {
+    async fn found(&self, topic: &TopicHandle, key: &str) -> Result<Option<Ordered>, StoreError> {
         // Each turn at the lock takes several commits, so others do not wait for theirs.
         let locked = tokio::select! {
             biased;
@@ -123,7 +123,7 @@ impl Store {
         let Locked::Held(lock) = locked else { return Ok(None) };
         let mut group = None;
         if self.get(key).await?.is_none() {
-            group = Some(retry_join(|| group_of(topic, Founders::of(1)).join()).await?);
+            group = Some(retry_join(|| self.group_of(topic, Founders::of(1)).join()).await?);
             self.set(key, self.0.own.to_string(), None).await?;
         }
         lock.release(false).await?;
@@ -157,14 +157,30 @@ impl Store {
 
     /// Joins a topic's existing ordered group. In a large fleet, stays a read-only learner if the
     /// group has enough members.
-    async fn join_or_follow(&self, topic: &Group) -> Result<Ordered, OrderedError> {
+    async fn join_or_follow(&self, topic: &TopicHandle) -> Result<Ordered, OrderedError> {
         let agents = topic.shared().inspect(spinglass_core::Node::member_count).await;
         if agents.is_none_or(|agents| agents <= self.0.all_join) {
-            return retry_join(|| group_of(topic, Founders::none()).join()).await;
+            return retry_join(|| self.group_of(topic, Founders::none()).join()).await;
         }
-        let group = retry_join(|| group_of(topic, Founders::none()).follow()).await?;
+        let group = retry_join(|| self.group_of(topic, Founders::none()).follow()).await?;
         group.promote(MEMBERS_ENOUGH.min(self.0.all_join)).await?;
         Ok(group)
+    }
+
+    /// Returns the builder for a topic's ordered group. The group may be replaced by a new one while it
+    /// has no quorum, since an in-memory group may never regain it.
+    fn group_of(&self, topic: &TopicHandle, founders: Founders) -> OrderedBuilder {
+        self.0.registry.builder(topic, founders).yield_when_paused()
+    }
+
+    /// Waits until this node's earlier membership of the topic's group has ended, which may take longer
+    /// than the join timeout.
+    async fn until_left(&self, topic: &TopicHandle) {
+        let registry = &self.0.registry;
+        registry.stop_witnessing(topic.topic()).await;
+        while registry.is_in(topic.topic()) {
+            sleep(RETRY_AFTER).await;
+        }
     }
 }
 
@@ -219,22 +235,6 @@ async fn keep_in_group(
 
 fn is_inside(status: &OrderedStatus) -> bool {
     !status.view.members.is_empty()
-}
-
-/// Returns the builder for a topic's ordered group. The group may be replaced by a new one while it
-/// has no quorum, since an in-memory group may never regain it.
-fn group_of(topic: &Group, founders: Founders) -> OrderedBuilder {
-    topic.ordered(founders).yield_when_paused()
-}
-
-/// Waits until this node's earlier membership of the topic's group has ended, which may take longer
-/// than the join timeout.
-async fn until_left(topic: &Group) {
-    let registry = &topic.shared().registry;
-    registry.stop_witnessing(topic.topic()).await;
-    while registry.is_in(topic.topic()) {
-        sleep(RETRY_AFTER).await;
-    }
 }
 
 /// Joins an ordered group, retrying until this node's previous membership of it has ended.

@@ -1,23 +1,6 @@
 //! View-synchronous groups. Views are agreed, but messages have no total order: each is delivered
 //! as it arrives, after one hop, in its sender's order or in causal order.
 //!
-//! ```no_run
-//! use spinglass::{Founders, Node, SynchronousEvent};
-//!
-//! # async fn example(node: Node) -> Result<(), Box<dyn std::error::Error>> {
-//! let chat = node.group("chat").ordered(Founders::of(3)).causal().await?;
-//! chat.publish("hello").await?;
-//! while let Some(event) = chat.next().await {
-//!     match event {
-//!         SynchronousEvent::Message(message) => println!("{:?}", message.payload),
-//!         SynchronousEvent::View(view) => println!("{} members", view.members.len()),
-//!         _ => (),
-//!     }
-//! }
-//! # Ok(())
-//! # }
-//! ```
-//!
 //! An ordered group beside the topic makes the views, and [`flush`] puts them between the messages.
 
 mod flush;
@@ -37,15 +20,13 @@ use crate::delivery::event::Event;
 use crate::delivery::subscription::Subscription;
 use crate::env::{Instant, Scoped, sleep_until};
 use crate::error::{PublishError, TryPublishError};
+use crate::ordered::VIEWS;
 use crate::ordered::{
     Ordered, OrderedBuilder, OrderedError, OrderedEvent, OrderedEvents, OrderedStatus, OrderedView,
 };
 use crate::pubsub::causal::{Causal, CausalSender};
-use crate::pubsub::group::Group;
+use crate::pubsub::topic::TopicHandle;
 
-/// The prefix of the topic of the ordered group that agrees on a view-synchronous topic's
-/// membership views.
-pub(crate) const VIEWS: &str = "&order/&views/";
 /// The name of the header with the view number of a message's [`Tag`]; `NUMBER` names that with its
 /// sequence number.
 const VIEW: &str = "view.number";
@@ -86,7 +67,7 @@ pub struct SynchronousMessage {
 #[derive(Debug)]
 pub struct Synchronous {
     shared: Arc<Shared>,
-    group: Group,
+    group: TopicHandle,
     causal: Option<CausalSender>,
     views: Ordered,
     _task: Scoped,
@@ -140,7 +121,7 @@ impl OrderedBuilder {
         self.synchronous(incoming, None).await
     }
 
-    /// Joins a view-synchronous group like `fifo`, with delivery in [causal order](Group::causal):
+    /// Joins a view-synchronous group like `fifo`, with delivery in causal order:
     /// a reply never comes before what it replies to.
     ///
     /// # Errors
@@ -252,7 +233,7 @@ impl Synchronous {
     /// full, or this member is in no view.
     ///
     /// # Errors
-    /// As [`Group::publish`].
+    /// As `Group::publish`.
     pub async fn publish(&self, message: impl Into<Bytes>) -> Result<(), PublishError> {
         let message = message.into();
         loop {

@@ -21,8 +21,6 @@ use spinglass_core::Prng;
 use self::disk::Disk;
 use self::net::{Net, Network};
 use super::Instant;
-#[cfg(test)]
-use crate::node::fleet::Fleet;
 
 /// The number of polls without virtual time advancing at which the simulation panics, assuming a
 /// busy loop.
@@ -47,8 +45,6 @@ struct ProcessState {
     parked: Option<Vec<u64>>,
     /// The total number of polls of the process's tasks.
     polls: u64,
-    #[cfg(test)]
-    fleet: Option<Fleet>,
 }
 
 struct Machine {
@@ -269,16 +265,7 @@ pub fn run<T: 'static>(seed: u64, test: impl Future<Output = T> + 'static) -> T 
 impl Process {
     /// Starts a process on a machine, with a clock that has this offset and rate.
     pub fn start(machine: usize, offset: Duration, rate: f64) -> Self {
-        let state = ProcessState {
-            machine,
-            offset,
-            rate,
-            is_dead: false,
-            parked: None,
-            polls: 0,
-            #[cfg(test)]
-            fleet: None,
-        };
+        let state = ProcessState { machine, offset, rate, is_dead: false, parked: None, polls: 0 };
         with(|world| {
             world.machines.entry(machine).or_default().disk.power_on();
             world.processes.push(state);
@@ -338,11 +325,6 @@ impl Process {
     pub fn is_paused(self) -> bool {
         with(|world| world.processes[self.0].parked.is_some())
     }
-
-    #[cfg(test)]
-    pub(crate) fn set_fleet(self, fleet: Fleet) {
-        with(|world| world.processes[self.0].fleet = Some(fleet));
-    }
 }
 
 pub(crate) fn is_active() -> bool {
@@ -368,11 +350,6 @@ pub(super) fn now() -> Instant {
 
 pub(super) fn wall() -> SystemTime {
     with(|world| world.machine().wall + world.now)
-}
-
-#[cfg(test)]
-pub(crate) fn fleet() -> Option<Fleet> {
-    with(|world| world.process().fleet.clone())
 }
 
 /// Spawns a task in the current simulated process, unless that process is dead.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use super::sent::{Cause, Tag};
+use crate::delivery::causes::{Cause, Tag};
 
 /// How long a message is held back for missing causal dependencies. By then, lost ones have been
 /// retransmitted or never will be.

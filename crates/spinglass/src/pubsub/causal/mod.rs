@@ -1,23 +1,10 @@
 //! Causal delivery: a reply is never delivered before the message that it answers.
 //!
-//! ```no_run
-//! # async fn example(node: spinglass::Node) -> Result<(), Box<dyn std::error::Error>> {
-//! let mut chat = node.group("chat").causal();
-//! while let Some(message) = chat.next().await {
-//!     if message.payload.ends_with(b"?") {
-//!         chat.publish("yes").await?; // everybody reads it after the question
-//!     }
-//! }
-//! # Ok(())
-//! # }
-//! ```
-//!
 //! Each message names those that its sender has read since its last one; all earlier ones follow
 //! from these. [`holdback`] holds it back until they are there. There are no views and no keepers,
 //! so nobody waits for a slow member, and a message takes one hop.
 
 mod holdback;
-mod sent;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,23 +12,22 @@ use std::time::Duration;
 use spinglass_core::{Draft, MemberId, Message};
 
 use self::holdback::Holdback;
-pub(crate) use self::sent::Causes;
-use self::sent::{Cause, Sent, cause_of, tag_of};
+use crate::delivery::causes::{Cause, Sent, cause_of, tag_of};
 use crate::delivery::event::Event;
 use crate::delivery::options::Wanted;
 use crate::delivery::subscription::Subscription;
 use crate::env::{Instant, sleep_until};
 use crate::error::{PublishError, TryPublishError};
-use crate::pubsub::group::Group;
+use crate::pubsub::topic::TopicHandle;
 
 /// The timer duration used while no message is held back, long enough to be effectively idle.
 const IDLE: Duration = Duration::from_secs(3600);
 
 /// A subscription that delivers a topic's messages in causal order, and can publish replies. See
-/// [`Group::causal`].
+/// `Group::causal`.
 #[derive(Debug)]
 pub struct Causal {
-    group: Group,
+    group: TopicHandle,
     sent: Arc<Sent>,
     incoming: Subscription,
     waiting: Holdback<Message>,
@@ -52,19 +38,14 @@ pub struct Causal {
 /// A handle for publishing on a topic in causal order. Cheap to clone.
 #[derive(Debug, Clone)]
 pub struct CausalSender {
-    group: Group,
+    group: TopicHandle,
     sent: Arc<Sent>,
 }
 
-impl Group {
-    /// Subscribes to this topic in causal order from now on: a message is delivered after all that
-    /// its sender had read before publishing it, provided that the sender also uses causal order.
-    /// Each sender's messages keep their order; concurrent messages arrive in any order.
-    ///
-    /// A message waits up to a second for one that is missing. If that is permanently lost, it is
-    /// delivered anyway. For views, or the same order everywhere, see [`ordered`](Self::ordered).
+impl TopicHandle {
+    /// Subscribes to this topic in causal order.
     #[must_use]
-    pub fn causal(&self) -> Causal {
+    pub(crate) fn causal(&self) -> Causal {
         Causal {
             group: self.clone(),
             sent: self.shared().causes.of(self.topic()),
@@ -127,7 +108,7 @@ impl Causal {
     /// returned.
     ///
     /// # Errors
-    /// As [`Group::publish`]. Its headers may have 200 bytes.
+    /// As `Group::publish`. Its headers may have 200 bytes.
     pub async fn publish(&self, message: impl Into<Draft>) -> Result<(), PublishError> {
         self.sender().publish(message).await
     }
@@ -145,7 +126,7 @@ impl CausalSender {
     /// to the topic have read.
     ///
     /// # Errors
-    /// As [`Group::publish`]. Its headers may have 200 bytes.
+    /// As `Group::publish`. Its headers may have 200 bytes.
     pub async fn publish(&self, message: impl Into<Draft>) -> Result<(), PublishError> {
         let message = message.into();
         let offer = || match self.try_publish(&message) {
@@ -157,6 +138,6 @@ impl CausalSender {
     }
 
     pub(crate) fn try_publish(&self, message: &Draft) -> Result<(), TryPublishError> {
-        self.sent.publish(&self.group, message)
+        self.sent.publish(&|draft| self.group.try_publish(draft), message)
     }
 }

@@ -9,10 +9,13 @@ use std::time::Duration;
 use spinglass_core::Prng;
 use tokio::sync::oneshot;
 
+use crate::defaults::PORT;
+use crate::delivery::event::Event;
 use crate::env::simulated::net::Network;
 use crate::env::simulated::{self, Process, Simulation};
 use crate::env::{sleep, timeout};
-use crate::{Event, GroupKeys, Node, PORT};
+use crate::start::{Running, Settings, Source};
+use spinglass_crypto::GroupKeys;
 
 const NAT: [u8; 4] = [192, 0, 2, 9];
 /// The IP addresses of the simulated machines: two public ones, then three behind the NAT.
@@ -111,28 +114,29 @@ impl Network for Site {
 
 struct Member {
     process: Process,
-    node: Rc<Node>,
+    node: Rc<Running>,
 }
 
 impl Member {
     async fn start(machine: usize, region: &'static str) -> Self {
         let process = Process::start(machine, seconds(1), 1.0);
-        let builder = Node::builder()
-            .name(format!("m{machine}"))
-            .region(region)
-            .group_key(GroupKeys::from_key([7; 32]))
-            .seeds([SocketAddr::from((IPS[0], PORT))])
-            .bind((IPS[machine], PORT).into());
-        Self { process, node: Rc::new(within(process, builder.start()).await.unwrap()) }
+        let mut settings = Settings::default();
+        (settings.name, settings.region) = (format!("m{machine}"), region.into());
+        settings.group_key = Some(Source::Value(GroupKeys::from_key([7; 32])));
+        settings.seeds = vec![SocketAddr::from((IPS[0], PORT)).into()];
+        (settings.bind, settings.is_bound) = ((IPS[machine], PORT).into(), true);
+        let start = async { settings.start(|_, _| Ok(())).await.unwrap().run() };
+        Self { process, node: Rc::new(within(process, start).await) }
     }
 
     /// Publishes [`MESSAGES`] messages of `bytes` each, and returns how many of them `other`
     /// receives.
     async fn send_to(&self, other: &Self, bytes: usize) -> usize {
         let topic = format!("t{}", simulated::time().as_millis());
-        let mut subscription = other.process.enter(|| other.node.group(&topic).subscribe());
+        let mut subscription =
+            other.process.enter(|| other.node.handle().topic(&topic).subscribe());
         sleep(seconds(10)).await;
-        let group = self.node.group(&topic);
+        let group = self.node.handle().topic(&topic);
         within(self.process, async move {
             for _ in 0..MESSAGES {
                 group.publish(vec![0; bytes]).await.unwrap();
@@ -146,8 +150,8 @@ impl Member {
         count
     }
 
-    fn mtu_alarm(&self) -> Option<crate::Alarm> {
-        self.node.alarms().into_iter().find(|alarm| alarm.kind == "mtu")
+    fn mtu_alarm(&self) -> Option<crate::alarms::Alarm> {
+        self.node.shared.alarms.active().into_iter().find(|alarm| alarm.kind == "mtu")
     }
 }
 
@@ -174,7 +178,11 @@ async fn assert_local(site: &Site, one: &Member, other: &Member) {
     assert_eq!([one.send_to(other, 10).await, other.send_to(one, 10).await], [MESSAGES; 2]);
     assert_eq!(site.0.borrow().detours, 0);
     for member in [one, other] {
-        assert_eq!(member.node.local_addr().ip(), IpAddr::from(NAT), "the outside reaches it");
+        assert_eq!(
+            member.node.status.borrow().address.ip(),
+            IpAddr::from(NAT),
+            "the outside reaches it"
+        );
     }
 }
 
@@ -251,7 +259,7 @@ fn a_member_behind_a_nat_learns_its_external_address_despite_high_latency() {
     simulate(1, Plan { delay: Duration::from_millis(1500), ..Plan::default() }, async |_| {
         let (_outside, inside) = (Member::start(0, "/a").await, Member::start(2, "/b").await);
         sleep(seconds(60)).await;
-        assert_eq!(inside.node.local_addr().ip(), IpAddr::from(NAT));
+        assert_eq!(inside.node.status.borrow().address.ip(), IpAddr::from(NAT));
     });
 }
 

@@ -20,11 +20,12 @@ use crate::delivery::names::Names;
 use crate::delivery::subscription::Limits;
 use crate::env::simulated::{self, Process, time};
 use crate::env::{self, simulated::disk::Disk};
-use crate::node::fleet::Seeds;
-use crate::node::{NodeHandle, Shared};
+use crate::handle::NodeHandle;
 use crate::runtime::clock::Clock;
 use crate::runtime::exchange::Exchange;
 use crate::security::Rulebook;
+use crate::shared::Shared;
+use crate::shared::seeds::Seeds;
 use crate::store::{Snapshot, Store, StoreOptions, StoreReport, VotingRole};
 
 pub(super) const LOG: &str = "state.store";
@@ -152,12 +153,13 @@ impl Cluster {
             )),
             limits: Limits { events: 1 << 17, bytes: 64 << 20 },
             signer: Arc::new(machine.key.clone()),
-            registry: Default::default(),
             causes: Default::default(),
-            services: Default::default(),
             fleet_name: None,
             has_agent_with_store: false,
-            store_file: machine.is_durable.then(|| PathBuf::from(LOG)),
+            durable_state: LOG
+                .strip_suffix(".store")
+                .filter(|_| machine.is_durable)
+                .map(PathBuf::from),
             remembered: 0,
             seeds: Seeds::new(
                 ["192.0.2.2:7710".parse().unwrap(); 2],
@@ -166,7 +168,6 @@ impl Cluster {
             ),
             rejoin_users: Arc::default(),
             path_question: Default::default(),
-            rpc: crate::rpc::Service::new(clock, 0, None),
             connections: Connections::new(clock, env::random()),
             state_lock: Weak::new(),
             directives_saved: Default::default(),
@@ -186,7 +187,7 @@ impl Cluster {
         let host = Host { machine: number, process, id, incarnation, region, has_seeds };
         let host = self.network.attach(host, Arc::clone(&shared), clock);
         let client = process.enter(|| {
-            let store = Store::start(NodeHandle::new(&shared), options);
+            let store = Store::start(NodeHandle::new(&shared), Default::default(), options);
             let client = Client { store, ledger: Rc::clone(&self.ledger) };
             if machine.is_busy {
                 simulated::spawn(client.clone().use_keys(Dice::fork(), 100..2_500));

@@ -13,9 +13,9 @@ use tokio::sync::mpsc;
 use super::network::Network;
 use crate::connection::{self, ConnectionLayer, Path, Priority};
 use crate::env;
-use crate::node::Shared;
 use crate::runtime::clock::Clock;
 use crate::runtime::layer::Layer as _;
+use crate::shared::Shared;
 
 const WINDOW_BYTES: usize = 64 << 10;
 

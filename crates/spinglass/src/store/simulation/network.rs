@@ -21,10 +21,11 @@ use crate::delivery::event::Event;
 use crate::delivery::subscription::SharedQueue;
 use crate::env;
 use crate::env::simulated::{self, Process};
-use crate::node::Shared;
-use crate::node::fleet::Fleet;
+use crate::ordered::fleet;
+use crate::ordered::fleet::Fleet;
 use crate::runtime::clock::Clock;
 use crate::runtime::inbox::{Capacity, Command};
+use crate::shared::Shared;
 
 const ROUND: Duration = Duration::from_millis(250);
 const REMOVED_AFTER: Duration = Duration::from_secs(5);
@@ -220,16 +221,19 @@ impl State {
             subscriptions.retain(|(.., queue)| !queue.is_closed());
             let (incarnation, region, size) =
                 (host.incarnation, host.region.clone(), members.len() + 1);
-            host.process.set_fleet(Fleet {
-                incarnation,
-                region,
-                size,
-                is_cut_off,
-                is_displaced: displaced_by.is_some(),
-                near_stores,
-                near_others,
-                ..Fleet::default()
-            });
+            fleet::model::set(
+                host.process,
+                Fleet {
+                    incarnation,
+                    region,
+                    size,
+                    is_cut_off,
+                    is_displaced: displaced_by.is_some(),
+                    near_stores,
+                    near_others,
+                    ..Fleet::default()
+                },
+            );
         }
         self.held.retain(|(at, ..)| now - *at < REPAIRED_WITHIN);
     }
@@ -271,7 +275,7 @@ impl Network {
     /// Attaches an agent to the simulated network, and returns its host index.
     pub(super) fn attach(&self, host: Host, shared: Arc<Shared>, clock: Clock) -> usize {
         let (process, incarnation, region) = (host.process, host.incarnation, host.region.clone());
-        process.set_fleet(Fleet { incarnation, region, size: 1, ..Fleet::default() });
+        fleet::model::set(process, Fleet { incarnation, region, size: 1, ..Fleet::default() });
         let mut state = self.0.0.borrow_mut();
         let (sender, receiver) = mpsc::unbounded_channel();
         let datagrams = (!state.is_mixed || chance(50)).then_some(sender);

@@ -277,21 +277,25 @@ impl Supervisor {
         let gate = Arc::new(StoreGate::new(Arc::clone(&signals), facts.traits(), link));
         let founded = |lost| State::founded(StoreId::random(), lost, Arc::clone(&signals));
         let (state, builder) = match start {
-            Start::Join | Start::Rejoin => {
-                (State::legacy(Arc::clone(&signals)), self.group.ordered(Founders::none()))
-            }
+            Start::Join | Start::Rejoin => (
+                State::legacy(Arc::clone(&signals)),
+                self.registry.builder(&self.group, Founders::none()),
+            ),
             Start::Found => {
                 let state = match &facts.copy {
                     Some(copy) => copy.resume(StoreId::random(), Arc::clone(&signals)),
                     None => founded(None),
                 };
-                (state, self.group.ordered(Founders::of(1)).found_now())
+                (state, self.registry.builder(&self.group, Founders::of(1)).found_now())
             }
             Start::Recover => {
                 let copy = facts.copy.as_ref().map(|copy| &copy.state);
                 let revision = facts.revision.max(copy.map(State::highest).unwrap_or_default());
                 let lost = Lost { id: known, revision, copy };
-                (founded(Some(lost)), self.group.ordered(Founders::of(1)).found_now())
+                (
+                    founded(Some(lost)),
+                    self.registry.builder(&self.group, Founders::of(1)).found_now(),
+                )
             }
         };
         let builder = builder.gate(Arc::clone(&gate) as _);

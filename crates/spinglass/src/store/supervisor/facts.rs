@@ -19,7 +19,7 @@ use super::program_log::ProgramLog;
 use super::readiness::Readiness;
 use super::timing::{FRESH, POLL, SETTLE, SILENCE};
 use crate::env::Instant;
-use crate::node::fleet::Fleet;
+use crate::ordered::fleet::Fleet;
 use crate::ordered::{OrderedError, OrderedStatus, Position, Progress};
 use crate::store::beacon::{Beacon, Leader, Peers, Stage, Traits};
 use crate::store::copy::Copy;

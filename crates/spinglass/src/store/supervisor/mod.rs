@@ -52,15 +52,17 @@ use self::facts::{Facts, Phase, Recovery, Shutdown};
 use self::routing::Router;
 use self::rules::Action;
 use self::timing::{BEAT, SILENCE, TICK};
-use super::beacon::{Query, WANTED};
+use super::beacon::Query;
 use super::files::Record;
 use super::program_log::Directory;
 use super::rpc::{ANSWERS, CALLS};
 use super::{Link, Route, STORE, StoreError, StoreOptions};
 use crate::env::{self, Instant};
-use crate::node::NodeHandle;
+use crate::handle::NodeHandle;
+use crate::ordered::Registry;
+use crate::ordered::WANTED;
 use crate::ordered::{self, LOG, OrderedError, OrderedStatus, Survivors};
-use crate::pubsub::group::Group;
+use crate::pubsub::topic::TopicHandle;
 
 /// More actions in a row would mean that rules undo each other.
 const ACTIONS_MAX: usize = 16;
@@ -85,10 +87,11 @@ pub(super) enum Request {
 pub(super) struct Supervisor {
     facts: Facts,
     node: NodeHandle,
+    registry: Registry,
     /// The topics of the store's group, of its control messages, and of beacons.
-    group: Group,
-    control: Group,
-    beacons: Group,
+    group: TopicHandle,
+    control: TopicHandle,
+    beacons: TopicHandle,
     link: Arc<Link>,
     route: watch::Sender<Route>,
     running: Option<Running>,
@@ -111,12 +114,14 @@ pub(super) struct Supervisor {
 impl Supervisor {
     pub(super) fn new(
         node: &NodeHandle,
+        registry: Registry,
         options: StoreOptions,
         (link, route): (Arc<Link>, watch::Sender<Route>),
     ) -> Self {
         Self {
             facts: observe::first_facts(node, options, link.files.log.is_some()),
             node: node.clone(),
+            registry,
             group: node.topic(STORE),
             control: node.topic(&format!("{LOG}{STORE}")),
             beacons: node.topic(WANTED),
@@ -208,7 +213,7 @@ impl Supervisor {
     async fn skip_stale(&self) {
         let [calls, answers] = [CALLS, ANSWERS].map(|name| self.node.topic(name));
         let own = [&self.control, &calls, &answers].map(|it| it.for_member(self.facts.own).topic());
-        let shared = [&self.group, &self.control, &self.beacons].map(Group::topic);
+        let shared = [&self.group, &self.control, &self.beacons].map(TopicHandle::topic);
         let topics = own.into_iter().chain(shared);
         self.node
             .shared()

@@ -8,8 +8,8 @@ use super::founding::Census;
 use super::timing::TICK;
 use crate::delivery::event::Event;
 use crate::env::{self, Instant};
-use crate::node::NodeHandle;
-use crate::node::fleet::Fleet;
+use crate::handle::NodeHandle;
+use crate::ordered::fleet::Fleet;
 use crate::ordered::{self, Position};
 use crate::store::beacon::{Beacon, Stage, Traits};
 use crate::store::replica::LeaseTerms;
@@ -92,7 +92,7 @@ impl Supervisor {
 
     async fn observe_fleet(&mut self) -> Option<()> {
         let (facts, shared) = (&mut self.facts, self.node.shared());
-        let fleet = shared.fleet().await?;
+        let fleet = Fleet::of(shared).await?;
         let is_apart = |it: &Fleet| it.is_cut_off || it.is_displaced;
         self.fleet_at = Some(Instant::now());
         if fleet.size > facts.fleet.size || is_apart(&facts.fleet) && !is_apart(&fleet) {

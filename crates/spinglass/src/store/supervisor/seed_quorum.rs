@@ -15,7 +15,7 @@ use spinglass_core::MemberId;
 
 use super::facts::Facts;
 use super::timing::FRESH;
-use crate::node::fleet::ConfiguredSeed;
+use crate::shared::seeds::ConfiguredSeed;
 use crate::store::beacon::{Beacon, Stage};
 
 /// The maximum number of missing seeds that a beacon or a report names.

@@ -1,27 +1,29 @@
-//! The builder that configures and starts a member.
+//! The settings of a member, and its start.
 
 mod agent;
 mod local;
 mod local_seeds;
-pub(crate) mod store_owner;
+mod running;
 
-use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4};
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::crypto::{Crypto, Epoch, Salt};
 use spinglass_core::table::ZonePath;
-use spinglass_core::{
-    Config, Dissemination, Driver, Identity, MulticastConfig, Node as CoreNode, Reliability,
-};
+use spinglass_core::{Config, Dissemination, Driver, Identity, Node as CoreNode};
 use spinglass_crypto::internal::{Mirror, Saved};
 use spinglass_crypto::{GroupKeys, KeyError, RealCrypto, SigningKey};
 
 pub(crate) use self::local::AGENT_KEY;
+use self::running::NodeInfo;
+pub(crate) use self::running::{Running, Starting};
 use crate::account::key::UserKey;
 use crate::alarms::Alarms;
 use crate::connection::{ConnectionLayer, Connections};
+use crate::defaults::{DATAGRAM_BYTES_LOOPBACK, DATAGRAM_BYTES_PATH, MULTICAST_GROUP};
+use crate::delivery::causes::Causes;
 use crate::delivery::names::Names;
 use crate::delivery::subscription::Limits;
 use crate::env::{self, Scoped};
@@ -36,10 +38,6 @@ use crate::net::relay::{RelayPlan, RelayStart};
 use crate::net::reply_ports::{ReplyPorts, ReplySockets};
 use crate::net::seed::{HostPort, Seed};
 use crate::net::socket::{BatchedSocket, MulticastPath};
-use crate::node::fleet::Seeds;
-use crate::node::{Node, NodeInfo, Shared};
-use crate::ordered::Registry;
-use crate::pubsub::causal::Causes;
 use crate::runtime::clock::{self, Clock};
 use crate::runtime::directive_file::Found;
 use crate::runtime::exchange::Exchange;
@@ -55,16 +53,11 @@ use crate::runtime::record::{Log, RecordingCrypto};
 use crate::runtime::state_file::StateFile;
 use crate::runtime::state_lock;
 use crate::runtime::task::Task;
-use crate::security::{self, CredentialFiles, Loaded, Rulebook, SecurityError};
-use crate::{rpc, services};
-
-/// The default IP multicast group, from the addresses for an organisation's own use (RFC 2365).
-pub const MULTICAST_GROUP: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(239, 192, 77, 10), 7711);
-/// The default maximum datagram size in bytes, small enough for any network path.
-pub const DATAGRAM_BYTES_PATH: usize = 1200;
-/// The default maximum datagram size on loopback, whose packets may have 64 KiB: fewer, larger
-/// datagrams cost less per byte.
-pub const DATAGRAM_BYTES_LOOPBACK: usize = 60_000;
+use crate::security::{CredentialFiles, Loaded, Rulebook, SecurityError};
+use crate::shared::Shared;
+use crate::shared::seeds::Seeds;
+use crate::storage::loss_file;
+use spinglass_core::MemberId;
 
 /// The length of a time slot in which members may announce themselves by IP multicast. About one
 /// announcement is sent every 10 s [van Renesse et al. 1998, section 6].
@@ -78,59 +71,62 @@ const SUBSCRIPTION_BYTES_MAX: usize = 64 << 20;
 const HISTORY_BYTES: usize = 32 << 20;
 const HISTORY_AGE: Duration = Duration::from_secs(15 * 60);
 
+/// Checks that the files beside a state file belong to this identity.
+type CheckOwner = fn(&Path, Option<MemberId>) -> Result<(), StartError>;
+
 /// A key, or the file to read it from.
 #[derive(Debug)]
-enum Source<K> {
+pub(crate) enum Source<K> {
     Value(K),
     File(PathBuf),
 }
 
-/// Configures and starts a member of the fleet. Created by [`Node::builder`].
+/// The settings of a member. `spinglass::Builder` sets them, and documents each.
 #[derive(Debug)]
 #[must_use = "nothing happens until it is started"]
-pub struct Builder {
-    bind: SocketAddr,
+pub(crate) struct Settings {
+    pub(crate) bind: SocketAddr,
     /// Whether `bind` was called.
-    is_bound: bool,
+    pub(crate) is_bound: bool,
     /// Whether the bind address is held only until another member on this machine claims it.
-    is_borrowed: bool,
+    pub(crate) is_borrowed: bool,
     /// The port on loopback at which members without an agent meet.
     usual_port: u16,
-    advertise: Option<SocketAddr>,
-    seeds: Vec<Seed>,
-    bad_seed: Option<SeedError>,
-    region: String,
-    name: String,
-    group_key: Option<Source<GroupKeys>>,
+    pub(crate) advertise: Option<SocketAddr>,
+    pub(crate) seeds: Vec<Seed>,
+    pub(crate) bad_seed: Option<SeedError>,
+    pub(crate) region: String,
+    pub(crate) name: String,
+    pub(crate) group_key: Option<Source<GroupKeys>>,
     /// The key that stands in for a group key. It is set during the start.
     user_key: Option<UserKey>,
-    signing_key: Option<Source<SigningKey>>,
+    pub(crate) signing_key: Option<Source<SigningKey>>,
     /// Whether the signing key has yet to be written beside the state file.
-    is_key_unsaved: bool,
-    is_agent: bool,
-    state: Option<PathBuf>,
-    config: Config,
-    datagram_bytes: Option<usize>,
-    dissemination: Option<Dissemination>,
-    multicast: Option<MulticastPath>,
-    limits: Limits,
-    history: (usize, Duration),
-    topic_names_max: Option<usize>,
-    record: Option<PathBuf>,
-    drops: Option<(f64, u64)>,
-    reply_ports: ReplyPorts,
-    credentials: CredentialFiles,
+    pub(crate) is_key_unsaved: bool,
+    pub(crate) is_agent: bool,
+    pub(crate) state: Option<PathBuf>,
+    pub(crate) config: Config,
+    pub(crate) datagram_bytes: Option<usize>,
+    pub(crate) dissemination: Option<Dissemination>,
+    pub(crate) multicast: Option<MulticastPath>,
+    pub(crate) limits: Limits,
+    pub(crate) history: (usize, Duration),
+    pub(crate) topic_names_max: Option<usize>,
+    pub(crate) record: Option<PathBuf>,
+    pub(crate) drops: Option<(f64, u64)>,
+    pub(crate) reply_ports: ReplyPorts,
+    pub(crate) credentials: CredentialFiles,
     pub(crate) relay: RelayPlan,
 }
 
-impl Default for Builder {
+impl Default for Settings {
     fn default() -> Self {
         let limits = Limits { events: SUBSCRIPTION_EVENTS_MAX, bytes: SUBSCRIPTION_BYTES_MAX };
         Self {
             bind: (Ipv4Addr::LOCALHOST, 0).into(),
             is_bound: false,
             is_borrowed: false,
-            usual_port: crate::PORT,
+            usual_port: crate::defaults::PORT,
             advertise: None,
             seeds: Vec::new(),
             bad_seed: None,
@@ -158,338 +154,9 @@ impl Default for Builder {
     }
 }
 
-impl Builder {
-    // --- address
-
-    /// Sets the UDP address to bind. Default: 127.0.0.1 at any port, or at [`PORT`](crate::PORT) if
-    /// that is a [seed](Self::seeds) and free, held temporarily as with [`borrow`](Self::borrow).
-    /// A member with a key leaves that default for the network if its fleet has other machines.
-    pub const fn bind(mut self, address: SocketAddr) -> Self {
-        self.bind = address;
-        (self.is_bound, self.is_borrowed) = (true, false);
-        self
-    }
-
-    /// Binds a seed's address temporarily: when another member on this machine [binds](Self::bind)
-    /// it, this one moves to a free port. A program can thus act as a seed without keeping the
-    /// machine's agent from starting. The move happens only on Linux, and not if the member has a
-    /// relay or a port to [advertise](Self::advertise).
-    pub const fn borrow(mut self, address: SocketAddr) -> Self {
-        self.bind = address;
-        (self.is_bound, self.is_borrowed) = (true, true);
-        self
-    }
-
-    /// The address at which others reach this member, if it is not the one that the member is bound
-    /// to. With port 0, the port is the one that the member is bound to.
-    pub const fn advertise(mut self, address: SocketAddr) -> Self {
-        self.advertise = Some(address);
-        self
-    }
-
-    /// Adds existing members to join the fleet through; one that answers is enough. Default: none,
-    /// which suits the first member, and one that remembers its peers
-    /// ([`state_file`](Self::state_file)) or discovers them on its network
-    /// ([`multicast`](Self::multicast)).
-    ///
-    /// A name is looked up once the node runs, and again while no member answers at its addresses.
-    /// For a member with a key, a seed on loopback stands for the agent that has this port on this
-    /// machine, at whichever address. If that agent is on a network, the member takes its region
-    /// unless it sets one.
-    pub fn seeds<S: Into<Seed>>(mut self, seeds: impl IntoIterator<Item = S>) -> Self {
-        self.seeds.extend(seeds.into_iter().map(Into::into));
-        self
-    }
-
-    /// Adds seeds given as strings, such as `agents.example.org:7710`. Starting fails if one is
-    /// neither an address nor a host name.
-    pub fn seed_names<'a>(mut self, seeds: impl IntoIterator<Item = &'a str>) -> Self {
-        for seed in seeds {
-            match seed.parse() {
-                Ok(seed) => self.seeds.push(seed),
-                Err(error) => self.bad_seed = Some(error),
-            }
-        }
-        self
-    }
-
-    /// Sets the member's human-readable name, shown as `id` in its membership table row. Default:
-    /// the first eight digits of its [`id`](Node::id). With a
-    /// [`certificate_file`](Self::certificate_file), the certificate's name is the default and the
-    /// only one allowed.
-    pub fn name(mut self, name: impl Into<String>) -> Self {
-        self.name = name.into();
-        self
-    }
-
-    /// Sets the region, such as `/usa/ithaca`: nearby members that hold each other's table rows.
-    /// Default: `/`, one region for all. With a certificate, only the region that it names is used.
-    ///
-    /// A member without a region, a key, or a seed on another machine joins the group of this
-    /// machine's agent, if there is one: it takes the agent's region, and joins by the agent's
-    /// address. To keep a member by itself, set `/`.
-    pub fn region(mut self, region: impl Into<String>) -> Self {
-        self.region = region.into();
-        self
-    }
-
-    // --- identity
-
-    /// Sets the shared secret keys that encrypt the fleet's traffic. Default: on loopback, a
-    /// private key that this user's programs share, which is made at first use in
-    /// `$XDG_STATE_HOME/spinglass`; elsewhere none.
-    pub fn group_key(mut self, keys: GroupKeys) -> Self {
-        self.group_key = Some(Source::Value(keys));
-        self
-    }
-
-    /// Sets the file from which to load the shared secret keys that encrypt the fleet's traffic.
-    pub fn group_key_file(mut self, path: impl Into<PathBuf>) -> Self {
-        self.group_key = Some(Source::File(path.into()));
-        self
-    }
-
-    /// Sets this member's private identity key. By default each start generates a new key, and thus
-    /// a new member id.
-    pub fn signing_key(mut self, key: SigningKey) -> Self {
-        self.signing_key = Some(Source::Value(key));
-        self
-    }
-
-    /// The file that holds this member's private key. It is locked while the member runs, so that
-    /// no second one starts with the same identity.
-    pub fn signing_key_file(mut self, path: impl Into<PathBuf>) -> Self {
-        self.signing_key = Some(Source::File(path.into()));
-        self
-    }
-
-    /// The file with this member's certificates, in PEM: its own first, then the certifiers between
-    /// it and a root. It requires the certificate's key
-    /// ([`signing_key_file`](Self::signing_key_file)) and roots to check other members
-    /// ([`trust_file`](Self::trust_file)).
-    ///
-    /// The member is then in *certified mode*: it accepts only members with valid certificates, and
-    /// does not start without one. Default: none; every member with the group's key is accepted.
-    pub fn certificate_file(mut self, path: impl Into<PathBuf>) -> Self {
-        self.credentials.certificate = Some(path.into());
-        self
-    }
-
-    /// Adds a PEM file of root certificates that this member trusts. May be called more than once.
-    pub fn trust_file(mut self, path: impl Into<PathBuf>) -> Self {
-        self.credentials.trust.push(path.into());
-        self
-    }
-
-    /// Adds a certificate revocation list (an X.509 CRL in PEM), which is read at startup. May be
-    /// called more than once.
-    pub fn revocations_file(mut self, path: impl Into<PathBuf>) -> Self {
-        self.credentials.revoked.push(path.into());
-        self
-    }
-
-    /// Sets the file of access rules for members with certificates; see
-    /// [`PolicyFile`](crate::PolicyFile). Default: everything is allowed.
-    pub fn policy_file(mut self, path: impl Into<PathBuf>) -> Self {
-        self.credentials.policy = Some(path.into());
-        self
-    }
-
-    /// The file that stores this member's last incarnation. It is made if it is missing; for a
-    /// folder, it is the file `state` in it. If it can't be written, the member runs all the same,
-    /// raises an alarm, and tries again.
-    ///
-    /// A second file, with `.peers` after its name, stores the members that this one knew: agents
-    /// of its region and representatives of other zones, at most 576 addresses. They serve as
-    /// seeds, so that a system that was down as a whole forms again by itself.
-    ///
-    /// The files with `.functions` and `.losses` keep summary functions, and alarms about losses.
-    ///
-    /// With a [certificate](Self::certificate_file), the file with `.directives` has the
-    /// [directives](crate::Directives) in force and the current link key, which apply from the
-    /// start. The member does not start if that file is damaged.
-    ///
-    /// With a [signing key](Self::signing_key_file) that stays the same, files with `.store` after
-    /// its name have the fleet's [`Store`](crate::Store). A lock on the file with `.lock` keeps a
-    /// second member from starting with the same state. A member with another key than the one that
-    /// wrote the store's log [does not start](StartError::ForeignLog).
-    ///
-    /// Without it, a member with its own key waits at its start until the next second of the wall
-    /// clock begins, so that each start has another incarnation.
-    pub fn state_file(mut self, path: impl Into<PathBuf>) -> Self {
-        let path = path.into();
-        self.state = Some(if path.is_dir() { path.join("state") } else { path });
-        self
-    }
-
-    // --- protocol
-
-    /// Selects the multicast settings for a LAN, with about a millisecond between members. This is
-    /// the default.
-    pub const fn lan(mut self) -> Self {
-        self.config.multicast = MulticastConfig::lan();
-        self
-    }
-
-    /// Selects the multicast settings for a WAN, with tens of milliseconds between members.
-    pub const fn wan(mut self) -> Self {
-        self.config.multicast = MulticastConfig::wan();
-        self
-    }
-
-    /// Replaces the entire protocol configuration. The datagram size and dissemination mode still
-    /// come from this builder's own settings and defaults.
-    pub fn config(mut self, config: Config) -> Self {
-        self.config = config;
-        self
-    }
-
-    /// The largest datagram this member makes. Default: [`DATAGRAM_BYTES_LOOPBACK`] if it is bound
-    /// to loopback and there is no relay, else [`DATAGRAM_BYTES_PATH`]. Unless this is set, fast
-    /// streams also use jumbo frames on hops where probes of that size get through.
-    pub const fn datagram_bytes(mut self, bytes: usize) -> Self {
-        self.datagram_bytes = Some(bytes);
-        self
-    }
-
-    /// Sets how new packets are spread to members. Default: IP multicast if
-    /// [`multicast`](Self::multicast) is set, else forwarding trees.
-    pub const fn dissemination(mut self, dissemination: Dissemination) -> Self {
-        self.dissemination = Some(dissemination);
-        self
-    }
-
-    /// The IP multicast group, usually [`MULTICAST_GROUP`], and the address of the interface that
-    /// sends and receives it. Members on one network find each other by it, without seeds.
-    pub const fn multicast(mut self, group: SocketAddrV4, interface: Ipv4Addr) -> Self {
-        self.multicast = Some(MulticastPath { group, interface });
-        self
-    }
-
-    /// Sets the maximum publish rate, and the burst size after an idle period. Default: 1 GiB/s, 1
-    /// MiB. Below the maximum, flow control finds the rate that most receivers sustain; without
-    /// their feedback, the default is 64 MiB/s. The burst should cover 2 ms at that rate, or timer
-    /// resolution limits the rate.
-    pub const fn pace(mut self, bytes_per_second: u64, burst_bytes: usize) -> Self {
-        self.config.multicast.send_rate = bytes_per_second;
-        self.config.multicast.send_burst_bytes = burst_bytes;
-        self
-    }
-
-    /// Disables flow control and publishes at the rate set by [`pace`](Self::pace). For
-    /// experiments, and for applications that throttle themselves on their receivers' replies.
-    pub const fn fixed_pace(mut self) -> Self {
-        self.config.fixed_pace = true;
-        self
-    }
-
-    /// Limits the total bytes per second that other members may send to this one. Default: 0, which
-    /// means no limit. Above the limit, the busier streams skip packets evenly, and those are
-    /// reported as gaps. Allow several times the usual traffic, to leave room for retransmissions.
-    pub const fn receive_rate_max(mut self, bytes_per_second: u64) -> Self {
-        self.config.multicast.receive_rate_max = bytes_per_second;
-        self
-    }
-
-    /// Sets how many incoming streams (one per sender and topic) are fully tracked. Default:
-    /// 65,536. Beyond that, lost packets of the quietest streams are reported as gaps.
-    pub const fn streams_max(mut self, streams: usize) -> Self {
-        self.config.multicast.streams_max = streams;
-        self
-    }
-
-    /// Sets the maximum number of members in a region, and of child zones in a zone. Default:
-    /// 4,096. Further ones are refused.
-    pub const fn region_max(mut self, members: usize) -> Self {
-        self.config.table.rows_max = members;
-        self
-    }
-
-    /// Sets how many signed member records (of region peers and all senders) are cached. Default:
-    /// 32,768. Beyond that, the oldest are evicted and fetched again when needed.
-    pub const fn members_max(mut self, members: usize) -> Self {
-        self.config.members.records_max = members;
-        self
-    }
-
-    /// Sets the size of the buffer that holds packets for retransmission. Retained messages may use
-    /// half of it. Default: 32 MiB.
-    pub const fn buffer_bytes_max(mut self, bytes: usize) -> Self {
-        self.config.multicast.buffer_bytes_max = bytes;
-        self
-    }
-
-    /// Sets the memory in which this node keeps the messages that it has published, for subscribers
-    /// that have missed them in an outage. With 0 it keeps none. Default: 32 MiB.
-    pub const fn history_bytes_max(mut self, bytes: usize) -> Self {
-        self.history.0 = bytes;
-        self
-    }
-
-    /// Sets for how long a message stays in this node's history at most. Default: 15 minutes.
-    pub const fn history_age_max(mut self, age: Duration) -> Self {
-        self.history.1 = age;
-        self
-    }
-
-    /// Sets the target probability that a given member misses a given message to `10^-nines`.
-    pub const fn reliability(mut self, nines: u8) -> Self {
-        self.config.multicast.reliability = Reliability { nines };
-        self
-    }
-
-    /// The most events and bytes that may wait for each subscriber. Further ones are dropped and
-    /// reported as [`Event::Lagged`](crate::Event::Lagged). Default: 131,072 events, 64 MiB of
-    /// messages.
-    pub const fn subscription_limits(mut self, events: usize, bytes: usize) -> Self {
-        self.limits = Limits { events, bytes };
-        self
-    }
-
-    /// Lowers the limit on cached unused topic names, so that a small simulation can reach it.
-    #[cfg(feature = "simulation")]
-    #[doc(hidden)]
-    pub const fn topic_names_max(mut self, names: usize) -> Self {
-        self.topic_names_max = Some(names);
-        self
-    }
-
-    /// Records everything that the member does to a file, for a replay. The file holds messages in
-    /// the clear, and no keys.
-    pub fn record(mut self, path: impl Into<PathBuf>) -> Self {
-        self.record = Some(path.into());
-        self
-    }
-
-    /// Rotates the fleet's shared encryption key once it is `time` old (at least 10 s). Requires
-    /// certificates, and access rules that let this member rotate. Default: never.
-    pub const fn rotate_every(mut self, time: Duration) -> Self {
-        self.config.link.rotate_every = time;
-        self
-    }
-
-    /// Drops received datagrams on purpose, each with this probability: for demonstrations. See
-    /// [`Node::drop_packets`], which changes it.
-    pub const fn drop_probability(mut self, probability: f64, seed: u64) -> Self {
-        self.drops = Some((probability, seed));
-        self
-    }
-
-    /// Sets when this member receives replies on separate ephemeral ports, which change every few
-    /// seconds. Default: while it is flooded with traffic. Other members must be able to reach
-    /// these ports as they reach the main one. If a firewall blocks them, the member detects that
-    /// and uses them only every other time. They are not used behind a relay, or if the member
-    /// binds one address and [advertises](Self::advertise) another.
-    pub const fn reply_ports(mut self, reply_ports: ReplyPorts) -> Self {
-        self.reply_ports = reply_ports;
-        self
-    }
-
-    /// Checks the values that need neither files nor sockets, without starting the member.
-    ///
-    /// # Errors
-    /// [`start`](Self::start) would refuse them.
-    pub fn check(mut self) -> Result<(), StartError> {
+impl Settings {
+    /// Checks the values that need neither files nor sockets.
+    pub(crate) fn check(mut self) -> Result<(), StartError> {
         if let Some(error) = self.bad_seed.take() {
             return Err(error.into());
         }
@@ -500,28 +167,16 @@ impl Builder {
         Ok(())
     }
 
-    pub(crate) fn with_unsaved_key(mut self, key: SigningKey) -> Self {
-        self.is_key_unsaved = true;
-        self.signing_key(key)
-    }
-
-    pub(crate) const fn for_agent(mut self) -> Self {
-        self.is_agent = true;
-        self
-    }
-
-    pub(crate) fn check_files(mut self) -> Result<(), StartError> {
-        self.load_signing_key()?;
+    pub(crate) fn check_files(mut self, check_owner: CheckOwner) -> Result<(), StartError> {
+        self.load_signing_key(check_owner)?;
         self.load_credentials()?;
         self.load_group_keys()?;
         Ok(())
     }
 
-    /// Starts the member, on the tokio runtime that this is called in.
-    ///
-    /// # Errors
-    /// A setting or the machine makes it impossible: see [`StartError`].
-    pub async fn start(mut self) -> Result<Node, StartError> {
+    /// Prepares the member's start. `check_owner` may refuse an identity for a state file, before
+    /// anything is written there.
+    pub(crate) async fn start(mut self, check_owner: CheckOwner) -> Result<Starting, StartError> {
         if let Some(error) = self.bad_seed.take() {
             return Err(error.into());
         }
@@ -531,9 +186,7 @@ impl Builder {
         let development = self.group_key.is_none() && !self.credentials.is_certified();
         let is_ephemeral = self.signing_key.is_none();
         let is_forgetful = self.signing_key.is_some() && self.state.is_none();
-        // A node whose identity changes at each start cannot resume from its stored log.
-        let store_file = self.state.as_deref().filter(|_| self.signing_key.is_some());
-        let store_file = store_file.map(store_owner::log_beside);
+        let durable_state = self.state.clone().filter(|_| self.signing_key.is_some());
         let fleet_name = self.fleet_name();
         let loopback = self.resolve_local_seeds().await;
         let dropper = self.dropper()?;
@@ -541,7 +194,7 @@ impl Builder {
         if development && self.user_key.is_none() {
             self.user_key = Some(UserKey::load()?);
         }
-        let signing_key = self.load_signing_key()?;
+        let signing_key = self.load_signing_key(check_owner)?;
         let state_lock = match &self.state {
             Some(state) => state_lock::acquire(state).await?,
             None => None,
@@ -619,17 +272,15 @@ impl Builder {
             .as_deref()
             .map(|state| FunctionFile::restore(state, &mut driver, clock.now(), &alarms));
         if let Some(state) = &self.state {
-            alarms.save_losses(state);
+            loss_file::open(state, &alarms);
         }
         let exchange = Arc::new(Exchange::new(rules, Names::new(self.topic_names_max), alarms));
         let shared = Shared {
             exchange: Arc::clone(&exchange),
             limits: self.limits,
             signer,
-            registry: Registry::default(),
             causes: Causes::default(),
-            services: services::Shared::default(),
-            store_file,
+            durable_state,
             fleet_name,
             has_agent_with_store: local_agent.as_ref().is_some_and(|it| it.mark.may_have_store()),
             directives_saved,
@@ -639,11 +290,6 @@ impl Builder {
             seeds: other_seeds,
             rejoin_users: Arc::default(),
             path_question: Default::default(),
-            rpc: rpc::Service::new(
-                clock,
-                env::random(),
-                self.state.as_deref().map(rpc::saved::SavedJobs::beside),
-            ),
             connections: Connections::new(clock, env::random()),
             state_lock: state_lock.as_ref().map(Arc::downgrade).unwrap_or_default(),
         };
@@ -653,16 +299,13 @@ impl Builder {
         let (reads, wanted_reads) = tokio::sync::mpsc::unbounded_channel();
         host.hub = Hub::new(exchange.names.clone()).with_history(reads, &exchange);
         let mut background = vec![Scoped::spawn(history::run(Arc::clone(&shared), wanted_reads))];
-        background.push(Scoped::spawn(rpc::saved::resume(Arc::clone(&shared))));
-        background.push(Scoped::spawn(rpc::overview::answer_calls(Arc::clone(&shared))));
         host.by_relay = relays.is_some();
         host.tunnel = relay.map(|relay| relay.keep(&mut background));
         host.wants_relay = host.tunnel.is_some();
         let prober = Prober::new(driver.node(), self.addressing(), seed);
         let (task, node_status) = Task::new(driver, host, clock, exchange, dropper, prober);
-        let task = task.with_directive_file(directive_file).with_function_file(function_file);
-        let task = task.with_layer(ConnectionLayer::new(&shared.connections, &shared.signer));
-        let task = task.with_layer(rpc::RpcLayer(Arc::clone(&shared)));
+        let mut task = task.with_directive_file(directive_file).with_function_file(function_file);
+        task.add_layer(ConnectionLayer::new(&shared.connections, &shared.signer));
         let seeds = (self.seeds.clone(), names);
         monitors::spawn(address, self.reached(bound), seeds, (&shared, &mut background));
         background
@@ -672,7 +315,7 @@ impl Builder {
         background.extend(names_file.map(|file| Scoped::spawn(file.keep_saved())));
         if let Some((marks, holds)) = watched {
             let credentials = self.credentials.clone();
-            background.push(Scoped::spawn(security::watch(
+            background.push(Scoped::spawn(monitors::credentials::watch(
                 credentials,
                 marks,
                 holds,
@@ -693,8 +336,8 @@ impl Builder {
         }
         let loan = loan.map(|loan| Scoped::spawn(loan.serve(self.multicast, Arc::clone(&shared))));
         background.push(Scoped::spawn(loopback.run(loan, Arc::clone(&shared))));
-        env::spawn(task.with(state_file, (state_lock, identity_lock), background).run());
-        Ok(Node::new(shared, node_status, known))
+        let task = task.with(state_file, (state_lock, identity_lock), background);
+        Ok(Starting { task, shared, status: node_status, info: known, clock, state: self.state })
     }
 
     // --- steps of a start
@@ -832,14 +475,14 @@ impl Builder {
 
     /// Loads the member's identity, and checks that the store's log is not another's. It must run
     /// before anything is written to the state directory.
-    fn load_signing_key(&self) -> Result<SigningKey, StartError> {
+    fn load_signing_key(&self, check_owner: CheckOwner) -> Result<SigningKey, StartError> {
         let key = match &self.signing_key {
             Some(Source::Value(key)) => key.clone(),
             Some(Source::File(path)) => SigningKey::load(path)?,
             None => return Ok(env::crypto::generate_key()),
         };
         if let Some(state) = &self.state {
-            store_owner::check_store_owner(state, Some(key.member_id()))?;
+            check_owner(state, Some(key.member_id()))?;
         }
         Ok(key)
     }

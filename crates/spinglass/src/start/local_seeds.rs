@@ -7,7 +7,7 @@
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 use super::local::is_of_this_machine;
-use super::{Builder, DATAGRAM_BYTES_PATH, agent};
+use super::{DATAGRAM_BYTES_PATH, Settings, agent};
 use crate::monitors::address_monitor::external_addresses;
 use crate::monitors::loopback::{Binding, LoopbackMonitor, wildcard_for};
 use crate::net::interfaces::{self, is_local, is_routable};
@@ -15,7 +15,7 @@ use crate::net::listeners::{self, Listener};
 use crate::net::seed::Seed;
 use crate::net::socket::route_to;
 
-impl Builder {
+impl Settings {
     /// Replaces seeds on loopback by the network addresses of their agents. A member that was given
     /// no address then binds as such an agent does.
     pub(super) async fn resolve_local_seeds(&mut self) -> LoopbackMonitor {

@@ -3,10 +3,10 @@
 use std::fmt;
 use std::sync::Arc;
 
-use super::Shared;
-use crate::pubsub::group::Group;
+use crate::pubsub::topic::TopicHandle;
+use crate::shared::Shared;
 
-/// A cloneable handle to a node for internal tasks. Unlike [`Node`](super::Node), it neither keeps
+/// A cloneable handle to a node for internal tasks. Unlike `Running`, it neither keeps
 /// the node running nor stops it on drop.
 #[derive(Clone)]
 pub(crate) struct NodeHandle(Arc<Shared>);
@@ -16,8 +16,8 @@ impl NodeHandle {
         Self(Arc::clone(shared))
     }
 
-    pub(crate) fn topic(&self, name: &str) -> Group {
-        Group::new(Arc::clone(&self.0), name)
+    pub(crate) fn topic(&self, name: &str) -> TopicHandle {
+        TopicHandle::new(Arc::clone(&self.0), name)
     }
 
     pub(crate) fn shared(&self) -> &Shared {
@@ -33,15 +33,18 @@ impl fmt::Debug for NodeHandle {
 
 #[cfg(test)]
 mod tests {
-    use crate::{Node, PublishError};
+    use crate::error::PublishError;
+    use crate::start::Settings;
 
     #[tokio::test]
     async fn a_handle_neither_stops_its_node_nor_keeps_it_running() {
-        let node = Node::builder().start().await.unwrap();
+        let node = Settings::default().start(|_, _| Ok(())).await.unwrap().run();
         let handle = node.handle();
         drop(handle.clone());
         handle.topic("news").flush().await.unwrap();
-        node.close().await.unwrap();
+        let mut status = node.status.clone();
+        drop(node);
+        while status.changed().await.is_ok() {}
         assert!(matches!(handle.topic("news").publish("late").await, Err(PublishError::Closed)));
     }
 }

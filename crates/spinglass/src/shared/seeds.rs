@@ -1,49 +1,16 @@
-//! The fleet as ordered groups and the store see it from one node.
+//! A node's seeds, and which of them are the node itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
 
-use spinglass_core::{Incarnation, MemberId, Node as CoreNode, internal};
-
-use crate::delivery::topics::id_of;
 use crate::net::interfaces;
 use crate::net::seed::HostPort;
-use crate::node::Shared;
-use crate::store::WANTED;
 
 /// The maximum number of its machine's addresses that a node with a wildcard address counts as its
 /// own.
 const LOCAL_ADDRESSES_MAX: usize = 16;
-
-/// A node's view of its fleet at one moment.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Fleet {
-    pub(crate) incarnation: Incarnation,
-    pub(crate) region: String,
-    /// Members in all regions, this one included. A node that is cut off still counts the others.
-    pub(crate) size: usize,
-    /// Whether the node knows other members, but has received nothing from them for some seconds.
-    pub(crate) is_cut_off: bool,
-    /// Whether the others accept another host with this member's identity, and refuse this one.
-    pub(crate) is_displaced: bool,
-    /// The other members of the region that run the store.
-    pub(crate) near_stores: Vec<MemberId>,
-    /// The remaining members of the region.
-    pub(crate) near_others: BTreeSet<MemberId>,
-    /// The number of members in the other zones in which some member runs the store.
-    pub(crate) far_stores: usize,
-    /// The longest round-trip time measured to any other member.
-    pub(crate) round_trip: Duration,
-    /// The configured seeds, in an order that is the same at all nodes that have them.
-    pub(crate) seeds: Vec<ConfiguredSeed>,
-    /// The members of the region, this one included, that advertise the address of a seed.
-    pub(crate) near_seeds: BTreeMap<SocketAddr, MemberId>,
-    /// The addresses at which this node receives.
-    pub(crate) own_addresses: BTreeSet<SocketAddr>,
-}
 
 /// An entry of a node's list of seeds.
 #[derive(Debug, Clone)]
@@ -52,57 +19,6 @@ pub(crate) struct ConfiguredSeed {
     pub(crate) name: String,
     /// The addresses that it stands for, sorted. A name that does not resolve has none.
     pub(crate) addresses: Vec<SocketAddr>,
-}
-
-impl Fleet {
-    /// The number of members in other regions.
-    pub(crate) fn far(&self) -> usize {
-        self.size.saturating_sub(1 + self.near_stores.len() + self.near_others.len())
-    }
-
-    /// A hash of the region's name, used as a failure domain: members with the same value may fail
-    /// together.
-    pub(crate) fn failure_domain(&self) -> u32 {
-        self.region.bytes().fold(0, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()))
-    }
-}
-
-impl Shared {
-    /// The present view of the fleet. `None` if the node is gone.
-    pub(crate) async fn fleet(&self) -> Option<Fleet> {
-        #[cfg(test)]
-        if crate::env::simulated::is_active() {
-            return crate::env::simulated::fleet();
-        }
-        let seeds = self.seeds.configured();
-        let mut own_addresses = lock(&self.seeds.local).clone();
-        self.inspect(move |node: &CoreNode| {
-            let is_seed = |address| seeds.iter().any(|seed| seed.addresses.contains(&address));
-            let near_seeds = node.members().filter(|it| is_seed(it.address));
-            let near_seeds = near_seeds.map(|it| (it.address, it.id)).collect();
-            own_addresses.insert(node.address());
-            let (near_stores, far_stores) = internal::subscribers(node, id_of(WANTED));
-            let mut near_others: BTreeSet<_> = node.members().skip(1).map(|it| it.id).collect();
-            for id in &near_stores {
-                near_others.remove(id);
-            }
-            Fleet {
-                incarnation: node.incarnation(),
-                region: node.table().region().to_string(),
-                size: node.member_count(),
-                is_cut_off: node.is_isolated(),
-                is_displaced: node.duplicate_incarnation().is_some(),
-                near_stores,
-                near_others,
-                far_stores,
-                round_trip: node.longest_rtt(),
-                seeds,
-                near_seeds,
-                own_addresses,
-            }
-        })
-        .await
-    }
 }
 
 /// A node's seeds, and which of them are the node itself.
@@ -124,6 +40,11 @@ pub(crate) struct Seeds {
 }
 
 impl Seeds {
+    /// All addresses by which others may name this node as their seed.
+    pub(crate) fn own_addresses(&self) -> BTreeSet<SocketAddr> {
+        lock(&self.local).clone()
+    }
+
     pub(crate) fn new(own: [SocketAddr; 2], addresses: &[SocketAddr], names: &[HostPort]) -> Self {
         let has_any = !addresses.is_empty() || !names.is_empty();
         let seeds = Self {
@@ -142,7 +63,8 @@ impl Seeds {
     /// Records the `given` seeds. Marks the `remembered` peer addresses as transient, unless they
     /// are among those or use the default or this node's port.
     pub(crate) fn remembering(self, remembered: &[SocketAddr], given: &[SocketAddr]) -> Self {
-        let is_usual = |port| port == crate::PORT || self.own.iter().any(|own| own.port() == port);
+        let is_usual =
+            |port| port == crate::defaults::PORT || self.own.iter().any(|own| own.port() == port);
         let others = remembered.iter().filter(|it| !given.contains(it) && !is_usual(it.port()));
         let incidental = others.copied().collect();
         Self { incidental, given: given.iter().copied().collect(), ..self }
@@ -185,7 +107,7 @@ impl Seeds {
         lock(&self.names).insert(name.clone(), addresses.into_iter().collect());
     }
 
-    fn configured(&self) -> Vec<ConfiguredSeed> {
+    pub(crate) fn configured(&self) -> Vec<ConfiguredSeed> {
         let mut seeds = Vec::new();
         for address in &self.given {
             seeds.push(ConfiguredSeed { name: address.to_string(), addresses: vec![*address] });

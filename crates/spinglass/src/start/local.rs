@@ -6,17 +6,18 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use super::Builder;
+use super::Settings;
 use super::agent::{self, Agent};
 use crate::account::key::UserKey;
 use crate::account::meeting_point;
 use crate::agent_mark::AgentMark;
 use crate::agent_socket::AgentSocket;
 use crate::alarms::Alarm;
+use crate::defaults::PORT;
 use crate::env;
 use crate::error::StartError;
 use crate::monitors::borrowed_port::{self, Bound};
-use crate::net::seed::{PORT, Seed};
+use crate::net::seed::Seed;
 use crate::net::socket::route_to;
 
 /// The alarm kind raised when the local agent uses a group key that this member lacks.
@@ -29,7 +30,7 @@ pub(super) struct LocalAgent {
     pub(super) mark: AgentMark,
 }
 
-impl Builder {
+impl Settings {
     /// Replaces the usual port on loopback by this account's own, if another account has it. A
     /// member without a group key could not talk to that account's members.
     pub(super) fn avoid_other_accounts(&mut self) {

@@ -4,9 +4,49 @@ use std::sync::Arc;
 
 use spinglass_core::{Draft, TopicId};
 
-use crate::node::Shared;
-use crate::rpc::Tracker;
+use super::{Shared, Tracker};
+use crate::pubsub::topic::Dispatch;
 use crate::runtime::inbox::{Caller, Refused};
+
+/// Passes the messages of topic handles to the queue groups too.
+#[derive(Debug)]
+pub(crate) struct Dispatcher {
+    shared: Arc<Shared>,
+    /// Counts the outcomes of this dispatcher's jobs apart from all others.
+    tracker: Option<Tracker>,
+}
+
+impl Dispatcher {
+    pub(crate) const fn new(shared: Arc<Shared>) -> Self {
+        Self { shared, tracker: None }
+    }
+
+    pub(crate) fn with_tracker(&self) -> Self {
+        Self { shared: Arc::clone(&self.shared), tracker: Some(Tracker::default()) }
+    }
+
+    pub(crate) const fn shared(&self) -> &Arc<Shared> {
+        &self.shared
+    }
+
+    pub(super) const fn tracker(&self) -> Option<&Tracker> {
+        self.tracker.as_ref()
+    }
+}
+
+impl Dispatch for Dispatcher {
+    fn dispatch(
+        &self,
+        name: &Arc<str>,
+        topic: TopicId,
+        draft: Draft,
+        caller: Caller,
+    ) -> Result<(), Refused> {
+        let (stream, tracker) = (Some(topic), self.tracker());
+        let message = Outgoing { topic: name, stream, draft, for_transient: None, tracker };
+        dispatch(&self.shared, message, caller)
+    }
+}
 
 /// A validated and authorized message, ready to be queued for multicast and for its topic's queue
 /// groups.
@@ -16,7 +56,7 @@ pub(crate) struct Outgoing<'a> {
     pub(crate) stream: Option<TopicId>,
     pub(crate) draft: Draft,
     /// An alternative encoding of the message for the
-    /// [transient](crate::rpc::QueuePolicy::Transient) queue groups of protocol gateways. If
+    /// [transient](super::QueuePolicy::Transient) queue groups of protocol gateways. If
     /// `None`, they receive the normal encoding.
     pub(crate) for_transient: Option<Draft>,
     pub(crate) tracker: Option<&'a Tracker>,

@@ -10,7 +10,6 @@ use spinglass_core::{Draft, Message, TopicId};
 
 use crate::delivery::counter_header::{count_of, with_count};
 use crate::error::TryPublishError;
-use crate::pubsub::group::Group;
 
 /// The name of the header that carries a causally ordered message's per-sender sequence number on
 /// its topic.
@@ -26,23 +25,26 @@ const ONLY: &str = "cause.only";
 const CAUSE_BYTES: usize = 16;
 const CAUSES_MAX: usize = 48;
 
+/// Publishes a message without waiting.
+type Offer<'a> = dyn Fn(Draft) -> Result<(), TryPublishError> + 'a;
+
 /// A compact id for one incarnation of a sender, derived from a prefix of its member id and unique
 /// within a topic.
-pub(super) type Tag = u64;
+pub(crate) type Tag = u64;
 
 /// A message's causal metadata: its sender, its per-sender sequence number, and the messages that
 /// it depends on.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(super) struct Cause {
-    pub(super) from: Tag,
-    pub(super) number: u64,
-    pub(super) after: Vec<(Tag, u64)>,
+pub(crate) struct Cause {
+    pub(crate) from: Tag,
+    pub(crate) number: u64,
+    pub(crate) after: Vec<(Tag, u64)>,
     /// Whether the message only carries causal dependencies, and is not delivered to the
     /// application.
-    pub(super) is_only: bool,
+    pub(crate) is_only: bool,
     /// Whether the message was published without causal headers, so that other messages cannot
     /// depend on it.
-    pub(super) is_plain: bool,
+    pub(crate) is_plain: bool,
 }
 
 /// A node's state for publishing in causal order, by topic: its next sequence number and pending
@@ -51,14 +53,14 @@ pub(super) struct Cause {
 pub(crate) struct Causes(Mutex<BTreeMap<TopicId, Arc<Sent>>>);
 
 impl Causes {
-    pub(super) fn of(&self, topic: TopicId) -> Arc<Sent> {
+    pub(crate) fn of(&self, topic: TopicId) -> Arc<Sent> {
         let mut topics = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         Arc::clone(topics.entry(topic).or_default())
     }
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Sent(Mutex<State>);
+pub(crate) struct Sent(Mutex<State>);
 
 #[derive(Debug, Default)]
 struct State {
@@ -72,23 +74,27 @@ struct State {
 impl Sent {
     /// Records a delivered message as a causal dependency of the next message that this node
     /// publishes.
-    pub(super) fn read(&self, from: Tag, number: u64) {
+    pub(crate) fn read(&self, from: Tag, number: u64) {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).read.insert(from, number);
     }
 
     /// Publishes a message that depends on all messages read so far. Dependencies that do not fit
     /// are sent first, in extra messages.
-    pub(super) fn publish(&self, group: &Group, message: &Draft) -> Result<(), TryPublishError> {
+    pub(crate) fn publish(
+        &self,
+        offer: &Offer<'_>,
+        message: &Draft,
+    ) -> Result<(), TryPublishError> {
         let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         while state.read.len() > CAUSES_MAX {
-            state.send(group, with(Draft::default(), ONLY, Value::Bool(true)))?;
+            state.send(offer, with(Draft::default(), ONLY, Value::Bool(true)))?;
         }
-        state.send(group, message.clone())
+        state.send(offer, message.clone())
     }
 }
 
 impl State {
-    fn send(&mut self, group: &Group, message: Draft) -> Result<(), TryPublishError> {
+    fn send(&mut self, offer: &Offer<'_>, message: Draft) -> Result<(), TryPublishError> {
         let causes: Vec<(Tag, u64)> =
             self.read.iter().take(CAUSES_MAX).map(|(from, number)| (*from, *number)).collect();
         let mut after = Vec::with_capacity(causes.len() * CAUSE_BYTES);
@@ -100,7 +106,7 @@ impl State {
         if !after.is_empty() {
             message = with(message, AFTER, Value::bytes(&after));
         }
-        group.try_publish(message)?;
+        offer(message)?;
         self.next += 1;
         for (from, _) in &causes {
             self.read.remove(from);
@@ -117,7 +123,7 @@ fn with(message: Draft, name: &str, value: Value) -> Draft {
 
 /// Parses a message's sequence number and causal dependencies from its headers; `None` if it has no
 /// causal headers.
-pub(super) fn cause_of(message: &Message) -> Option<Cause> {
+pub(crate) fn cause_of(message: &Message) -> Option<Cause> {
     let number = count_of(message, NUMBER)?;
     let after = match message.headers.get(AFTER) {
         Some(Value::Bytes(after)) => after.chunks_exact(CAUSE_BYTES).map(read_one).collect(),
@@ -138,7 +144,7 @@ fn read_one(mut bytes: &[u8]) -> (Tag, u64) {
 
 /// Derives the 64-bit tag that identifies a message's sender and incarnation in causal
 /// dependencies.
-pub(super) fn tag_of(message: &Message) -> Tag {
+pub(crate) fn tag_of(message: &Message) -> Tag {
     let stream = &message.stream;
     let mut name = Bytes::copy_from_slice(&stream.sender.0);
     name.get_u64_le() ^ stream.incarnation.0.rotate_left(32)
@@ -147,23 +153,26 @@ pub(super) fn tag_of(message: &Message) -> Tag {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{Event, Node, Wanted};
 
-    #[tokio::test]
-    async fn a_long_causal_dependency_list_is_split_across_messages() {
-        let node = Node::builder().start().await.unwrap();
-        let group = node.group("chat");
-        let mut incoming = group.subscribe_to(Wanted::live().with_own());
-        let sent = Causes::default().of(group.topic());
+    #[test]
+    fn a_long_causal_dependency_list_is_split_across_messages() {
+        let (sent, published) = (Sent::default(), Mutex::new(Vec::new()));
         (0..100).for_each(|from| sent.read(from, from + 7));
+        let offer = |draft: Draft| {
+            draft.check().unwrap();
+            published.lock().unwrap().push(draft);
+            Ok(())
+        };
         let headers = with(Draft::from("yes"), "note", Value::text(&"x".repeat(190)));
-        sent.publish(&group, &headers).unwrap();
+        sent.publish(&offer, &headers).unwrap();
         let (mut named, mut last) = (Vec::new(), Cause { is_only: true, ..Cause::default() });
-        while last.is_only {
-            let Some(Event::Message(message)) = incoming.next().await else { continue };
-            last = cause_of(&message).unwrap();
+        for Draft { headers, payload } in published.into_inner().unwrap() {
+            assert!(last.is_only, "the message itself comes last");
+            let (stream, first) = Default::default();
+            last = cause_of(&Message { stream, first, last: first, headers, payload }).unwrap();
             named.extend(last.after.clone());
         }
+        assert!(!last.is_only);
         assert_eq!(named, (0..100).map(|from| (from, from + 7)).collect::<Vec<_>>());
         assert_eq!(last.number, 2);
     }
