@@ -43,8 +43,8 @@ jobs:
         # Every seeded test with all its seeds, and two models with many more.
         command:
           - cargo xtask nightly seeds
-          - SEEDS=0..10000 cargo xtask nightly seeds spinglass --lib store::simulation::random
-          - SEEDS=0..10000 cargo xtask nightly seeds spinglass-agent --lib broker::state::simulation
+          - SEEDS=0..10000 cargo xtask nightly seeds spinglass-store --lib store::simulation::random
+          - SEEDS=0..10000 cargo xtask nightly seeds spinglass-mqtt --lib state::simulation
     steps:
       - uses: actions/checkout@v4
       - uses: taiki-e/install-action@nextest

@@ -2,4 +2,4 @@
 
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|bytes: &[u8]| spinglass_agent::broker::exercise(bytes));
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| spinglass_mqtt::exercise(bytes));

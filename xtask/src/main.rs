@@ -9,6 +9,7 @@ mod checks;
 mod clients;
 mod console;
 mod count;
+mod cycles;
 mod deb;
 mod macos;
 mod nightly;

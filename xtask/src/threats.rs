@@ -294,7 +294,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         defence: "what is read is checked, and no member depends on it",
         bug: "memory_unchecked",
         test: test(
-            "spinglass",
+            "spinglass-node",
             "",
             "runtime::state_file::tests::the_peer_file_round_trips_and_any_corruption_is_detected",
         ),
@@ -305,7 +305,7 @@ pub(crate) const THREATS: [Threat; 26] = [
         defence: "the number of the last incarnation is also on disk, and rises",
         bug: "life_by_clock",
         test: test(
-            "spinglass",
+            "spinglass-node",
             "",
             "runtime::incarnation::tests::incarnations_increase_even_if_the_clock_does_not",
         ),

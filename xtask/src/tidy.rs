@@ -9,7 +9,7 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
 use crate::shell::{cargo, root};
-use crate::{bars, pages, supply};
+use crate::{bars, cycles, pages, supply};
 
 /// The name of a source tidiness check, and the violations that it found.
 pub(crate) type Checked = (&'static str, Vec<String>);
@@ -24,10 +24,25 @@ const EDGES: &[(&str, &[&str])] = &[
     ("spinglass-sim", &["spinglass-core", "spinglass-crypto"]),
     ("spinglass-lab", &["spinglass-core", "spinglass-sim"]),
     ("spinglass-relay", &["spinglass-core", "spinglass-crypto"]),
-    ("spinglass", &["spinglass-core", "spinglass-crypto", "spinglass-order", "spinglass-relay"]),
-    ("spinglass-agent", &["spinglass"]),
+    ("spinglass-node", &["spinglass-core", "spinglass-crypto", "spinglass-relay"]),
+    (
+        "spinglass-store",
+        &["spinglass-core", "spinglass-crypto", "spinglass-node", "spinglass-order"],
+    ),
+    (
+        "spinglass",
+        &[
+            "spinglass-core",
+            "spinglass-crypto",
+            "spinglass-node",
+            "spinglass-relay",
+            "spinglass-store",
+        ],
+    ),
+    ("spinglass-mqtt", &["spinglass"]),
+    ("spinglass-agent", &["spinglass", "spinglass-mqtt"]),
     ("spinglass-python", &["spinglass"]),
-    ("spinglass-doors", &["spinglass", "spinglass-agent"]),
+    ("spinglass-doors", &["spinglass", "spinglass-agent", "spinglass-mqtt"]),
     (
         "spinglass-cli",
         &[
@@ -41,6 +56,7 @@ const EDGES: &[(&str, &[&str])] = &[
             "spinglass",
             "spinglass-agent",
             "spinglass-doors",
+            "spinglass-mqtt",
         ],
     ),
     (
@@ -77,6 +93,9 @@ const TEST_EDGES: &[(&str, &str)] = &[
     ("spinglass-sim", "spinglass"),
     ("spinglass-core", "spinglass-crypto"),
     ("spinglass-agent", "spinglass-core"),
+    ("spinglass-mqtt", "spinglass-core"),
+    ("spinglass-node", "spinglass-sim"),
+    ("spinglass-simtest", "spinglass-mqtt"),
     ("spinglass-doors", "spinglass-core"),
     ("spinglass-core", "spinglass-sim"),
     ("spinglass-guard", "spinglass-core"),
@@ -135,10 +154,6 @@ const LABORATORY: &str = "crates/spinglass-cli/src/bin/spinglass-lab.rs";
 /// core must not use.
 const FORBIDDEN_IN_CORE: [&str; 5] = ["::now()", "random()", "thread::", "std::time", "std::net"];
 
-/// The library's higher-level modules, which its `runtime` module must not depend on.
-const LAYERS: [&str; 8] =
-    ["connection", "gateway", "items", "node", "ordered", "rpc", "services", "store"];
-
 /// The task and time APIs that simulated code must not use directly, since they bypass
 /// `spinglass::env` and so the deterministic simulation.
 const FORBIDDEN_IN_SIMULATED: [&str; 6] = [
@@ -149,11 +164,19 @@ const FORBIDDEN_IN_SIMULATED: [&str; 6] = [
     "SystemTime::now",
     "std::time::Instant",
 ];
+/// The sources that run under a seed.
+const SIMULATED: [&str; 5] = [
+    "crates/spinglass/src",
+    "crates/spinglass-node/src",
+    "crates/spinglass-store/src",
+    "crates/spinglass-mqtt/src",
+    "crates/spinglass-agent/src",
+];
 /// The parts of the library and the agent that the simulation does not run.
 const NOT_SIMULATED: [&str; 9] = [
     "src/env/",
     "src/adhoc/",
-    "src/builder/agent.rs",
+    "src/start/agent.rs",
     "src/child.rs",
     "src/services/http_check.rs",
     "src/services/probe.rs",
@@ -177,7 +200,7 @@ pub(crate) fn all() -> Result<Vec<Checked>> {
         ("retired words stay rare", retired_words(&files)),
         ("the core knows no outside world", each(&files, core_is_pure)),
         ("a seed decides a run", each(&files, uses_only_env)),
-        ("the runtime names no layer", each(&files, runtime_names_no_layer)),
+        ("no folders import each other", cycles::faults(&files)),
         ("the agent knows no laboratory", each(&files, agent_is_without_laboratory)),
         ("every setting is explained", settings_in_operating()?),
         ("every test is run", forgotten_tests(&files)),
@@ -356,8 +379,7 @@ fn core_is_pure(source: &Source) -> Vec<String> {
 }
 
 fn uses_only_env(source: &Source) -> Vec<String> {
-    let is_simulated =
-        source.is_in("crates/spinglass/src") || source.is_in("crates/spinglass-agent/src");
+    let is_simulated = SIMULATED.iter().any(|folder| source.is_in(folder));
     if !is_simulated
         || NOT_SIMULATED.iter().any(|part| source.path.to_string_lossy().contains(part))
     {
@@ -377,17 +399,6 @@ fn uses_only_env(source: &Source) -> Vec<String> {
         Some(source.fault(*line, &format!("uses {word}: go through spinglass::env")))
     });
     faults.collect()
-}
-
-fn runtime_names_no_layer(source: &Source) -> Vec<String> {
-    if !source.is_in("crates/spinglass/src/runtime") {
-        return Vec::new();
-    }
-    let found = source.production_lines().filter_map(|(line, text)| {
-        let layer = LAYERS.into_iter().find(|layer| text.contains(&format!("crate::{layer}")))?;
-        Some(source.fault(line, &format!("uses {layer}: go through runtime/layer.rs")))
-    });
-    found.collect()
 }
 
 fn agent_is_without_laboratory(source: &Source) -> Vec<String> {

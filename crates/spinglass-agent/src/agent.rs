@@ -7,11 +7,11 @@ use spinglass::{Node, Store};
 
 use crate::attributes::UserAttributes;
 use crate::bans::GuardSlot;
-use crate::broker::Broker;
 use crate::guard_items::GuardItems;
 use crate::history::Recorder;
 use crate::services::Registry;
 use crate::{Error, ErrorKind, Result};
+use spinglass_mqtt::Broker;
 
 /// A handle to a running agent: its gossip node, key-value store, service registry and event
 /// history. Clones share them.

@@ -87,6 +87,18 @@ impl From<Closed> for Error {
     }
 }
 
+impl From<spinglass_mqtt::StartError> for Error {
+    fn from(error: spinglass_mqtt::StartError) -> Self {
+        let kind = match error {
+            spinglass_mqtt::StartError::Items(error) => return error.into(),
+            spinglass_mqtt::StartError::Table(error) => return error.into(),
+            spinglass_mqtt::StartError::Denied => ErrorKind::Denied,
+            spinglass_mqtt::StartError::Unreadable { .. } => ErrorKind::Invalid,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
 impl From<PathError> for Error {
     fn from(error: PathError) -> Self {
         Self::new(ErrorKind::Invalid, error.to_string())

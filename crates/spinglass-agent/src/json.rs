@@ -4,31 +4,13 @@ use std::borrow::Cow;
 
 use serde::Serialize;
 use serde_json::{Map, Value as Json};
+pub use spinglass::internal::to_json;
 use spinglass::{Row, Value};
 
 /// The error for JSON that cannot be converted to a table value, such as an object.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a value is null, true, false, a number, text or a list of these")]
 pub struct InvalidValue;
-
-/// Converts a table value to JSON. Times become ISO 8601 strings, bytes hexadecimal strings, and
-/// non-finite numbers strings.
-#[must_use]
-pub fn to_json(value: &Value) -> Json {
-    match value {
-        Value::Null => Json::Null,
-        Value::Bool(truth) => Json::Bool(*truth),
-        Value::Int(number) => Json::from(*number),
-        Value::Float(number) => {
-            let number = number.get();
-            serde_json::Number::from_f64(number)
-                .map_or_else(|| Json::String(number.to_string()), Json::Number)
-        }
-        Value::Text(text) => Json::from(&**text),
-        Value::List(items) => Json::Array(items.iter().map(to_json).collect()),
-        Value::Time(_) | Value::Bytes(_) => Json::String(value.to_string()),
-    }
-}
 
 /// Converts a table row to a JSON object, keyed by attribute name.
 #[must_use]

@@ -11,7 +11,6 @@ mod agent;
 pub mod atomic_file;
 mod attributes;
 pub mod bans;
-pub mod broker;
 mod caller;
 pub mod child;
 pub mod duration;

@@ -22,7 +22,7 @@ use crate::help::heading;
 /// agent.
 const SOURCE: &str = "spinglass";
 /// The module excluded from logging, since CLI commands report its errors themselves.
-const REPORTED_BY_COMMANDS: &str = "spinglass::builder";
+const REPORTED_BY_COMMANDS: &str = "spinglass_node::start";
 
 /// The format of log lines.
 #[derive(Debug, Clone, Copy, ValueEnum)]

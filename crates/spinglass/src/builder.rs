@@ -7,15 +7,15 @@ use std::time::Duration;
 use spinglass_core::{Config, Dissemination, MulticastConfig, Reliability};
 use spinglass_crypto::{GroupKeys, SigningKey};
 
-use crate::delivery::subscription::Limits;
-use crate::error::StartError;
-use crate::net::relay::PathChoice;
-use crate::net::reply_ports::ReplyPorts;
-use crate::net::seed::Seed;
-use crate::net::socket::MulticastPath;
 use crate::node::Node;
-use crate::start::{Settings, Source};
-use crate::store::check_store_owner;
+use spinglass_node::delivery::subscription::Limits;
+use spinglass_node::error::StartError;
+use spinglass_node::net::relay::PathChoice;
+use spinglass_node::net::reply_ports::ReplyPorts;
+use spinglass_node::net::seed::Seed;
+use spinglass_node::net::socket::MulticastPath;
+use spinglass_node::start::{Settings, Source};
+use spinglass_store::store::check_store_owner;
 
 /// Configures and starts a member of the fleet. Created by [`Node::builder`].
 #[derive(Debug, Default)]
@@ -34,7 +34,7 @@ impl Node {
 impl Builder {
     // --- address
 
-    /// Sets the UDP address to bind. Default: 127.0.0.1 at any port, or at [`PORT`](crate::defaults::PORT) if
+    /// Sets the UDP address to bind. Default: 127.0.0.1 at any port, or at [`PORT`](spinglass_node::defaults::PORT) if
     /// that is a [seed](Self::seeds) and free, held temporarily as with [`borrow`](Self::borrow).
     /// A member with a key leaves that default for the network if its fleet has other machines.
     pub const fn bind(mut self, address: SocketAddr) -> Self {

@@ -8,10 +8,10 @@ use spinglass_core::directives::{Body, Directive, NewDirective};
 use spinglass_core::internal::{awaits_directives, directives_revision};
 use spinglass_core::table::TableRow;
 
-use crate::env::{sleep, timeout};
-use crate::error::{Closed, DirectiveError};
-use crate::runtime::status::NodeStatus;
-use crate::shared::Shared;
+use spinglass_node::env::{sleep, timeout};
+use spinglass_node::error::{Closed, DirectiveError};
+use spinglass_node::runtime::status::NodeStatus;
+use spinglass_node::shared::Shared;
 
 /// How long the issuer of a directive waits for the lists and rules of earlier ones. The wait has a
 /// bound so that a member can be banned whose list never arrives.

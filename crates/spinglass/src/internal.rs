@@ -8,25 +8,26 @@ use spinglass_crypto::{GroupKeys, KeyError, SigningKey};
 
 pub use spinglass_crypto::{read_pem, text_of};
 
-use crate::account::key::UserKey;
-pub use crate::account::{
+pub use crate::directives::unsaved_directives;
+use crate::gateway::Gateway;
+pub use crate::json::to_json;
+use crate::rpc::overview;
+pub use crate::rpc::overview::{QueueGroup, QueueOverview};
+use crate::{Builder, Group, Node, StartError, Table, TableError};
+use spinglass_node::account::key::UserKey;
+pub use spinglass_node::account::{
     create_private_directory, machine_directory, meeting_point, note_hardware, state_home,
     tcp_client_user,
 };
-pub use crate::agent_mark::AgentMark;
-pub use crate::delivery::past::{StreamPosition, stream_key};
-pub use crate::delivery::topics::id_of as topic_id;
-pub use crate::directives::unsaved_directives;
-use crate::gateway::Gateway;
-pub use crate::member_names::MemberNames;
-pub use crate::ordered::{Histogram, Measurements};
-use crate::rpc::overview;
-pub use crate::rpc::overview::{QueueGroup, QueueOverview};
-pub use crate::runtime::state_lock::is_held as is_state_in_use;
-pub use crate::store::{
+pub use spinglass_node::agent_mark::AgentMark;
+pub use spinglass_node::delivery::past::{StreamPosition, stream_key};
+pub use spinglass_node::delivery::topics::id_of as topic_id;
+pub use spinglass_node::member_names::MemberNames;
+pub use spinglass_node::runtime::state_lock::is_held as is_state_in_use;
+pub use spinglass_store::ordered::{Histogram, Measurements};
+pub use spinglass_store::store::{
     KeeperState, LockSession, StoreDetails, check_store_owner, is_stopping, store_details,
 };
-use crate::{Builder, Group, Node, StartError, Table, TableError};
 
 /// Loads a member's keys, certificates and rules as a start does, and changes nothing.
 ///

@@ -2,6 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use serde_json::Value as Json;
+use spinglass_core::table::Value;
+
 use crate::rpc::{Job, Reply};
 use crate::{Draft, Message};
 
@@ -41,3 +44,22 @@ macro_rules! json_payloads {
 }
 
 json_payloads!(Draft, Job, Message, Reply);
+
+/// Converts a table value to JSON. Times become ISO 8601 strings, bytes hexadecimal strings, and
+/// non-finite numbers strings.
+#[must_use]
+pub fn to_json(value: &Value) -> Json {
+    match value {
+        Value::Null => Json::Null,
+        Value::Bool(truth) => Json::Bool(*truth),
+        Value::Int(number) => Json::from(*number),
+        Value::Float(number) => {
+            let number = number.get();
+            serde_json::Number::from_f64(number)
+                .map_or_else(|| Json::String(number.to_string()), Json::Number)
+        }
+        Value::Text(text) => Json::from(&**text),
+        Value::List(items) => Json::Array(items.iter().map(to_json).collect()),
+        Value::Time(_) | Value::Bytes(_) => Json::String(value.to_string()),
+    }
+}

@@ -67,82 +67,30 @@
 //!  Subscription ◀── Queue ◀── └──────┘ ─▶ recording, if asked for
 //! ```
 
-mod account;
 pub mod adhoc;
-mod agent_mark;
-#[doc(hidden)]
-pub mod agent_socket;
-mod alarms;
 mod builder;
-mod connection;
-mod defaults;
-mod delivery;
 mod directives;
-#[doc(hidden)]
-pub mod env;
-mod error;
 #[doc(hidden)]
 pub mod gateway;
 mod group;
-mod handle;
-mod history;
 #[doc(hidden)]
 pub mod internal;
 pub mod items;
 mod json;
-mod member_names;
-mod monitors;
-mod net;
 mod node;
-mod ordered;
 mod partitions;
-mod pubsub;
 pub mod rpc;
-mod runtime;
-mod security;
 mod services;
-mod shared;
-mod start;
-mod stats;
-#[doc(hidden)]
-pub mod storage;
-mod store;
 mod table;
-mod view_sync;
 
-pub use alarms::Alarm;
 pub use builder::Builder;
-pub use defaults::{DATAGRAM_BYTES_LOOPBACK, DATAGRAM_BYTES_PATH, MULTICAST_GROUP, PORT};
-pub use delivery::event::{Event, Lagged};
-pub use delivery::loss::Loss;
-pub use delivery::options::Wanted;
-pub use delivery::subscription::Subscription;
-pub use delivery::topics::Topic;
 pub use directives::{Directives, StandingDirective};
-pub use error::{
-    Closed, DirectiveError, PublishError, SeedError, StartError, TableError, TryPublishError,
-    Unsent,
-};
 pub use group::{Group, TopicHandle};
 pub use json::{JsonPayload, json};
-pub use net::relay::PathChoice;
-pub use net::reply_ports::ReplyPorts;
-pub use net::seed::{HostPort, Seed};
-pub use net::traffic::Traffic;
 pub use node::{Node, WaitError};
-pub use ordered::{
-    BadState, Founders, Ordered, OrderedBuilder, OrderedError, OrderedEvent, OrderedEvents,
-    OrderedMessage, OrderedStatus, OrderedView, Position, Replicated, STATE_BYTES_MAX, Sent,
-    StateMachine, Survivors, Witness,
-};
 pub use partitions::{
     Assignment, Duty, Layout, PartitionError, PartitionHooks, Partitions, Role, Route, Server, Step,
 };
-pub use pubsub::causal::{Causal, CausalSender};
-pub use pubsub::groups::Groups;
-pub use pubsub::sightings::{Sighting, Sightings};
-pub use security::SecurityError;
-pub use security::policy::{PolicyError, PolicyFile};
 pub use services::{
     BadService, Catalogue, Contact, Health, Instance, Instances, Lookup, Offer, PolicyInForce,
     SERVICES_MAX, Service, ServiceError, ServicePolicy, Services, SqlPolicy,
@@ -165,20 +113,49 @@ pub use spinglass_core::{
     Sequence, Start, StreamId, TooLarge, TopicId,
 };
 pub use spinglass_crypto::{GroupKeys, KeyError, SigningKey};
+pub use spinglass_node::alarms::Alarm;
+pub use spinglass_node::defaults::{
+    DATAGRAM_BYTES_LOOPBACK, DATAGRAM_BYTES_PATH, MULTICAST_GROUP, PORT,
+};
+pub use spinglass_node::delivery::event::{Event, Lagged};
+pub use spinglass_node::delivery::loss::Loss;
+pub use spinglass_node::delivery::options::Wanted;
+pub use spinglass_node::delivery::subscription::Subscription;
+pub use spinglass_node::delivery::topics::Topic;
+pub use spinglass_node::error::{
+    Closed, DirectiveError, PublishError, SeedError, StartError, TableError, TryPublishError,
+    Unsent,
+};
+pub use spinglass_node::net::relay::PathChoice;
+pub use spinglass_node::net::reply_ports::ReplyPorts;
+pub use spinglass_node::net::seed::{HostPort, Seed};
+pub use spinglass_node::net::traffic::Traffic;
+pub use spinglass_node::pubsub::causal::{Causal, CausalSender};
+pub use spinglass_node::pubsub::groups::Groups;
+pub use spinglass_node::pubsub::sightings::{Sighting, Sightings};
+pub use spinglass_node::security::SecurityError;
+pub use spinglass_node::security::policy::{PolicyError, PolicyFile};
+pub use spinglass_node::stats::{RuntimeStats, Stats};
 pub use spinglass_relay::{RelayError, RelayUrl, TunnelStats, UrlError};
-pub use stats::{RuntimeStats, Stats};
-pub use store::{
+pub use spinglass_store::ordered::{
+    BadState, Founders, Ordered, OrderedBuilder, OrderedError, OrderedEvent, OrderedEvents,
+    OrderedMessage, OrderedStatus, OrderedView, Position, Replicated, STATE_BYTES_MAX, Sent,
+    StateMachine, Survivors, Witness,
+};
+pub use spinglass_store::store::{
     Availability, Entry, Guard, Holder, InvalidRole, InvalidSnapshot, KEY_BYTES_MAX, KeyChange,
     LOCK_GRACE, Lock, LockOptions, Locked, STORE_BYTES_MAX, Snapshot, Store, StoreError, StoreId,
     StoreOptions, StoreReport, StoreRole, VALUE_BYTES_MAX, VotingRole, Watch, WatchEvent,
 };
+pub use spinglass_store::view_sync::{Synchronous, SynchronousEvent, SynchronousMessage};
 pub use table::{Hosts, SummaryFunction, Table, Zone, ZoneRow};
-pub use view_sync::{Synchronous, SynchronousEvent, SynchronousMessage};
 
 // Details that applications need not name.
 #[doc(hidden)]
 pub use node::Absent;
 #[doc(hidden)]
-pub use runtime::record::RecordingCrypto;
-#[doc(hidden)]
 pub use services::{SERVICES_ATTRIBUTE, drawn, needs_others, usable, weighed};
+#[doc(hidden)]
+pub use spinglass_node::runtime::record::RecordingCrypto;
+#[doc(hidden)]
+pub use spinglass_node::{agent_socket, env, storage};

@@ -13,11 +13,11 @@ use spinglass_core::table::{
 use spinglass_core::{Driver, Node as CoreNode, Now};
 use tokio::sync::{oneshot, watch};
 
-use crate::env;
-use crate::error::{Closed, TableError};
-use crate::runtime::inbox::Command;
-use crate::runtime::status::NodeStatus;
-use crate::shared::Shared;
+use spinglass_node::env;
+use spinglass_node::error::{Closed, TableError};
+use spinglass_node::runtime::inbox::Command;
+use spinglass_node::runtime::status::NodeStatus;
+use spinglass_node::shared::Shared;
 
 /// How long [`Table::zone`] and [`Table::query`] wait for other agents: enough for a few attempts
 /// at each zone level of a fleet of a million machines.

@@ -33,7 +33,8 @@ const SIMULATED: [&str; 3] = ["test", "--package", "spinglass-sim"];
 /// The name prefix of the patches that inject bugs into the store.
 const STORE: &str = "store_";
 /// The cargo arguments that run the store's simulation tests.
-const STORE_SEEDS: [&str; 5] = ["test", "--package", "spinglass", "--lib", "store::simulation::"];
+const STORE_SEEDS: [&str; 5] =
+    ["test", "--package", "spinglass-store", "--lib", "store::simulation::"];
 
 /// Builds the code with each deliberate protocol bug in turn, and returns whether the tests catch
 /// all of them.

@@ -13,13 +13,13 @@ use rustix::process::{Resource, getrlimit};
 use serde::Serialize;
 use serde_json::Value as Json;
 use spinglass::{Availability, DATAGRAM_BYTES_PATH, PORT};
-use spinglass_agent::broker::BrokerStats;
 use spinglass_agent::escape::plain;
 use spinglass_agent::internal::{Level, Reason};
 use spinglass_agent::types::{PathInfo, ZoneInfo};
 use spinglass_core::table::VIA;
 use spinglass_crypto::certificates::load_chain;
 use spinglass_crypto::{GroupKeys, SigningKey};
+use spinglass_mqtt::BrokerStats;
 
 use super::status::{Report, services_line};
 use crate::daemon::reachability::SILENT_PEERS;

@@ -30,12 +30,12 @@ use futures_util::future::OptionFuture;
 use serde::Serialize;
 use spinglass::{Node, StartError, Store, Table, Value};
 use spinglass_agent::Agent;
-use spinglass_agent::broker::Broker;
 use spinglass_agent::events::{keep_logging_with_names, subscribe};
 use spinglass_agent::guard_items::GuardItems;
 use spinglass_agent::services::{Registry, RegistryError};
 use spinglass_doors::dns::Counts;
 use spinglass_doors::{http, sql, traces};
+use spinglass_mqtt::Broker;
 use tokio::net::TcpListener;
 use tokio::task::JoinSet;
 
@@ -255,7 +255,9 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     let registry = Registry::new(&node, store.clone(), join.state_sibling(".services"));
     let (file, limits) = (join.state_sibling(".mqtt"), options.mqtt_options.limits());
     let broker = match mqtt {
-        Some(_) => Some(Broker::start_with(&node, file, limits).await?),
+        Some(_) => Some(
+            Broker::start_with(&node, file, limits).await.map_err(spinglass_agent::Error::from)?,
+        ),
         None => None,
     };
     let agent = agent.with_store(store.clone()).with_registry(registry.clone()).with_broker(broker);

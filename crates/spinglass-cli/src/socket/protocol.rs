@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 use spinglass::Route;
 use spinglass::internal::{LockSession, MemberNames};
 use spinglass_agent::bans::BanInfo;
-use spinglass_agent::broker::BrokerStats;
 use spinglass_agent::history::FailedMachineInfo;
 use spinglass_agent::items::ItemUpdate;
 use spinglass_agent::kv::Update;
@@ -22,6 +21,7 @@ use spinglass_agent::types::{
     ZoneInfo,
 };
 use spinglass_guard::protocol::GuardAck;
+use spinglass_mqtt::BrokerStats;
 
 use super::items::{ItemWrite, Selection, Written};
 use super::requests::{Call, JobInfo, Jobs, Offer};

@@ -7,7 +7,7 @@ use prometheus_client::metrics::counter::ConstCounter;
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
 use serde::{Deserialize, Serialize};
-use spinglass_agent::broker::{Broker, BrokerStats, ClientInfo};
+use spinglass_mqtt::{Broker, BrokerStats, ClientInfo};
 
 use super::{Api, Problem};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use spinglass_agent::broker::Rights;
+use spinglass_mqtt::Rights;
 use tokio::sync::watch;
 use tokio_rustls::rustls::ServerConfig;
 

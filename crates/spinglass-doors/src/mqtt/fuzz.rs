@@ -1,6 +1,6 @@
 //! The body of the fuzz target `mqtt`. It is here because the codec is private.
 
-use spinglass_agent::broker::{Message, PACKET_BYTES_MAX};
+use spinglass_mqtt::{Message, PACKET_BYTES_MAX};
 
 use super::packet::{
     Encoder, Fault, Header, Outgoing, Packet, Version, decode, decode_connect, kind,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use spinglass_agent::broker::{Client, Message, Refusal};
+use spinglass_mqtt::{Client, Message, Refusal};
 
 use super::packet::{Encoder, Fault, Packet, Reason, Subscribe, Version, kind};
 use super::{End, Server};

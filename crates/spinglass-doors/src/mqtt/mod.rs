@@ -1,7 +1,7 @@
 //! MQTT 3.1.1 and 5 by TCP, TLS and WebSocket: the front end of [`Broker`].
 //!
 //! ```text
-//!  accept ─▶ handshake ─▶ connection ─▶ handler ─▶ spinglass_agent::broker
+//!  accept ─▶ handshake ─▶ connection ─▶ handler ─▶ spinglass_mqtt
 //!            transport,   turns,        packets    sessions, routing,
 //!            access       keep-alive    to calls   retained messages
 //! ```
@@ -32,7 +32,7 @@ use std::time::Duration;
 
 use spinglass::Alarm;
 use spinglass_agent::Agent;
-use spinglass_agent::broker::{Broker, Refusal};
+use spinglass_mqtt::{Broker, Refusal};
 use tokio::net::TcpListener;
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, watch};
 use tokio::task::JoinSet;

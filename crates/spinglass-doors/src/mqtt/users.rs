@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use serde::Deserialize;
-use spinglass_agent::broker::{Rights, UserLimits};
+use spinglass_mqtt::{Rights, UserLimits};
 use toml::Spanned;
 
 use super::password::PasswordHash;

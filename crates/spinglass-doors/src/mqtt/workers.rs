@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use spinglass_agent::broker::Refusal;
+use spinglass_mqtt::Refusal;
 use tokio::sync::Semaphore;
 
 use super::packet::Fault;

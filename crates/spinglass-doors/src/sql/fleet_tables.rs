@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use rusqlite::types::Value as Cell;
 use spinglass::{Instance, Instances, Node, PartitionError, Partitions, Store, Time, Value};
 use spinglass_agent::bans::BanInfo;
-use spinglass_agent::broker::{Broker, ClientInfo};
 use spinglass_agent::internal::{self, QueueInfo};
 use spinglass_agent::ordered::GroupInfo;
 use spinglass_agent::types::{EntryInfo, LockInfo, ValueInfo};
 use spinglass_agent::{Agent, Result, machines};
+use spinglass_mqtt::{Broker, ClientInfo};
 
 use super::keys::TABLE;
 use super::live::{Condition, Shape, Source};

@@ -8,9 +8,9 @@ use std::time::Duration;
 
 use spinglass::env::simulated::{Process, time};
 use spinglass::{Node, StartError, Store, StoreOptions, VotingRole, env};
-use spinglass_agent::broker::Broker;
 use spinglass_agent::services::Registry;
 use spinglass_agent::{Agent, kv};
+use spinglass_mqtt::Broker;
 use tokio::sync::{oneshot, watch};
 
 use crate::network::ip_of;

@@ -4,7 +4,7 @@ use spinglass_core::adhoc::Stats;
 
 use super::carrier::{Carrier, reverse_path_drops};
 use super::task::Shared;
-use crate::alarms::Alarm;
+use spinglass_node::alarms::Alarm;
 
 /// The `stalled` alarm is raised after this many consecutive check periods in which neighbours
 /// offer missing packets but none arrives.

@@ -35,7 +35,7 @@ use tokio::task::JoinSet;
 
 pub use self::builder::{Builder, PORT};
 use self::task::Shared;
-use crate::alarms::Alarm;
+use spinglass_node::alarms::Alarm;
 
 /// An error from starting an ad hoc node, or from publishing or subscribing on one.
 #[derive(Debug, thiserror::Error)]

@@ -14,7 +14,7 @@ use tokio::time::{MissedTickBehavior, interval, sleep};
 
 use super::carrier::Carrier;
 use super::diagnosis::Diagnosis;
-use crate::alarms::Alarms;
+use spinglass_node::alarms::Alarms;
 
 /// The size of the receive buffer, which exceeds the largest ad hoc frame.
 const BUFFER_BYTES: usize = 2048;

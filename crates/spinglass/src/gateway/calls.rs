@@ -8,8 +8,8 @@ use spinglass_core::rules::Action;
 
 use super::Gateway;
 use crate::MemberId;
-use crate::connection::{Incoming, Listener, Priority, Request};
-use crate::delivery::topics::id_of;
+use spinglass_node::connection::{Incoming, Listener, Priority, Request};
+use spinglass_node::delivery::topics::id_of;
 
 /// The maximum size of a response between gateways, large enough for a client's session with full
 /// queues.

@@ -20,10 +20,10 @@ use self::routes::{DemandFeed, Routes};
 pub use self::subscription::PatternSet;
 pub use crate::items::ItemSpace;
 use crate::items::Items;
-use crate::pubsub::topic::TopicHandle;
 use crate::rpc::{Outgoing, QueuePolicy, Service, Shared, WorkerBuilder, dispatch};
-use crate::runtime::inbox::{Caller, Command, Refused};
 use crate::{Alarm, Draft, MemberId, Subscription, TopicId};
+use spinglass_node::pubsub::topic::TopicHandle;
+use spinglass_node::runtime::inbox::{Caller, Command, Refused};
 
 /// A node's API for a gateway to another messaging protocol, such as MQTT. It is cheap to clone,
 /// and does not keep the node running.

@@ -5,10 +5,10 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use spinglass_core::Demand;
 
-use crate::delivery::names::Name;
-use crate::delivery::topics::id_of;
-use crate::runtime::layer::{Layer, Next, Turn};
-use crate::shared::Shared;
+use spinglass_node::delivery::names::Name;
+use spinglass_node::delivery::topics::id_of;
+use spinglass_node::runtime::layer::{Layer, Next, Turn};
+use spinglass_node::shared::Shared;
 
 /// The maximum number of cached per-topic forwarding decisions. The cache is cleared when it is
 /// full.

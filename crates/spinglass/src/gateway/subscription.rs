@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use crate::delivery::subscription::{Queue, SharedQueue};
-use crate::runtime::inbox::Command;
-use crate::shared::Shared;
 use crate::{Pattern, Rating, Start, Subscription, Wanted};
+use spinglass_node::delivery::subscription::{Queue, SharedQueue};
+use spinglass_node::runtime::inbox::Command;
+use spinglass_node::shared::Shared;
 
 /// The patterns of a subscription from [`Gateway::subscribe`](super::Gateway::subscribe).
 #[derive(Debug)]

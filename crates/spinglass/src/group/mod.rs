@@ -7,13 +7,13 @@ use std::sync::Arc;
 
 use spinglass_core::{Denied, Draft, Keep, Rating, Start, TopicId};
 
-use crate::delivery::options::Wanted;
-use crate::delivery::subscription::Subscription;
-use crate::error::{Closed, PublishError, TryPublishError};
-use crate::ordered::{Founders, OrderedBuilder, Registry};
-use crate::pubsub::causal::Causal;
-use crate::pubsub::topic;
 use crate::rpc::Dispatcher;
+use spinglass_node::delivery::options::Wanted;
+use spinglass_node::delivery::subscription::Subscription;
+use spinglass_node::error::{Closed, PublishError, TryPublishError};
+use spinglass_node::pubsub::causal::Causal;
+use spinglass_node::pubsub::topic;
+use spinglass_store::ordered::{Founders, OrderedBuilder, Registry};
 
 /// The handle that [`Node::topic`](crate::Node::topic) returns. See [`Group`] for its methods.
 pub type TopicHandle = Group;

@@ -3,8 +3,8 @@
 use spinglass_core::Draft;
 
 use super::Group;
-use crate::error::Closed;
 use crate::rpc::{JobCounts, Request, RequestAll, WorkerBuilder};
+use spinglass_node::error::Closed;
 
 impl Group {
     /// Builds a request to one of the workers that [serve](Self::serve) this topic; awaiting it

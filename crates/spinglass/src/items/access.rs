@@ -9,7 +9,7 @@ use super::follow::{CONTROL_TOPIC, carrier};
 use super::message::Credentials;
 use super::replica::Author;
 use super::{ItemError, Publisher};
-use crate::shared::Shared;
+use spinglass_node::shared::Shared;
 
 pub(super) fn check_write(shared: &Shared, topic: &str) -> Result<(), ItemError> {
     check_publish(shared, topic)?;

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use spinglass_core::MemberId;
 
-use crate::connection::CallError;
+use spinglass_node::connection::CallError;
 
 /// The initial interval between a new replica's requests for digests (hellos). It doubles up to
 /// 1/`HELLO_PART` of the discovery period.

@@ -9,8 +9,8 @@ use spinglass_core::{MemberId, Pattern, PatternError};
 use super::discovery::{Discovery, Reach};
 use super::replica::Replica;
 use super::{FOLLOWS_MAX, ItemError, PATTERNS_MAX};
-use crate::connection::CallError;
-use crate::env::Scoped;
+use spinglass_node::connection::CallError;
+use spinglass_node::env::Scoped;
 
 /// The reserved topic for control messages that every item replica receives, such as digest and
 /// page requests.

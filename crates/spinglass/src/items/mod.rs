@@ -48,9 +48,9 @@ use self::service::Service;
 #[doc(hidden)]
 pub use self::space::ItemSpace;
 pub use self::watch::{ItemEvent, ItemWatch};
-use crate::env;
-use crate::runtime::status::NodeStatus;
-use crate::shared::Shared;
+use spinglass_node::env;
+use spinglass_node::runtime::status::NodeStatus;
+use spinglass_node::shared::Shared;
 
 /// Maximum number of live items of one publisher on one topic.
 pub const ITEMS_MAX: usize = 10_000;

@@ -31,11 +31,11 @@ pub(super) trait Signer: Send + Sync {
 
 impl Signer for SigningKey {
     fn sign(&self, text: &[u8]) -> Signature {
-        crate::env::crypto::sign(self, text)
+        spinglass_node::env::crypto::sign(self, text)
     }
 
     fn verify(&self, key: &PublicKey, text: &[u8], signature: &Signature) -> bool {
-        crate::env::crypto::verify(key, text, signature)
+        spinglass_node::env::crypto::verify(key, text, signature)
     }
 }
 

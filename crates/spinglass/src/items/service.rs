@@ -15,14 +15,14 @@ use super::message::{Credentials, Message, Request, encode_answer, split_answer}
 use super::replica::{Local, Now, REQUESTED_BYTES_MAX, Replica, SourceId, TICK_MS};
 use super::space::ItemSpace;
 use super::{FOLLOWS_MAX, ItemError, ItemStats, access};
-use crate::connection::{self, CallError, Incoming, Listener, Priority};
-use crate::delivery::topics::id_of;
-use crate::env::{self, Instant, Scoped};
-use crate::member_names::display_name;
-use crate::pubsub::topic::TopicHandle;
-use crate::runtime::status::NodeStatus;
-use crate::shared::Shared;
 use crate::{Alarm, Event, Groups, Subscription};
+use spinglass_node::connection::{self, CallError, Incoming, Listener, Priority};
+use spinglass_node::delivery::topics::id_of;
+use spinglass_node::env::{self, Instant, Scoped};
+use spinglass_node::member_names::display_name;
+use spinglass_node::pubsub::topic::TopicHandle;
+use spinglass_node::runtime::status::NodeStatus;
+use spinglass_node::shared::Shared;
 
 /// The number of item changes buffered for a watch. A watch that lags further catches up by diffing
 /// a snapshot.

@@ -15,7 +15,7 @@ use super::message::{Credentials, Message, Request};
 use super::record::{Record, Signer};
 use super::replica::{Author, Limits, Local, Now, Replica, TICK_MS};
 use super::{Item, ItemError, Publisher};
-use crate::connection::CallError;
+use spinglass_node::connection::CallError;
 
 const TOPIC: &str = "ships";
 const EPOCH_MS: u64 = 1_800_000_000_000;
@@ -459,7 +459,8 @@ fn a_deletion_after_a_restart_reaches_a_member_that_was_away_for_days() {
 #[tokio::test]
 async fn a_publisher_keeps_the_tombstone_of_its_last_item_until_the_ttl_expires() {
     let (mut world, mut follows) = (World::new(1, 2, Limits::DEFAULT), Follows::new(Reach::Region));
-    let (topic, task) = (Pattern::new(TOPIC).unwrap(), || crate::env::Scoped::spawn(async {}));
+    let (topic, task) =
+        (Pattern::new(TOPIC).unwrap(), || spinglass_node::env::Scoped::spawn(async {}));
     follows.lease(&topic, &mut world.members[0].replica, 0, task).unwrap();
     world.write(0, 0, Some(168 * HOUR_MS)).unwrap();
     world.run(1_000);

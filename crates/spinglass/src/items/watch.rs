@@ -17,7 +17,7 @@ use super::item::{Change, ItemId};
 use super::replica::{Now, TICK_MS};
 use super::service::{Service, State};
 use super::{Answer, Item, ItemError, access};
-use crate::env::{self, Instant, timeout_at};
+use spinglass_node::env::{self, Instant, timeout_at};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(TICK_MS);
 /// How long a new watch waits for its initial fetch before it reports its items as incomplete.

@@ -17,30 +17,30 @@ use spinglass_core::{
 use tokio::sync::oneshot;
 
 pub use self::wait::{Absent, WaitError};
-use crate::alarms::Alarm;
-use crate::delivery::event::Event;
-use crate::delivery::loss::Loss;
-use crate::delivery::topics::Topic;
 use crate::directives::Directives;
-use crate::error::{Closed, StartError, Unsent};
 use crate::gateway::{Gateway, ItemSpace};
 use crate::group::{Group, TopicHandle};
 use crate::items::Items;
-use crate::net::traffic::Traffic;
-use crate::ordered::{self, OrderedStatus, Registry};
-use crate::pubsub::groups::Groups;
-use crate::pubsub::sightings::Sightings;
 use crate::rpc::{self, Dispatcher, RpcStats};
-use crate::runtime::faults::Dropper;
-use crate::runtime::inbox::Command;
-use crate::runtime::task::Task;
 use crate::services::Services;
-use crate::shared::Shared;
-use crate::start::{Running, Starting};
-use crate::stats::Stats;
-use crate::storage::Disk;
-use crate::store::{HostsStore, Store, StoreSlot};
 use crate::table::Table;
+use spinglass_node::alarms::Alarm;
+use spinglass_node::delivery::event::Event;
+use spinglass_node::delivery::loss::Loss;
+use spinglass_node::delivery::topics::Topic;
+use spinglass_node::error::{Closed, StartError, Unsent};
+use spinglass_node::net::traffic::Traffic;
+use spinglass_node::pubsub::groups::Groups;
+use spinglass_node::pubsub::sightings::Sightings;
+use spinglass_node::runtime::faults::Dropper;
+use spinglass_node::runtime::inbox::Command;
+use spinglass_node::runtime::task::Task;
+use spinglass_node::shared::Shared;
+use spinglass_node::start::{Running, Starting};
+use spinglass_node::stats::Stats;
+use spinglass_node::storage::Disk;
+use spinglass_store::ordered::{self, OrderedStatus, Registry};
+use spinglass_store::store::{HostsStore, Store, StoreSlot};
 
 /// Time that [`Node::close`] allows for sending queued messages.
 const CLOSE_DEADLINE: Duration = Duration::from_secs(5);
@@ -224,16 +224,7 @@ impl Node {
     /// its number of messages; `None` for other events. Call it before you read further events.
     #[must_use]
     pub fn loss(&self, event: &Event) -> Option<Loss> {
-        let (stream, messages, packets) = match event {
-            Event::Gap(gap) => (gap.stream, self.shared().gap_counts.get(gap), gap.packets),
-            Event::Lagged(it) => {
-                (it.stream, Some(it.messages).filter(|it| *it > 0), it.gap_packets)
-            }
-            _ => return None,
-        };
-        let (topic, publisher) = (self.topic_text(stream.topic), stream.sender);
-        let publisher_name = self.shared().member_names.get(publisher);
-        Some(Loss { topic, publisher, publisher_name, messages, packets })
+        self.shared().loss(event)
     }
 
     /// Returns another member's region that contains or is nested in this node's, such as `/usa`

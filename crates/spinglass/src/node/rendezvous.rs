@@ -9,9 +9,9 @@ use spinglass_core::path::{PathQuestion, Task};
 use spinglass_core::{MemberId, Node as CoreNode, Prng};
 
 use super::Node;
-use crate::env::{self, Instant, sleep, timeout};
-use crate::error::Closed;
-use crate::shared::Shared;
+use spinglass_node::env::{self, Instant, sleep, timeout};
+use spinglass_node::error::Closed;
+use spinglass_node::shared::Shared;
 
 const PROBE_INTERVAL: Duration = Duration::from_millis(200);
 /// The average number of members that probe the seeds per interval. Each probes at most `SEEDS_MAX`

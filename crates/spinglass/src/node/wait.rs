@@ -6,10 +6,10 @@ use std::time::Duration;
 use spinglass_core::{Node as CoreNode, Reject};
 
 use super::Node;
-use crate::env;
-use crate::error::Closed;
-use crate::shared::Shared;
-use crate::start::AGENT_KEY;
+use spinglass_node::env;
+use spinglass_node::error::Closed;
+use spinglass_node::shared::Shared;
+use spinglass_node::start::AGENT_KEY;
 
 /// How long `wait_for_members` waits before it logs possible reasons why members are missing.
 const DOUBT: Duration = Duration::from_secs(5);

@@ -20,11 +20,11 @@ use spinglass_core::table::ZonePath;
 pub use self::assignment::{Assignment, Layout, Role, Route, Server};
 pub use self::duties::{Duty, Step};
 use self::runner::Runner;
-use crate::env::{self, Instant, timeout};
 use crate::node::Node;
-use crate::ordered::Position;
 use crate::services::{Health, Offer, ServiceError, Services};
-use crate::store::{Store, StoreError};
+use spinglass_node::env::{self, Instant, timeout};
+use spinglass_store::ordered::Position;
+use spinglass_store::store::{Store, StoreError};
 
 /// How long an assignment is used for routes before the store is asked again.
 const FRESH: Duration = Duration::from_millis(250);

@@ -20,10 +20,10 @@ use super::assignment::{Assignment, Layout};
 use super::duties::{Duties, Duty, LEASE, Step};
 use super::planner::{Planner, RELEASE_WITHIN};
 use super::{PartitionError, PartitionHooks, Partitions, key_of};
-use crate::alarms::Alarm;
-use crate::env::{Instant, sleep, timeout};
 use crate::services::{Health, Offer};
-use crate::store::{Guard, Locked};
+use spinglass_node::alarms::Alarm;
+use spinglass_node::env::{Instant, sleep, timeout};
+use spinglass_store::store::{Guard, Locked};
 
 const ALARM: &str = "partitions";
 /// The minimum interval between reads of the partition assignment. It doubles up to `READ_EVERY`

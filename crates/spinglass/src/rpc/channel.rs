@@ -6,7 +6,7 @@ use spinglass_core::Instant;
 use spinglass_core::wire::Malformed;
 
 use super::wire::{Body, HEADER_BYTES_MAX, Message, Packet};
-use crate::connection::{self, Limits};
+use spinglass_node::connection::{self, Limits};
 
 /// The limits of a request/reply channel. The window is 128 segments, the most that agents of older
 /// releases can acknowledge.

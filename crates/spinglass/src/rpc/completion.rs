@@ -6,7 +6,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use super::directory::GroupId;
 use super::service::POLL_INTERVAL;
 use super::{Dispatcher, Reply, RpcError};
-use crate::{Closed, env};
+use crate::Closed;
+use spinglass_node::env;
 
 /// The maximum number of topics with their own job outcome counters. All further topics share one
 /// set.

@@ -168,7 +168,10 @@ impl Advert {
         let id = MemberId(reader.array().ok()?);
         let entries = std::iter::from_fn(|| Entry::read(&mut reader).ok());
         Some(Self {
-            member: Responder { id, name: crate::member_names::display_name(id, row).into() },
+            member: Responder {
+                id,
+                name: spinglass_node::member_names::display_name(id, row).into(),
+            },
             address: row.get("contacts")?.as_list()?.first()?.as_text()?.parse().ok()?,
             is_near,
             entries: entries.collect(),

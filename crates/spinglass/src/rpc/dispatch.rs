@@ -5,8 +5,8 @@ use std::sync::Arc;
 use spinglass_core::{Draft, TopicId};
 
 use super::{Shared, Tracker};
-use crate::pubsub::topic::Dispatch;
-use crate::runtime::inbox::{Caller, Refused};
+use spinglass_node::pubsub::topic::Dispatch;
+use spinglass_node::runtime::inbox::{Caller, Refused};
 
 /// Passes the messages of topic handles to the queue groups too.
 #[derive(Debug)]

@@ -19,9 +19,10 @@ use super::directory::{ATTRIBUTE, Advert, Entry, GroupId};
 use super::discovery::query_timeout;
 use super::service::State;
 use super::wire::{Kind, Packet};
-use crate::connection::{Listener, Priority, Request, UNRESTRICTED};
-use crate::delivery::topics::id_of;
-use crate::{MemberId, Name, Row, Table, TableError, Value, ZonePath, env};
+use crate::{MemberId, Name, Row, Table, TableError, Value, ZonePath};
+use spinglass_node::connection::{Listener, Priority, Request, UNRESTRICTED};
+use spinglass_node::delivery::topics::id_of;
+use spinglass_node::env;
 
 const SERVICE: &str = "&queues/overview";
 /// The attribute of a member with a job older than `BACKLOG_AGE`. It has the member's id.

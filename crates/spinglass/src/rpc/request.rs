@@ -13,8 +13,9 @@ use super::client::{CallId, Terms};
 use super::directory::GroupId;
 use super::service::POLL_INTERVAL;
 use super::{Pending, RpcError, TIMEOUT_DEFAULT, TIMEOUT_MAX, check_topic};
-use crate::pubsub::topic::TopicHandle;
-use crate::{Draft, MemberId, Pattern, Row, env};
+use crate::{Draft, MemberId, Pattern, Row};
+use spinglass_node::env;
+use spinglass_node::pubsub::topic::TopicHandle;
 
 /// The name and id of a member whose workers answer requests or process queue group jobs.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

@@ -15,7 +15,7 @@ use super::directory::GroupId;
 use super::queueing::Published;
 use super::service::{Service, State};
 use super::wire::{Body, Message, Work};
-use crate::env::{self, fs};
+use spinglass_node::env::{self, fs};
 
 const MAGIC: &[u8] = b"spinglass jobs 1\n";
 const START_POLL_INTERVAL: Duration = Duration::from_millis(100);

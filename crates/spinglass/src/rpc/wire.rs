@@ -7,8 +7,9 @@ use spinglass_core::wire::{Malformed, Put as _, Reader};
 
 use super::directory::{Entry, GroupId};
 use super::{NAME_BYTES_MAX, REASON_BYTES_MAX};
-use crate::history;
-use crate::{Draft, Row, connection};
+use crate::{Draft, Row};
+use spinglass_node::connection;
+use spinglass_node::history;
 
 /// The maximum bytes of overhead in a request/reply packet, besides its data segment.
 pub(super) const HEADER_BYTES_MAX: usize = 1 + 2 * 8 + 6 * 10;

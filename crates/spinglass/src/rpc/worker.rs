@@ -19,9 +19,9 @@ use super::{
     CAPACITY_DEFAULT, CAPACITY_MAX, NAME_BYTES_MAX, Pending, REASON_BYTES_MAX, REPEATS_MAX,
     RpcError, SERVED_MAX, check_topic,
 };
-use crate::pubsub::topic::TopicHandle;
-use crate::runtime::inbox::{Act, Command};
 use crate::{Draft, MemberId, Name, Pattern, Row, SetError, TooLarge};
+use spinglass_node::pubsub::topic::TopicHandle;
+use spinglass_node::runtime::inbox::{Act, Command};
 
 /// The time from node startup during which new workers wait for the node to discover its region's
 /// members.

@@ -12,8 +12,8 @@ use spinglass_core::{Incarnation, MemberId};
 use super::instance::{Contact, Instance, Instances};
 use super::service::{self, Service};
 use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, SERVICES_MAX};
-use crate::env::timeout;
 use crate::table::Table;
+use spinglass_node::env::timeout;
 
 /// The timeout for fetching an agent's service list when it is too long for its table row and is
 /// stored as a separate object.

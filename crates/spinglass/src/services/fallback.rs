@@ -8,8 +8,8 @@ use std::time::Duration;
 use spinglass_core::{Incarnation, MemberId};
 
 use super::{Catalogue, Instance, Instances, Lookup, Service, Services};
-use crate::env::Instant;
-use crate::error::Closed;
+use spinglass_node::env::Instant;
+use spinglass_node::error::Closed;
 
 /// How long a service's last known usable instances are still returned to proxies when a lookup
 /// finds none.

@@ -11,7 +11,7 @@ use super::Shared;
 use super::instance::instance_name;
 use super::service::{Health, Service, written};
 use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, SERVICES_MAX, ServiceError};
-use crate::runtime::inbox::{Act, Command};
+use spinglass_node::runtime::inbox::{Act, Command};
 
 /// The longest service list, in bytes, stored inline in the agent's table row, which holds about
 /// 700 bytes in all. A longer list becomes an object that the row refers to.

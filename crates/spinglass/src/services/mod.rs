@@ -32,12 +32,12 @@ use self::remote::{RemoteQuery, RemoteServices};
 pub use self::selection::{drawn, needs_others, usable};
 pub use self::service::{BadService, Health, Service};
 pub use self::sql::SqlPolicy;
-use crate::alarms::Alarms;
-use crate::env;
-use crate::error::{Closed, TableError};
-use crate::runtime::status::NodeStatus;
-use crate::shared::Shared as NodeShared;
 use crate::table::Table;
+use spinglass_node::alarms::Alarms;
+use spinglass_node::env;
+use spinglass_node::error::{Closed, TableError};
+use spinglass_node::runtime::status::NodeStatus;
+use spinglass_node::shared::Shared as NodeShared;
 
 /// The attribute of an agent's row that advertises its services.
 pub const SERVICES_ATTRIBUTE: &str = "services";

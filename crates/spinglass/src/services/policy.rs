@@ -12,8 +12,8 @@ use spinglass_core::table::{NewFunction, POLICY_PREFIX, TableRow, Value, ZonePat
 use super::Services;
 use super::instance::{Instance, Instances};
 use super::sql::SqlPolicy;
-use crate::alarms::{Alarm, Alarms};
-use crate::error::TableError;
+use spinglass_node::alarms::{Alarm, Alarms};
+use spinglass_node::error::TableError;
 
 const ALARM: &str = "service_policy";
 

@@ -15,9 +15,9 @@ use tokio::sync::watch;
 use super::catalogue::{Catalogue, Location, grouped};
 use super::instance::{Contact, Instance};
 use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, Services};
-use crate::env::{sleep, timeout};
-use crate::error::TableError;
 use crate::table::{Table, path_of};
+use spinglass_node::env::{sleep, timeout};
+use spinglass_node::error::TableError;
 
 /// The minimum interval between refreshes of the service catalogue: in a large region, some table
 /// row is always changing.

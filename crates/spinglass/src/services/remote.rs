@@ -13,9 +13,9 @@ use tokio::sync::Semaphore;
 use super::SERVICES_ATTRIBUTE as ATTRIBUTE;
 use super::catalogue::{grouped, of_host};
 use super::instance::{Instance, Instances, Lookup};
-use crate::env::Instant;
-use crate::error::TableError;
 use crate::table::Table;
+use spinglass_node::env::Instant;
+use spinglass_node::error::TableError;
 
 /// How long the result of a service lookup in other regions is cached.
 const FRESH: Duration = Duration::from_secs(1);

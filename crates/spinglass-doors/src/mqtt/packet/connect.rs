@@ -1,6 +1,6 @@
 //! Decodes CONNECT.
 
-use spinglass_agent::broker::{Connect, is_topic_name};
+use spinglass_mqtt::{Connect, is_topic_name};
 
 use super::Reason::{
     BadAuthenticationMethod, InvalidClientId, Malformed, ProtocolError, UnsupportedVersion,

@@ -1,6 +1,6 @@
 //! Decodes fixed headers, and the packets that follow CONNECT.
 
-use spinglass_agent::broker::{RetainHandling, SubscribeOptions, is_topic_filter, is_topic_name};
+use spinglass_mqtt::{RetainHandling, SubscribeOptions, is_topic_filter, is_topic_name};
 
 use super::Reason::{InvalidAlias, Malformed, ProtocolError, QuotaExceeded, TooLarge};
 use super::properties::{Place, Properties};

@@ -1,7 +1,7 @@
 //! Encodes the server's packets. None exceeds the client's Maximum Packet Size: the reason string
 //! is left out first, and then the whole packet.
 
-use spinglass_agent::broker::{Delivery, Message, RECEIVE_MAX};
+use spinglass_mqtt::{Delivery, Message, RECEIVE_MAX};
 
 use super::properties::id;
 use super::reader::varint_size;

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use spinglass_agent::broker::Refusal;
+use spinglass_mqtt::Refusal;
 
 /// The reason codes of MQTT 5 for the failures that this server reports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -9,7 +9,7 @@ mod fault;
 mod properties;
 mod reader;
 
-use spinglass_agent::broker::{Message, SubscribeOptions};
+use spinglass_mqtt::{Message, SubscribeOptions};
 
 pub(super) use connect::{Login, decode_connect, protocol_version};
 pub(super) use decode::{Header, decode};

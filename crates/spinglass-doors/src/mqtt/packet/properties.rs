@@ -1,7 +1,7 @@
 //! Decodes the properties of MQTT 5.
 
 use bytes::Bytes;
-use spinglass_agent::broker::{self, Message, USER_PROPERTIES_MAX, is_topic_name};
+use spinglass_mqtt::{self as broker, Message, USER_PROPERTIES_MAX, is_topic_name};
 
 use super::Reason::{Malformed, ProtocolError, QuotaExceeded};
 use super::reader::Reader;

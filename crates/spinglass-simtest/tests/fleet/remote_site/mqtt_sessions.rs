@@ -8,9 +8,7 @@ use std::time::Duration;
 use spinglass::Node;
 use spinglass::env::simulated::{self, time};
 use spinglass::env::{sleep, timeout};
-use spinglass_agent::broker::{
-    Broker, Client, Connect, Message, RetainHandling, Rights, SubscribeOptions,
-};
+use spinglass_mqtt::{Broker, Client, Connect, Message, RetainHandling, Rights, SubscribeOptions};
 
 use super::{Link, REMOTE, SEED, builder, simulation_with, spawn};
 

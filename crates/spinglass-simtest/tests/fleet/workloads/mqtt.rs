@@ -9,9 +9,7 @@ use std::time::Duration;
 
 use spinglass::env;
 use spinglass::env::simulated::time;
-use spinglass_agent::broker::{
-    Client, Connect, Delivery, Message, Refusal, Rights, SubscribeOptions,
-};
+use spinglass_mqtt::{Client, Connect, Delivery, Message, Refusal, Rights, SubscribeOptions};
 
 use super::{Failure, Probe, Workload};
 use crate::dice::{self, chance, seconds};

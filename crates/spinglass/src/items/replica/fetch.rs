@@ -6,8 +6,8 @@ use std::sync::Arc;
 use spinglass_core::MemberId;
 
 use super::{Now, Replica, SourceId};
-use crate::connection::CallError;
 use crate::items::message::{Digest, LIST_MAX, Message, PageEnd, Request};
+use spinglass_node::connection::CallError;
 
 /// The initial delay before requesting item records that are still missing again. It doubles with
 /// each attempt.

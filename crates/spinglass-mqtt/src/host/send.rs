@@ -1,0 +1,100 @@
+//! The tasks that pass the state's output to the node.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use spinglass::PublishError;
+use spinglass::env::sleep;
+use spinglass::items::{ItemError, TTL_MAX};
+use tokio::task::{consume_budget, yield_now};
+
+use super::{CLIENTS, File, Host, RETAINED, TICK};
+use crate::alarms::Problem;
+use crate::native::Outgoing;
+use crate::protocol::topic;
+use crate::state::State;
+
+/// The size of a replicated record above which the publishing task yields after writing it, because
+/// signing a large record is slow.
+const LARGE_ITEM_BYTES: usize = 16 << 10;
+
+impl Host {
+    pub(super) async fn send_batches(self: Arc<Self>) {
+        loop {
+            self.has_batches.notified().await;
+            while let Some(batch) = self.with(State::take_batch) {
+                let bytes = batch.len() as u64;
+                match self.topic.publish(batch).await {
+                    Ok(()) | Err(PublishError::Closed) => (),
+                    Err(error) => self.report(Problem::Replication, error),
+                }
+                self.sent.send_modify(|position| *position += bytes);
+            }
+        }
+    }
+
+    pub(super) async fn send_presences(self: Arc<Self>) {
+        loop {
+            self.has_presences.notified().await;
+            while let Some((client, (presence, ttl_ms))) = self.with(|it| it.presences.pop_first())
+            {
+                let (key, ttl) = (format!("{client:016x}"), Duration::from_millis(ttl_ms));
+                self.write_item(CLIENTS, &key, Some(presence.to_bytes()), ttl).await;
+            }
+        }
+    }
+
+    /// Saves the sessions that have arrived and starts their shared subscriptions. Only then do
+    /// their previous agents drop them.
+    pub(super) async fn settle_arrivals(self: Arc<Self>) {
+        loop {
+            self.has_arrivals.notified().await;
+            let arrivals = self.lock().arrivals();
+            self.start_shares(arrivals.iter().map(|it| it.0)).await;
+            if !arrivals.is_empty() && self.lock().agent_count() > 1 {
+                self.save(File::Sessions).await;
+            }
+            for arrival in arrivals {
+                self.with(|state| state.settle_arrival(arrival));
+            }
+        }
+    }
+
+    pub(super) async fn send_retained(self: Arc<Self>) {
+        loop {
+            sleep(TICK).await;
+            for (topic, envelope) in self.with(State::take_retained_writes) {
+                let (key, value) = (topic::to_wire(&topic), envelope.map(|it| it.to_bytes()));
+                self.write_item(RETAINED, &key, value, TTL_MAX).await;
+            }
+        }
+    }
+
+    async fn write_item(&self, topic: &str, key: &str, value: Option<Vec<u8>>, ttl: Duration) {
+        let is_large = value.as_ref().is_some_and(|it| it.len() > LARGE_ITEM_BYTES);
+        let written = match value {
+            Some(value) => self.gateway.items().put(topic, key, value, ttl).await,
+            None => self.gateway.items().delete(topic, key).await.map(drop),
+        };
+        match written {
+            Ok(()) | Err(ItemError::Closed) => (),
+            Err(ItemError::Quota | ItemError::Full) => {
+                self.report(Problem::Replication, "their index is full");
+            }
+            Err(error) => self.report(Problem::Replication, error),
+        }
+        if is_large {
+            yield_now().await;
+        }
+    }
+
+    pub(super) async fn forward_wills(self: Arc<Self>) {
+        loop {
+            self.has_forwards.notified().await;
+            while let Some(will) = self.with(State::take_forward) {
+                self.gateway.forward(&Outgoing(will, self.agent)).await;
+                consume_budget().await;
+            }
+        }
+    }
+}

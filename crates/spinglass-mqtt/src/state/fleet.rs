@@ -1,0 +1,421 @@
+//! The other agents: their heartbeats, their messages and their clients.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+use super::catch_up::NOTICE_TICKS;
+use super::publish::Origin;
+use super::sessions::PRESENCE_TTL_MS;
+use super::{State, TICK_MS};
+use crate::protocol::wire::{
+    AgentId, Cause, ClientKey, Envelope, Heartbeat, Presence, RunId, Stamp, Status,
+};
+
+/// The normal interval between the broker's heartbeats, in ticks. A shorter one applies just after
+/// this agent or a peer has joined.
+pub(super) const HEARTBEAT_TICKS: u64 = 20;
+const FAST_HEARTBEAT_TICKS: u64 = 5;
+const NEW_TICKS: u64 = 50;
+/// The divisor that turns the number of agents into a multiplier for the startup heartbeat
+/// interval. Larger fleets send less often, because every agent receives each heartbeat.
+const FAST_AGENTS: u64 = 4;
+/// An agent is reachable if it was last seen within this many ticks.
+pub(super) const REACHABLE_TICKS: u64 = 60;
+/// The maximum number of process incarnations (runs) of other agents that the broker tracks.
+const PEERS_MAX: usize = 16_384;
+
+/// The liveness and status of one process incarnation (run) of another agent's broker.
+#[derive(Debug, Default)]
+pub(super) struct Peer {
+    met_tick: u64,
+    pub(super) last_seen_tick: u64,
+    /// The latest hybrid logical timestamp received from the peer broker, which shows when it was
+    /// last alive.
+    pub(super) last_alive: Stamp,
+    status: Option<Status>,
+    /// The peer's digest of how far it has delivered unreachable brokers' messages, as of the last
+    /// request for those positions. `has_other_orphans` is set if the digest has changed since.
+    listed: u32,
+    has_other_orphans: bool,
+    replicated: u64,
+    /// When subscribers learned that messages may be lost with it, since it was last reachable.
+    loss_reported_tick: Option<u64>,
+}
+
+/// The record of an MQTT client that connected to another agent, or to this agent before it
+/// restarted.
+#[derive(Debug)]
+pub(super) struct Remote {
+    pub(super) presence: Presence,
+    pub(super) seen_tick: u64,
+}
+
+pub(super) const fn at_any_agent(client: ClientKey) -> RangeInclusive<(ClientKey, AgentId)> {
+    (client, 0)..=(client, AgentId::MAX)
+}
+
+impl State {
+    pub(super) fn reachable(&self) -> impl Iterator<Item = &(Stamp, AgentId)> {
+        self.peers.keys().filter(|(run, agent)| self.is_reachable(*run, *agent))
+    }
+
+    pub(super) fn is_reachable(&self, run: Stamp, agent: AgentId) -> bool {
+        self.peers
+            .get(&(run, agent))
+            .is_some_and(|it| self.ticks < it.last_seen_tick + REACHABLE_TICKS)
+    }
+
+    /// Returns the number of reachable agents that run a broker, including this one.
+    pub(crate) const fn agent_count(&self) -> usize {
+        self.stats.agents as usize
+    }
+
+    fn count_agents(&mut self) {
+        let agents = self.reachable().map(|(_, agent)| agent).chain([&self.agent]);
+        self.stats.agents = agents.collect::<BTreeSet<_>>().len() as u64;
+    }
+
+    /// Whether the broker process that publishes this stream is unreachable, so that none of its
+    /// messages can arrive by multicast for now.
+    pub(super) fn is_orphaned(&self, (agent, run): RunId) -> bool {
+        (agent, run) != (self.agent, self.run) && !self.is_reachable(run, agent)
+    }
+
+    /// Whether this incarnation of `agent` is reachable, or the local broker started too recently
+    /// to know.
+    pub(super) fn is_expected(&self, run: Stamp, agent: AgentId) -> bool {
+        self.is_reachable(run, agent) || self.is_starting()
+    }
+
+    pub(super) const fn is_starting(&self) -> bool {
+        self.ticks < REACHABLE_TICKS
+    }
+
+    /// Whether a run has fallen silent without announcing a stop, and its agent has not restarted.
+    pub(super) fn is_lost(&self, (agent, run): RunId) -> bool {
+        let status = self.peers.get(&(run, agent)).and_then(|it| it.status);
+        status.is_some_and(|it| !it.is_stopping)
+            && !self.is_reachable(run, agent)
+            && !self.peers.range((run, agent)..).skip(1).any(|(id, _)| id.1 == agent)
+    }
+
+    /// When a run was last seen, or the present if it never was.
+    pub(super) fn last_seen_ms(&self, (agent, run): RunId) -> i64 {
+        let peer = self.peers.get(&(run, agent)).filter(|_| !self.is_reachable(run, agent));
+        self.clock.before(peer.map_or(0, |it| (self.ticks - it.last_seen_tick) * TICK_MS))
+    }
+
+    pub(crate) fn reaches_stopping_agent(&self) -> bool {
+        self.reachable().any(|id| self.peers[id].status.is_some_and(|it| it.is_stopping))
+    }
+
+    /// Returns the latest heartbeat status of each reachable agent that supports broker-to-broker
+    /// calls.
+    fn statuses(&self) -> BTreeMap<AgentId, Status> {
+        self.reachable().filter_map(|id| Some((id.1, self.peers[id].status?))).collect()
+    }
+
+    pub(crate) fn callable_agents(&self) -> Vec<AgentId> {
+        self.statuses().into_keys().collect()
+    }
+
+    /// Returns the agent that fetches the stream of `origin` on behalf of this region. `None` if
+    /// that is this agent, or `origin` is in this region.
+    pub(super) fn regional_holder(&self, origin: AgentId) -> Option<AgentId> {
+        let mut agents = self.statuses();
+        agents.retain(|_, it| it.region == self.region && !it.is_stopping);
+        let first = *agents.keys().next()?;
+        (first < self.agent && !agents.contains_key(&origin)).then_some(first)
+    }
+
+    /// Returns the agents that can take over this agent's MQTT sessions. If any of them save
+    /// sessions to disk, only those are returned.
+    pub(crate) fn successors(&self) -> Vec<AgentId> {
+        let mut agents = self.statuses();
+        agents.retain(|_, it| !it.is_stopping);
+        let has_durable = agents.values().any(|it| it.is_durable);
+        agents.into_iter().filter(|(_, it)| it.is_durable == has_durable).map(|it| it.0).collect()
+    }
+
+    /// Returns a digest of this agent's delivery positions in the streams of unreachable brokers,
+    /// for comparison through heartbeats.
+    fn orphans_digest(&self) -> u32 {
+        let orphans = self.streams.keys().filter(|run| self.is_orphaned(**run));
+        let terms = orphans.map(|run| self.position(*run).wrapping_mul(run.0 ^ run.1 >> 20 | 1));
+        terms.fold(0, u64::wrapping_add) as u32
+    }
+
+    pub(super) fn send_heartbeat(&mut self) {
+        let pending =
+            self.retained.unreplicated().filter(|it| self.rules.may_publish(&it.message.topic));
+        let oldest_pending = pending.map(|it| it.version.stamp).min().unwrap_or(Stamp::MAX);
+        let replicated =
+            self.retained.count().saturating_sub(self.retained.unreplicated().count()) as u64;
+        let status = Status {
+            sent: self.outbox.sent(),
+            orphans: self.orphans_digest(),
+            address: self.address,
+            region: self.region,
+            is_durable: self.is_durable,
+            is_stopping: self.is_stopping,
+        };
+        let (run, stamp) = (self.run, self.clock.after(0));
+        self.heartbeat_revision = self.replicas.announced();
+        let revision = self.heartbeat_revision;
+        let heartbeat = Heartbeat { run, stamp, replicated, oldest_pending, status, revision };
+        self.heartbeat = Some(heartbeat.to_bytes());
+    }
+
+    pub(super) fn watch_peers(&mut self) {
+        if !self.ticks.is_multiple_of(FAST_HEARTBEAT_TICKS) {
+            return;
+        }
+        let ticks = self.ticks;
+        let is_forgotten = |peer: &Peer| (ticks - peer.last_seen_tick) * TICK_MS >= PRESENCE_TTL_MS;
+        self.report_volatile_runs(|_, peer| is_forgotten(peer));
+        self.peers.retain(|_, peer| !is_forgotten(peer));
+        self.count_agents();
+        self.retained.rank = self.reachable().filter(|it| **it < (self.run, self.agent)).count();
+        let met_tick = self.peers.values().map(|peer| peer.met_tick).max().unwrap_or(0);
+        let fast = FAST_HEARTBEAT_TICKS * (self.stats.agents / FAST_AGENTS).next_power_of_two();
+        if self.ticks.is_multiple_of(fast) {
+            self.announce_changes();
+        }
+        let has_news = self.heartbeat_revision < self.replicas.announced();
+        let is_fast =
+            (has_news || self.ticks < met_tick + NEW_TICKS) && self.ticks.is_multiple_of(fast);
+        if is_fast || self.ticks.is_multiple_of(HEARTBEAT_TICKS) {
+            self.send_heartbeat();
+        }
+        self.report_lost_runs();
+        self.publish_orphaned_wills();
+    }
+
+    /// Reports a gap for the messages that a lost run may have acknowledged and never sent. It may
+    /// only be cut off, so that waits until one of its publishers has reconnected, or for minutes.
+    fn report_lost_runs(&mut self) {
+        let silent = self.peers.iter().filter(|(_, it)| it.loss_reported_tick.is_none());
+        let lost = silent.filter(|((run, agent), peer)| {
+            let stream = self.streams.get(&(*agent, *run));
+            let has_left = |((client, at), it): (&(ClientKey, AgentId), &Remote)| {
+                (at, it.presence.run) == (agent, *run)
+                    && self.latest_connection(*client) > it.presence.connection
+                    && self.publishers.last_message(*client).is_some()
+            };
+            self.is_lost((*agent, *run))
+                && (self.ticks >= peer.last_seen_tick + NOTICE_TICKS
+                    && stream.is_some_and(|it| it.end > 0 && !it.is_behind())
+                    || self.remotes.iter().any(has_left))
+        });
+        for id in lost.map(|(id, _)| *id).collect::<Vec<_>>() {
+            self.peers.entry(id).and_modify(|it| it.loss_reported_tick = Some(self.ticks));
+            self.report_gap(id.1, None);
+        }
+    }
+
+    /// Repeats the latest notices of lost runs for a session that has just arrived. Agents notice a
+    /// loss at different times, so it may have left its last one too early.
+    pub(super) fn repeat_loss_notices(&mut self, client: ClientKey) {
+        let is_recent = |tick| self.ticks < tick + REACHABLE_TICKS;
+        let lost = self.peers.iter().filter(|(_, it)| it.loss_reported_tick.is_some_and(is_recent));
+        for agent in Vec::from_iter(lost.map(|(id, _)| id.1)) {
+            self.report_gap_to(client, agent);
+        }
+    }
+
+    /// Updates a peer's liveness, status and stream length from its heartbeat, which may overtake
+    /// its messages.
+    pub(crate) fn receive_heartbeat(&mut self, agent: AgentId, heartbeat: Heartbeat) {
+        let Heartbeat { run, stamp, replicated, oldest_pending, status, revision } = heartbeat;
+        let (was_reachable, orphans) = (self.is_reachable(run, agent), self.orphans_digest());
+        self.mark_alive(agent, run, stamp);
+        if oldest_pending < self.run {
+            self.awaited_until_tick = self.ticks + HEARTBEAT_TICKS + FAST_HEARTBEAT_TICKS;
+        }
+        self.on_revision((agent, run), revision);
+        let Some(peer) = self.peers.get_mut(&(run, agent)) else { return };
+        let last = peer.status.replace(status);
+        peer.replicated = replicated;
+        // Agents notice a loss at different times, so only a lasting difference counts.
+        let differs = ![0, orphans, peer.listed].contains(&status.orphans);
+        if std::mem::replace(&mut peer.has_other_orphans, differs) && differs {
+            peer.listed = status.orphans;
+            self.wanted_lists.insert(agent);
+        }
+        let is_first_run = self.streams.range((agent, 0)..(agent, run)).next().is_none();
+        if let Some(stream) = self.extend_stream((agent, run), status.sent) {
+            stream.next = stream.next.or_else(|| (status.sent == 0 && is_first_run).then_some(0));
+        }
+        if !was_reachable || last.is_none() {
+            self.hasten_fetches(agent);
+            self.report_volatile_runs(|id, peer| {
+                id.0 < run
+                    && (id.1 == agent || peer.status.is_some_and(|it| it.address == status.address))
+            });
+        }
+    }
+
+    /// Arranges for a failed request for an agent's stream positions to be retried upon its next
+    /// heartbeat.
+    pub(crate) fn on_list_failed(&mut self, agent: AgentId) {
+        self.peers.iter_mut().filter(|(id, _)| id.1 == agent).for_each(|(_, it)| it.listed = 0);
+    }
+
+    /// Reports a possible message gap for each ended peer incarnation that had neither announced
+    /// its stop nor saved its history to disk.
+    fn report_volatile_runs(&mut self, has_ended: impl Fn(&(Stamp, AgentId), &Peer) -> bool) {
+        let ended = self.peers.iter_mut().filter(|(id, peer)| has_ended(id, peer));
+        let lost = ended.filter_map(|(id, peer)| {
+            peer.status.take_if(|it| !it.is_durable && !it.is_stopping).map(|_| id.1)
+        });
+        for agent in lost.collect::<Vec<_>>() {
+            self.report_gap(agent, None);
+        }
+    }
+
+    /// Whether this agent is still waiting for retained messages from before its start that a peer
+    /// holds but has not yet replicated. This happens if their writer died right after publishing.
+    pub(crate) const fn awaits_retained(&self) -> bool {
+        self.ticks < self.awaited_until_tick
+    }
+
+    /// Whether a reachable agent has more retained messages than this one. On a congested link,
+    /// heartbeats show this before the messages arrive.
+    pub(crate) fn lacks_retained(&self) -> bool {
+        self.reachable().any(|id| self.peers[id].replicated > self.retained.count() as u64)
+    }
+
+    pub(super) fn mark_alive(&mut self, agent: AgentId, run: Stamp, stamp: Stamp) {
+        self.clock.observe(stamp);
+        if self.peers.len() < PEERS_MAX || self.peers.contains_key(&(run, agent)) {
+            let was_reachable = self.is_reachable(run, agent);
+            let new = Peer { met_tick: self.ticks, ..Peer::default() };
+            let peer = self.peers.entry((run, agent)).or_insert(new);
+            (peer.last_seen_tick, peer.last_alive) = (self.ticks, peer.last_alive.max(stamp));
+            if !was_reachable {
+                peer.loss_reported_tick = None;
+                self.hold_until_fetched((agent, run));
+                let clients = self.remotes.iter().filter(|(id, _)| id.1 == agent);
+                let with_will = clients.filter(|(_, it)| it.presence.will.is_some());
+                self.unsaved_wills.extend(with_will.map(|(id, _)| id.0));
+                self.count_agents();
+                self.hasten_fetches(agent);
+            }
+        }
+    }
+
+    /// Whether a message is the will of a client that has since connected at another agent.
+    pub(super) fn is_void(&self, envelope: &Envelope) -> bool {
+        let version = envelope.version;
+        version.cause == Cause::Will
+            && self.connections(version.client).any(|(agent, connection)| {
+                agent != version.agent && connection > version.connection
+            })
+    }
+
+    /// Delivers a message from another agent's client to local subscribers. `missed` lists the
+    /// shared subscriptions that the publishing agent was unaware of, which get the message too.
+    pub(super) fn receive(&mut self, envelope: &Envelope, origin: Origin, missed: &[Arc<str>]) {
+        let version = envelope.version;
+        self.clock.observe(version.stamp);
+        if version.cause == Cause::Will {
+            self.cancel_remote_wills(version.client, version.connection.saturating_add(1));
+        }
+        if version.cause != Cause::Publish && !self.admit_will(version, origin) {
+            return;
+        }
+        let mut is_in_order = true;
+        if let Some((author, id)) = origin.author.zip(origin.id) {
+            is_in_order = self.admit_message(author, &envelope.message.topic, id);
+            if !is_in_order {
+                self.report_gap_soon(id.0.0, Some(1));
+            }
+        }
+        let is_void = origin.author.is_none() && self.is_void(envelope);
+        if is_in_order && !is_void {
+            self.accept(envelope, origin);
+        } else if envelope.message.retain {
+            self.merge(envelope);
+        }
+        // Shared subscriptions have no order.
+        for filter in missed.iter().filter(|_| !is_void) {
+            self.offer_to_member(filter, envelope, origin);
+        }
+        self.bound_queues();
+    }
+
+    /// Merges the retained message that `agent` has replicated for `topic`, and records which
+    /// version that agent holds, if any.
+    pub(crate) fn receive_retained(
+        &mut self,
+        agent: AgentId,
+        topic: &str,
+        item: Option<&Envelope>,
+    ) {
+        if let Some(envelope) = item.filter(|it| !self.dispute_will(it)) {
+            self.merge(envelope);
+        }
+        self.orphans.note_item(topic, agent, item.map(|it| it.version));
+        self.retained.set_copy(topic, agent, item.map(|it| it.version), &self.clock);
+    }
+
+    /// Stores or removes an agent's record of a client connection. A later connection elsewhere
+    /// cancels older wills and takes over the local session.
+    pub(crate) fn receive_presence(
+        &mut self,
+        agent: AgentId,
+        client: ClientKey,
+        item: Option<Presence>,
+    ) {
+        let old = self.remotes.remove(&(client, agent));
+        let mut wills = old.iter().map(|it| &it.presence).chain(&item).flat_map(|it| &it.will);
+        self.unsaved_wills.extend(wills.next().map(|_| client));
+        let Some(mut presence) = item.filter(|it| (it.run, agent) != (self.run, self.agent)) else {
+            return;
+        };
+        let Presence { connection, resumes, .. } = presence;
+        let old = old.filter(|old| old.presence.connection == connection);
+        if old.as_ref().is_some_and(|old| old.presence.will.is_none()) {
+            presence.will = None;
+        }
+        self.remotes.insert((client, agent), Remote { presence, seen_tick: self.ticks });
+        self.cancel_remote_wills(client, self.latest_connection(client));
+        if self.sessions.get(&client).is_some_and(|it| (it.epoch, self.agent) < (connection, agent))
+        {
+            // The will would arrive after the new connection's first messages.
+            self.take_will(client);
+            self.yield_session(client);
+            self.review(client);
+            if !resumes {
+                self.drop_copy(client);
+            }
+        }
+    }
+
+    fn connections(&self, client: ClientKey) -> impl Iterator<Item = (AgentId, Stamp)> {
+        let remote = self.remotes.range(at_any_agent(client));
+        // A copy from elsewhere has a new stamp, but is no connection that cancels a will.
+        let local = self.sessions.get(&client).map(|session| (self.agent, session.connected));
+        remote.map(|((_, agent), it)| (*agent, it.presence.connection)).chain(local)
+    }
+
+    pub(super) fn latest_connection(&self, client: ClientKey) -> Stamp {
+        self.connections(client).map(|(_, connection)| connection).max().unwrap_or(0)
+    }
+
+    /// Discards the remote and inherited wills of the client's connections that precede the
+    /// timestamp `connection`.
+    pub(super) fn cancel_remote_wills(&mut self, client: ClientKey, connection: Stamp) {
+        if self.orphans.inherited.get(&client).is_some_and(|it| it.version.connection < connection)
+        {
+            self.orphans.inherited.remove(&client);
+            self.unsaved_wills.insert(client);
+        }
+        for (_, Remote { presence, .. }) in self.remotes.range_mut(at_any_agent(client)) {
+            if presence.connection < connection && presence.will.take().is_some() {
+                self.unsaved_wills.insert(client);
+            }
+        }
+    }
+}

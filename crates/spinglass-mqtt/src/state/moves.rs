@@ -1,0 +1,303 @@
+//! Finds the session of a client that connects, and moves it here.
+//!
+//! A reachable agent hands over a copy with the whole queue. Otherwise the session is rebuilt from
+//! its replica. Either way `rebuild.rs` then brings it to this agent's position in each stream.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use super::State;
+use super::fleet::at_any_agent;
+use super::order::Author;
+use super::sessions::{Session, Standing};
+use crate::protocol::calls::{Call, Context, SessionCopy};
+use crate::protocol::replica::{Owner, Phase};
+use crate::protocol::wire::{AgentId, ClientKey, Stamp, client_key};
+use crate::{Connect, Refusal};
+
+/// The minimum will delay in seconds for a connection closed because its session is moving, so that
+/// the client has time to connect at the new agent.
+const WILL_DELAY: u32 = 15;
+
+/// A response to a request for a session copy, and a check of the topics that the access rules let
+/// the responding agent publish on.
+pub(crate) struct Answer<'a> {
+    pub(crate) copy: SessionCopy,
+    pub(crate) may_publish: &'a dyn Fn(&str) -> bool,
+}
+
+/// One attempt to find a client's session.
+pub(crate) struct Search {
+    pub(crate) calls: Vec<(AgentId, Call)>,
+    /// The agents whose calls have failed.
+    pub(crate) failed: Vec<AgentId>,
+    client: ClientKey,
+    epoch: Stamp,
+}
+
+impl State {
+    /// Returns `None` if no other agent can have a later session or connection of the client.
+    pub(crate) fn begin_search(&mut self, login: &Connect) -> Option<Search> {
+        let (client, is_clean) = (client_key(login.user.as_deref(), &login.id), login.clean_start);
+        let standing = self.sessions.get(&client).map(|it| it.standing);
+        // All agents are asked, since a client can move faster than replicas spread.
+        let agents = self.callable_agents();
+        let has_elsewhere = !is_clean
+            && (standing == Some(Standing::Lent)
+                || self
+                    .replica(client)
+                    .is_some_and(|it| it.summary.owner.run != (self.agent, self.run)));
+        if standing == Some(Standing::Current)
+            || self.is_stopping
+            || agents.is_empty() && !has_elsewhere
+        {
+            return None;
+        }
+        let epoch = self.next_connection(client);
+        let later = self.sessions.get(&client).map_or(0, |it| it.epoch.saturating_add(1));
+        let call = |agent| (agent, Call::Connect(client, later..epoch, is_clean));
+        let calls = agents.into_iter().map(call).collect();
+        Some(Search { calls, failed: Vec::new(), client, epoch })
+    }
+
+    /// Returns the epoch of the latest copy of a session that is here, or should be reachable.
+    fn latest_copy(&self, client: ClientKey) -> Stamp {
+        let summary = self.replicas.peek(client).map(|it| &it.summary);
+        let owner = summary.filter(|it| it.phase != Phase::Ended).map(|it| it.owner);
+        let other =
+            owner.filter(|it| it.run.0 != self.agent && self.is_expected(it.run.1, it.run.0));
+        let own = self.sessions.get(&client).filter(|it| it.expiry > 0).map(|it| it.epoch);
+        other.map(|it| it.epoch).max(own).unwrap_or(0)
+    }
+
+    /// Returns the epoch before which all of a client's sessions have ended.
+    fn ended_before(&self, client: ClientKey) -> Stamp {
+        let ended = self.replicas.peek(client).filter(|it| it.summary.phase == Phase::Ended);
+        let presences = self.remotes.range(at_any_agent(client)).map(|(_, it)| &it.presence);
+        let clean_starts = presences.filter(|it| !it.resumes).map(|it| it.connection);
+        let transient = self.sessions.get(&client).filter(|it| it.expiry == 0).map(|it| it.epoch);
+        clean_starts
+            .chain(transient)
+            .chain(ended.map(|it| it.summary.owner.epoch))
+            .max()
+            .unwrap_or(0)
+    }
+
+    /// Ends the connection of a client that connects at another agent, and answers that agent.
+    ///
+    /// The will is treated as in a local takeover. It counts as the connection's last message, so
+    /// the new connection's messages wait for it.
+    pub(crate) fn on_remote_connect(
+        &mut self,
+        client: ClientKey,
+        wanted: Range<Stamp>,
+        is_clean: bool,
+    ) -> SessionCopy {
+        let was_current =
+            self.sessions.get(&client).is_some_and(|it| it.standing == Standing::Current);
+        if let Some(session) = self.sessions.get_mut(&client).filter(|it| it.epoch < wanted.end) {
+            if is_clean || session.will_delay.min(session.expiry) == 0 {
+                if session.link.is_some() {
+                    session.last_alive = self.clock.ago(0);
+                }
+                let author = Author { client, connection: session.connected };
+                self.publish_will(client, Some(author));
+            }
+            self.yield_session(client);
+        }
+        let start = if is_clean { wanted.end } else { wanted.start };
+        let copy = self.copy_session(client, start..wanted.end);
+        SessionCopy { is_current: was_current && !copy.records.is_empty(), ..copy }
+    }
+
+    /// Answers another agent's request for a client's session. If a copy is returned, the client is
+    /// disconnected so that it cannot change the session further.
+    pub(crate) fn copy_session(&mut self, client: ClientKey, wanted: Range<Stamp>) -> SessionCopy {
+        let (latest, ended) = (self.latest_copy(client), self.ended_before(client));
+        let mut copy = SessionCopy { latest, ended, ..SessionCopy::default() };
+        self.clock.observe(wanted.end);
+        let session = self.sessions.get(&client);
+        if let Some(session) = session.filter(|it| it.expiry > 0 && wanted.contains(&it.epoch)) {
+            copy.is_current = session.standing == Standing::Current;
+            self.absorb_shared_messages(client);
+            self.yield_session(client);
+            let checkpoint = self.checkpoint();
+            self.announce(client, &checkpoint);
+            self.sessions.entry(client).and_modify(|it| it.set_standing(Standing::Copied));
+            copy.records = self.export(client);
+        }
+        let replica = self.replicas.page_of(client, &self.clock);
+        copy.context = Context { replica, last_message: self.publishers.last_message(client) };
+        copy
+    }
+
+    /// Disconnects a client that is connecting at another agent, or has done so.
+    pub(super) fn yield_session(&mut self, client: ClientKey) {
+        let Some(session) = self.sessions.get_mut(&client) else { return };
+        if session.standing == Standing::Current {
+            session.standing = Standing::Unverified;
+        }
+        if session.expiry == 0 {
+            self.drop_copy(client);
+        } else if session.link.is_some() {
+            // The will is delayed rather than dropped, because the new connection may still fail.
+            session.will_delay = session.will_delay.max(WILL_DELAY);
+            self.close(client, Refusal::TakenOver, 0);
+        }
+    }
+
+    /// Takes the latest session that is here, in the `answers` or in a replica. Returns `false` if
+    /// another attempt may find more of it. `login` must have the client's own rights.
+    pub(crate) fn finish_search(
+        &mut self,
+        Search { client, mut epoch, failed, .. }: Search,
+        login: &Connect,
+        mut answers: Vec<Answer<'_>>,
+        is_last_attempt: bool,
+    ) -> bool {
+        for Answer { copy, .. } in &mut answers {
+            let Context { replica, last_message } = std::mem::take(&mut copy.context);
+            self.receive_replicas(replica);
+            last_message.into_iter().for_each(|it| self.await_message(client, it));
+        }
+        let ended =
+            answers.iter().map(|it| it.copy.ended).fold(self.ended_before(client), Stamp::max);
+        let latest =
+            answers.iter().map(|it| it.copy.latest).fold(self.latest_copy(client), Stamp::max);
+        // The next connection must outrank what the answers have shown.
+        self.stamp_floors.insert(client, latest.max(ended));
+        if login.clean_start {
+            return true;
+        } else if self.sessions.get(&client).is_some_and(|it| it.epoch < ended) {
+            self.drop_copy(client);
+        }
+        // An agent that has only stalled may have a copy that is newer than its replica.
+        let is_undecided =
+            !answers.iter().any(|it| it.copy.is_current) && self.awaits_answers(&failed);
+        let own = self.sessions.get(&client).map(|it| (it.epoch, it.standing));
+        let replica = self.replica(client).filter(|it| it.summary.owner.epoch >= ended);
+        let is_replaced = |copy: &SessionCopy| {
+            let mut later = replica.iter().filter(|it| copy.epoch() < Some(it.summary.owner.epoch));
+            later.any(|it| copy.created() != Some(it.summary.stamps.created))
+        };
+        let best = answers.into_iter().max_by_key(|it| it.copy.epoch()).filter(
+            |Answer { copy, .. }| {
+                copy.epoch() > own.map(|it| it.0)
+                    && copy.epoch() >= Some(ended)
+                    && !is_replaced(copy)
+            },
+        );
+        let found = best.as_ref().and_then(|it| it.copy.epoch()).or_else(|| Some(own?.0));
+        let owner = replica.as_ref().map(|it| it.summary.owner);
+        let is_lent = best.is_none() && own.is_some_and(|it| it.1 == Standing::Lent);
+        let is_stale = is_lent || found < owner.map(|it| it.epoch);
+        // Going on without the latest copy repeats messages, so it is awaited while it may come.
+        let may_come = is_undecided
+            || found.unwrap_or(0) < latest && latest >= ended
+            || best.is_none() && (is_stale || own.is_none()) && self.awaits_replicas()
+            || is_lent && self.is_starting();
+        if may_come && !is_last_attempt {
+            return false;
+        }
+        epoch = epoch.max(owner.map_or(0, |it| it.epoch.saturating_add(1)));
+        let has_arrived = match (best, replica) {
+            (Some(best), _) => self.import((client, epoch), best, is_last_attempt),
+            (None, Some(replica)) if own.is_none() && replica.is_rebuildable() => {
+                self.rebuild((client, epoch), login, replica, is_last_attempt)
+            }
+            _ => {
+                let session = self.sessions.get_mut(&client).filter(|it| it.link.is_none());
+                session.into_iter().for_each(|it| it.epoch = it.epoch.max(epoch));
+                self.reconcile([client]);
+                true
+            }
+        };
+        if has_arrived && is_stale {
+            self.recover(client, owner.map_or(self.agent, |it| it.run.0));
+        }
+        has_arrived || is_last_attempt
+    }
+
+    /// Replaces the local copy of a client's session with the one in `answer`, unless the local one
+    /// is later. Returns whether an up-to-date copy is now here.
+    pub(crate) fn import(
+        &mut self,
+        (client, epoch): (ClientKey, Stamp),
+        Answer { copy, may_publish }: Answer<'_>,
+        accepts_gaps: bool,
+    ) -> bool {
+        let own = self.sessions.get(&client).map(|it| (it.epoch, it.stamps.connected));
+        if own.map(|it| it.0) >= copy.epoch() {
+            return own.is_some();
+        }
+        let Some((mut session, since_ms)) = self.load_copy(client, copy.records) else {
+            return false;
+        };
+        let mut gaps = self.verify_queue(&mut session, may_publish);
+        if !self.replay_history((client, since_ms), &mut session, accepts_gaps, &mut gaps) {
+            return false;
+        }
+        let checkpoint = self.checkpoint();
+        self.announce(client, &checkpoint);
+        self.discard_copy(client, own.is_some_and(|it| it.1 < session.stamps.connected));
+        self.arrive((client, epoch), session, gaps);
+        self.repeat_loss_notices(client);
+        true
+    }
+
+    pub(super) fn arrive(
+        &mut self,
+        (client, epoch): (ClientKey, Stamp),
+        mut session: Box<Session>,
+        gaps: BTreeSet<AgentId>,
+    ) {
+        session.epoch = epoch;
+        session.set_standing(Standing::Unverified);
+        let passed = session.ahead.clone();
+        self.install(client, session);
+        self.check_order(client, passed);
+        self.reconcile([client]);
+        gaps.into_iter().for_each(|agent| self.report_gap_soon(agent, None));
+        self.bound_queues();
+    }
+
+    /// Returns the sessions that have arrived, with their epochs. The host starts their shared
+    /// subscriptions, saves them, and then calls [`Self::settle_arrival`].
+    pub(crate) fn arrivals(&self) -> Vec<(ClientKey, u64)> {
+        self.arrivals.iter().map(|(client, number)| (*client, *number)).collect()
+    }
+
+    pub(crate) fn has_arrivals(&self) -> bool {
+        !self.arrivals.is_empty()
+    }
+
+    /// Lets the previous owner drop its copy.
+    pub(crate) fn settle_arrival(&mut self, arrival: (ClientKey, u64)) {
+        let (client, number) = arrival;
+        if self.arrivals.get(&client) != Some(&number) {
+            return;
+        }
+        self.arrivals.remove(&client);
+        if let Some(session) = self.sessions.get_mut(&client) {
+            session.changed.mark();
+        }
+    }
+
+    /// Takes the sessions to fetch back from the agents that they were handed to.
+    pub(crate) fn take_returns(&mut self) -> Vec<(ClientKey, Owner)> {
+        std::mem::take(&mut self.returns).into_iter().collect()
+    }
+
+    /// Lists the persistent MQTT sessions to hand over at shutdown: those with no newer copy at
+    /// another agent, most recently connected first.
+    pub(crate) fn sessions_to_hand_over(&self) -> Vec<(ClientKey, Stamp)> {
+        let is_taken = |client: ClientKey, it: &Session| {
+            self.latest_copy(client) > it.epoch
+                && self.replicas.peek(client).is_some_and(|it| it.summary.phase != Phase::Arriving)
+        };
+        let mut sessions: Vec<_> = self.sessions.iter().collect();
+        sessions.retain(|(client, it)| it.expiry > 0 && !is_taken(**client, it));
+        sessions.sort_by_key(|(_, it)| std::cmp::Reverse(it.closed_ms));
+        sessions.into_iter().map(|(client, it)| (*client, it.epoch)).collect()
+    }
+}

@@ -1,0 +1,259 @@
+//! Keeps a publisher's order when it reconnects at another agent (MQTT-4.6.0-5).
+//!
+//! Its new agent first delivers its last known message, and names that in the next batch, so that
+//! all others do the same. A message that still arrives after a later one of its client and topic
+//! is a gap. A session from another agent may have had such a later one there, so it is not served
+//! until this agent has seen all that it has.
+//!
+//! An agent that starts, or skips a gap, has not seen all messages before its positions. It
+//! inherits what they showed from its disk and from the agent that has run longest.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::State;
+use super::clock::{Clock, SKEW};
+use super::history::Batch;
+pub(super) use crate::protocol::trailer::Author;
+use crate::protocol::wire::{
+    ClientKey, FirstMessage, MessageId, Positions, Published, Stamp, TopicKey,
+};
+
+/// The number of publishers, and of pairs of a publisher and a topic, that are always remembered.
+const REMEMBERED: usize = 65_536;
+
+/// A map that forgets the entries that were not used for two generations.
+#[derive(Debug, Default)]
+struct Recent<K>([BTreeMap<K, Published>; 2]);
+
+impl<K: Ord + Copy> Recent<K> {
+    fn get(&self, key: K) -> Option<Published> {
+        self.0.iter().find_map(|it| it.get(&key)).copied()
+    }
+
+    fn entry(&mut self, key: K) -> &mut Published {
+        let [young, old] = &mut self.0;
+        if young.len() >= REMEMBERED {
+            *old = std::mem::take(young);
+        }
+        young.entry(key).or_insert_with(|| old.remove(&key).unwrap_or_default())
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Publishers {
+    /// The last message of each client's latest connection.
+    last: Recent<ClientKey>,
+    /// For each client and topic, the first message of the latest connection.
+    first: Recent<TopicKey>,
+    /// First messages that an earlier run or another agent has seen. Some are still to come here.
+    inherited: BTreeSet<FirstMessage>,
+    /// The first messages that are not on the disk yet. `None` if all have to be saved.
+    unsaved: Option<Vec<FirstMessage>>,
+}
+
+fn key(client: ClientKey, topic: &str) -> TopicKey {
+    (client, crc32fast::hash(topic.as_bytes()))
+}
+
+/// A connection that a wrong clock has put far into the future must not silence its client.
+fn is_later((connection, _): Published, author: Author, clock: &Clock) -> bool {
+    connection > author.connection && clock.is_plausible(connection)
+}
+
+impl Publishers {
+    pub(super) fn last_message(&self, client: ClientKey) -> Option<Published> {
+        self.last.get(client)
+    }
+
+    /// Whether the client has published on a later connection.
+    pub(super) fn has_reconnected(&self, author: Author, clock: &Clock) -> bool {
+        self.last.get(author.client).is_some_and(|it| is_later(it, author, clock))
+    }
+
+    /// Returns a message that the client has published on this topic on a later connection.
+    pub(super) fn overtaker(
+        &self,
+        author: Author,
+        topic: &str,
+        clock: &Clock,
+    ) -> Option<MessageId> {
+        self.first
+            .get(key(author.client, topic))
+            .filter(|it| is_later(*it, author, clock))
+            .map(|it| it.1)
+    }
+
+    /// Whether one of the inherited messages that have `passed` overtakes a message.
+    fn has_inherited_overtaker(
+        &self,
+        (author, topic): (Author, &str),
+        clock: &Clock,
+        has_passed: impl Fn(MessageId) -> bool,
+    ) -> bool {
+        let key = key(author.client, topic);
+        let later = self.inherited.range((key, (author.connection, MessageId::default()))..);
+        later
+            .take_while(|it| it.0 == key)
+            .any(|(_, it)| is_later(*it, author, clock) && has_passed(it.1))
+    }
+
+    /// Returns the latest known first message of each client and topic.
+    pub(super) fn first_messages(&self) -> Vec<FirstMessage> {
+        let seen = self.first.0.iter().flatten().map(|(key, it)| (*key, *it));
+        let all: BTreeSet<_> = seen.chain(self.inherited.iter().copied()).collect();
+        BTreeMap::from_iter(all).into_iter().collect()
+    }
+
+    pub(super) fn inherit(&mut self, messages: Vec<FirstMessage>) {
+        for message in messages {
+            if self.first.get(message.0) != Some(message.1) && self.inherited.insert(message) {
+                self.mark_unsaved(message);
+            }
+        }
+        if self.inherited.len() > 2 * REMEMBERED {
+            let mut all = Vec::from_iter(std::mem::take(&mut self.inherited));
+            all.sort_unstable_by_key(|(_, it)| std::cmp::Reverse(*it));
+            self.inherited.extend(all.into_iter().take(REMEMBERED));
+        }
+    }
+
+    fn mark_unsaved(&mut self, message: FirstMessage) {
+        if let Some(unsaved) = &mut self.unsaved {
+            unsaved.push(message);
+        }
+        self.unsaved.take_if(|it| it.len() > REMEMBERED);
+    }
+
+    pub(super) fn take_unsaved(&mut self, all: bool) -> Vec<FirstMessage> {
+        self.unsaved.replace(Vec::new()).filter(|_| !all).unwrap_or_else(|| self.first_messages())
+    }
+
+    /// Records a message, and returns whether it is in order.
+    pub(super) fn admit(
+        &mut self,
+        author: Author,
+        topic: &str,
+        id: MessageId,
+        clock: &Clock,
+    ) -> bool {
+        let last = self.last.entry(author.client);
+        if !is_later(*last, author, clock) {
+            *last = (author.connection, id);
+        }
+        let key = key(author.client, topic);
+        let first = self.first.entry(key);
+        let is_in_order = !is_later(*first, author, clock);
+        if is_in_order && first.0 != author.connection {
+            *first = (author.connection, id);
+            self.mark_unsaved((key, (author.connection, id)));
+        }
+        is_in_order
+    }
+}
+
+impl State {
+    /// Records a message of another agent, and returns whether it is in order.
+    pub(super) fn admit_message(&mut self, author: Author, topic: &str, id: MessageId) -> bool {
+        let has_passed = |(run, sequence)| self.position(run) > sequence;
+        !self.publishers.has_inherited_overtaker((author, topic), &self.clock, has_passed)
+            && self.publishers.admit(author, topic, id, &self.clock)
+    }
+
+    /// Notes a message that a connecting client has published at another agent.
+    pub(super) fn await_message(&mut self, client: ClientKey, message @ (_, id): Published) {
+        if self.is_coming(id) {
+            self.awaited.entry(client).and_modify(|it| *it = message.max(*it)).or_insert(message);
+        }
+    }
+
+    /// Whether a connecting client's earlier messages are still on their way to this agent.
+    pub(crate) fn awaits_message_of(&mut self, client: ClientKey) -> bool {
+        let awaited = self.awaited.remove(&client).filter(|(_, id)| self.is_coming(*id));
+        self.awaited.extend(awaited.map(|it| (client, it)));
+        awaited.is_some()
+    }
+
+    /// Withholds a session's messages until this agent has reached the positions that the session
+    /// has `passed` elsewhere. Then drops those that a message before them has overtaken.
+    pub(super) fn check_order(&mut self, client: ClientKey, mut passed: Positions) {
+        for (run, next) in self.unchecked.remove(&client).unwrap_or_default() {
+            passed.entry(run).and_modify(|it| *it = next.max(*it)).or_insert(next);
+        }
+        if self.first_messages_source().is_some()
+            || passed.iter().any(|(run, next)| *next > 0 && self.is_coming((*run, next - 1)))
+        {
+            self.unchecked.extend(self.sessions.contains_key(&client).then_some((client, passed)));
+            return;
+        }
+        let seen = self.seen_since_queued(client, &passed);
+        let (Some(session), mut gaps) = (self.sessions.get_mut(&client), Vec::new()) else {
+            return;
+        };
+        session.queue.retain(|held| {
+            let overtaker = |table: &Publishers| {
+                table.overtaker(held.author?, &held.message.topic, &self.clock)
+            };
+            let is_passed = |(run, sequence): MessageId| passed.get(&run) > Some(&sequence);
+            let is_overtaken = !held.id.is_some_and(is_passed)
+                && (overtaker(&seen).is_some()
+                    || overtaker(&self.publishers).is_some_and(is_passed)
+                    || held.author.is_some_and(|it| {
+                        let message = (it, &*held.message.topic);
+                        self.publishers.has_inherited_overtaker(message, &self.clock, is_passed)
+                    }));
+            gaps.extend(held.id.filter(|_| is_overtaken).map(|(run, _)| run.0));
+            !is_overtaken
+        });
+        session.wake();
+        gaps.into_iter().for_each(|agent| self.report_gap_soon(agent, Some(1)));
+    }
+
+    /// Returns the publishers of the messages that a session has `passed`, as far back as they can
+    /// have overtaken one in its queue. That is usually not far, since its queue is the newer part.
+    fn seen_since_queued(&mut self, client: ClientKey, passed: &Positions) -> Publishers {
+        let (mut seen, mut since) = (Publishers::default(), Stamp::MAX);
+        for held in self.sessions.get_mut(&client).into_iter().flat_map(|it| it.queue.held()) {
+            let later = held
+                .author
+                .and_then(|it| self.publishers.overtaker(it, &held.message.topic, &self.clock));
+            let batch = later.and(held.id).and_then(|(run, it)| self.history.range(run, it).next());
+            since = batch.map_or(since, |it| since.min(it.stamp.saturating_sub(SKEW)));
+        }
+        for (run, next) in passed.iter().filter(|_| since < Stamp::MAX) {
+            let batches = self.history.range(*run, 0).rev().skip_while(|it| it.first >= *next);
+            let messages = batches.take_while(|it| it.stamp >= since).flat_map(Batch::messages);
+            for (sequence, envelope, author) in messages.filter(|it| it.0 < *next) {
+                if let Some(author) = author {
+                    seen.admit(author, &envelope.message.topic, (*run, sequence), &self.clock);
+                }
+            }
+        }
+        seen
+    }
+
+    pub(super) fn resume_order_checks(&mut self) {
+        for (client, passed) in std::mem::take(&mut self.unchecked) {
+            self.check_order(client, passed);
+        }
+    }
+
+    /// Whether a message is not delivered yet, and some agent may still supply it.
+    pub(super) fn is_coming(&mut self, (run, sequence): MessageId) -> bool {
+        let stream = self.extend_stream(run, sequence.saturating_add(1));
+        stream.is_some_and(|it| it.next <= Some(sequence)) && !self.is_stuck(run)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_full_table_of_inherited_messages_keeps_the_latest_connections() {
+        let (mut table, count) = (Publishers::default(), 2 * REMEMBERED as u64 + 1);
+        assert!(table.take_unsaved(false).is_empty());
+        table.inherit((0..count).map(|it| ((it, 0), (it, MessageId::default()))).collect());
+        let kept = table.take_unsaved(false).into_iter().map(|(_, (connection, _))| connection);
+        assert!(kept.eq(count - REMEMBERED as u64..count));
+    }
+}

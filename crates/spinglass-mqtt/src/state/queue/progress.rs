@@ -1,0 +1,160 @@
+//! Describes a queue for its replica, and restores its open exchanges from that.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use super::{Held, Queue, Queued, WINDOW_MAX, Waiting};
+use crate::Message;
+use crate::protocol::replica::{Open, Progress};
+use crate::protocol::wire::{Envelope, Positions, RunId};
+
+/// The topic of an entry that stands for a PUBREL whose message is gone. It is never sent.
+const RELEASE_TOPIC: &str = "$SYS/release";
+
+#[derive(Debug)]
+struct Span {
+    run: RunId,
+    messages: usize,
+    /// None of the messages precedes this position.
+    first: u64,
+}
+
+/// A running summary of the waiting messages, since a queue may be too long to scan.
+#[derive(Debug, Default)]
+pub(super) struct Backlog {
+    streams: Vec<Span>,
+    local_messages: usize,
+}
+
+impl Backlog {
+    pub(super) fn of(waiting: &VecDeque<Waiting>) -> Self {
+        let mut backlog = Self::default();
+        waiting.iter().for_each(|it| backlog.add(it));
+        backlog
+    }
+
+    pub(super) const fn bytes(&self) -> usize {
+        self.streams.capacity() * size_of::<Span>()
+    }
+
+    pub(super) fn add(&mut self, entry: &Waiting) {
+        let Waiting::Message(queued) = entry else { return };
+        self.local_messages += usize::from(queued.is_local());
+        let Some((run, sequence)) = queued.held.id else { return };
+        if let Some(span) = self.streams.iter_mut().find(|it| it.run == run) {
+            (span.first, span.messages) = (sequence.min(span.first), span.messages + 1);
+        } else {
+            self.streams.reserve_exact(1);
+            self.streams.push(Span { run, messages: 1, first: sequence });
+        }
+    }
+
+    /// Notes that the first waiting message has left.
+    pub(super) fn remove(&mut self, entry: &Waiting) {
+        let Waiting::Message(queued) = entry else { return };
+        self.local_messages -= usize::from(queued.is_local());
+        let Some((run, sequence)) = queued.held.id else { return };
+        if let Some(span) = self.streams.iter_mut().find(|it| it.run == run) {
+            (span.first, span.messages) = (sequence.saturating_add(1), span.messages - 1);
+        }
+        self.streams.retain(|it| it.messages > 0);
+    }
+}
+
+impl Queue {
+    pub(crate) fn has_local_messages(&self) -> bool {
+        self.backlog.local_messages > 0 || self.unacked.iter().any(|it| it.1.is_local())
+    }
+
+    /// `ahead` has the positions before which the session skips the messages that are yet to come.
+    pub(crate) fn progress(&self, ahead: &Positions) -> Progress {
+        let mut backlog: Positions =
+            self.backlog.streams.iter().map(|it| (it.run, it.first)).collect();
+        let unacked =
+            self.unacked.iter().filter(|it| !it.1.is_received).filter_map(|it| it.1.held.id);
+        for (run, sequence) in unacked {
+            backlog.entry(run).and_modify(|it| *it = sequence.min(*it)).or_insert(sequence);
+        }
+        let mut ahead = ahead.clone();
+        ahead.retain(|run, _| !backlog.contains_key(run));
+        let open = self.unacked.iter().filter(|_| self.open_qos_2 > 0).map(|(id, it)| Open {
+            packet_id: *id,
+            message: it.held.id,
+            is_received: it.is_received,
+        });
+        Progress {
+            backlog,
+            ahead,
+            open: open.collect(),
+            last_id: self.last_id,
+            unreleased: self.unreleased.clone(),
+            has_local_messages: self.has_local_messages(),
+        }
+    }
+
+    /// Restores the open exchanges of a queue that has been filled from the history.
+    pub(crate) fn resume(&mut self, progress: Progress) {
+        (self.last_id, self.unreleased) = (progress.last_id, progress.unreleased);
+        self.reopen(progress.open.iter());
+    }
+
+    /// Gives waiting messages the packet ids under which another agent has sent them.
+    pub(crate) fn reopen<'a>(&mut self, open: impl Iterator<Item = &'a Open>) {
+        let mut ids: BTreeSet<_> = self.unacked.iter().map(|it| it.0).chain([0]).collect();
+        let room = usize::from(WINDOW_MAX).saturating_sub(self.unacked.len());
+        let open: Vec<_> = open.filter(|it| ids.insert(it.packet_id)).take(room).collect();
+        let mut found: BTreeMap<_, _> =
+            open.iter().filter_map(|it| Some((it.message?, None))).collect();
+        for _ in 0..if found.is_empty() { 0 } else { self.waiting.len() } {
+            match self.pop_front() {
+                Some(Waiting::Message(it))
+                    if it.qos > 0 && it.held.id.is_some_and(|id| found.contains_key(&id)) =>
+                {
+                    found.extend(it.held.id.map(|id| (id, Some(it))));
+                }
+                other => other.into_iter().for_each(|it| self.push_back(it)),
+            }
+        }
+        self.backlog = Backlog::of(&self.waiting);
+        for &Open { packet_id, message, is_received } in open {
+            let release = || {
+                let topic = RELEASE_TOPIC.into();
+                let envelope = Envelope::new(Message { topic, qos: 2, ..Message::default() }, 0);
+                Queued::with(
+                    Held::new(&envelope, message, self.memory.account()),
+                    2,
+                    false,
+                    Box::default(),
+                )
+            };
+            let queued = message.and_then(|id| found.remove(&id)).flatten();
+            if let Some(mut queued) = queued.or_else(|| is_received.then(release)) {
+                queued.is_received = is_received && queued.qos == 2;
+                self.unacked.push_back((packet_id, queued));
+                self.changed.mark();
+            }
+        }
+        self.count_unacked();
+        self.settle();
+    }
+
+    pub(super) fn count_unacked(&mut self) {
+        self.open_qos_2 = self.unacked.iter().filter(|it| it.1.qos == 2).count();
+        self.unacked_bytes = self.unacked.iter().map(|it| it.1.held.bytes).sum();
+    }
+
+    pub(crate) fn check_invariants(&self) {
+        assert_eq!(self.waiting_bytes, self.waiting.iter().map(|it| it.sizes().0).sum::<usize>());
+        assert_eq!(
+            self.unacked_bytes,
+            self.unacked.iter().map(|it| it.1.held.bytes).sum::<usize>()
+        );
+        assert!(self.sent <= self.unacked.len());
+        let counted = Backlog::of(&self.waiting);
+        assert_eq!(self.backlog.local_messages, counted.local_messages);
+        assert_eq!(self.backlog.streams.len(), counted.streams.len());
+        for span in counted.streams {
+            let mut kept = self.backlog.streams.iter().filter(|it| it.first <= span.first);
+            assert!(kept.any(|it| (it.run, it.messages) == (span.run, span.messages)));
+        }
+    }
+}

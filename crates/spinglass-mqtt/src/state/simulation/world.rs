@@ -1,0 +1,320 @@
+//! Brokers with a simulated multicast, item replication, disk and clock.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use bytes::Bytes;
+use spinglass_core::Prng;
+
+use crate::Limits;
+use crate::fuzz::AllowAll;
+use crate::log::Record;
+use crate::protocol::calls::{Call, SessionCopy};
+use crate::protocol::codec::Codec;
+use crate::protocol::records::SessionRecord;
+use crate::protocol::wire::{AgentId, ClientKey, Envelope, Heartbeat, Presence, Stamp};
+use crate::state::retained::HORIZON_MS;
+use crate::state::tests::{EPOCH_MS, drain, subscriber};
+use crate::state::{Answer, Link, State, TICK_MS};
+
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+enum Key {
+    Retained(Arc<str>),
+    Client(ClientKey),
+}
+
+#[derive(Clone)]
+struct Item {
+    version: u64,
+    value: Option<Arc<[u8]>>,
+    expires_ms: u64,
+}
+
+pub(super) struct Process {
+    pub(super) state: State,
+    items: BTreeMap<(AgentId, Key), Item>,
+    /// The connection of a test client that subscribes to all topics (`#`) to observe what this
+    /// broker delivers.
+    observer: Arc<Link>,
+    pub(super) received: Vec<(String, String)>,
+}
+
+impl Process {
+    fn store(&mut self, id: (AgentId, Key), item: Item) {
+        let value = item.value.as_deref();
+        match &id.1 {
+            Key::Retained(topic) => {
+                let envelope = value.map(|it| Envelope::parse(it).unwrap());
+                self.state.receive_retained(id.0, topic, envelope.as_ref());
+            }
+            Key::Client(client) => {
+                self.state.receive_presence(
+                    id.0,
+                    *client,
+                    value.map(|it| Presence::parse(it).unwrap()),
+                );
+            }
+        }
+        self.items.insert(id, item);
+    }
+
+    pub(super) fn live_items(&self) -> usize {
+        self.items
+            .iter()
+            .filter(|(id, it)| matches!(id.1, Key::Retained(_)) && it.value.is_some())
+            .count()
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Machine {
+    pub(super) process: Option<Process>,
+    pub(super) disk: Vec<Record>,
+    pub(super) sessions: Vec<SessionRecord>,
+    pub(super) side: u64,
+    pub(super) skew_ms: u64,
+    /// The message batches in flight to this simulated machine, by sending machine, each with its
+    /// send time.
+    inbox: BTreeMap<usize, VecDeque<(u64, Bytes)>>,
+}
+
+pub(super) struct World {
+    rng: Prng,
+    pub(super) ms: u64,
+    /// How long the simulated multicast keeps an undelivered batch for retransmission before
+    /// dropping it.
+    pub(super) repair_ms: u64,
+    pub(super) machines: Vec<Machine>,
+    /// The topics of the wills that brokers have forwarded to non-MQTT subscribers.
+    pub(super) forwarded: Vec<String>,
+    version: u64,
+    limits: Limits,
+}
+
+/// Encodes and decodes a value, to simulate its passage through the network or the disk.
+fn transmitted<T: Codec>(value: &T) -> T {
+    T::parse(&value.to_bytes()).unwrap()
+}
+
+impl World {
+    pub(super) fn new(seed: u64, count: usize) -> Self {
+        Self::with_history(seed, count, Limits::DEFAULT.history_bytes)
+    }
+
+    pub(super) fn with_history(seed: u64, count: usize, history_bytes: usize) -> Self {
+        let machines = (0..count).map(|_| Machine::default()).collect();
+        let mut world = Self {
+            rng: Prng::new(seed),
+            ms: 0,
+            repair_ms: 4_000,
+            machines,
+            forwarded: Vec::new(),
+            version: 0,
+            limits: Limits { history_bytes, ..Limits::DEFAULT },
+        };
+        (0..count).for_each(|at| world.start(at));
+        world.run(2_000);
+        world
+    }
+
+    /// Starts a broker on machine `at` from its simulated disk, killing any broker that runs there.
+    pub(super) fn start(&mut self, at: usize) {
+        let machine = &mut self.machines[at];
+        let (epoch_ms, disk) =
+            (EPOCH_MS + machine.skew_ms, machine.disk.iter().map(transmitted).collect());
+        let mut state =
+            State::new(at as AgentId, Box::new(AllowAll), self.limits, epoch_ms + self.ms, disk);
+        (state.clock.ms, state.clock.epoch_ms) = (self.ms, epoch_ms);
+        state.region = at as u32 % 2;
+        state.owed_since_ms = state.clock.before(0);
+        state.restore_sessions(transmitted(&machine.sessions));
+        machine.sessions = state.take_unsaved_sessions(true);
+        machine.inbox.clear();
+        machine.disk = state.take_unsaved(true);
+        let observer = subscriber(&mut state, "", "#");
+        machine.process =
+            Some(Process { state, items: BTreeMap::new(), observer, received: Vec::new() });
+    }
+
+    pub(super) fn process(&mut self, at: usize) -> &mut Process {
+        self.machines[at].process.as_mut().unwrap()
+    }
+
+    pub(super) fn run(&mut self, ms: u64) {
+        for _ in 0..ms / TICK_MS {
+            self.ms += TICK_MS;
+            for Machine { process, skew_ms, .. } in &mut self.machines {
+                if let Some(Process { state, .. }) = process {
+                    (state.clock.ms, state.clock.epoch_ms) = (self.ms, EPOCH_MS + *skew_ms);
+                }
+            }
+            for at in 0..self.machines.len() {
+                let Some(mut process) = self.machines[at].process.take() else { continue };
+                self.receive(at, &mut process);
+                while process.state.deliver_next().is_some() {}
+                process.state.is_fetching = process.state.ticks < 19;
+                process.state.tick();
+                self.make_calls(at, &mut process.state);
+                self.send(at, &mut process);
+                process.received.extend(drain(&mut process.state, &process.observer));
+                process.state.check_invariants();
+                self.machines[at].process = Some(process);
+            }
+        }
+    }
+
+    /// Delivers pending batches and replicated items to the broker on machine `at`. They are
+    /// delayed independently, so either may arrive first.
+    fn receive(&mut self, at: usize, process: &mut Process) {
+        for from in 0..self.machines.len() {
+            let is_connected = self.machines[from].side == self.machines[at].side;
+            let batches = self.machines[at].inbox.entry(from).or_default();
+            batches.retain(|(sent_ms, _)| self.ms < sent_ms + self.repair_ms);
+            if is_connected && self.rng.below(3) > 0 {
+                for (_, batch) in batches.drain(..) {
+                    process.state.receive_batch(from as AgentId, &batch, &|_| true);
+                }
+            }
+            let other = self.machines[from]
+                .process
+                .as_ref()
+                .filter(|_| is_connected && self.rng.below(4) == 0);
+            for (id, item) in other.iter().flat_map(|it| &it.items) {
+                let is_new = process.items.get(id).is_none_or(|it| it.version < item.version);
+                if is_new && self.rng.below(4) > 0 {
+                    let value = item.value.clone().filter(|_| item.expires_ms > self.ms);
+                    process.store(id.clone(), Item { value, ..*item });
+                }
+            }
+        }
+        let expired =
+            process.items.iter().filter(|(_, it)| it.value.is_some() && it.expires_ms <= self.ms);
+        let expired: Vec<_> =
+            expired.map(|(id, it)| (id.clone(), Item { value: None, ..*it })).collect();
+        expired.into_iter().for_each(|(id, item)| process.store(id, item));
+    }
+
+    /// Returns the broker state of `agent` if it is running and reachable from machine `from`.
+    fn callee(&mut self, from: usize, agent: AgentId) -> Option<&mut State> {
+        let (side, machine) = (self.machines[from].side, &mut self.machines[agent as usize]);
+        machine.process.as_mut().filter(|_| machine.side == side).map(|it| &mut it.state)
+    }
+
+    pub(super) fn copy(
+        &mut self,
+        from: usize,
+        agent: AgentId,
+        (client, before): (ClientKey, Stamp),
+    ) -> Option<Answer<'static>> {
+        let copy: SessionCopy = self.callee(from, agent)?.copy_session(client, 0..before);
+        Some(Answer { copy: transmitted(&copy), may_publish: &|_| true })
+    }
+
+    /// Makes a call of a search.
+    pub(super) fn ask(
+        &mut self,
+        from: usize,
+        agent: AgentId,
+        call: &Call,
+    ) -> Option<Answer<'static>> {
+        let copy = match transmitted(call) {
+            Call::Connect(client, wanted, is_clean) => {
+                self.callee(from, agent)?.on_remote_connect(client, wanted, is_clean)
+            }
+            other => panic!("{other:?}"),
+        };
+        Some(Answer { copy: transmitted(&copy), may_publish: &|_| true })
+    }
+
+    fn make_calls(&mut self, at: usize, state: &mut State) {
+        for (agent, call) in state.take_catch_up_calls() {
+            match (transmitted(&call), self.callee(at, agent)) {
+                (Call::Fetch(fetch), callee) => {
+                    let page = callee.map(|it| transmitted(&it.page(fetch)));
+                    state.receive_page(agent, fetch, page, &|_| true);
+                }
+                (Call::Changes(changes), callee) => {
+                    let page = callee.and_then(|it| it.changes(changes));
+                    state.receive_changes((agent, changes.run), page.as_ref().map(transmitted));
+                }
+                (_, Some(callee)) => state.receive_positions(&callee.positions()),
+                (_, None) => state.on_list_failed(agent),
+            }
+        }
+        while state.deliver_next().is_some() {}
+        for (agent, fetch) in state.take_backfills() {
+            let page = self.callee(at, agent).map(|it| transmitted(&it.page(fetch)));
+            state.receive_backfill(fetch, page, &|_| true);
+        }
+        for (client, owner) in state.take_returns() {
+            let session = (client, owner.epoch + 1);
+            _ = self.copy(at, owner.run.0, session).map(|it| state.import(session, it, false));
+        }
+    }
+
+    fn send(&mut self, at: usize, process: &mut Process) {
+        let (state, side) = (&mut process.state, self.machines[at].side);
+        self.machines[at].disk.extend(state.take_unsaved(false));
+        self.machines[at].sessions.extend(state.take_unsaved_sessions(false));
+        let forwards = std::iter::from_fn(|| state.take_forward());
+        self.forwarded.extend(forwards.map(|it| it.message.topic.to_string()));
+        let heartbeat = state.heartbeat.take().map(|it| Heartbeat::parse(&it).unwrap());
+        let batches: Vec<_> =
+            std::iter::from_fn(|| state.take_batch()).map(|it| (self.ms, it)).collect();
+        for machine in &mut self.machines {
+            let Some(other) = &mut machine.process else { continue };
+            machine.inbox.entry(at).or_default().extend(batches.iter().cloned());
+            if let Some(heartbeat) = heartbeat.filter(|_| machine.side == side) {
+                other.state.receive_heartbeat(at as AgentId, heartbeat);
+            }
+        }
+        let retained = state.take_retained_writes().into_iter();
+        let retained = retained
+            .map(|(topic, it)| (Key::Retained(topic), it.map(|it| it.to_bytes()), HORIZON_MS));
+        let clients = std::mem::take(&mut state.presences).into_iter();
+        let clients = clients
+            .map(|(client, (it, ttl_ms))| (Key::Client(client), Some(it.to_bytes()), ttl_ms));
+        state.arrivals().into_iter().for_each(|it| _ = state.settle_arrival(it));
+        for (key, value, ttl_ms) in retained.chain(clients) {
+            self.version += 1;
+            let item = Item {
+                version: self.version,
+                value: value.map(Arc::from),
+                expires_ms: self.ms + ttl_ms,
+            };
+            process.store((at as AgentId, key), item);
+        }
+    }
+
+    /// Heals all simulated network partitions, restarts stopped machines, and runs the simulation
+    /// long enough for them to converge.
+    pub(super) fn heal(&mut self) {
+        for at in 0..self.machines.len() {
+            self.machines[at].side = 0;
+            if self.machines[at].process.is_none() {
+                self.start(at);
+            }
+        }
+        self.run(50_000);
+    }
+
+    /// Returns the retained messages, after asserting that all agents give new subscribers the same
+    /// ones, and that existing subscribers received these last.
+    pub(super) fn agreed(&mut self) -> BTreeMap<String, String> {
+        let mut all = Vec::new();
+        for Process { state, received, .. } in
+            self.machines.iter_mut().flat_map(|it| &mut it.process)
+        {
+            let link = subscriber(state, "", "#");
+            let retained = BTreeMap::from_iter(drain(state, &link));
+            state.disconnect(&link, 0);
+            let mut last: BTreeMap<_, _> = received.iter().cloned().collect();
+            last.retain(|_, payload| !payload.is_empty());
+            assert_eq!(last, retained, "the subscriber at agent {}", state.agent);
+            all.push(retained);
+        }
+        all.dedup();
+        assert_eq!(all.len(), 1, "agents disagree: {all:?}");
+        all.remove(0)
+    }
+}

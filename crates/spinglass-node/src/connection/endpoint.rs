@@ -1,0 +1,89 @@
+//! Both ends of a member's connections, as a state machine without I/O.
+
+use std::net::SocketAddr;
+
+use bytes::Bytes;
+use spinglass_core::transport::Rtt;
+use spinglass_core::{Instant, MemberId, Prng};
+use spinglass_crypto::SigningKey;
+
+use super::Priority;
+use super::client::Client;
+use super::server::Server;
+use super::wire::{Datagram, Handshake, Role, Step};
+
+/// The network path to a member: its address and, if measured, the round-trip time.
+#[derive(Debug, Clone, Copy)]
+pub struct Path {
+    pub address: SocketAddr,
+    pub rtt: Option<Rtt>,
+}
+
+/// An outgoing datagram: destination address, priority and payload.
+pub(crate) type Transmit = (SocketAddr, Priority, Vec<u8>);
+
+/// The interface through which connections query the node for peer addresses, send capacity and
+/// access rules.
+pub trait Network {
+    fn own(&self) -> MemberId;
+    fn packet_bytes(&self) -> usize;
+    fn path(&self, to: MemberId) -> Option<Path>;
+    /// The bytes that congestion control now allows to `to`, for a stream of priority `lane` with
+    /// `in_flight` unacknowledged bytes.
+    fn room(&self, to: SocketAddr, lane: Priority, in_flight: usize) -> usize;
+    /// Whether the access rules allow `member` to publish on `topic`.
+    fn may_publish(&self, member: MemberId, topic: &str) -> bool;
+}
+
+/// The context for one step of the connection state machine: the time, signing key, network view
+/// and outgoing datagrams.
+pub(super) struct Cx<'a> {
+    pub(super) now: Instant,
+    pub(super) signer: &'a SigningKey,
+    pub(super) network: &'a dyn Network,
+    /// Set if congestion control blocked a send. The node's task then polls again when capacity may
+    /// be available.
+    pub(super) is_blocked: bool,
+    pub(super) out: Vec<Transmit>,
+}
+
+impl Cx<'_> {
+    pub(super) fn send_handshake(&mut self, to: SocketAddr, handshake: &Handshake) {
+        self.out.push((to, Priority::High, handshake.encode()));
+    }
+}
+
+#[derive(Debug)]
+pub(super) struct Endpoint {
+    pub(super) client: Client,
+    pub(super) server: Server,
+}
+
+impl Endpoint {
+    pub(super) fn new(seed: u64) -> Self {
+        Self { client: Client::new(Prng::new(seed)), server: Server::default() }
+    }
+
+    /// Parses a datagram and passes it to the client or server side. `from` is not yet
+    /// authenticated: any member could have forged it.
+    pub(super) fn receive(&mut self, from: MemberId, bytes: &Bytes, cx: &mut Cx<'_>) {
+        match Datagram::parse(bytes) {
+            Ok(Datagram::Handshake(hello @ Handshake { step: Step::Hello, .. })) => {
+                self.server.on_hello(from, &hello, cx);
+            }
+            Ok(Datagram::Handshake(answer)) => self.client.on_handshake(from, &answer, cx),
+            Ok(Datagram::Data(data)) => match data.sender {
+                Role::Client => self.server.on_data(from, data, bytes, cx.now),
+                Role::Server => self.client.on_data(from, data, bytes, cx.now),
+            },
+            Ok(Datagram::Tagged(tagged)) => self.server.on_tagged(from, tagged, bytes, cx.now),
+            Err(_) => (),
+        }
+    }
+
+    /// Runs due timers and queues outgoing datagrams in `cx`. Returns when to poll again if no
+    /// input arrives first.
+    pub(super) fn poll(&mut self, cx: &mut Cx<'_>) -> Option<Instant> {
+        self.client.poll(cx).into_iter().chain(self.server.poll(cx)).min()
+    }
+}

@@ -1,0 +1,14 @@
+//! The way of messages from the event loop to subscribers: events, their queues, and their order.
+
+mod buffer;
+pub(crate) mod causes;
+pub mod counter_header;
+pub mod event;
+pub(crate) mod item;
+pub mod loss;
+pub mod names;
+pub mod options;
+pub(crate) mod order;
+pub mod past;
+pub mod subscription;
+pub mod topics;
