@@ -101,7 +101,7 @@ mod tests {
 
     #[test]
     fn the_apt_policy_blocks_service_starts_until_dropped_then_restores_the_original() {
-        let folder = std::env::temp_dir().join(format!("spinglass-policy-{}", std::process::id()));
+        let folder = spinglass_testbed::scratch("policy");
         fs::create_dir_all(&folder).unwrap();
         let path = folder.join("policy-rc.d");
         for former in [None, Some("#!/bin/sh\nexit 0\n")] {

@@ -192,7 +192,7 @@ mod tests {
 
     /// An empty folder for one test.
     fn folder(test: &str) -> PathBuf {
-        let folder = std::env::temp_dir().join(format!("xtask-{test}-{}", std::process::id()));
+        let folder = spinglass_testbed::scratch(format!("xtask-{test}"));
         fs::create_dir_all(&folder).unwrap();
         folder
     }

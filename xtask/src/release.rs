@@ -16,6 +16,7 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
+use tempfile::TempDir;
 
 use crate::shell::{Finished, cargo, root, run_quietly, run_within};
 
@@ -56,19 +57,10 @@ const WHEELS: &[Step] = &[
 pub(crate) struct Release {
     /// A temporary folder outside the workspace, to test packages as a user would; removed at the
     /// end.
-    scratch: Scratch,
+    scratch: TempDir,
     /// Whether the release check builds programs without optimisation, which takes a fifth of the
     /// time.
     unoptimised: bool,
-}
-
-#[derive(Debug)]
-struct Scratch(PathBuf);
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        fs::remove_dir_all(&self.0).ok();
-    }
 }
 
 /// Builds and tests the release artifacts without publishing them, printing a line for each step.
@@ -94,10 +86,9 @@ pub(crate) fn release(words: &[&str]) -> Result<bool> {
     let chosen = parts.into_iter().filter(|(option, _)| wants_all || has(*option));
     let chosen = chosen.flat_map(|(_, steps)| steps).copied();
     let steps = if has("--quick") { vec![QUICK] } else { chosen.collect() };
-    let scratch = std::env::temp_dir().join(format!("spinglass-release-{}", std::process::id()));
-    fs::create_dir_all(&scratch).context("there is no folder for temporary files")?;
+    let scratch = TempDir::with_prefix("spinglass-release-").context("no temporary folder")?;
     let unoptimised = has("--unoptimised");
-    let release = Release { scratch: Scratch(scratch), unoptimised };
+    let release = Release { scratch, unoptimised };
     let mut is_good = true;
     for (name, step) in steps.into_iter().flatten() {
         match step(&release) {
@@ -124,7 +115,7 @@ impl Release {
 
     /// Builds a cargo command for the release check's smoke-test builds.
     fn cargo(&self, arguments: &[&str], folder: &Path) -> Result<Command> {
-        let settings = self.scratch.0.join("profile.toml");
+        let settings = self.scratch.path().join("profile.toml");
         if !settings.exists() {
             fs::write(&settings, packages::profile()?)?;
         }
@@ -136,7 +127,7 @@ impl Release {
 
     /// Creates a named subfolder of the scratch folder for one step of the release check.
     fn folder(&self, name: &str) -> Result<PathBuf> {
-        let folder = self.scratch.0.join(name);
+        let folder = self.scratch.path().join(name);
         fs::create_dir_all(&folder).with_context(|| format!("{}", folder.display()))?;
         Ok(folder)
     }

@@ -25,7 +25,7 @@ impl SkipLog {
     /// Creates an empty file for recording skipped tests, and passes its path to the tests that
     /// this command runs.
     pub(crate) fn attach(command: &mut Command) -> Result<Self> {
-        let path = std::env::temp_dir().join(format!("spinglass-skips-{}", std::process::id()));
+        let path = spinglass_testbed::scratch("skips");
         fs::write(&path, "").with_context(|| format!("cannot create {}", path.display()))?;
         command.env("TESTS_SKIP_LOG", &path);
         Ok(Self(path))

@@ -273,7 +273,7 @@ mod tests {
 
     #[tokio::test]
     async fn background_jobs_of_a_successful_child_process_keep_running_and_can_print() {
-        let file = std::env::temp_dir().join(format!("spinglass-child-{}", std::process::id()));
+        let file = spinglass_testbed::scratch("child");
         let script = format!(
             "F={}; (for i in $(seq 3000); do [ -e $F ] && break; sleep .1; done
              seq 100000 && rm $F) & echo started",

@@ -81,7 +81,7 @@ impl MemberEvent {
             Event::FalseSummary { zone, issuer } => {
                 ("false summary", issuer.to_string(), zone.clone())
             }
-            Event::Message(_) | Event::Gap(_) | Event::Lagged(_) => return None,
+            _ => return None,
         };
         Some(Self { at: iso_8601(env::wall()), kind, member, detail })
     }

@@ -134,24 +134,20 @@ fn parse_condition(text: Option<&str>) -> Result<Option<Filter>> {
     text.map(Filter::parse).transpose().map_err(invalid)
 }
 
-/// Removes a byte order mark, and white space at both ends.
-#[must_use]
-pub fn trim(text: &[u8]) -> &[u8] {
-    text.strip_prefix("\u{feff}".as_bytes()).unwrap_or(text).trim_ascii()
-}
-
 /// Parses a JSON object into an item's value: the text becomes the payload, and its scalar
 /// properties with valid names become fields. Also returns the parsed object.
 ///
 /// # Errors
 /// The text is not a JSON object, or the item would be too large.
 pub fn parse_object(text: &[u8]) -> Result<(Draft, Map<String, Json>)> {
-    let text = trim(text);
+    let not_text = || Error::invalid("invalid JSON: it must be text in UTF-8");
+    let text = spinglass::internal::text_of(text).map_err(|_| not_text())?;
+    let text = text.as_bytes().trim_ascii();
     if text.len() > ITEM_BYTES_MAX {
         return Err(ItemError::TooLarge(text.len()).into());
     }
-    if text.contains(&0) || str::from_utf8(text).is_err() {
-        return Err(Error::invalid("invalid JSON: it must be text in UTF-8"));
+    if text.contains(&0) {
+        return Err(not_text());
     }
     let members = match serde_json::from_slice(text) {
         Ok(Json::Object(members)) => members,

@@ -123,7 +123,7 @@ pub async fn topics(node: &Node) -> Vec<TopicInfo> {
 }
 
 async fn list_topics(node: &Node, with_internal: bool) -> Vec<TopicInfo> {
-    let describe = |Topic { id, text, tally }: Topic| TopicInfo {
+    let describe = |Topic { id, text, tally, .. }: Topic| TopicInfo {
         topic: text.map_or_else(|| id.to_string(), |text| text.to_string()),
         subscribed: tally.subscribed,
         rating: tally.rating.share(),

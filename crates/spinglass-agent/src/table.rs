@@ -197,7 +197,7 @@ pub fn is_own(row: &TableRow, region: &ZonePath, own: SocketAddr) -> bool {
 /// `own`, so that they include changes not yet published.
 fn describe_zone(zone: &Zone, (region, own): (&ZonePath, &Row), node: &Node) -> ZoneInfo {
     let address = node.local_addr();
-    let rows = zone.rows.iter().map(|ZoneRow { row, age }| {
+    let rows = zone.rows.iter().map(|ZoneRow { row, age, .. }| {
         let (is_agent, is_own) = (row.kind() == RowKind::Agent, is_own(row, region, address));
         RowInfo {
             name: row.name().into(),
@@ -231,7 +231,7 @@ pub async fn hosts(
     within: Duration,
 ) -> Result<HostsInfo, RequestError> {
     let found = node.table().query_in(&ZonePath::parse(zone)?, sql, within).await?;
-    let Hosts { columns, rows, reach } = found;
+    let Hosts { columns, rows, reach, .. } = found;
     Ok(HostsInfo {
         columns: columns.iter().map(|name| name.as_str().to_owned()).collect(),
         rows: rows.iter().map(row_to_json).collect(),

@@ -96,7 +96,7 @@ pub enum Verdict {
     Good,
     /// The command ran, but the check that it performs failed: exit code 1.
     Bad,
-    /// The command was asked to stop, and ended cleanly: exit code 130.
+    /// A signal has cut the command's work short: exit code 130.
     Interrupted,
     /// The command ran another program, which ended with this exit code.
     Ended(u8),

@@ -20,6 +20,8 @@ pub enum Manner {
     /// The command only computes. It never yields, so it needs a thread of its own, or no
     /// interruption would be noticed.
     Computes,
+    /// Like `Waits`, but the command is a service, which a signal stops with success.
+    Service,
     /// The command runs an agent, which handles termination signals itself so that it can leave the
     /// fleet gracefully.
     Serves {
@@ -113,6 +115,7 @@ async fn run_until_interrupted(
                 let _ = task.await;
             }
             match interrupted {
+                Ok(()) if manner == Manner::Service => Ok(Verdict::Good),
                 Ok(()) => return ExitCode::from(INTERRUPTED),
                 Err(error) => Err(error.into()),
             }

@@ -206,6 +206,8 @@ pub fn run() -> ExitCode {
     let manner = match &cli.command {
         // An agent with a settings file reads it again at a hang-up.
         Command::Agent(agent) => Manner::Serves { ends_at_hang_up: !agent.reloads() },
+        Command::Guard(guard) if guard.is_service() => Manner::Service,
+        Command::Relay(_) => Manner::Service,
         _ => Manner::Waits,
     };
     let ends_itself = match &cli.command {

@@ -23,7 +23,7 @@ pub(crate) fn start_agent(name: &str, region: &str, seeds: &str) -> Agent {
 
 /// Starts an agent on loopback, with the attribute `load`.
 pub(crate) fn start_agent_with(name: &str, region: &str, more: &[&str]) -> Agent {
-    let socket = std::env::temp_dir().join(format!("spinglass-{}-{name}.sock", std::process::id()));
+    let socket = spinglass_testbed::scratch(format!("{name}.sock"));
     let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
     command.args(["join", "--json", "--bind", "127.0.0.1:0"]).args(more);
     command.args(["--name", name, "--region", region, "--set", "load=5", "--socket"]).arg(&socket);
@@ -130,7 +130,7 @@ fn agents_discover_each_other_by_ip_multicast_without_seeds() {
 
 #[test]
 fn agents_join_by_host_name_and_rejoin_from_saved_peers() {
-    let folder = std::env::temp_dir().join(format!("spinglass-{}-state", std::process::id()));
+    let folder = spinglass_testbed::scratch("state");
     std::fs::create_dir_all(&folder).expect("mkdir succeeds");
     let state = folder.to_str().expect("a UTF-8 path");
     let first = start_agent("web5", "/usa/ithaca", "127.0.0.1:1");
@@ -162,8 +162,7 @@ fn files_and_long_summary_functions_are_fetched_across_regions_as_objects() {
         agent.wait_for("/", "nmembers", "3");
     }
 
-    let scratch =
-        |name: &str| std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
+    let scratch = |name: &str| spinglass_testbed::scratch(name);
     let (file, copy) = (scratch("object.bin"), scratch("copy.bin"));
     let content: Vec<u8> = (0..200_000_u32).map(|at| (at.wrapping_mul(at) / 7) as u8).collect();
     std::fs::write(&file, &content).expect("the file is written");
@@ -228,7 +227,7 @@ struct Papers(PathBuf);
 
 impl Papers {
     fn new(name: &str, policy: &str) -> Self {
-        let folder = std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
+        let folder = spinglass_testbed::scratch(name);
         std::fs::create_dir_all(&folder).expect("mkdir succeeds");
         std::fs::write(folder.join("policy.toml"), policy).expect("the file is written");
         let papers = Self(folder);

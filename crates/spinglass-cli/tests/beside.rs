@@ -23,7 +23,7 @@ fn spinglass(socket: &Path) -> Command {
 }
 
 fn file(name: &str) -> PathBuf {
-    std::env::temp_dir().join(format!("spinglass-beside-{}-{name}", std::process::id()))
+    spinglass_testbed::scratch(format!("beside-{name}"))
 }
 
 /// Starts an agent at free ports.

@@ -12,7 +12,7 @@ struct Folder(PathBuf);
 
 impl Folder {
     fn new(name: &str) -> Self {
-        let path = std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
+        let path = spinglass_testbed::scratch(name);
         fs::create_dir_all(&path).expect("mkdir succeeds");
         Self(path)
     }

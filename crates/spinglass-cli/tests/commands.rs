@@ -21,7 +21,7 @@ fn run(arguments: &[&str]) -> Output {
 
 /// Returns a temporary file path that is unique to this test process.
 fn scratch(name: &str) -> PathBuf {
-    std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()))
+    spinglass_testbed::scratch(name)
 }
 
 #[test]

@@ -18,7 +18,7 @@ fn spinglass() -> Command {
 
 /// Returns a temporary file path that is unique to this test process.
 fn file(name: &str) -> PathBuf {
-    std::env::temp_dir().join(format!("spinglass-doors-{}-{name}", std::process::id()))
+    spinglass_testbed::scratch(format!("doors-{name}"))
 }
 
 /// An agent with a settings file, and a client of its HTTP server.
@@ -178,12 +178,9 @@ fn late_pattern_subscribers_get_retained_messages_over_http() {
     let request = format!("GET {path} HTTP/1.1\r\nHost: localhost\r\n\r\n");
     stream.write_all(request.as_bytes()).expect("the request is sent");
     let lines = BufReader::new(stream).lines().map(|line| line.expect("a line is read"));
-    let mut fields: Vec<String> = lines
-        .filter(|line| line.starts_with("id: ") || line.starts_with("data: "))
-        .take(4)
-        .collect();
+    let mut fields: Vec<String> = lines.filter(|line| line.starts_with("data: ")).take(2).collect();
     fields.sort();
-    assert_eq!(fields, ["data: 49.9", "data: 50.0", "id: grid/nj", "id: grid/ny"]);
+    assert_eq!(fields, ["data: 49.9", "data: 50.0"]);
     // A second client gets the same messages; as JSON with the details of each.
     let mut stream = TcpStream::connect(door).expect("connect succeeds");
     stream.set_read_timeout(Some(HANG_LIMIT)).expect("the timeout is set");

@@ -14,7 +14,7 @@ const PIPE_BYTES: usize = 64 << 10;
 const LOGIN: &[u8] = b"\0\0\0\x11\0\x03\0\0user\0me\0\0";
 
 fn start(name: &str, log: impl Into<Stdio>, more: &[&str]) -> Agent {
-    let socket = std::env::temp_dir().join(format!("sg-end-{}-{name}", std::process::id()));
+    let socket = spinglass_testbed::scratch(format!("sg-end-{name}"));
     let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
     command.args(["agent", "--json", "--region", "/usa", "--bind", "127.0.0.1:0"]);
     command.args(["--name", name, "--sql", "127.0.0.1:0", "--no-http", "--socket"]).arg(socket);
@@ -52,7 +52,7 @@ fn say(client: &mut TcpStream, sql: &str) {
 /// pipe.
 #[test]
 fn an_agent_exits_even_if_its_log_pipe_is_full() {
-    let key = std::env::temp_dir().join(format!("sg-end-{}.key", std::process::id()));
+    let key = spinglass_testbed::scratch("sg-end.key");
     let mut keygen = Command::new(env!("CARGO_BIN_EXE_spinglass"));
     keygen.args(["keygen", "--group"]).arg(&key).stdout(Stdio::null());
     assert!(keygen.status().expect("the program that cargo built runs").success());
@@ -84,7 +84,7 @@ fn an_agent_leaves_gracefully_under_client_load() {
         say(&mut client, sql);
         client
     });
-    assert_eq!(leaves.process.terminate().code(), Some(INTERRUPTED));
+    assert_eq!(leaves.process.terminate().code(), Some(0));
     let down =
         wait_for_response(&stays, "SELECT detail FROM events WHERE kind = 'down'", "SELECT 1");
     assert!(down.contains("Left"), "{down:?}");

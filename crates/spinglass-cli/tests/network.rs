@@ -17,7 +17,7 @@ fn agents_on_two_machines_find_each_other_without_seeds() {
         return;
     }
     let machines = Namespace::pair(ADDRESSES);
-    let key = std::env::temp_dir().join(format!("spinglass-{}-lan.key", std::process::id()));
+    let key = spinglass_testbed::scratch("lan.key");
     let made = Command::new(PROGRAM).args(["keygen", "--group"]).arg(&key).output();
     assert!(made.expect("the program that cargo built runs").status.success());
     let agents = [0, 1].map(|at| {

@@ -20,7 +20,7 @@ impl Drop for Folder {
 
 impl Folder {
     fn new(name: &str) -> Self {
-        let path = std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
+        let path = spinglass_testbed::scratch(name);
         fs::create_dir_all(&path).expect("mkdir succeeds");
         let names = ["127.0.0.1".to_owned()];
         let CertifiedKey { cert, signing_key } =
@@ -94,7 +94,7 @@ fn a_relay_forwards_a_members_messages_and_reports_its_counters() {
     let error = String::from_utf8_lossy(&refused.stderr).into_owned();
     assert!(!refused.status.success() && error.contains("did not believe"), "{error}");
     relay.signal(Signal::INT);
-    assert_eq!(relay.finish().code(), Some(130));
+    assert_eq!(relay.finish().code(), Some(0));
     let counted = line(&mut relay);
     assert_eq!((&counted["admitted"], &counted["refused"]), (&1.into(), &1.into()), "{counted}");
     assert!(counted["datagrams_in"].as_u64() > Some(0), "{counted}");

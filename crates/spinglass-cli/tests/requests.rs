@@ -201,7 +201,7 @@ fn a_worker_finishes_its_jobs_after_one_sigterm_and_kills_them_after_a_second() 
         }
         let result = result(request);
         assert!(result.contains(expected), "{result}");
-        assert_eq!(worker.finish().code(), Some(130));
+        assert_eq!(worker.finish().code(), Some(0));
         wait_for("the command ends", has_ended);
     }
 }

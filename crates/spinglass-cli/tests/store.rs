@@ -144,7 +144,7 @@ fn an_ordered_group_of_two_gets_a_witness_agent_and_survives_losing_a_member() {
 
 #[test]
 fn the_store_survives_a_restart_of_all_agents() {
-    let folder = std::env::temp_dir().join(format!("spinglass-store-{}", std::process::id()));
+    let folder = spinglass_testbed::scratch("store");
     let state = |number: usize| {
         let folder = folder.join(number.to_string());
         std::fs::create_dir_all(&folder).expect("mkdir succeeds");

@@ -9,7 +9,7 @@ use crate::machines::require::{Need, require};
 
 /// Starts an agent without an HTTP server.
 fn start() -> Agent {
-    let socket = std::env::temp_dir().join(format!("spinglass-{}-top.sock", std::process::id()));
+    let socket = spinglass_testbed::scratch("top.sock");
     let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
     command.args(["agent", "--json", "--bind", "127.0.0.1:0", "--seeds", "127.0.0.1:1"]);
     command.args(["--name", "web1", "--region", "/usa/ithaca", "--no-http", "--no-sql"]);

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use spinglass_summary::Row;
 
 use crate::id::{Incarnation, MemberId, Sequence, StreamId};
+use crate::multicast::format::draft::Draft;
 
 /// An event for the application.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -70,6 +71,7 @@ pub enum Offence {
 
 /// A delivered message.
 #[derive(Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Message {
     /// The stream on which the message was published.
     pub stream: StreamId,
@@ -84,8 +86,17 @@ pub struct Message {
     pub payload: Bytes,
 }
 
+impl Message {
+    /// The message that the packets from `first` to `last` of a stream hold.
+    #[must_use]
+    pub fn new(stream: StreamId, first: Sequence, last: Sequence, content: Draft) -> Self {
+        Self { stream, first, last, headers: content.headers, payload: content.payload }
+    }
+}
+
 /// A range of consecutive packets that are lost and will never be delivered to this member.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Gap {
     /// The stream from which the packets are missing.
     pub stream: StreamId,
@@ -93,6 +104,17 @@ pub struct Gap {
     pub from: Sequence,
     /// The number of consecutive lost packets, at least 1.
     pub packets: u64,
+    /// The number of lost messages. It is known if the publisher has said that its history has
+    /// dropped them, and includes those that a filter would have left out.
+    pub messages: Option<u64>,
+}
+
+impl Gap {
+    /// A gap with an unknown number of messages.
+    #[must_use]
+    pub const fn new(stream: StreamId, from: Sequence, packets: u64) -> Self {
+        Self { stream, from, packets, messages: None }
+    }
 }
 
 /// A member, as its signed record describes it.

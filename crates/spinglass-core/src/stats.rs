@@ -4,6 +4,7 @@ use crate::event::Reject;
 
 /// Counters of everything that a node has sent, received or rejected since it started.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Stats {
     /// Inputs that the node has handled: datagrams, timeouts and API calls.
     pub inputs: u64,

@@ -7,6 +7,8 @@ use std::io::{self, ErrorKind, Seek as _, SeekFrom, Write as _};
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, fchown};
 use std::path::{Path, PathBuf};
 
+use tempfile::Builder;
+
 /// The maximum number of symbolic links followed when resolving a path, as in Linux.
 const LINKS_MAX: usize = 40;
 
@@ -38,7 +40,11 @@ pub fn write_file(path: &Path, bytes: &[u8], mode: u32, former: Former) -> io::R
     if found.as_ref().is_some_and(|found| !found.is_file()) {
         return OpenOptions::new().write(true).open(path)?.write_all(bytes);
     }
-    let temporary = beside(path, ".new");
+    // With a fixed name, the files that crashes leave do not pile up.
+    let name = beside(path.file_name().unwrap_or_default().as_ref(), ".new");
+    let _ = fs::remove_file(path.with_file_name(&name));
+    let mut temporary = Builder::new();
+    temporary.prefix(&name).rand_bytes(0);
     let keep_owner = |file: &File| {
         // Only root can change a file's owner. Other users own the new file already.
         let _ = found.as_ref().map(|found| fchown(file, Some(found.uid()), Some(found.gid())));
@@ -65,9 +71,9 @@ pub fn replace_content(path: &Path, content: &[u8], mode: u32) -> io::Result<()>
         return Err(io::Error::other("it is not a regular file"));
     }
     // The name is hidden, so that a pattern such as `include conf.d/*` does not match it.
-    let random = getrandom::u64().map_err(|error| io::Error::other(error.to_string()))?;
-    let temporary = path.with_file_name(format!(".spinglass-{random:016x}"));
     let mode = if old.is_some() { 0o600 } else { mode };
+    let mut temporary = Builder::new();
+    temporary.prefix(".spinglass-");
     write_and_rename(&path, &temporary, content, mode, Former::IsReplaced, |file| {
         let Some(old) = old else { return Ok(()) };
         #[cfg(target_os = "linux")]
@@ -106,24 +112,31 @@ pub fn beside(path: &Path, suffix: &str) -> PathBuf {
     PathBuf::from(name)
 }
 
-/// Writes and syncs the file `temporary`, and then gives it the name `path`. Removes the temporary
-/// file after an error, and also one that a crash has left.
+/// Writes and syncs a temporary file, and then gives it the name `path`.
 fn write_and_rename(
     path: &Path,
-    temporary: &Path,
+    temporary: &Builder<'_, '_>,
     bytes: &[u8],
     mode: u32,
     former: Former,
     set_metadata: impl FnOnce(&File) -> io::Result<()>,
 ) -> io::Result<()> {
-    remove(temporary);
-    let mut file = OpenOptions::new().write(true).create_new(true).mode(mode).open(temporary)?;
-    file.write_all(bytes)
-        .and_then(|()| set_metadata(&file))
-        .and_then(|()| file.sync_all())
-        .and_then(|()| install(temporary, path, former))
-        .inspect_err(|_| remove(temporary))?;
+    // The errors of `tempfile_in` would name the temporary file, of which users know nothing.
+    let create =
+        |name: &Path| OpenOptions::new().write(true).create_new(true).mode(mode).open(name);
+    let file = temporary.make_in(folder_of(path), create)?;
+    file.as_file().write_all(bytes)?;
+    set_metadata(file.as_file())?;
+    file.as_file().sync_all()?;
+    match former {
+        Former::IsReplaced => file.persist(path)?,
+        Former::Stays => file.persist_noclobber(path)?,
+    };
     sync_folder(path)
+}
+
+fn folder_of(path: &Path) -> &Path {
+    path.parent().filter(|folder| !folder.as_os_str().is_empty()).unwrap_or_else(|| Path::new("."))
 }
 
 /// Copies a file's access control list, if it has one. The group bits of its mode are then only the
@@ -163,26 +176,12 @@ fn follow_links(path: &Path) -> io::Result<PathBuf> {
     Err(io::Error::other("too many levels of symbolic links"))
 }
 
-/// Moves a fully written temporary file to its final path.
-fn install(new: &Path, path: &Path, former: Former) -> io::Result<()> {
-    if former == Former::IsReplaced {
-        return fs::rename(new, path);
-    }
-    match fs::hard_link(new, path) {
-        Ok(()) => fs::remove_file(new),
-        Err(error) if error.kind() == ErrorKind::AlreadyExists => Err(error),
-        // Some file systems have no hard links.
-        Err(_) => fs::rename(new, path),
-    }
-}
-
 /// Syncs the folder of the file `path`, so that the file's name, or its removal, is on the disk.
 ///
 /// # Errors
 /// The disk has failed. A system that does not allow this is no error.
 pub fn sync_folder(path: &Path) -> io::Result<()> {
-    let folder = path.parent().filter(|folder| !folder.as_os_str().is_empty());
-    let synced = File::open(folder.unwrap_or_else(|| Path::new("."))).and_then(|it| it.sync_all());
+    let synced = File::open(folder_of(path)).and_then(|folder| folder.sync_all());
     match synced.as_ref().map_err(io::Error::kind) {
         Err(ErrorKind::PermissionDenied | ErrorKind::InvalidInput | ErrorKind::Unsupported) => {
             Ok(())
@@ -200,18 +199,12 @@ fn is_about_folder(error: &io::Error) -> bool {
     )
 }
 
-fn remove(path: &Path) {
-    // The file may not exist. Any other error shows again when the file is written.
-    let _ = fs::remove_file(path);
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     fn folder(name: &str) -> PathBuf {
-        let path =
-            std::env::temp_dir().join(format!("spinglass-files-{}-{name}", std::process::id()));
+        let path = spinglass_testbed::scratch(format!("files-{name}"));
         fs::create_dir_all(&path).unwrap();
         path
     }

@@ -430,7 +430,7 @@ mod tests {
     use super::*;
 
     fn file(name: &str) -> PathBuf {
-        std::env::temp_dir().join(format!("spinglass-keys-{}-{name}", std::process::id()))
+        spinglass_testbed::scratch(format!("keys-{name}"))
     }
 
     #[test]

@@ -85,7 +85,7 @@ mod tests {
         assert!(!keys.proves(Epoch(1), b"message", &mac));
         assert!(!others.proves(Epoch(0), b"message", &mac));
         assert_ne!(blake3::keyed_hash(&[1; 32], b"message"), mac, "the group's own key");
-        let path = std::env::temp_dir().join(format!("spinglass-relay-key-{}", std::process::id()));
+        let path = spinglass_testbed::scratch("relay-key");
         keys.store(&path, true).expect("the file is writable");
         let loaded = RelayKeys::load(&path).expect("the stored keys load");
         assert_eq!(loaded.mac(Epoch(0), b"message"), Some(mac));

@@ -84,7 +84,7 @@ mod tests {
 
     #[test]
     fn key_rotation_updates_the_key_file_and_keeps_its_comments() {
-        let path = std::env::temp_dir().join(format!("spinglass-next-{}", std::process::id()));
+        let path = spinglass_testbed::scratch("next");
         let old = GroupKeys::from_key([7; 32]);
         write_private(&path, &format!("# ours\n{}", *old.text()), true).unwrap();
         assert!(GroupKeys::drop_old(&path).is_err(), "there is but one");

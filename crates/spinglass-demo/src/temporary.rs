@@ -1,17 +1,16 @@
 //! The demo's files in the temporary folder, where another user may have taken any name.
 
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::PathBuf;
 
 /// Writes a new file whose name has a random part. Returns its path.
 pub(crate) fn write(stem: &str, extension: &str, content: &[u8]) -> io::Result<PathBuf> {
-    let unique = u64::from_le_bytes(spinglass_crypto::random());
-    let path = std::env::temp_dir().join(format!("{stem}-{unique:016x}.{extension}"));
-    let written = File::create_new(&path)?.write_all(content);
-    written.inspect_err(|_| drop(fs::remove_file(&path)))?;
-    Ok(path)
+    let (prefix, suffix) = (format!("{stem}-"), format!(".{extension}"));
+    let mut file = tempfile::Builder::new().prefix(&prefix).suffix(&suffix).tempfile()?;
+    file.write_all(content)?;
+    Ok(file.keep()?.1)
 }
 
 /// Writes the temporary file `stem.extension`, or one with a random name if another user owns that

@@ -101,7 +101,7 @@ mod tests {
 
     #[test]
     fn tailing_a_log_reads_each_new_line_once_across_file_rotation() {
-        let folder = std::env::temp_dir().join(format!("spinglass-tail-{}", std::process::id()));
+        let folder = spinglass_testbed::scratch("tail");
         fs::create_dir_all(&folder).unwrap();
         let (log, other) = (folder.join("log"), folder.join("other"));
         let append = |path, text: &str| {

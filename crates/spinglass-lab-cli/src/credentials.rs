@@ -10,7 +10,7 @@ use spinglass_core::Security;
 use spinglass_core::identity::{SpiffeId, TrustDomain};
 use spinglass_crypto::certificates::{Authority, Lifetime, Verifier, chain_of, load_chain};
 
-use crate::scratch::Scratch;
+use crate::scratch::scratch;
 
 /// The SPIFFE trust domain of the certificates issued to the lab's member processes.
 const DOMAIN: &str = "lab.example";
@@ -32,7 +32,7 @@ allow = ["join /", "write * in /", "publish measured", "subscribe **", "install 
 /// certificate; removed on drop.
 #[derive(Debug)]
 pub(crate) struct Credentials {
-    folder: Scratch,
+    folder: tempfile::TempDir,
 }
 
 impl Credentials {
@@ -42,7 +42,7 @@ impl Credentials {
     /// # Errors
     /// The directory or a file can't be written.
     pub(crate) fn issue(members: usize) -> Result<Self> {
-        let credentials = Self { folder: Scratch::new("credentials")? };
+        let credentials = Self { folder: scratch("credentials")? };
         credentials.fill(members).with_context(|| {
             format!("cannot write the members' certificates to {}", credentials.folder().display())
         })?;

@@ -1,33 +1,14 @@
 //! A temporary directory for the files of an experiment.
 
-use std::fs;
-use std::os::unix::fs::DirBuilderExt as _;
-use std::path::{Path, PathBuf};
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
 
 use anyhow::{Context as _, Result};
+use tempfile::{Builder, TempDir};
 
-/// A directory that only its owner can read; removed on drop.
-#[derive(Debug)]
-pub(crate) struct Scratch(PathBuf);
-
-impl Scratch {
-    /// Creates a directory whose name contains `purpose`.
-    pub(crate) fn new(purpose: &str) -> Result<Self> {
-        let unique = u64::from_le_bytes(spinglass_crypto::random());
-        let path = std::env::temp_dir().join(format!("spinglass-{purpose}-{unique:016x}"));
-        let created = fs::DirBuilder::new().mode(0o700).create(&path);
-        created.with_context(|| format!("cannot create {}", path.display()))?;
-        Ok(Self(path))
-    }
-
-    pub(crate) fn path(&self) -> &Path {
-        &self.0
-    }
-}
-
-impl Drop for Scratch {
-    fn drop(&mut self) {
-        // Files that are left do no harm: keys are worthless once the members have ended.
-        let _ = fs::remove_dir_all(&self.0);
-    }
+/// Creates a directory that only its owner can read, and whose name contains `purpose`.
+pub(crate) fn scratch(purpose: &str) -> Result<TempDir> {
+    let (prefix, private) = (format!("spinglass-{purpose}-"), Permissions::from_mode(0o700));
+    let created = Builder::new().prefix(&prefix).permissions(private).tempdir();
+    created.context("cannot create a temporary directory")
 }

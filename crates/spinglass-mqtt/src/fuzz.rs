@@ -27,7 +27,7 @@ impl Rules for AllowAll {
 /// a body. Panics if an invariant breaks.
 #[doc(hidden)]
 pub fn exercise(input: &[u8]) {
-    let mut state = start(log::parse(input).0);
+    let mut state = start(log::parse_v1(input).0);
     let mut links = Vec::new();
     for line in input.split(|byte| *byte == b'\n') {
         state.check_invariants();

@@ -4,10 +4,12 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::slice::Iter;
 
-use spinglass::env::{LogFile, fs};
+use spinglass::env::fs;
 use spinglass::gateway::{Malformed, Put as _, Reader};
+use spinglass::storage::{LogFile, records};
 
 use crate::protocol::codec::Codec;
+use crate::protocol::records::SessionRecord;
 use crate::protocol::wire::{self, ClientKey, Envelope};
 
 /// The record type of one of the broker's log files, with that file's header and snapshot
@@ -15,6 +17,8 @@ use crate::protocol::wire::{self, ClientKey, Envelope};
 pub(super) trait Format: Codec + Send + 'static {
     /// The file's first line, which identifies its format and version.
     const MAGIC: &[u8];
+    /// The first line of version 1, which has the same records in another framing.
+    const MAGIC_V1: &[u8];
     /// A new snapshot is due when the appended changes exceed the size of the last snapshot by this
     /// many bytes.
     const SLACK_BYTES: usize;
@@ -26,8 +30,7 @@ const SLICE_BYTES: usize = 3 << 20;
 
 const RETAINED: u8 = 1;
 const WILL: u8 = 2;
-/// The marker byte before a saved MQTT will that lacks the retain flag. After a rollback, version
-/// 0.1.2 reads it as "no will", instead of wrongly publishing the will as retained.
+/// The marker byte before a saved MQTT will that lacks the retain flag.
 const UNRETAINED: u8 = 0xff;
 
 /// A record of the file of retained messages and pending wills.
@@ -39,8 +42,17 @@ pub(super) enum Record {
 }
 
 impl Format for Record {
-    const MAGIC: &[u8] = b"spinglass mqtt 1\n";
+    const MAGIC: &[u8] = b"spinglass mqtt 2\n";
+    const MAGIC_V1: &[u8] = b"spinglass mqtt 1\n";
     const SLACK_BYTES: usize = 4 << 20;
+}
+
+impl Format for SessionRecord {
+    const MAGIC: &[u8] = b"spinglass mqtt sessions 2\n";
+    const MAGIC_V1: &[u8] = b"spinglass mqtt sessions 1\n";
+    /// The bytes by which the sessions file may exceed twice its last snapshot's size before a new
+    /// snapshot is written. It is large because each snapshot rewrites the message history.
+    const SLACK_BYTES: usize = 32 << 20;
 }
 
 impl Codec for Record {
@@ -68,18 +80,25 @@ impl Codec for Record {
     }
 }
 
-/// Appends the encoded record to `out`, prefixed with its length and its hash.
-pub(super) fn append(record: &impl Codec, out: &mut Vec<u8>) {
-    let body = record.to_bytes();
-    out.put_u32(body.len() as u32);
-    out.put_u32(!(body.len() as u32));
-    out.put_u64(wire::hash(&[&body]));
-    out.put(&body);
+/// Returns the intact records of a file, and whether any was damaged; `None` for an unknown format.
+pub(super) fn parse<R: Format>(file: &[u8]) -> Option<(Vec<R>, bool)> {
+    if !file.starts_with(R::MAGIC) {
+        return file.strip_prefix(R::MAGIC_V1).map(parse_v1);
+    }
+    let recovered = records::read(file, R::MAGIC.len());
+    let (mut parsed, mut is_damaged) = (Vec::new(), recovered.is_damaged);
+    for body in recovered.records {
+        match R::parse(&file[body]) {
+            Ok(record) => parsed.push(record),
+            Err(Malformed) => is_damaged = true,
+        }
+    }
+    Some((parsed, is_damaged))
 }
 
-/// Returns the intact records in `bytes`, and whether any record was damaged. A truncated last
-/// record does not count as damage.
-pub(super) fn parse<R: Codec>(bytes: &[u8]) -> (Vec<R>, bool) {
+/// Reads records of version 1: `length u32, its complement, hash u64, body`. A truncated last record
+/// does not count as damage.
+pub(super) fn parse_v1<R: Codec>(bytes: &[u8]) -> (Vec<R>, bool) {
     let (mut reader, mut records, mut is_damaged) = (Reader::new(bytes), Vec::new(), false);
     while let (Ok(length), Ok(inverse), Ok(hash)) = (reader.u32(), reader.u32(), reader.u64()) {
         if length != !inverse {
@@ -106,14 +125,16 @@ pub(super) struct Log {
 
 impl Log {
     pub(super) fn open<R: Format>(path: &Path) -> io::Result<(Self, Vec<R>)> {
-        let bytes = fs::read(path)?.unwrap_or_else(|| R::MAGIC.into());
+        let mut log = Self { file: LogFile::new(path, 0, 0), size_limit: None, damaged: None };
+        let Some(bytes) = fs::read(path)? else { return Ok((log, Vec::new())) };
         let unknown = || io::Error::other("its format is unknown: restore it, or move it away");
-        let (records, is_damaged) = parse(bytes.strip_prefix(R::MAGIC).ok_or_else(unknown)?);
+        let (records, is_damaged) = parse(&bytes).ok_or_else(unknown)?;
         let name = || fs::beside(path, &format!(".damaged-{:016x}", wire::hash(&[&bytes])));
-        let damaged = is_damaged.then(name);
-        damaged.iter().try_for_each(|copy| replace(copy, &bytes))?;
-        // Without preallocation, a torn write shortens the file, and so differs from damage.
-        Ok((Self { file: LogFile::new(path, 0, 0), size_limit: None, damaged }, records))
+        log.damaged = is_damaged.then(name);
+        if let Some(copy) = &log.damaged {
+            replace(copy, &bytes)?;
+        }
+        Ok((log, records))
     }
 
     /// Whether the next write to the log file must be a full snapshot rather than an append, as at
@@ -136,6 +157,7 @@ impl Log {
     fn write_snapshot<R: Format>(&mut self, records: &[R]) -> io::Result<()> {
         let (mut records, mut first_slice) = (records.iter(), R::MAGIC.to_vec());
         fill_slice(&mut records, &mut first_slice);
+        records::finish_file(&mut first_slice, R::MAGIC.len());
         if records.len() == 0 {
             return self.file.replace(&first_slice, replace);
         }
@@ -160,7 +182,7 @@ fn append_all<R: Codec>(file: &mut LogFile, mut records: Iter<'_, R>) -> io::Res
     while records.len() > 0 {
         slice.clear();
         fill_slice(&mut records, &mut slice);
-        file.append(&slice)?;
+        file.append(&mut slice)?;
     }
     Ok(())
 }
@@ -170,7 +192,7 @@ fn fill_slice<R: Codec>(records: &mut Iter<'_, R>, slice: &mut Vec<u8>) {
     while slice.len() < SLICE_BYTES
         && let Some(record) = records.next()
     {
-        append(record, slice);
+        records::push(slice, &[&record.to_bytes()]);
     }
 }
 
@@ -193,18 +215,22 @@ mod tests {
     }
 
     #[test]
-    fn the_broker_log_drops_an_interrupted_write_and_detects_any_changed_byte() {
+    fn a_log_of_version_1_drops_an_interrupted_write_and_detects_any_changed_byte() {
         let (records, mut bytes, mut ends) = (records(), Vec::new(), Vec::new());
         for record in &records {
-            append(record, &mut bytes);
+            let body = record.to_bytes();
+            bytes.put_u32(body.len() as u32);
+            bytes.put_u32(!(body.len() as u32));
+            bytes.put_u64(wire::hash(&[&body]));
+            bytes.put(&body);
             ends.push(bytes.len());
         }
         for at in 0..bytes.len() {
             let whole = ends.iter().filter(|end| **end <= at).count();
-            assert_eq!(parse(&bytes[..at]), (records[..whole].to_vec(), false));
+            assert_eq!(parse_v1(&bytes[..at]), (records[..whole].to_vec(), false));
             let mut changed = bytes.clone();
             changed[at] ^= 4;
-            let (intact, is_damaged) = parse(&changed);
+            let (intact, is_damaged) = parse_v1(&changed);
             assert!(is_damaged && intact.iter().all(|it| records.contains(it)), "byte {at}");
         }
     }
@@ -227,8 +253,7 @@ mod tests {
 
     #[test]
     fn a_damaged_log_file_is_backed_up_and_an_unknown_format_is_refused() {
-        let folder =
-            std::env::temp_dir().join(format!("spinglass-mqtt-log-{}", std::process::id()));
+        let folder = spinglass_testbed::scratch("mqtt-log");
         fs::create_dir_all(&folder).unwrap();
         let (path, records) = (folder.join("state.mqtt"), records());
         let (mut log, _) = Log::open::<Record>(&path).unwrap();
@@ -238,7 +263,7 @@ mod tests {
         fs::write(&path, &bytes).unwrap();
         let (log, intact) = Log::open::<Record>(&path).unwrap();
         assert_eq!((&*intact, fs::read(log.damaged.unwrap()).unwrap()), (&records[1..], bytes));
-        fs::write(&path, "spinglass mqtt 2\n").unwrap();
+        fs::write(&path, "spinglass mqtt 3\n").unwrap();
         assert!(Log::open::<Record>(&path).is_err());
         fs::remove_dir_all(folder).unwrap();
     }

@@ -8,6 +8,7 @@ use spinglass_relay::TunnelStats;
 
 /// A node's counters since its start.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Stats {
     /// Counters of the protocol.
     pub protocol: spinglass_core::Stats,
@@ -20,6 +21,7 @@ pub struct Stats {
 /// Counters of the event loop, its sockets and its subscribers' queues. They only grow, except
 /// `queue_wait_us`.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct RuntimeStats {
     /// The number of event-loop iterations.
     pub turns: u64,

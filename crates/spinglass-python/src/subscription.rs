@@ -109,6 +109,7 @@ impl Reader {
             Event::FalseSummary { zone, issuer } => {
                 EventFields::Notice("FalseSummary", (zone, issuer.to_string()))
             }
+            other => return Err(Failure::new::<Error>(format!("an unknown event: {other:?}"))),
         })
     }
 }

@@ -4,6 +4,9 @@ use std::fmt;
 use std::net::IpAddr;
 use std::str::FromStr;
 
+use hyper::Uri;
+use hyper::http::uri::InvalidUri;
+
 use rustls_pki_types::ServerName;
 
 /// The port of a relay whose URL names none: firewalls usually allow it.
@@ -23,6 +26,11 @@ pub struct RelayUrl {
 pub struct UrlError(pub String);
 
 impl RelayUrl {
+    /// The relay as the destination of a proxy.
+    pub(crate) fn https(&self) -> Result<Uri, InvalidUri> {
+        format!("https://{}", self.authority()).parse()
+    }
+
     /// The host's name or address, without brackets.
     #[must_use]
     pub fn host(&self) -> &str {

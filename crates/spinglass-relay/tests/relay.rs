@@ -54,7 +54,7 @@ impl Drop for Running {
 impl Running {
     async fn start(name: &str, limits: Limits) -> Self {
         let name = format!("spinglass-a-relay-{name}-{}", std::process::id());
-        let folder = std::env::temp_dir().join(name);
+        let folder = spinglass_testbed::scratch(name);
         fs::create_dir_all(&folder).expect("directory should be created");
         let names = ["127.0.0.1".to_owned()];
         let CertifiedKey { cert, signing_key } =
@@ -384,9 +384,9 @@ async fn a_member_connects_through_an_http_proxy_and_reports_its_refusals() {
     way.proxy = Some(proxy.parse().expect("proxy URL should parse"));
     patiently(connect(&way, 0)).await.expect("proxy should open a tunnel");
     let error = patiently(connect(&way, 0)).await.expect_err("it forbids it");
-    assert!(error.to_string().contains("403"), "{error}");
+    assert!(error.to_string().contains("unsuccessful"), "{error}");
     let error = patiently(connect(&way, 0)).await.expect_err("it wants another one");
     let error = error.to_string();
-    assert!(error.contains("USER:PASSWORD") && !error.contains("sesame"), "{error}");
+    assert!(error.contains("authorization required") && !error.contains("sesame"), "{error}");
     assert!("https://proxy/path".parse::<spinglass_relay::Proxy>().is_err());
 }

@@ -71,7 +71,7 @@ async fn question(node: &Node) -> Result<(), Box<dyn Error>> {
 
 #[test]
 fn a_node_recording_made_on_real_sockets_replays_byte_for_byte() {
-    let path = std::env::temp_dir().join(format!("spinglass-replay-{}.rec", std::process::id()));
+    let path = spinglass_testbed::scratch("replay.rec");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     let run = async { tokio::time::timeout(Duration::from_secs(30), record(path.clone())).await };
     runtime.block_on(run).expect("the group is done within 30 s").unwrap();
@@ -182,7 +182,7 @@ async fn record_certified(folder: PathBuf, path: PathBuf) -> Result<(), Box<dyn 
 
 #[test]
 fn a_recording_of_a_certified_member_replays_without_its_root_certificates() {
-    let folder = std::env::temp_dir().join(format!("spinglass-papers-{}", std::process::id()));
+    let folder = spinglass_testbed::scratch("papers");
     std::fs::create_dir_all(&folder).unwrap();
     let path = folder.join("recording");
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();

@@ -10,6 +10,7 @@ mod link;
 #[cfg(target_os = "linux")]
 mod network;
 mod process;
+mod scratch;
 mod seeds;
 mod wait;
 
@@ -20,6 +21,7 @@ pub use link::{Link, Shape};
 pub use network::{Interface, Namespace, connect};
 pub use process::{Process, raise_priority};
 pub use rustix::process::Signal;
+pub use scratch::scratch;
 pub use seeds::{chosen_seeds, sample_or_full, seeds, sweep};
 pub use wait::{HANG_LIMIT, SHELL_WAITS, observe, wait_for};
 #[cfg(feature = "tokio")]

@@ -27,6 +27,7 @@ pub struct Directives {
 
 /// A signed fleet-wide command (directive) that has neither expired nor been lifted.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct StandingDirective {
     /// The name under which the directive is stored in the fleet-wide table.
     pub name: String,

@@ -58,6 +58,7 @@ pub struct Zone {
 
 /// The result of an SQL query over the fleet's hosts.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Hosts {
     /// The columns in the query's order; for `*`, all columns of any row, by name.
     pub columns: Vec<Name>,
@@ -70,6 +71,7 @@ pub struct Hosts {
 
 /// A row of a zone's table.
 #[derive(Debug, Clone)]
+#[non_exhaustive]
 pub struct ZoneRow {
     /// The attributes of an agent or child zone, as signed by their publisher.
     pub row: Arc<TableRow>,
@@ -82,6 +84,7 @@ pub struct ZoneRow {
 /// An SQL aggregation that is in effect in a zone, and computes part of the zone's summary from its
 /// rows.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct SummaryFunction {
     /// The name under which the summary function is installed.
     pub name: String,

@@ -34,7 +34,7 @@ impl Papers {
     /// Creates a temporary folder with a root certificate, and an intermediate authority for the
     /// zone `/usa`.
     fn new(name: &str) -> Self {
-        let folder = std::env::temp_dir().join(format!("spinglass-{name}-{}", std::process::id()));
+        let folder = spinglass_testbed::scratch(name);
         fs::create_dir_all(&folder).expect("the directory is created");
         let domain = TrustDomain::parse("example.org").expect("valid trust domain");
         let root =

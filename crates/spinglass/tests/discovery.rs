@@ -30,7 +30,7 @@ async fn counts(node: &Node, agents: i64) {
 
 /// Creates a temporary directory for one test, and returns its path.
 fn folder(name: &str) -> PathBuf {
-    let path = std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
+    let path = spinglass_testbed::scratch(name);
     std::fs::create_dir_all(&path).expect("the directory is created");
     path
 }

@@ -50,7 +50,7 @@ async fn assert_all_to_all_delivery(nodes: &[Node]) {
 }
 
 fn file(name: &str) -> PathBuf {
-    std::env::temp_dir().join(format!("spinglass-members-{}-{name}", std::process::id()))
+    spinglass_testbed::scratch(format!("members-{name}"))
 }
 
 #[tokio::test]

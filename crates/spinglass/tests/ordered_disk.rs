@@ -17,7 +17,7 @@ struct Folder(PathBuf);
 
 impl Folder {
     fn new(name: &str) -> Self {
-        let path = std::env::temp_dir().join(format!("spinglass-{name}-{}", std::process::id()));
+        let path = spinglass_testbed::scratch(name);
         fs::create_dir_all(&path).expect("the directory is created");
         Self(path)
     }
@@ -144,8 +144,7 @@ async fn a_group_that_lost_a_majority_of_its_voters_can_be_recovered() {
 async fn a_cancelled_join_can_be_repeated() {
     let node = Node::builder().start().await.unwrap();
     for polls in 1..8 {
-        let file =
-            std::env::temp_dir().join(format!("spinglass-cancel-{}-{polls}", std::process::id()));
+        let file = spinglass_testbed::scratch(format!("cancel-{polls}"));
         let topic = node.group(&format!("cancelled/{polls}"));
         let mut join = Box::pin(topic.ordered(Founders::none()).on_disk(&file).join());
         for _ in 0..polls {

@@ -63,9 +63,7 @@ impl<'a> Fleet<'a> {
         label: &str,
         more: &[&str],
     ) -> Result<Self> {
-        let name = format!("spinglass-upgrade-{}-{label}", std::process::id());
-        let path = std::env::temp_dir().join(name);
-        fs::create_dir_all(&path)?;
+        let path = tempfile::TempDir::with_prefix(format!("spinglass-upgrade-{label}-"))?.keep();
         let folder = Folder { path, is_kept: false };
         fs::write(folder.path.join("token"), TOKEN)?;
         let credentials = Credentials::new(programs, mode, &folder.path)?;
@@ -140,6 +138,12 @@ impl<'a> Fleet<'a> {
         self.watch.pause(place);
         let begun = Instant::now();
         let settings = agent.stop()?;
+        if version == Version::Released {
+            // The manual's way back: the release cannot read these files.
+            for file in ["state.mqtt", "state.mqtt.sessions", "state.jobs"] {
+                fs::remove_file(self.folder().join(format!("{}.{file}", settings.name))).ok();
+            }
+        }
         let agent = self.start_agent(version, settings)?;
         self.watch.restarted(place, agent.door.clone(), begun.elapsed());
         self.traffic.resume(place, &agent.door);

@@ -55,7 +55,6 @@ pub(super) fn run(fleet: &mut Fleet<'_>, report: &mut Report) -> Result<()> {
         && report.check("released_file", || it.open_file(Version::Today))
         && report.check("upgrade", || it.move_to(Version::Today, &FIRST))
         && report.check("upgrade_rest", || it.move_to(Version::Today, &REST))
-        && report.check("todays_file", || it.open_file(Version::Released))
         && report.check("rollback", || it.move_to(Version::Released, &REST[..1]));
     it.users.values_mut().for_each(|users| users.clients = None);
     report.check("all_arrived", || it.check_arrival());

@@ -310,7 +310,7 @@ impl Watcher {
                 let issuer = Subject { zone: zone.clone(), ..self.machine(*issuer, "") };
                 log.add(now, EventKind::FalseSummary, issuer, "the zone's row is not its summary");
             }
-            Event::Message(_) | Event::Gap(_) | Event::Lagged(_) => (),
+            _ => (),
         }
     }
 

@@ -40,7 +40,7 @@ pub struct Moves {
 
 impl Moves {
     async fn run_hook(&self, duty: Duty, watchdog: Option<&Watchdog>) -> Result<(), String> {
-        let Duty { step, partition, number, from } = duty;
+        let Duty { step, partition, number, from, .. } = duty;
         let (name, command, within) = match step {
             Step::Copy => ("copy", self.copy.as_deref(), COPY_WITHIN),
             // Even without this hook, the watchdog must learn that the partition is served.

@@ -51,7 +51,7 @@ impl Agent {
     /// # Errors
     /// The agent is shutting down.
     pub async fn policies(&self) -> Result<Vec<PolicyInfo>> {
-        let info = |PolicyInForce { service, installed, left }| {
+        let info = |PolicyInForce { service, installed, left, .. }| {
             let (zone, sql) = installed.map(|(zone, sql)| (zone.to_string(), sql)).unzip();
             PolicyInfo { service, zone, sql, seconds_left: left.map(|it| it.as_secs()) }
         };

@@ -140,7 +140,7 @@ mod tests {
 
     #[test]
     fn saved_services_round_trip_and_unreadable_files_are_reported() {
-        let path = std::env::temp_dir().join(format!("spinglass-saved-{}", std::process::id()));
+        let path = spinglass_testbed::scratch("saved");
         let read = || read(&path, |at| at);
         assert_eq!(read(), Ok(Snapshot::default()));
         let declaration =

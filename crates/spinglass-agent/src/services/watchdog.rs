@@ -286,7 +286,7 @@ mod tests {
     impl Log {
         fn new(test: &str) -> Self {
             let name = format!("spinglass-watchdog-{}-{test}", std::process::id());
-            Self(std::env::temp_dir().join(name))
+            Self(spinglass_testbed::scratch(name))
         }
 
         fn append(&self, text: &str) -> String {

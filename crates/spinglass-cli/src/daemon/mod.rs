@@ -153,13 +153,12 @@ pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verd
             }
             running => running?,
         },
-        interrupted = &mut interrupted => return Ok(interrupted.map(|()| Verdict::Interrupted)?),
+        interrupted = &mut interrupted => return Ok(interrupted.map(|()| Verdict::Good)?),
     };
-    let verdict = tokio::select! {
-        left = server.run() => left.map(|()| Verdict::Good),
-        interrupted = interrupted => Ok(interrupted.map(|()| Verdict::Interrupted)?),
+    let (served, was_signalled) = tokio::select! {
+        left = server.run() => (left, false),
+        interrupted = interrupted => (Ok(interrupted?), true),
     };
-    let was_signalled = matches!(verdict, Ok(Verdict::Interrupted));
     let stopped = tokio::select! {
         stopped = parts.stop(was_signalled) => stopped,
         never = server.refuse() => match never {},
@@ -171,7 +170,7 @@ pub(crate) async fn agent(options: &AgentOptions, format: Format) -> Result<Verd
     }
     server.unlink();
     std::mem::forget(server);
-    verdict
+    served.map(|()| Verdict::Good)
 }
 
 /// Waits for a signal that stops the agent. SIGHUP does so if there is nothing to reload.

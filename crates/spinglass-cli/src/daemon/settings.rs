@@ -513,7 +513,7 @@ mod tests {
     /// Parses agent settings from a temporary file with the content `file`, plus the command-line
     /// arguments in `words`.
     fn given_by(name: &str, file: &[u8], words: &str) -> Result<GivenValues> {
-        let path = std::env::temp_dir().join(format!("spinglass-{}-{name}", std::process::id()));
+        let path = spinglass_testbed::scratch(name);
         std::fs::write(&path, file)?;
         let line = format!("spinglass agent --config {} {words}", path.display());
         let arguments: Vec<OsString> = line.split_whitespace().map(Into::into).collect();

@@ -153,7 +153,7 @@ mod tests {
 
     #[tokio::test]
     async fn attributes_are_read_from_files_and_program_output() {
-        let folder = std::env::temp_dir().join(format!("spinglass-sources-{}", std::process::id()));
+        let folder = spinglass_testbed::scratch("sources");
         std::fs::create_dir_all(&folder).unwrap();
         put(&folder, "1.json", r#"{"role": "db", "rack": 7}"#, 0o644);
         put(&folder, "2", "#!/bin/sh\necho '{\"role\": \"web\", \"tags\": [1, \"a\"]}'\n", 0o755);

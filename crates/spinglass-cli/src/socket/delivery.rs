@@ -177,7 +177,7 @@ pub(crate) enum DeliveryKind {
 impl Delivery {
     /// Converts a library subscription event into a `Delivery`, resolving its topic and sender
     /// through `names`.
-    pub(crate) fn of(event: &Event, names: &mut StreamNames<'_>) -> Self {
+    pub(crate) fn of(event: &Event, names: &mut StreamNames<'_>) -> Option<Self> {
         let (mut incarnation, mut payload) = (0, Bytes::new());
         let what = match event {
             Event::Message(message) => {
@@ -200,7 +200,7 @@ impl Delivery {
                     first: gap.from.0,
                     for_all: gap.stream.topic.is_for_all(),
                     packets: gap.packets,
-                    messages: names.node.loss(event).and_then(|loss| loss.messages),
+                    messages: gap.messages,
                     name: member_names(names.node).get(gap.stream.sender),
                 }
             }
@@ -229,8 +229,9 @@ impl Delivery {
                 issuer: issuer.to_string(),
                 name: member_names(names.node).get(*issuer),
             },
+            _ => return None,
         };
-        Self { what, incarnation, payload }
+        Some(Self { what, incarnation, payload })
     }
 
     /// Returns the topic of a message, gap or lag event, and `None` for other events.

@@ -169,7 +169,7 @@ mod tests {
 
     #[tokio::test]
     async fn the_agent_socket_has_owner_only_permissions() {
-        let folder = std::env::temp_dir().join(format!("spinglass-socket-{}", std::process::id()));
+        let folder = spinglass_testbed::scratch("socket");
         let path = folder.join("agent.sock");
         let _listener = Socket(AgentSocket::new(Some(path.clone()))).listen().await.unwrap();
         let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;

@@ -105,7 +105,8 @@ impl SubscribeOptions {
                     let Some(node) = agent.node().ok().filter(|_| is_open) else { return };
                     events.retain(|event| index == 0 || is_of_topic(event));
                     let mut names = StreamNames::new(&topic, &node);
-                    let batch = events.drain(..).map(|event| Delivery::of(&event, &mut names));
+                    let batch =
+                        events.drain(..).filter_map(|event| Delivery::of(&event, &mut names));
                     let is_new =
                         |delivery: &Delivery| !delivery.topic().is_some_and(|it| others.has(it));
                     let batch = batch.filter(is_new).collect();

@@ -168,7 +168,7 @@ async fn a_long_message_is_delivered_over_a_lossy_modem_with_200_byte_frames() {
 
 #[test]
 fn the_adhoc_demo_delivers_more_messages_with_gossip_than_without() {
-    let page = std::env::temp_dir().join(format!("spinglass-{}-adhoc.html", std::process::id()));
+    let page = spinglass_testbed::scratch("adhoc.html");
     let mut demo = Command::new(env!("CARGO_BIN_EXE_spinglass"));
     let said = demo
         .args(["adhoc", "demo", "--seconds", "20", "--json", "--page"])

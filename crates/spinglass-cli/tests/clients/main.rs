@@ -29,7 +29,7 @@ fn start(name: &str, region: &str, seed: Option<&str>, more: &[&str]) -> Agent {
 
 /// Creates and returns a temporary directory private to this test process.
 fn folder() -> PathBuf {
-    let folder = std::env::temp_dir().join(format!("spinglass-clients-{}", std::process::id()));
+    let folder = spinglass_testbed::scratch("clients");
     std::fs::create_dir_all(&folder).expect("mkdir succeeds");
     folder
 }

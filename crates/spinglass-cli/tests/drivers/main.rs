@@ -40,7 +40,7 @@ impl Scene {
         }
         let clients = clients().expect("clients are installed");
         let id = std::process::id();
-        let folder = std::env::temp_dir().join(format!("spinglass-{driver}-{id}"));
+        let folder = spinglass_testbed::scratch(format!("spinglass-{driver}-{id}"));
         std::fs::create_dir_all(&folder).expect("mkdir succeeds");
         let machines = Namespace::pair(ADDRESSES);
         let mut scene = Self { clients, folder, agents: Vec::new(), machines };

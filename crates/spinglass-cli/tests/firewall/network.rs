@@ -75,7 +75,7 @@ impl Drop for Folder {
 impl Folder {
     pub(crate) fn new(test: &str) -> Self {
         let name = format!("spinglass-{}-{test}", std::process::id());
-        let folder = Self(std::env::temp_dir().join(name));
+        let folder = Self(spinglass_testbed::scratch(name));
         fs::create_dir_all(&folder.0).expect("mkdir succeeds");
         let CertifiedKey { cert, signing_key } =
             generate_simple_self_signed([OUTSIDE.to_owned()]).expect("signing succeeds");

@@ -34,7 +34,7 @@ struct Scene {
 impl Scene {
     fn new(name: &'static str) -> Self {
         let folder = format!("spinglass-kv-{}-{name}", std::process::id());
-        let folder = std::env::temp_dir().join(folder);
+        let folder = spinglass_testbed::scratch(folder);
         fs::create_dir_all(&folder).unwrap();
         Self { name, folder }
     }

@@ -32,7 +32,7 @@ impl Fleet {
         if !require(&[Need::Namespaces, Need::Program("curl")]) {
             return None;
         }
-        let folder = env::temp_dir().join(format!("spinglass-sg{}-{test}", std::process::id()));
+        let folder = spinglass_testbed::scratch(format!("sg{test}"));
         fs::create_dir_all(&folder).expect("mkdir succeeds");
         let namespaces = (0..=machines).map(|_| Namespace::create()).collect();
         let fleet = Self { namespaces, folder };

@@ -16,7 +16,7 @@ GUIDE = MANUAL.parent / "guides/mqtt.md"
 PORT = 1883
 ANONYMOUS = f"--mqtt 127.0.0.1:{PORT} --mqtt-anonymous"
 # The exit status after a clean stop by SIGTERM.
-STOPPED = 130
+STOPPED = 0
 
 
 class Host(fixtures.Namespace):

@@ -159,7 +159,7 @@ fn run(name: &str) {
     let script =
         format!("{SHELL_WAITS}{AROUND}\n{given}\n{}\n{AFTER}", blocks(name, page).join("\n"));
     let folder = format!("spinglass-{}-{}", std::process::id(), name.replace('/', "-"));
-    let folder = std::env::temp_dir().join(folder);
+    let folder = spinglass_testbed::scratch(folder);
     fs::create_dir_all(&folder).expect("a folder can be made");
     for (_, printed_in, language, file) in FILES.iter().filter(|(page, ..)| *page == name) {
         let (_, block) = pages[*printed_in].split_once(language).expect("the page has the file");

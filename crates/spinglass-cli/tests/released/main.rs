@@ -143,7 +143,7 @@ pub(crate) struct Folder(pub(crate) PathBuf);
 impl Folder {
     pub(crate) fn new(name: &str) -> Self {
         let name = format!("spinglass-released-{}-{name}", std::process::id());
-        let path = std::env::temp_dir().join(name);
+        let path = spinglass_testbed::scratch(name);
         fs::create_dir_all(&path).expect("mkdir succeeds");
         Self(path)
     }

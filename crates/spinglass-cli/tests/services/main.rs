@@ -20,8 +20,7 @@ use crate::agents::{start_agent, start_agent_with};
 use crate::machines::require::{Need, require};
 
 fn folder(name: &str) -> String {
-    let folder =
-        std::env::temp_dir().join(format!("spinglass-services-{}-{name}", std::process::id()));
+    let folder = spinglass_testbed::scratch(format!("services-{name}"));
     fs::create_dir_all(&folder).expect("mkdir succeeds");
     folder.display().to_string()
 }

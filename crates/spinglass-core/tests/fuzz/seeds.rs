@@ -403,13 +403,12 @@ fn entries() -> Vec<Entry<'static>> {
     let now = Now { monotonic: Instant::from_nanos(5), wall_ms: 6 };
     let address: SocketAddr = "127.0.0.1:7710".parse().expect("the address parses");
     let (id, incarnation, fraction) = (MemberId([5; 16]), Incarnation(3), Rating::NONE);
-    let message = Message {
-        stream: stream(),
-        first: Sequence(1),
-        last: Sequence(2),
-        headers: draft(0).headers,
-        payload: Bytes::from_static(b"hello"),
-    };
+    let message = Message::new(
+        stream(),
+        Sequence(1),
+        Sequence(2),
+        Draft { headers: draft(0).headers, payload: Bytes::from_static(b"hello") },
+    );
     let to = Destinations::Members(vec![address; 3]);
     let member = Member { id, incarnation, address, region: "/usa".into() };
     vec![
@@ -465,7 +464,7 @@ fn entries() -> Vec<Entry<'static>> {
         },
         Entry::Transmit { now, segments_max: 1, transmit: None, bytes: 0 },
         Entry::Event { event: Event::Message(message) },
-        Entry::Event { event: Event::Gap(Gap { stream: stream(), from: Sequence(3), packets: 4 }) },
+        Entry::Event { event: Event::Gap(Gap::new(stream(), Sequence(3), 4)) },
         Entry::Event { event: Event::MemberUp(member) },
         Entry::Event { event: Event::MemberDown { id, incarnation, reason: DownReason::Silent } },
         Entry::Event { event: Event::Quarantined { id, offence: Offence::TwoPackets } },

@@ -25,7 +25,7 @@ pub async fn serve_adhoc(listener: TcpListener, node: AdHoc) {
 
 fn exposition(node: &AdHoc) -> String {
     let (mut registry, mut text) = (Registry::with_prefix("spinglass_adhoc"), String::new());
-    for Figure { name, about, value, is_counter } in node.figures() {
+    for Figure { name, about, value, is_counter, .. } in node.figures() {
         if is_counter {
             registry.register(name, about, ConstCounter::new(value));
         } else {

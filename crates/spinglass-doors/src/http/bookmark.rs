@@ -131,7 +131,12 @@ mod tests {
     fn message(topic: u8, packet: u64) -> Event {
         let stream = StreamId { topic: TopicId([topic; 8]), ..StreamId::default() };
         let (first, (headers, payload)) = (Sequence(packet), Default::default());
-        Event::Message(Message { stream, first, last: first, headers, payload })
+        Event::Message(Message::new(
+            stream,
+            first,
+            first,
+            spinglass_core::Draft { headers, payload },
+        ))
     }
 
     #[test]

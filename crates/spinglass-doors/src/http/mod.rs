@@ -73,7 +73,6 @@ pub use guard::InvalidOrigin as NoOrigin;
 pub use guard::{InvalidOrigin, Origin};
 pub use metrics::counters;
 use problem::Problem;
-use refusals::ExplainedErrors;
 
 /// The HTTP server's limits on the number of connections, and on the time to send a request.
 #[derive(Debug, Clone, Copy)]
@@ -290,7 +289,7 @@ async fn serve_connection(
             response
         })
     });
-    let served = server.serve_connection(TokioIo::new(ExplainedErrors::new(stream)), service);
+    let served = server.serve_connection(TokioIo::new(stream), service);
     if let Err(error) = served.with_upgrades().await {
         tracing::debug!(%error, "an HTTP connection failed");
     }

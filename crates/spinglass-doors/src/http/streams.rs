@@ -14,7 +14,7 @@ use axum::response::Response;
 use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
-use spinglass::{Event, Filter, Pattern, Subscription, Table, Wanted};
+use spinglass::{Event, Filter, Subscription, Table, Wanted};
 use spinglass_agent::events::{self, MemberEvent};
 use spinglass_agent::history::EventStream;
 use spinglass_agent::json::{MessageJson, row_to_json};
@@ -89,9 +89,6 @@ pub(super) struct SubscribeOptions {
     buffered: bool,
     since: Option<String>,
     max_age: Option<String>,
-    /// Give the events of a pattern ids to resume from, in place of their topics.
-    #[serde(default)]
-    resume: bool,
     /// A filter expression on message headers. Only matching messages are sent.
     #[serde(rename = "where")]
     only: Option<String>,
@@ -119,8 +116,7 @@ impl SubscribeOptions {
 /// A client's stream of a topic or a pattern.
 struct TopicStream {
     subscription: Subscriber,
-    /// `None` if each event's id is its topic, as released clients of a pattern expect.
-    bookmark: Option<Bookmark>,
+    bookmark: Bookmark,
     is_json: bool,
     _permit: OwnedSemaphorePermit,
 }
@@ -134,20 +130,20 @@ pub(super) async fn topic(
     options: Result<Query<SubscribeOptions>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let (Path(topic), Query(options), now) = (topic?, options?, now_ms());
-    let has_ids = options.resume || !Pattern::has_wildcards(&topic);
     let last_id = headers.get("last-event-id").filter(|id| !id.is_empty());
-    let resumed = last_id.and_then(|id| Bookmark::parse(id.to_str().ok()?)).filter(|_| has_ids);
+    let resumed = last_id.and_then(|id| Bookmark::parse(id.to_str().ok()?));
     let is_inexact = last_id.is_some() && !resumed.as_ref().is_some_and(|it| it.is_exact(now));
     let wanted = resumed.iter().fold(options.wanted()?, |wanted, it| it.resume(wanted, now));
     let reach = u64::try_from(options.since()?.unwrap_or_default().as_millis()).unwrap_or(now);
     let bookmark = resumed.unwrap_or_else(|| Bookmark::new(now.saturating_sub(reach)));
     let first = [
         is_inexact.then(|| SseEvent::of_kind("missed", "some messages")),
-        options.resume.then(|| SseEvent::empty().with_id(&bookmark.to_string())),
+        // A client that is cut off before its first message continues from here.
+        Some(SseEvent::empty().with_id(&bookmark.to_string())),
     ];
     let state = TopicStream {
         subscription: api.agent.subscribe(&topic, wanted)?,
-        bookmark: has_ids.then_some(bookmark),
+        bookmark,
         is_json: options.json,
         _permit: stream_permit(&api.streams)?,
     };
@@ -160,30 +156,25 @@ pub(super) async fn topic(
 
 impl TopicStream {
     fn frames(&mut self, event: &Event) -> [Option<SseEvent>; 2] {
-        if self.bookmark.as_mut().is_some_and(|it| !it.advance(event, now_ms())) {
+        if !self.bookmark.advance(event, now_ms()) {
             return [None, None];
         }
-        let with_id = |frame: SseEvent, topic: Option<&str>| match (&self.bookmark, topic) {
-            (Some(bookmark), _) => frame.with_id(&bookmark.to_string()),
-            (None, Some(topic)) => frame.with_id(topic),
-            (None, None) => frame,
-        };
+        let id = self.bookmark.to_string();
         let Event::Message(message) = event else {
             let Some(Missed { amount, details }) = Missed::of(event, &self.subscription) else {
                 return [None, None];
             };
             let loss = self.is_json.then(|| SseEvent::of_kind("loss", &details.to_string()));
-            return [Some(with_id(SseEvent::of_kind("missed", &amount), None)), loss];
+            return [Some(SseEvent::of_kind("missed", &amount).with_id(&id)), loss];
         };
-        let is_named = self.is_json || self.bookmark.is_none();
-        let topic = is_named.then(|| self.subscription.topic_of(&message.stream)).flatten();
+        let topic = self.is_json.then(|| self.subscription.topic_of(&message.stream)).flatten();
         let frame = match std::str::from_utf8(&message.payload) {
             _ if self.is_json => SseEvent::message(&as_json(message, topic.as_deref()).to_string()),
             // A carriage return would end the line in a stream of events.
             Ok(text) if !text.contains('\r') => SseEvent::message(text),
             _ => SseEvent::of_kind("bytes", &const_hex::encode(&message.payload)),
         };
-        [Some(with_id(frame, Some(topic.as_deref().unwrap_or_default()))), None]
+        [Some(frame.with_id(&id)), None]
     }
 }
 

@@ -93,7 +93,7 @@ fn doors() -> &'static Doors {
 
 /// Creates a SQL user list with the single user `me`, whose password no test supplies.
 fn users() -> Users {
-    let file = std::env::temp_dir().join(format!("spinglass-strange-{}", std::process::id()));
+    let file = spinglass_testbed::scratch("strange");
     let verifier = sql_door::verifier("secret").expect("the OS should supply a salt");
     std::fs::write(&file, format!("[users.me]\npassword = \"{verifier}\"\n"))
         .expect("users file is writable");

@@ -10,7 +10,6 @@ use super::calls::Position;
 use super::codec::{Codec, codec};
 use super::replica::{Filters, ReplicaPage, Stamps};
 use super::wire::{AgentId, ClientKey, Envelope, FirstMessage, MessageId, Positions, Stamp};
-use crate::log::Format;
 use crate::{RetainHandling, Rights, SubscribeOptions, UserLimits};
 
 /// The largest subscription identifier that a packet can have.
@@ -29,13 +28,6 @@ pub(crate) enum SessionRecord {
     /// Marks the end of a write. Records that no commit follows are ignored, because queues are
     /// valid only with the matching stream positions.
     Commit(Commit),
-}
-
-impl Format for SessionRecord {
-    const MAGIC: &[u8] = b"spinglass mqtt sessions 1\n";
-    /// The bytes by which the sessions file may exceed twice its last snapshot's size before a new
-    /// snapshot is written. It is large because each snapshot rewrites the message history.
-    const SLACK_BYTES: usize = 32 << 20;
 }
 
 impl Codec for SessionRecord {

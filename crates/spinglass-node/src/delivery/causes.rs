@@ -169,7 +169,8 @@ mod tests {
         for Draft { headers, payload } in published.into_inner().unwrap() {
             assert!(last.is_only, "the message itself comes last");
             let (stream, first) = Default::default();
-            last = cause_of(&Message { stream, first, last: first, headers, payload }).unwrap();
+            last =
+                cause_of(&Message::new(stream, first, first, Draft { headers, payload })).unwrap();
             named.extend(last.after.clone());
         }
         assert!(!last.is_only);

@@ -5,6 +5,7 @@ use spinglass_core::{DownReason, Gap, Incarnation, Member, MemberId, Message, Of
 /// A message, loss notice or membership change delivered by a
 /// [`Subscription`](crate::Subscription).
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub enum Event {
     /// A complete message received on the topic. Each sender's messages arrive in the order sent.
     Message(Message),
@@ -50,6 +51,7 @@ pub enum Event {
 /// The member itself has these messages, and passes them on to others; only this subscriber misses
 /// them.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Lagged {
     /// The stream (sender and topic) whose events were dropped. Beyond 65,536 streams, the default
     /// value stands for all further ones.

@@ -1,13 +1,9 @@
 //! A description of a gap in the application's terms.
 
-use std::collections::VecDeque;
 use std::fmt;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
-use spinglass_core::{Gap, MemberId};
-
-/// The number of gaps whose counts of messages are remembered.
-const COUNTS_MAX: usize = 4096;
+use spinglass_core::MemberId;
 
 /// The messages that a subscription does not get, from [`Node::loss`](crate::Node::loss).
 ///
@@ -21,8 +17,7 @@ pub struct Loss {
     pub publisher: MemberId,
     /// That member's name, if it is known.
     pub publisher_name: Option<String>,
-    /// The number of messages. For a [`Gap`], it is known if the publisher has said that its
-    /// history no longer holds them, and includes those that a filter would have left out.
+    /// The number of messages, if it is known.
     pub messages: Option<u64>,
     /// The number of lost packets. One holds many small messages, or a part of a large one.
     pub packets: u64,
@@ -34,25 +29,5 @@ impl fmt::Display for Loss {
             Some(messages) => write!(formatter, "{messages} messages"),
             None => write!(formatter, "{} packets", self.packets),
         }
-    }
-}
-
-/// The number of messages in the latest gaps, for which the released [`Gap`] has no field.
-#[derive(Debug, Clone, Default)]
-pub struct GapCounts(Arc<Mutex<VecDeque<(Gap, u64)>>>);
-
-impl GapCounts {
-    fn lock(&self) -> MutexGuard<'_, VecDeque<(Gap, u64)>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    pub(crate) fn insert(&self, gap: Gap, messages: u64) {
-        let mut counts = self.lock();
-        counts.truncate(COUNTS_MAX - 1);
-        counts.push_front((gap, messages));
-    }
-
-    pub fn get(&self, gap: &Gap) -> Option<u64> {
-        self.lock().iter().find(|(counted, _)| counted == gap).map(|(_, messages)| *messages)
     }
 }

@@ -277,7 +277,7 @@ mod tests {
             let name = names.named(&format!("orders/{topic}"));
             let stream = StreamId { topic: name.topic(), ..StreamId::default() };
             let (first, (headers, payload)) = (Sequence(index as u64), Default::default());
-            let message = Message { stream, first, last: first, headers, payload };
+            let message = Message::new(stream, first, first, Draft { headers, payload });
             let is_numbered = index > 0 && topics[index - 1] != *topic;
             let item = Named { delivery: Event::Message(message).into(), name: Some(name) };
             (item, is_numbered.then_some(index as u64))

@@ -164,8 +164,7 @@ impl Past {
         let mut emit =
             |event: Event| out(Named { delivery: event.into(), name: item.name.clone() });
         let gap = |from: u64, end: u64| {
-            (from < end)
-                .then(|| Event::Gap(Gap { stream, from: Sequence(from), packets: end - from }))
+            (from < end).then(|| Event::Gap(Gap::new(stream, Sequence(from), end - from)))
         };
         for event in item.delivery.into_events() {
             let owed = position.map(|it| it.last.saturating_add(1));
@@ -184,9 +183,10 @@ impl Past {
                 }
                 Event::Gap(Gap { from, packets, .. }) => {
                     let end = from.0.saturating_add(*packets);
-                    let from = owed.unwrap_or(from.0).max(floor.unwrap_or(0));
-                    let Some(gap) = gap(from, end) else { continue };
-                    emit(gap);
+                    let start = owed.unwrap_or(from.0).max(floor.unwrap_or(0));
+                    let Some(resized) = gap(start, end) else { continue };
+                    // Only the whole gap has a count of its messages.
+                    emit(if start == from.0 { event } else { resized });
                 }
                 _ => emit(event),
             }
@@ -226,7 +226,8 @@ mod tests {
 
     fn message(packet: u64) -> Named {
         let (first, (stream, headers, payload)) = (Sequence(packet), Default::default());
-        let message = Message { stream, first, last: first, headers, payload };
+        let message =
+            Message::new(stream, first, first, spinglass_core::Draft { headers, payload });
         Named { delivery: Event::Message(message).into(), name: None }
     }
 

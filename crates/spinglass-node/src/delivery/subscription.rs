@@ -465,7 +465,7 @@ mod tests {
         let (first, last) = (Sequence(at), Sequence(at));
         let payload = Bytes::from(vec![0; bytes]);
         let headers = Row::empty();
-        Event::Message(Message { stream: stream(topic), first, last, headers, payload })
+        Event::Message(Message::new(stream(topic), first, last, Draft { headers, payload }))
     }
 
     fn lagged(topic: u8, messages: u64, bytes: u64, gap_packets: u64) -> Event {
@@ -481,7 +481,7 @@ mod tests {
     #[test]
     fn a_full_subscriber_queue_reports_dropped_events_at_their_place_in_the_stream() {
         let queue = new();
-        let gap = Event::Gap(Gap { stream: stream(1), from: Sequence(9), packets: 3 });
+        let gap = Event::Gap(Gap::new(stream(1), Sequence(9), 3));
         let sent = [message(1, 0, 60), message(1, 1, 60), message(2, 0, 1), message(1, 2, 60)];
         assert_eq!(queue.extend(sent.into_iter()), Some(2));
         let fits = message(1, 3, 10);
@@ -517,7 +517,7 @@ mod tests {
         let queue = Queue::new(LIMITS, Wanted::live().latest(by_length));
         let sent = (0..1_000).map(|at| message(1, at, 1 + at as usize % 3));
         assert_eq!(queue.extend(sent), Some(0), "nothing is dropped");
-        let gap = Event::Gap(Gap { stream: stream(1), from: Sequence(9), packets: 3 });
+        let gap = Event::Gap(Gap::new(stream(1), Sequence(9), 3));
         queue.extend([gap.clone(), message(1, 1_000, 2)].into_iter());
         let newest = [message(1, 998, 3), message(1, 999, 1), gap, message(1, 1_000, 2)];
         assert_eq!(read(&queue), newest);
@@ -544,11 +544,16 @@ mod tests {
             Event::Message(message) => {
                 let headers =
                     Draft::default().header("price", at as i64).expect("valid name").headers;
-                Event::Message(Message { headers, ..message })
+                Event::Message(Message::new(
+                    message.stream,
+                    message.first,
+                    message.last,
+                    Draft { headers, payload: message.payload },
+                ))
             }
             other => other,
         };
-        let gap = Event::Gap(Gap { stream: stream(1), from: Sequence(9), packets: 3 });
+        let gap = Event::Gap(Gap::new(stream(1), Sequence(9), 3));
         let sent = (0..100).map(priced).chain([message(1, 100, 30), gap.clone()]);
         assert_eq!(queue.extend(sent), Some(0), "nothing is dropped");
         assert_eq!(read(&queue), [priced(98), priced(99), gap]);

@@ -18,7 +18,6 @@ pub(crate) use if_simulated;
 pub mod crypto;
 pub mod fs;
 mod locked_file;
-mod log_file;
 #[cfg(any(test, feature = "simulation"))]
 pub mod simulated;
 mod task;
@@ -27,7 +26,6 @@ pub(crate) mod udp;
 
 pub use self::crypto::random;
 pub use self::locked_file::LockedFile;
-pub use self::log_file::LogFile;
 pub use self::task::{Scoped, blocking, spawn, spawn_with_result};
 pub use self::task::{Worked, worker};
 pub use self::time::{Instant, Sleep, Ticks, sleep, sleep_until, timeout, timeout_at, wall};

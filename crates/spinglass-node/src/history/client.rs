@@ -57,7 +57,7 @@ pub(super) async fn read(
             Topics::Matching(pattern) => id_of(pattern.as_str()),
         };
         let stream = StreamId { topic, sender: publisher, incarnation: Incarnation(0) };
-        let gap = Event::Gap(Gap { stream, from: Sequence(0), packets: 1 });
+        let gap = Event::Gap(Gap::new(stream, Sequence(0), 1));
         reader.queue.extend_past([Named { delivery: gap.into(), name: None }].into_iter());
     }
     let read_until = reader.topics.iter().map(|(topic, (next, _))| (reader.stream(*topic), *next));
@@ -197,13 +197,13 @@ impl Reader {
         (packets.start >= *next).then_some(())?;
         let lost_until = if contents.is_empty() { packets.end } else { packets.start };
         if lost_until > *next {
-            emit(Event::Gap(Gap { stream, from: Sequence(*next), packets: lost_until - *next }));
+            emit(Event::Gap(Gap::new(stream, Sequence(*next), lost_until - *next)));
             assembler.cut();
         }
         *next = packets.end;
         for (sequence, (first, content)) in packets.clone().zip(contents) {
             let message = |Whole { first, last, draft: Draft { headers, payload } }| {
-                emit(Event::Message(Message { stream, first, last, headers, payload }));
+                emit(Event::Message(Message::new(stream, first, last, Draft { headers, payload })));
             };
             assembler.push(Sequence(sequence), *first, content, message).ok()?;
         }

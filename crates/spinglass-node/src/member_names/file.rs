@@ -118,7 +118,7 @@ mod tests {
 
     #[test]
     fn saved_names_load_a_damaged_file_is_replaced_and_a_later_one_is_kept() {
-        let state = std::env::temp_dir().join(format!("spinglass-names-{}", std::process::id()));
+        let state = spinglass_testbed::scratch("names");
         let (member, names) = (MemberId([7; 16]), Arc::<MemberNames>::default());
         let file = NamesFile::open(&state, &names).unwrap();
         names.learn(member, "db\n1", Source::Table);

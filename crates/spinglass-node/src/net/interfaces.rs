@@ -4,9 +4,6 @@
 use std::io;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 
-#[cfg(target_os = "linux")]
-pub(crate) use super::netlink::addresses;
-
 /// An IP address of this machine, with the index of the network interface that has it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct InterfaceAddress {
@@ -15,10 +12,20 @@ pub(crate) struct InterfaceAddress {
     pub(crate) ip: IpAddr,
 }
 
-/// Interfaces are listed only on Linux. Elsewhere the address monitor relies on routes alone.
-#[cfg(not(target_os = "linux"))]
+/// The addresses of all interfaces.
+///
+/// # Errors
+/// The system does not let this process ask.
 pub(crate) fn addresses() -> io::Result<Vec<InterfaceAddress>> {
-    Err(io::ErrorKind::Unsupported.into())
+    let mut addresses = Vec::new();
+    for entry in if_addrs::get_if_addrs()? {
+        // An IPv6 address that is tentative, or a duplicate, is listed but cannot be bound.
+        if entry.ip().is_ipv4() || is_local(entry.ip()) {
+            addresses
+                .push(InterfaceAddress { interface: entry.index.unwrap_or(0), ip: entry.ip() });
+        }
+    }
+    Ok(addresses)
 }
 
 /// Whether this machine has this address now. Binds a port there to find out, which needs no

@@ -3,8 +3,6 @@
 pub(crate) mod abstract_socket;
 pub(crate) mod interfaces;
 pub(crate) mod listeners;
-#[cfg(target_os = "linux")]
-mod netlink;
 pub mod relay;
 pub mod reply_ports;
 pub(crate) mod routes;

@@ -8,7 +8,7 @@ use spinglass_core::rules::Action;
 use super::inbox::Inbox;
 use crate::alarms::Alarms;
 use crate::delivery::event::Event;
-use crate::delivery::loss::{GapCounts, Loss};
+use crate::delivery::loss::Loss;
 use crate::delivery::names::Names;
 use crate::member_names::MemberNames;
 use crate::security::Rulebook;
@@ -25,7 +25,6 @@ pub struct Exchange {
     pub rules: Rulebook,
     /// Maps topic ids to topic names.
     pub names: Names,
-    pub gap_counts: GapCounts,
     /// The active alarms.
     pub alarms: Arc<Alarms>,
     pub member_names: Arc<MemberNames>,
@@ -40,7 +39,6 @@ impl Exchange {
             last: OnceLock::new(),
             rules,
             names,
-            gap_counts: GapCounts::default(),
             member_names: Arc::clone(&alarms.member_names),
             certificate_expiry: AtomicU64::new(0),
             alarms,
@@ -50,7 +48,7 @@ impl Exchange {
     /// Describes a gap or a lag; `None` for other events.
     pub fn loss(&self, event: &Event) -> Option<Loss> {
         let (stream, messages, packets) = match event {
-            Event::Gap(gap) => (gap.stream, self.gap_counts.get(gap), gap.packets),
+            Event::Gap(gap) => (gap.stream, gap.messages, gap.packets),
             Event::Lagged(it) => {
                 (it.stream, Some(it.messages).filter(|it| *it > 0), it.gap_packets)
             }

@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     fn file(name: &str) -> std::path::PathBuf {
-        std::env::temp_dir().join(format!("spinglass-{name}-{}", std::process::id()))
+        spinglass_testbed::scratch(name)
     }
 
     fn incarnation(path: &Path) -> u64 {

@@ -33,6 +33,7 @@ pub enum OrderedEvent {
 
 /// A message with its position in the total order.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct OrderedMessage {
     /// The message's position in the group's total order.
     pub position: Position,
@@ -44,6 +45,7 @@ pub struct OrderedMessage {
 
 /// The members of an ordered group from some position on.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct OrderedView {
     /// The position in the total order of the last message before this membership change.
     pub position: Position,

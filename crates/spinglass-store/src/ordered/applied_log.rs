@@ -7,7 +7,7 @@ use spinglass_core::MemberId;
 use spinglass_order::{Incarnation, MemberIncarnation};
 
 use super::position::Position;
-use super::wal_format::{self, Frames, TAG};
+use super::wal_format::{self, Frames};
 
 /// A command at its place in the group's order.
 #[derive(Debug)]
@@ -27,10 +27,9 @@ pub(crate) struct AppliedLog {
 impl AppliedLog {
     /// Encodes a new log that begins with `snapshot`.
     pub(crate) fn begin(snapshot: &[u8]) -> Bytes {
-        let mut frames = Frames::default();
-        frames.append(TAG);
+        let mut frames = Frames::new_file();
         frames.state(Position::default(), snapshot);
-        frames.take()
+        frames.into_file()
     }
 
     pub(crate) fn push(&mut self, at: Position, from: MemberId, command: &[u8]) {

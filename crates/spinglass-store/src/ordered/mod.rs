@@ -39,6 +39,7 @@ mod snapshot_writer;
 mod task;
 mod wal_buffer;
 mod wal_format;
+mod wal_v1;
 mod wal_writer;
 mod witness;
 

@@ -132,7 +132,7 @@ mod tests {
             for (at, Draft { headers, payload }) in all.into_iter().enumerate() {
                 let (first, last) = (Sequence(0), Sequence(0));
                 if !lost.contains(&at) {
-                    let message = Message { stream, first, last, headers, payload };
+                    let message = Message::new(stream, first, last, Draft { headers, payload });
                     numbers.take(MemberIncarnation::default(), message, &mut runs);
                 }
             }

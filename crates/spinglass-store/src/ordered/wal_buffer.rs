@@ -4,7 +4,7 @@ use bytes::Bytes;
 use spinglass_order::{MemberIncarnation, Record};
 
 use super::position::Position;
-use super::wal_format::{Frames, TAG};
+use super::wal_format::Frames;
 
 /// A pending write to the write-ahead log: its bytes, and the number of the last record in them.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -65,14 +65,13 @@ impl WalBuffer {
         }
         self.begins = None;
         let records = self.frames.take();
-        let mut file = Frames::default();
-        file.append(TAG);
+        let mut file = Frames::new_file();
         file.state(position, state);
         for (sender, number, message) in messages {
             file.message(sender, number, message);
         }
         file.append(&records);
-        self.new = self.last.take().map(|last| (file.take(), last));
+        self.new = self.last.take().map(|last| (file.into_file(), last));
     }
 
     /// Takes the next write for the log file. Payloads are held until a consensus record follows,
@@ -88,9 +87,11 @@ impl WalBuffer {
 
 #[cfg(test)]
 mod tests {
+    use spinglass_node::storage::records;
     use spinglass_order::Index;
 
     use super::*;
+    use crate::ordered::wal_format::{RECORD, TAG};
 
     fn record(number: u64, state: Option<u64>) -> Record {
         Record { number, bytes: vec![number as u8], state: state.map(Index) }
@@ -114,7 +115,8 @@ mod tests {
         let second = Bytes::from_static(b"second");
         written.begin(2, (Position(5), b"state"), [(sender, 1, &second)]);
         let Some(Write::Replace(bytes, 3)) = written.poll() else { panic!("there is a new file") };
-        assert!(bytes.starts_with(TAG) && bytes.ends_with(&[3]));
+        let last = records::read(&bytes, TAG.len()).records.pop().unwrap();
+        assert_eq!(bytes[last], [RECORD, 3]);
         assert_eq!(written.poll(), None);
     }
 }

@@ -1,80 +1,65 @@
 //! The file format of the write-ahead log (WAL).
 //!
 //! ```text
-//! file     "spinglass-order v1\n", frames
-//! frame    length u32, check 8, kind u8, body; numbers are little-endian
+//! file     "spinglass-order v2\n", records in the framing of all logs
+//! record   kind u8, body; numbers are little-endian
 //!  0 state    position u64, bytes
 //!  1 message  member 16, incarnation u64, number u64, bytes
 //!  2 record   a record of the protocol
 //! ```
-//!
-//! `length` counts the kind and the body, and `check` is the start of their hash. Zeros may follow:
-//! space preallocated for more frames. A crash may also leave a part of the last write there.
 
-use bytes::{Buf as _, BufMut as _, Bytes, BytesMut};
-use spinglass_core::crypto::Domain;
+use bytes::{Buf as _, Bytes};
+use spinglass_node::storage::records;
 use spinglass_order::{Incarnation, MemberId, MemberIncarnation, Saved};
 
 use super::position::Position;
+use super::wal_v1;
 
-/// The magic line at the start of a write-ahead log file, which identifies its format and version.
-pub(super) const TAG: &[u8] = b"spinglass-order v1\n";
-/// The size of a write-ahead log frame's header: a 4-byte length and an 8-byte checksum.
-const HEAD_BYTES: usize = 4 + 8;
-/// The smallest unit that any storage is assumed to write atomically: one cache line of persistent
-/// memory.
-const SECTOR_BYTES: usize = 64;
+/// The first line of a write-ahead log file, which identifies its format and version.
+pub(super) const TAG: &[u8] = b"spinglass-order v2\n";
+const STATE: u8 = 0;
+const MESSAGE: u8 = 1;
+pub(super) const RECORD: u8 = 2;
 
-/// A buffer of encoded, checksummed write-ahead log frames.
+/// A buffer of frames for a write-ahead log.
 #[derive(Debug, Default)]
-pub(super) struct Frames(BytesMut);
+pub(super) struct Frames(Vec<u8>);
 
 impl Frames {
+    /// Begins a new file, which [`into_file`](Self::into_file) completes.
+    pub(super) fn new_file() -> Self {
+        Self(TAG.into())
+    }
+
+    pub(super) fn into_file(mut self) -> Bytes {
+        records::finish_file(&mut self.0, TAG.len());
+        self.0.into()
+    }
+
     /// Appends a frame with a snapshot of the application's state as of `position`.
     pub(super) fn state(&mut self, position: Position, state: &[u8]) {
-        self.add(0, &[&position.0.to_le_bytes(), state]);
+        records::push(&mut self.0, &[&[STATE], &position.0.to_le_bytes(), state]);
     }
 
     /// Appends a frame for a received message.
     pub(super) fn message(&mut self, sender: MemberIncarnation, number: u64, message: &[u8]) {
-        let incarnation = sender.incarnation.0.to_le_bytes();
-        self.add(1, &[&sender.member.0, &incarnation, &number.to_le_bytes(), message]);
+        let (incarnation, number) = (sender.incarnation.0.to_le_bytes(), number.to_le_bytes());
+        records::push(&mut self.0, &[&[MESSAGE], &sender.member.0, &incarnation, &number, message]);
     }
 
     /// Appends a frame with an encoded record of the consensus protocol.
     pub(super) fn record(&mut self, record: &[u8]) {
-        self.add(2, &[record]);
+        records::push(&mut self.0, &[&[RECORD], record]);
     }
 
     pub(super) fn append(&mut self, other: &[u8]) {
-        self.0.put_slice(other);
+        self.0.extend_from_slice(other);
     }
 
-    /// Returns the encoded frames and leaves the buffer empty.
+    /// Returns the frames and leaves the buffer empty.
     pub(super) fn take(&mut self) -> Bytes {
-        self.0.split().freeze()
+        std::mem::take(&mut self.0).into()
     }
-
-    fn add(&mut self, kind: u8, parts: &[&[u8]]) {
-        let length = 1 + parts.iter().map(|part| part.len()).sum::<usize>();
-        self.0.reserve(HEAD_BYTES + length);
-        let start = self.0.len();
-        // Snapshots are the largest: 256 MiB.
-        self.0.put_u32_le(u32::try_from(length).unwrap_or(u32::MAX));
-        self.0.put_bytes(0, 8);
-        self.0.put_u8(kind);
-        parts.iter().for_each(|part| self.0.put_slice(part));
-        let frame = self.0.get_mut(start..).unwrap_or_default();
-        if let Some((head, content)) = frame.split_at_mut_checked(HEAD_BYTES) {
-            let check = check_of(content);
-            head.iter_mut().skip(4).zip(check).for_each(|(to, from)| *to = from);
-        }
-    }
-}
-
-fn check_of(content: &[u8]) -> [u8; 8] {
-    let hash = spinglass_crypto::hash(Domain::Piece, content).0;
-    hash.first_chunk().copied().unwrap_or_default()
 }
 
 /// The parsed contents of a write-ahead log file: snapshot, messages and consensus state.
@@ -87,8 +72,10 @@ pub(super) struct Content {
     pub(super) messages: Vec<(MemberIncarnation, u64, Bytes)>,
     /// The consensus protocol's durable state, decoded from the log's records.
     pub(super) saved: Saved,
-    /// The length in bytes of the file's valid prefix: the magic line and all complete frames.
+    /// The offset at which the next write belongs.
     pub(super) intact: u64,
+    /// The file that must be written before any append, if there is none of this version yet.
+    pub(super) replacement: Option<Bytes>,
 }
 
 impl Content {
@@ -110,79 +97,69 @@ pub(super) enum Unreadable {
 /// Parses a write-ahead log file, tolerating a torn last write. An empty file yields the state of a
 /// new member.
 pub(super) fn read(file: &Bytes) -> Result<Content, Unreadable> {
-    let mut rest = file.clone();
-    if !file.is_empty() && !TAG.starts_with(file) {
-        let tag = rest.split_to(TAG.len().min(file.len()));
-        if tag != TAG {
-            // No other file has zeros in place of the tag, or frames behind a wrong one.
-            let is_log = tag.iter().all(|byte| *byte == 0) || next(&mut rest).is_some();
-            let is_damaged = is_log && !is_of_later_version(file);
-            return Err(if is_damaged { Unreadable::Damaged } else { Unreadable::Foreign });
+    if file.starts_with(TAG) {
+        let recovered = records::read(file, TAG.len());
+        if recovered.is_damaged {
+            return Err(Unreadable::Damaged);
         }
-    } else {
-        rest.clear();
+        let frames: Vec<_> = recovered.records.into_iter().map(|it| file.slice(it)).collect();
+        return parse(frames, recovered.end as u64, None);
     }
-    let (mut state, mut messages, mut records) = (None, Vec::new(), BytesMut::new());
-    while let Some((kind, mut body)) = next(&mut rest) {
-        match kind {
-            0 => {
+    let frames = if wal_v1::TAG.starts_with(file) {
+        Vec::new()
+    } else if file.starts_with(wal_v1::TAG) {
+        wal_v1::read(file).ok_or(Unreadable::Damaged)?
+    } else {
+        let is_damaged = has_damaged_tag(file) && !is_of_later_version(file);
+        return Err(if is_damaged { Unreadable::Damaged } else { Unreadable::Foreign });
+    };
+    let mut replacement = Frames::new_file();
+    for frame in &frames {
+        records::push(&mut replacement.0, &[frame]);
+    }
+    let replacement = replacement.into_file();
+    parse(frames, replacement.len() as u64, Some(replacement))
+}
+
+/// No other file has zeros in place of the tag, or frames behind a wrong one.
+fn has_damaged_tag(file: &Bytes) -> bool {
+    let (tag, mut rest) =
+        (&file[..TAG.len().min(file.len())], file.slice(TAG.len().min(file.len())..));
+    tag.iter().all(|byte| *byte == 0)
+        || !records::read(file, TAG.len()).records.is_empty()
+        || wal_v1::next(&mut rest).is_some()
+}
+
+fn parse(
+    frames: Vec<Bytes>,
+    intact: u64,
+    replacement: Option<Bytes>,
+) -> Result<Content, Unreadable> {
+    let (mut state, mut messages, mut records) = (None, Vec::new(), Vec::new());
+    for mut body in frames {
+        match body.try_get_u8() {
+            Ok(STATE) => {
                 let position = body.try_get_u64_le().map_err(|_| Unreadable::Damaged)?;
                 state = Some((Position(position), body));
             }
-            1 => messages.push(message(&mut body).ok_or(Unreadable::Damaged)?),
-            2 => records.put_slice(&body),
+            Ok(MESSAGE) => messages.push(message(&mut body).ok_or(Unreadable::Damaged)?),
+            Ok(RECORD) => records.extend_from_slice(&body),
             _ => return Err(Unreadable::Foreign),
         }
     }
-    let intact = (file.len() - rest.len()) as u64;
     // Whole records that can't be read are of a later version.
     let saved = spinglass_order::read(&records).ok().filter(|it| it.intact == records.len());
     let saved = saved.ok_or(Unreadable::Foreign)?;
-    // Records behind a damaged frame show that it was on disk. Zeros are preallocated space.
-    records.put_slice(&rest);
-    let is_torn = rest.iter().any(|byte| *byte != 0);
-    // A file with a snapshot was renamed into place, so a crash can't have torn its beginning.
-    let lacks_start = intact == TAG.len() as u64;
-    let is_damaged =
-        is_torn && (lacks_start || is_altered(&rest) || spinglass_order::read(&records).is_err());
-    if is_damaged || (saved.state().is_some() && state.is_none()) {
+    if saved.state().is_some() && state.is_none() {
         return Err(Unreadable::Damaged);
     }
-    Ok(Content { state, messages, saved, intact })
-}
-
-/// Whether the invalid frame at the start of `rest` is corruption rather than a torn write: a valid
-/// frame follows, and it has no zeroed sector.
-fn is_altered(rest: &Bytes) -> bool {
-    let Ok(length) = rest.clone().try_get_u32_le() else { return false };
-    let Some(frame) = rest.get(..HEAD_BYTES.saturating_add(length as usize)) else { return false };
-    length > 0
-        && next(&mut rest.slice(frame.len()..)).is_some()
-        && frame.split(|byte| *byte != 0).all(|zeros| zeros.len() < SECTOR_BYTES / 2)
+    Ok(Content { state, messages, saved, intact, replacement })
 }
 
 /// Whether a file's header identifies it as a write-ahead log in a newer format version.
 pub(super) fn is_of_later_version(file: &[u8]) -> bool {
     let version = file.strip_prefix(b"spinglass-order v");
-    matches!(version, Some([b'2'..=b'9', ..] | [b'1', b'0'..=b'9', ..]))
-}
-
-/// Consumes the next log frame from `rest` and returns its kind and body; `None` if it is
-/// incomplete or its checksum fails.
-fn next(rest: &mut Bytes) -> Option<(u8, Bytes)> {
-    let mut frame = rest.clone();
-    let length = usize::try_from(frame.try_get_u32_le().ok()?).ok()?;
-    let check: [u8; 8] = frame.first_chunk().copied()?;
-    frame.advance(check.len());
-    if length == 0 || frame.len() < length {
-        return None;
-    }
-    let mut content = frame.split_to(length);
-    if check_of(&content) != check {
-        return None;
-    }
-    *rest = frame;
-    Some((content.try_get_u8().ok()?, content))
+    matches!(version, Some([b'3'..=b'9', ..] | [b'1' | b'2', b'0'..=b'9', ..]))
 }
 
 fn message(body: &mut Bytes) -> Option<(MemberIncarnation, u64, Bytes)> {
@@ -197,20 +174,27 @@ fn message(body: &mut Bytes) -> Option<(MemberIncarnation, u64, Bytes)> {
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
+    use spinglass_node::env::fs;
+    use spinglass_node::storage::LogFile;
 
     use super::*;
 
     const SENDER: MemberIncarnation =
         MemberIncarnation { member: MemberId([7; 16]), incarnation: Incarnation(3) };
 
+    /// A file with a snapshot, to which each message was appended in a write of its own.
     fn file(messages: u64) -> Bytes {
-        let mut frames = Frames::default();
-        frames.append(TAG);
+        let folder = tempfile::tempdir().unwrap();
+        let mut log = LogFile::new(&folder.path().join("log"), 0, 0);
+        let mut frames = Frames::new_file();
         frames.state(Position(9), b"state");
+        log.replace(&frames.into_file(), fs::replace).unwrap();
         for number in 0..messages {
-            frames.message(SENDER, number, b"message");
+            let mut frames = Frames::default();
+            frames.message(SENDER, number, &[7; 200]);
+            log.append(&mut frames.0).unwrap();
         }
-        frames.take()
+        std::fs::read(log.path()).unwrap().into()
     }
 
     #[test]
@@ -225,26 +209,22 @@ mod tests {
             let content = read(&whole.slice(..end)).unwrap();
             assert_eq!((content.messages.len(), content.intact), (2, last as u64));
         }
-        for end in 0..=TAG.len() {
-            assert!(read(&whole.slice(..end)).unwrap().state.is_none());
-        }
+        assert!(read(&Bytes::new()).unwrap().state.is_none());
     }
 
     #[test]
     fn a_flipped_bit_in_the_last_wal_write_is_corruption_but_a_zeroed_sector_is_not() {
-        let mut frames = Frames::default();
-        frames.append(&file(1));
-        (1..3).for_each(|number| frames.message(SENDER, number, &[7; 2048]));
-        let mut bytes = frames.take().to_vec();
-        bytes[512] ^= 1;
+        let mut bytes = file(2).to_vec();
+        let sector = (bytes.len() - 128) / 64 * 64;
+        bytes[sector] ^= 1;
         assert_eq!(read(&bytes.clone().into()).unwrap_err(), Unreadable::Damaged);
-        bytes[512..576].fill(0);
+        bytes[sector..sector + 64].fill(0);
         assert_eq!(read(&bytes.into()).unwrap().messages.len(), 1);
     }
 
     #[test]
     fn a_wal_with_an_unknown_format_tag_is_rejected() {
-        for other in ["spinglass-order v2\n", "something else, and longer than the tag", "x"] {
+        for other in ["spinglass-order v3\n", "something else, and longer than the tag", "x"] {
             let read = read(&Bytes::from_static(other.as_bytes()));
             assert_eq!(read.unwrap_err(), Unreadable::Foreign, "{other}");
         }
@@ -256,7 +236,7 @@ mod tests {
         let zeroed = [&[0; 512], &whole[512..]].concat();
         let (mut tag, mut state) = (whole.to_vec(), whole.to_vec());
         tag[3] ^= 1;
-        state[TAG.len() + HEAD_BYTES + 2] ^= 1;
+        state[TAG.len() + 16] ^= 1;
         for damaged in [zeroed, tag, state] {
             assert_eq!(read(&damaged.into()).unwrap_err(), Unreadable::Damaged);
         }

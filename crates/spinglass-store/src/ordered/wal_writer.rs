@@ -13,9 +13,10 @@ use tokio::sync::mpsc;
 
 use super::gate::Gate;
 use super::wal_buffer::Write;
-use super::wal_format::{Content, TAG, Unreadable, is_of_later_version, read};
+use super::wal_format::{Content, Unreadable, is_of_later_version, read};
 use spinglass_node::alarms::{Alarm, Alarms};
-use spinglass_node::env::{self, LogFile, Worked, fs};
+use spinglass_node::env::{self, Worked, fs};
+use spinglass_node::storage::LogFile;
 
 /// The maximum bytes of log writes queued for the disk, excluding a replacement file. Excess writes
 /// are dropped, and the log is rewritten once the queue drains.
@@ -66,10 +67,15 @@ impl WalWriter {
     /// # Errors
     /// The file is something else, or can't be read.
     pub(super) fn open(path: &Path, owner: &Owner) -> io::Result<(Self, Content)> {
-        let content = load(path, owner)?;
+        let mut content = load(path, owner)?;
         let (finished, done) = mpsc::unbounded_channel();
         let file = LogFile::new(path, content.intact, RESERVED_BYTES);
-        let mut writer = Writer { file, finished, owner: owner.clone() };
+        let mut writer = Writer {
+            file,
+            replacement: content.replacement.take(),
+            finished,
+            owner: owner.clone(),
+        };
         let writes = env::worker("group-file", move |writes| writer.commit(writes))?;
         let state = content.state.as_ref().map_or(0, |(_, state)| state.len() as u64);
         let (waiting_bytes, is_behind, bytes) = (0, false, (state, content.intact - state));
@@ -179,6 +185,8 @@ fn set_aside(path: &Path) -> io::Result<PathBuf> {
 /// The state of the background thread that writes and syncs the write-ahead log.
 struct Writer {
     file: LogFile,
+    /// The file to write before the first append, since none exists or it is of version 1.
+    replacement: Option<Bytes>,
     finished: mpsc::UnboundedSender<Done>,
     owner: Owner,
 }
@@ -212,16 +220,18 @@ impl Writer {
                 writes.get(newest..).and_then(<[Write]>::split_first)
         {
             self.file.replace(file, fs::replace)?;
+            self.replacement = None;
             rest = behind;
         }
         if rest.is_empty() {
             return Ok(());
         }
-        if self.file.end() < TAG.len() as u64 {
-            self.file.replace(TAG, fs::replace)?;
+        if let Some(replacement) = &self.replacement {
+            self.file.replace(replacement, fs::replace)?;
+            self.replacement = None;
         }
         let appended: Vec<&[u8]> = rest.iter().map(|write| &**bytes_of(write)).collect();
-        self.file.append(&appended.concat())
+        self.file.append(&mut appended.concat())
     }
 
     fn alarm_for(&self, error: &io::Error) -> Alarm {
@@ -250,11 +260,11 @@ mod tests {
     use spinglass_order::MemberIncarnation;
 
     use super::*;
-    use crate::ordered::Position;
     use crate::ordered::wal_format::Frames;
+    use crate::ordered::{Position, wal_v1};
 
     fn path(name: &str) -> PathBuf {
-        std::env::temp_dir().join(format!("spinglass-disk-{name}-{}", std::process::id()))
+        spinglass_testbed::scratch(format!("disk-{name}"))
     }
 
     fn message(number: u64, bytes: usize) -> Bytes {
@@ -273,7 +283,7 @@ mod tests {
         while poll_fn(|cx| disk.poll_stored(cx)).await < 2 {}
         disk.finish().await;
         let mut file = fs::read(&path).unwrap();
-        let end = TAG.len() + 2 * message(0, 10).len();
+        let end = Frames::new_file().into_file().len() + 2 * message(0, 10).len();
         // A crash leaves the start of another frame.
         file[end..end + 9].copy_from_slice(&message(2, 10)[..9]);
         fs::write(&path, file).unwrap();
@@ -283,14 +293,30 @@ mod tests {
         disk.finish().await;
         let (mut disk, content) = WalWriter::open(&path, &owner).unwrap();
         assert_eq!(content.messages.len(), 3);
-        let mut new = Frames::default();
-        new.append(TAG);
+        let mut new = Frames::new_file();
         new.state(Position(4), b"state");
-        disk.write(Write::Replace(new.take(), 4));
+        disk.write(Write::Replace(new.into_file(), 4));
         disk.finish().await;
         let (_, content) = WalWriter::open(&path, &owner).unwrap();
         assert_eq!((content.messages.len(), content.state.unwrap().0), (0, Position(4)));
         fs::remove_file(&path).unwrap();
+    }
+
+    #[tokio::test]
+    async fn a_wal_of_version_1_is_converted_at_its_first_write() {
+        let (path, owner) = (path("converted"), Owner::default());
+        let old = wal_v1::tests::file(&[b"\0\x04\0\0\0\0\0\0\0state", &[1; 40]]);
+        fs::write(&path, &old).unwrap();
+        let (mut disk, _) = WalWriter::open(&path, &owner).unwrap();
+        assert_eq!(fs::read(&path).unwrap(), old);
+        disk.write(Write::Append(message(1, 10), 1));
+        disk.finish().await;
+        let content = read(&fs::read(&path).unwrap().into()).unwrap();
+        assert!(content.replacement.is_none());
+        assert_eq!(
+            (content.state, content.messages.len()),
+            (Some((Position(4), "state".into())), 2)
+        );
     }
 
     #[tokio::test]
@@ -323,10 +349,9 @@ mod tests {
     async fn a_snapshot_larger_than_the_wal_queue_limit_does_not_trigger_another_rewrite() {
         let (path, owner) = (path("large"), Owner::default());
         let (mut disk, _) = WalWriter::open(&path, &owner).unwrap();
-        let mut new = Frames::default();
-        new.append(TAG);
+        let mut new = Frames::new_file();
         new.state(Position(1), &vec![7; WAITING_BYTES_MAX]);
-        disk.write(Write::Replace(new.take(), 1));
+        disk.write(Write::Replace(new.into_file(), 1));
         disk.write(Write::Append(message(0, 10), 2));
         while disk.waiting_bytes > 0 {
             poll_fn(|cx| disk.poll_stored(cx)).await;

@@ -21,6 +21,7 @@ const RUNS_MAX: usize = 10_000;
 
 /// A caller that holds a lock or waits for it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Holder {
     /// The agent or program at which the lock was requested.
     pub member: MemberId,
@@ -30,6 +31,7 @@ pub struct Holder {
 
 /// The state of a held lock: its holder, fencing token and wait queue.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Lock {
     /// The agent and session that currently hold the lock.
     pub holder: Holder,

@@ -55,6 +55,7 @@ pub enum SynchronousEvent {
 
 /// A message of a [`Synchronous`] group.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct SynchronousMessage {
     /// The member that sent the message.
     pub from: MemberId,

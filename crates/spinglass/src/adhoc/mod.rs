@@ -72,6 +72,7 @@ pub struct AdHoc {
 
 /// A named counter or gauge of an ad hoc node, with its current value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Figure {
     /// The metric's identifier, such as `kept_packets`.
     pub name: &'static str,

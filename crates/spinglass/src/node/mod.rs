@@ -27,7 +27,7 @@ use crate::table::Table;
 use spinglass_node::alarms::Alarm;
 use spinglass_node::delivery::event::Event;
 use spinglass_node::delivery::loss::Loss;
-use spinglass_node::delivery::topics::Topic;
+use spinglass_node::delivery::topics::{self, Topic};
 use spinglass_node::error::{Closed, StartError, Unsent};
 use spinglass_node::net::traffic::Traffic;
 use spinglass_node::pubsub::groups::Groups;
@@ -301,11 +301,7 @@ impl Node {
     /// published and of packets received, including on behalf of others.
     pub async fn topics(&self) -> Vec<Topic> {
         // A task that is gone has none any more.
-        let list = |node: &CoreNode| -> Vec<Topic> {
-            let topic = |(id, tally)| Topic { id, text: node.topic_text(id).cloned(), tally };
-            node.topics().into_iter().map(topic).collect()
-        };
-        let mut topics = self.shared().inspect(list).await.unwrap_or_default();
+        let mut topics = self.shared().inspect(topics::list).await.unwrap_or_default();
         for topic in topics.iter_mut().filter(|topic| topic.text.is_none()) {
             topic.text = self.shared().names.text(topic.id);
         }

@@ -27,6 +27,7 @@ pub enum Step {
 
 /// An instruction for a server to copy, own, release or drop one partition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct Duty {
     /// The action to perform on the partition: copy, own, release or drop.
     pub step: Step,

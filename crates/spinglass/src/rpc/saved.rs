@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use spinglass_core::Instant;
-use spinglass_core::wire::{Put as _, Reader};
+use spinglass_core::wire::Reader;
 
 use super::Shared;
 use super::directory::GroupId;
@@ -16,8 +16,10 @@ use super::queueing::Published;
 use super::service::{Service, State};
 use super::wire::{Body, Message, Work};
 use spinglass_node::env::{self, fs};
+use spinglass_node::storage::records;
 
-const MAGIC: &[u8] = b"spinglass jobs 1\n";
+const MAGIC: &[u8] = b"spinglass jobs 2\n";
+const MAGIC_V1: &[u8] = b"spinglass jobs 1\n";
 const START_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The file of a node with a state file, and the jobs that were read from it and still wait.
@@ -50,32 +52,46 @@ fn encode(jobs: Vec<Work>) -> Vec<u8> {
     let mut out = MAGIC.to_vec();
     for work in jobs {
         let (head, payload) = Message { attempt: 0, body: Body::Job(work, 0) }.encode();
-        let record = [&head[..], &payload].concat();
-        out.put_u32(record.len() as u32);
-        out.put_u32(crc32fast::hash(&record));
-        out.put(&record);
+        records::push(&mut out, &[&head, &payload]);
     }
+    records::finish_file(&mut out, MAGIC.len());
     out
 }
 
-/// Returns the jobs before the first damaged one, and whether there is none.
-fn parse(bytes: &Bytes) -> (Vec<Work>, bool) {
-    let Some(records) = bytes.strip_prefix(MAGIC) else { return (Vec::new(), false) };
-    let (mut reader, mut jobs) = (Reader::new(records), Vec::new());
-    let next = |reader: &mut Reader<'_>| {
-        let (length, checksum) = (reader.u32().ok()?, reader.u32().ok()?);
-        let record =
-            reader.bytes(length as usize).ok().filter(|it| crc32fast::hash(it) == checksum)?;
-        match Message::parse(&bytes.slice_ref(record)).ok()?.body {
-            Body::Job(work, _) => Some(work),
-            _ => None,
-        }
+/// Returns the intact jobs, and whether the file is whole.
+fn parse(file: &Bytes) -> (Vec<Work>, bool) {
+    let (bodies, is_whole) = if file.starts_with(MAGIC) {
+        let recovered = records::read(file, MAGIC.len());
+        let bodies = recovered.records.into_iter().map(|body| &file[body]);
+        (bodies.collect(), !recovered.is_damaged)
+    } else {
+        file.strip_prefix(MAGIC_V1).map(read_v1).unwrap_or_default()
     };
-    while !reader.is_empty() {
-        let Some(work) = next(&mut reader) else { return (jobs, false) };
-        jobs.push(work);
+    let mut jobs = Vec::new();
+    for body in &bodies {
+        if let Ok(Message { body: Body::Job(work, _), .. }) = Message::parse(&file.slice_ref(body))
+        {
+            jobs.push(work);
+        }
     }
-    (jobs, true)
+    let is_whole = is_whole && jobs.len() == bodies.len();
+    (jobs, is_whole)
+}
+
+/// Reads records of version 1, `length u32, CRC-32, body`, up to the first damaged one. Also returns
+/// whether there is none.
+fn read_v1(records: &[u8]) -> (Vec<&[u8]>, bool) {
+    let (mut reader, mut bodies) = (Reader::new(records), Vec::new());
+    while !reader.is_empty() {
+        let (Ok(length), Ok(checksum)) = (reader.u32(), reader.u32()) else {
+            return (bodies, false);
+        };
+        match reader.bytes(length as usize) {
+            Ok(body) if crc32fast::hash(body) == checksum => bodies.push(body),
+            _ => return (bodies, false),
+        }
+    }
+    (bodies, true)
 }
 
 /// Queues the saved jobs once the node knows the fleet's queue groups.
@@ -149,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_damaged_file_gives_the_jobs_before_the_damage_and_says_so() {
+    fn a_damaged_file_gives_its_intact_jobs_and_says_so() {
         let job = |id| {
             let (topic, group, content) = ("jobs".into(), GroupId::decode(6), "work".into());
             Work { id, topic, group, again: id == 1, content }
@@ -160,7 +176,8 @@ mod tests {
             let mut damaged = bytes.clone();
             damaged[at] ^= 1;
             let (read, is_whole) = parse(&damaged.into());
-            assert!(!is_whole && read.len() < 2 && jobs.starts_with(&read), "byte {at}");
+            assert!(!is_whole && read.iter().all(|job| jobs.contains(job)), "byte {at}");
+            assert!(at < MAGIC.len() || !read.is_empty(), "byte {at}");
         }
     }
 }

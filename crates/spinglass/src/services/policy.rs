@@ -61,6 +61,7 @@ pub fn weighed(policy: &dyn ServicePolicy, all: &[Arc<Instance>]) -> Result<Inst
 
 /// A service weighting policy that is in effect at this node.
 #[derive(Debug, Clone, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct PolicyInForce {
     /// The name of the service whose instances the policy weights.
     pub service: String,

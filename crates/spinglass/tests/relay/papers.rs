@@ -16,7 +16,7 @@ pub(crate) struct Tls(PathBuf);
 impl Tls {
     pub(crate) fn new(name: &str) -> Self {
         let name = format!("spinglass-relay-{name}-{}", std::process::id());
-        let tls = Self(std::env::temp_dir().join(name));
+        let tls = Self(spinglass_testbed::scratch(name));
         fs::create_dir_all(&tls.0).expect("the directory is created");
         let names = ["127.0.0.1".to_owned(), "localhost".to_owned()];
         let CertifiedKey { cert, signing_key } =
@@ -61,7 +61,7 @@ fn lifetime() -> Lifetime {
 
 impl Papers {
     pub(crate) fn new(name: &str) -> Self {
-        let folder = std::env::temp_dir().join(format!("spinglass-{name}-{}", std::process::id()));
+        let folder = spinglass_testbed::scratch(name);
         fs::create_dir_all(&folder).expect("the directory is created");
         let domain = TrustDomain::parse("example.org").expect("valid trust domain");
         let root =

@@ -298,10 +298,7 @@ fn count_events(counting: &mut Counting, events: &mut Vec<Event>) {
             // The application, not the network, lost these messages, but they count as lost all the
             // same.
             Event::Lagged(lagged) => counting.on_gap(lagged.messages),
-            Event::MemberUp(_)
-            | Event::MemberDown { .. }
-            | Event::Quarantined { .. }
-            | Event::FalseSummary { .. } => (),
+            _ => (),
         }
     }
 }

@@ -71,6 +71,13 @@ pub(crate) struct GuardCommand {
     logging: Logging,
 }
 
+impl GuardCommand {
+    /// Whether this runs the guard itself.
+    pub(crate) const fn is_service(&self) -> bool {
+        self.action.is_none() && !self.check_config
+    }
+}
+
 #[derive(Debug, Args)]
 struct Settings {
     /// The guard's settings, in TOML

@@ -6,8 +6,9 @@ use anyhow::{Error, Result, bail, ensure};
 use clap::Args;
 use futures_util::FutureExt as _;
 use serde_json::{Value as Json, json};
+use spinglass::internal::text_of;
 use spinglass::items::{KEY_BYTES_MAX, TTL_MAX};
-use spinglass_agent::items::{parse_object, trim};
+use spinglass_agent::items::parse_object;
 
 use crate::commands::pipe::Input;
 use crate::duration;
@@ -53,7 +54,7 @@ pub(super) async fn run(options: &Put, format: Format) -> Result<Verdict> {
             None => input.next().await,
         };
         let Some(line) = line? else { break };
-        feed.add(trim(&line));
+        feed.add(&line);
     }
     format.print(&json!({ "put": feed.put, "refused": feed.refused }), |_| String::new())?;
     Ok((feed.refused == 0).into())
@@ -73,7 +74,7 @@ struct Feed<'a> {
 impl Feed<'_> {
     fn add(&mut self, line: &[u8]) {
         self.lines += 1;
-        if line.is_empty() {
+        if text_of(line).is_ok_and(|text| text.trim_ascii().is_empty()) {
             return;
         }
         match self.options.parse(line) {

@@ -47,10 +47,10 @@ where
         };
         tokio::select! {
             biased;
-            result = signals => result?,
-            result = self.stay_connected(&stopping) => result?,
+            // The second signal has cut jobs short.
+            result = signals => Ok(result.map(|()| Verdict::Interrupted)?),
+            result = self.stay_connected(&stopping) => result.map(|()| Verdict::Good),
         }
-        Ok(if *stopping.borrow() { Verdict::Interrupted } else { Verdict::Good })
     }
 
     async fn stay_connected(&mut self, stopping: &watch::Receiver<bool>) -> Result<()> {

@@ -48,7 +48,6 @@ use super::retention::keep::TAIL_ROUNDS;
 use super::sending::sender::Burst;
 use super::{Cx, Multicast};
 use crate::config::Start;
-use crate::event::Gap;
 use crate::id::{MemberId, StreamId, TopicId};
 use crate::interest::pattern::INNER;
 use crate::table::{Table, ZonePath};
@@ -69,8 +68,6 @@ pub(crate) const ZONE_PROBE: u64 = u64::MAX - 1;
 pub enum HistoryEvent {
     /// The following messages were published at least this long ago. Zero ends that.
     Delayed(Duration),
-    /// The following gap has this many messages.
-    Counted(Gap, u64),
     /// A publisher that has reported a loss has this name.
     Named(MemberId, Box<str>),
     /// This publisher has messages in its history that the member may want.

@@ -51,7 +51,7 @@ impl Multicast {
                     if is_first && stream.newest.is_truncated() {
                         let dropped = stream.kept_from(self.round).min(sequence);
                         if dropped > 0 {
-                            emit_gap(consumer, id, 0, dropped, cx);
+                            emit_gap(consumer, Gap::new(id, Sequence(0), dropped), cx);
                         }
                     }
                     stream.credit = stream.credit.saturating_sub(held.len());
@@ -79,7 +79,7 @@ impl Multicast {
                     let bytes = stream.pop_until(last.0 + 1);
                     stream.credit = stream.credit.saturating_sub(bytes);
                     if pushed.is_err() {
-                        emit_gap(consumer, id, last.0, 1, cx);
+                        emit_gap(consumer, Gap::new(id, Sequence(last.0), 1), cx);
                     }
                 }
                 Next::PassedOver => stream.assembler.iter_mut().for_each(Assembler::cut),
@@ -101,12 +101,10 @@ impl Multicast {
                         .open_since()
                         .filter(|first| sieve.takes(first.0) && first.0 >= deliver_from);
                     if open.is_some() || are_meant {
-                        if let Some(Some(count)) = stream.history.count(&(from..from + packets)) {
-                            let gap = Gap { stream: id, from: Sequence(from), packets };
-                            let count = u64::from(count) + u64::from(open.is_some());
-                            cx.deliveries.emit_history(HistoryEvent::Counted(gap, count));
-                        }
-                        emit_gap(consumer, id, from, packets, cx);
+                        let count = stream.history.count(&(from..from + packets)).flatten();
+                        let messages = count.map(|it| u64::from(it) + u64::from(open.is_some()));
+                        let gap = Gap { messages, ..Gap::new(id, Sequence(from), packets) };
+                        emit_gap(consumer, gap, cx);
                     }
                     assembler.cut();
                 }
@@ -147,15 +145,8 @@ fn emit_batch(batch: MessageBatch, tally: &mut TopicTally, cx: &mut Cx<'_>) {
     cx.deliveries.emit_batch(batch);
 }
 
-pub(in crate::multicast) fn emit_gap(
-    consumer: Consumer,
-    stream: StreamId,
-    from: u64,
-    packets: u64,
-    cx: &mut Cx<'_>,
-) {
+pub(in crate::multicast) fn emit_gap(consumer: Consumer, gap: Gap, cx: &mut Cx<'_>) {
     cx.stats.gaps += 1;
-    cx.tracer.note_lost(cx.now, stream, from, packets);
-    let gap = Gap { stream, from: Sequence(from), packets };
+    cx.tracer.note_lost(cx.now, gap.stream, gap.from.0, gap.packets);
     cx.deliveries.push(consumer, Event::Gap(gap));
 }

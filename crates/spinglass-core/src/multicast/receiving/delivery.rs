@@ -124,9 +124,7 @@ mod tests {
 
     #[test]
     fn each_consumer_gets_its_own_events_in_order() {
-        let gap = |from| {
-            Event::Gap(Gap { stream: StreamId::default(), from: Sequence(from), packets: 1 })
-        };
+        let gap = |from| Event::Gap(Gap::new(StreamId::default(), Sequence(from), 1));
         let directives = Consumer::Layer(Layer::Directives);
         let mut deliveries = Deliveries::default();
         for (number, consumer) in (0..).zip([Consumer::Application, directives, directives]) {

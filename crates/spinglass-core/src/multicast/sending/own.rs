@@ -46,7 +46,7 @@ impl Multicast {
                 reader.next = held.map_or_else(|| stream.high(), |(sequence, _)| sequence);
                 reader.assembler.cut();
                 let packets = reader.next - from;
-                emit(Event::Gap(Gap { stream: id, from: Sequence(from), packets }));
+                emit(Event::Gap(Gap::new(id, Sequence(from), packets)));
                 continue;
             };
             reader.next += 1;

@@ -223,14 +223,10 @@ impl Multicast {
                 self.limit_stats_mut().topics_unnamed += 1;
                 let from = position.next.max(stream.deliver_from);
                 let packets = stream.high().saturating_sub(from);
-                self.report_missed(
-                    Gap { stream: id, from: Sequence(from), packets },
-                    Start::Live,
-                    cx,
-                );
+                self.report_missed(Gap::new(id, Sequence(from), packets), Start::Live, cx);
             }
         } else if let Some(first) = stream.open_since() {
-            emit_gap(consumer, id, first, stream.high() - first, cx);
+            emit_gap(consumer, Gap::new(id, Sequence(first), stream.high() - first), cx);
         }
         if position.next > 0 && !is_over(&id, cx) {
             self.remember(id, position, stream.newest.retained(), cx);
@@ -300,7 +296,7 @@ impl Multicast {
         let gap = |(stream, packets): (StreamId, u16)| {
             let next = self.position(&stream).filter(|_| stream.sender != self.own)?.next;
             let from = next.saturating_sub(packets.into());
-            Some(Gap { stream, from: Sequence(from), packets: next - from })
+            Some(Gap::new(stream, Sequence(from), next - from))
         };
         retained.filter_map(gap).collect()
     }
@@ -319,10 +315,10 @@ impl Multicast {
         if self.start(id.topic) == Some(Start::Buffered) {
             let consumer = self.consumer(id.topic);
             cx.deliveries.push(consumer, Event::Kept { stream: id, until: Sequence(high) });
-            emit_gap(consumer, id, last, 1, cx);
+            emit_gap(consumer, Gap::new(id, Sequence(last), 1), cx);
         }
         if self.perhaps(id.topic, cx).is_some_and(|(start, _)| start == Start::Buffered) {
-            let gap = Gap { stream: id, from: Sequence(last), packets: 1 };
+            let gap = Gap::new(id, Sequence(last), 1);
             self.report_missed(gap, Start::Buffered, cx);
         }
         let fraction = self.share_in_all(id.topic, cx).rating;

@@ -16,6 +16,7 @@ const FORGOTTEN_AT_ONCE: usize = TOPICS_MAX / 8;
 /// One member's traffic counters for a topic since it started. They only grow, unless the topic is
 /// evicted because over a thousand others have ended streams.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[non_exhaustive]
 pub struct TopicTally {
     /// Whether this member subscribes to the topic, so that its messages are delivered to the
     /// application.

@@ -104,11 +104,14 @@ impl Argument<'_> for Event {
                 headers.encode(buffer);
                 payload.write(buffer);
             }
-            Self::Gap(Gap { stream, from, packets }) => {
+            Self::Gap(Gap { stream, from, packets, messages }) => {
                 buffer.put_u8(1);
                 stream.write(buffer);
                 buffer.put_u64(from.0);
                 buffer.put_u64(*packets);
+                if let Some(messages) = messages {
+                    buffer.put_u64(*messages);
+                }
             }
             Self::MemberUp(Member { id, incarnation, address, region }) => {
                 buffer.put_u8(2);
@@ -160,6 +163,8 @@ impl Argument<'_> for Event {
                 stream: StreamId::read(reader)?,
                 from: Sequence(reader.u64()?),
                 packets: reader.u64()?,
+                // An event is the end of its entry.
+                messages: if reader.is_empty() { None } else { Some(reader.u64()?) },
             }),
             2 => Self::MemberUp(Member {
                 id: MemberId(reader.array()?),

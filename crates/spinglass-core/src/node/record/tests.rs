@@ -89,7 +89,7 @@ fn replay_recording_entries_round_trip() {
             bytes: 2400,
         },
         Entry::Event { event: Event::Message(message) },
-        Entry::Event { event: Event::Gap(Gap { stream, from: Sequence(3), packets: 4 }) },
+        Entry::Event { event: Event::Gap(Gap::new(stream, Sequence(3), 4)) },
         Entry::Call {
             now,
             call: Call::SetAttributes {

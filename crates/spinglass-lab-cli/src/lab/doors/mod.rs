@@ -26,7 +26,7 @@ use crate::agent_program;
 use crate::measure::positive;
 use crate::output::{Format, Verdict, table};
 use crate::processes::{processor_seconds, resident};
-use crate::scratch::Scratch;
+use crate::scratch::scratch;
 use client::Client;
 
 /// Command-line options of `spinglass lab doors`, which benchmarks an agent's SQL and HTTP servers.
@@ -339,12 +339,12 @@ struct Agent {
     http: SocketAddr,
     socket: PathBuf,
     /// The agent's temporary directory. It is dropped after `process`, which writes there.
-    _folder: Scratch,
+    _folder: tempfile::TempDir,
 }
 
 impl Agent {
     async fn start(nodes: &[Node], key: [u8; 32]) -> Result<Self> {
-        let folder = Scratch::new("doors")?;
+        let folder = scratch("doors")?;
         let (socket, group) = (folder.path().join("agent.sock"), folder.path().join("group.key"));
         GroupKeys::from_key(key).store(&group, true)?;
         let seeds: Vec<String> =

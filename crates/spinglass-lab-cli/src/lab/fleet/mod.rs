@@ -7,7 +7,6 @@ mod processes;
 mod services;
 mod unused;
 
-use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
@@ -19,6 +18,8 @@ use spinglass_sim::Setup as Shape;
 
 use crate::measure::positive;
 use crate::output::{Format, Verdict, table};
+use crate::scratch::scratch;
+use tempfile::TempDir;
 
 /// Command-line options of `spinglass lab fleet`, which measures a fleet of real agents.
 #[derive(Debug, Args)]
@@ -152,7 +153,7 @@ pub(super) async fn run(options: &Fleet, format: Format) -> Result<Verdict> {
     let agents = usize::try_from(options.agents)?;
     let files = u64::from(options.agents) * FILES_PER_AGENT;
     allow_files(files + 64).context("so many agents need more open files")?;
-    let plan = Plan::new(options, agents);
+    let plan = Plan::new(options, agents, scratch("fleet")?);
     let mut report = Report {
         agents,
         zone: options.zone,
@@ -211,16 +212,14 @@ struct Plan {
     idle: Duration,
     seed: u64,
     /// The directory for the agents' state, among the temporary files; removed on drop.
-    memory: PathBuf,
+    memory: TempDir,
 }
 
 impl Plan {
-    fn new(options: &Fleet, agents: usize) -> Self {
+    fn new(options: &Fleet, agents: usize, memory: TempDir) -> Self {
         let mut shape = Shape::new(agents, Config::lan(), options.seed);
         let zone = usize::try_from(options.zone).unwrap_or(usize::MAX);
         (shape.region_members, shape.zone_children) = (zone, zone);
-        let memory =
-            format!("spinglass-fleet-{:016x}", u64::from_le_bytes(spinglass_crypto::random()));
         Self {
             agents,
             shape,
@@ -232,7 +231,7 @@ impl Plan {
             round: Duration::from_millis(options.round_ms),
             idle: Duration::from_secs_f64(options.idle_seconds.clamp(1.0, 3600.0)),
             seed: options.seed,
-            memory: std::env::temp_dir().join(memory),
+            memory,
         }
     }
 
@@ -250,13 +249,6 @@ impl Plan {
     /// gossip rounds.
     fn rounds_between(&self, from_ns: u64, to_ns: u64) -> f64 {
         to_ns.saturating_sub(from_ns) as f64 / 1e9 / self.round.as_secs_f64()
-    }
-}
-
-impl Drop for Plan {
-    fn drop(&mut self) {
-        // The directory exists only after an outage. If this fails, a few temporary files stay.
-        let _ = std::fs::remove_dir_all(&self.memory);
     }
 }
 

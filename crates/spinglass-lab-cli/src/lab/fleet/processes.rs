@@ -45,11 +45,9 @@ pub(super) async fn updates(plan: &Plan, report: &mut Report, format: Format) ->
 /// Kills all agents, restarts them without seeds, and measures how long they take to form one fleet
 /// again.
 pub(super) async fn outage(plan: &Plan, report: &mut Report, format: Format) -> Result<()> {
-    std::fs::create_dir_all(&plan.memory)
-        .with_context(|| format!("cannot make {}", plan.memory.display()))?;
     let mut setups = setups(plan);
     for (agent, setup) in setups.iter_mut().enumerate() {
-        setup.state = Some(plan.memory.join(agent.to_string()));
+        setup.state = Some(plan.memory.path().join(agent.to_string()));
     }
     let processes = form(plan, &setups, report, format).await?;
     tokio::time::sleep(BEFORE_OUTAGE_MIN.max(plan.round * ROUNDS_BEFORE_OUTAGE)).await;
@@ -76,7 +74,7 @@ pub(super) async fn outage(plan: &Plan, report: &mut Report, format: Format) -> 
 fn remembered(plan: &Plan) -> Result<f64> {
     let mut addresses = 0;
     for agent in 0..plan.agents {
-        let path = plan.memory.join(format!("{agent}.peers"));
+        let path = plan.memory.path().join(format!("{agent}.peers"));
         let text = std::fs::read_to_string(&path);
         let text =
             text.with_context(|| format!("agent {agent} has not saved the members that it knew"))?;

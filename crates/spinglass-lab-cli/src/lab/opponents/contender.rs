@@ -10,7 +10,7 @@ use crate::member::agent::{self, Through};
 use crate::member::protocol::Setup;
 use crate::network::Mode;
 use crate::processes::{Processes, Program};
-use crate::scratch::Scratch;
+use crate::scratch::scratch;
 use crate::testbed::Testbed;
 
 /// Whether a benchmarked system is the Spinglass under test, a baseline version of it, or a
@@ -54,7 +54,7 @@ pub(super) struct Contender<'a> {
 pub(super) struct Group {
     pub(super) processes: Processes,
     pub(super) system: System,
-    _files: Option<Scratch>,
+    _files: Option<tempfile::TempDir>,
 }
 
 impl<'a> Contender<'a> {
@@ -108,7 +108,7 @@ impl<'a> Contender<'a> {
             (self.program.map_or(Program::Own, |path| Program::Ours(path.into())), Vec::new(), None)
         } else {
             let agent = self.program.map_or_else(crate::agent_program, |path| Ok(path.into()))?;
-            let files = Scratch::new("agents")?;
+            let files = scratch("agents")?;
             setup.state = Some(files.path().into());
             name = format!("{name}, by {}", self.through.name());
             (

@@ -4,15 +4,15 @@ use std::net::IpAddr;
 
 use anyhow::{Context as _, Result};
 
-use crate::scratch::Scratch;
+use crate::scratch::scratch;
 use crate::tool::output;
 
 const NEW_CERTIFICATE: &str = "req -x509 -config /dev/null -days 2 -noenc -newkey ec \
                                -pkeyopt ec_paramgen_curve:P-256";
 
 /// Creates a directory with `root.crt`, and `member.crt` and `member.key` for all `addresses`.
-pub(super) fn issue(addresses: &[IpAddr]) -> Result<Scratch> {
-    let folder = Scratch::new("tls")?;
+pub(super) fn issue(addresses: &[IpAddr]) -> Result<tempfile::TempDir> {
+    let folder = scratch("tls")?;
     let file = |name: &str| folder.path().join(name).display().to_string();
     let create = |name: &str, more: &[&str]| {
         let subject = format!("/CN={name}");

@@ -97,10 +97,15 @@ impl Disk {
                     Operation::SetLength(length) if rng.below(2) == 0 => durable.resize(length, 0),
                     Operation::SetLength(_) => (),
                     Operation::Write(offset, bytes) => {
-                        let sectors =
-                            bytes.chunks(SECTOR_BYTES).zip((offset..).step_by(SECTOR_BYTES));
-                        let kept = sectors.filter(|_| rng.below(3) > 0);
-                        kept.for_each(|(sector, offset)| write(durable, offset, sector));
+                        let first = bytes.len().min(SECTOR_BYTES - offset % SECTOR_BYTES);
+                        let (first, others) = bytes.split_at(first);
+                        let mut offset = offset;
+                        for sector in [first].into_iter().chain(others.chunks(SECTOR_BYTES)) {
+                            if rng.below(3) > 0 {
+                                write(durable, offset, sector);
+                            }
+                            offset += sector.len();
+                        }
                     }
                 }
             }

@@ -9,7 +9,6 @@ use spinglass_core::internal::HistoryEvent;
 use spinglass_core::{Driver, Instant, Now};
 
 use super::Hub;
-use crate::delivery::loss::GapCounts;
 use crate::delivery::order::Wait;
 use crate::delivery::past::{Reads, Topics};
 use crate::delivery::subscription::SharedQueue;
@@ -29,21 +28,18 @@ pub(super) struct Polled {
     ages: BTreeMap<Arc<str>, Duration>,
     last: Instant,
     reads: Option<Reads>,
-    counts: GapCounts,
     member_names: Arc<MemberNames>,
 }
 
 impl Hub {
     pub(crate) fn with_history(self, reads: Reads, exchange: &Exchange) -> Self {
-        let (counts, member_names) =
-            (exchange.gap_counts.clone(), Arc::clone(&exchange.member_names));
-        Self { polled: Polled { reads: Some(reads), counts, member_names, ..self.polled }, ..self }
+        let member_names = Arc::clone(&exchange.member_names);
+        Self { polled: Polled { reads: Some(reads), member_names, ..self.polled }, ..self }
     }
 
     pub(crate) fn on_history(&mut self, event: HistoryEvent) {
         match event {
             HistoryEvent::Delayed(age) => self.delay = age,
-            HistoryEvent::Counted(gap, messages) => self.polled.counts.insert(gap, messages),
             HistoryEvent::Named(id, name) => {
                 self.polled.member_names.learn(id, &name, Source::Indirect);
             }

@@ -26,10 +26,10 @@ impl Floors {
         let floor = |stream| self.0.get(stream).map_or(0, |floor| floor.0);
         match event {
             Event::Message(message) if message.last.0 < floor(&message.stream) => None,
-            Event::Gap(Gap { stream, from, packets }) => {
+            Event::Gap(Gap { stream, from, packets, .. }) if from.0 < floor(stream) => {
                 let (end, from) = (from.0.saturating_add(*packets), from.0.max(floor(stream)));
                 let packets = end.checked_sub(from).filter(|packets| *packets > 0)?;
-                Some(Event::Gap(Gap { stream: *stream, from: Sequence(from), packets }))
+                Some(Event::Gap(Gap::new(*stream, Sequence(from), packets)))
             }
             _ => Some(event.clone()),
         }
@@ -57,7 +57,12 @@ mod tests {
     fn message(sender: u8, at: u64) -> Event {
         let (stream, first, last) = (stream(sender), Sequence(at), Sequence(at));
         let (headers, payload) = (Row::empty(), Bytes::new());
-        Event::Message(Message { stream, first, last, headers, payload })
+        Event::Message(Message::new(
+            stream,
+            first,
+            last,
+            spinglass_core::Draft { headers, payload },
+        ))
     }
 
     #[test]
@@ -65,8 +70,7 @@ mod tests {
         let mut floors = Floors::default();
         floors.raise(stream(1), Sequence(8));
         floors.raise(stream(1), Sequence(3));
-        let gap =
-            |from, packets| Event::Gap(Gap { stream: stream(1), from: Sequence(from), packets });
+        let gap = |from, packets| Event::Gap(Gap::new(stream(1), Sequence(from), packets));
         assert_eq!([floors.clip(&message(1, 7)), floors.clip(&gap(5, 3))], [None, None]);
         assert_eq!(floors.clip(&gap(7, 9)), Some(gap(8, 8)), "live packets are lost, too");
         for event in [message(1, 8), message(2, 7), gap(8, 9)] {

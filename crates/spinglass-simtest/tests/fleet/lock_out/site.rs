@@ -99,7 +99,7 @@ impl Site {
     fn new(group_key: Option<[u8; 32]>) -> Self {
         static COUNT: AtomicUsize = AtomicUsize::new(0);
         let (process, count) = (std::process::id(), COUNT.fetch_add(1, Ordering::Relaxed));
-        let folder = std::env::temp_dir().join(format!("spinglass-lock-out-{process}-{count}"));
+        let folder = spinglass_testbed::scratch(format!("spinglass-lock-out-{process}-{count}"));
         fs::create_dir_all(&folder).unwrap();
         let mut site = Self {
             folder,

@@ -13,8 +13,9 @@ use crate::store::copy::{Copy, Origin};
 use crate::store::identity::StoreId;
 use crate::store::replica::Replica;
 use spinglass_node::alarms::{Alarm, Alarms};
-use spinglass_node::env::{self, LockedFile, LogFile, fs};
+use spinglass_node::env::{self, LockedFile, fs};
 use spinglass_node::storage::Disk;
+use spinglass_node::storage::LogFile;
 
 const ALARM: &str = "program_log";
 const ADVICE: &str = "free space on its disk, or set $XDG_STATE_HOME to a writable directory";
@@ -64,7 +65,7 @@ impl Log {
                 Ok(())
             }
             Write::Append(commands) if commands.is_empty() => Ok(()),
-            Write::Append(commands) => file.log.append(&commands),
+            Write::Append(commands) => file.log.append(&mut Vec::from(commands)),
         }
     }
 }

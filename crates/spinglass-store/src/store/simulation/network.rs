@@ -141,7 +141,7 @@ impl State {
         let (now, Host { id: sender, incarnation, .. }) =
             (simulated::time(), &self.hosts[from].host);
         let stream = StreamId { topic, sender: *sender, incarnation: *incarnation };
-        let message = Message { stream, first: Sequence(0), last: Sequence(0), headers, payload };
+        let message = Message::new(stream, Sequence(0), Sequence(0), Draft { headers, payload });
         let takes = |to: &usize| {
             let mut subscriptions = self.hosts[*to].subscriptions.iter();
             subscriptions.any(|(it, since, queue)| {

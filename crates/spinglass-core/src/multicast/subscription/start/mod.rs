@@ -22,6 +22,7 @@ use core::time::Duration;
 
 pub(in crate::multicast) use self::send_log::SendLog;
 use crate::event::Event;
+use crate::event::Gap;
 use crate::id::{MemberId, Sequence, StreamId, TopicId};
 use crate::interest::pattern::Pattern;
 use crate::interest::share::{Rating, Sieve};
@@ -367,7 +368,7 @@ impl Multicast {
         if takes_any(&stream.delivered, owed..point.skipped.end) {
             let packets = point.skipped.end - owed;
             stream.begins = false;
-            emit_gap(consumer, id, owed, packets, cx);
+            emit_gap(consumer, Gap::new(id, Sequence(owed), packets), cx);
         }
     }
 }

@@ -1,11 +1,10 @@
 //! An append-only file that is compacted by replacing it: the log of an ordered group or a broker.
-//!
-//! Callers frame and checksum their records, since each of them has a released file format.
 
 use std::io;
 use std::path::{Path, PathBuf};
 
-use super::fs::{self, File};
+use super::records;
+use crate::env::fs::{self, File};
 
 /// A log file whose writes are durable when they return. All methods block.
 #[derive(Debug)]
@@ -40,7 +39,7 @@ impl LogFile {
         self.end
     }
 
-    /// Replaces the whole log with `bytes` through the function `write`, which must be atomic.
+    /// Replaces the whole log with a [finished](records::finish_file) file, through the function `write`, which must be atomic.
     pub fn replace(
         &mut self,
         bytes: &[u8],
@@ -52,8 +51,10 @@ impl LogFile {
         Ok(())
     }
 
-    /// Appends `bytes` to the log and syncs it. A failure leaves the earlier records intact.
-    pub fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+    /// Appends [pushed](records::push) records to the log and syncs it. A failure leaves the earlier
+    /// records intact.
+    pub fn append(&mut self, bytes: &mut [u8]) -> io::Result<()> {
+        records::seal_write(bytes, self.end);
         let file = match &mut self.file {
             Some(file) => file,
             closed => closed.insert(fs::open(&self.path)?),
