@@ -49,7 +49,7 @@ impl Caller {
     ///
     /// # Errors
     /// [`ErrorKind::Denied`] if the caller lacks it.
-    pub fn authorize(&self, permission: Permission) -> Result<()> {
+    pub(crate) fn authorize(&self, permission: Permission) -> Result<()> {
         let reason = match permission {
             _ if self.has(permission) => return Ok(()),
             Permission::Admin => "is not the agent's owner",

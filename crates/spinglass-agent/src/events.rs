@@ -34,11 +34,6 @@ pub fn subscribe(node: &Node) -> Subscription {
     node.group(TOPIC).subscribe()
 }
 
-/// Logs membership events until the node is dropped.
-pub async fn keep_logging(subscription: Subscription) {
-    log(subscription, None).await;
-}
-
 /// Logs membership events with the machine names from `table`, until the node is gone.
 pub async fn keep_logging_with_names(subscription: Subscription, table: Table) {
     log(subscription, Some(table)).await;

@@ -62,7 +62,7 @@ impl Format {
 
 /// The reader of standard output has closed it, as `head` does when it has enough.
 #[derive(Debug)]
-pub struct Unread;
+pub(crate) struct Unread;
 
 impl Display for Unread {
     fn fmt(&self, formatter: &mut Formatter<'_>) -> fmt::Result {

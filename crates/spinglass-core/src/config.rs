@@ -25,7 +25,7 @@ pub const MESSAGE_BYTES_MAX: usize = 16 << 20;
 /// two to reach all members, and the old key is accepted for some seconds more.
 const ROTATE_EVERY_MIN_NS: u64 = 10_000_000_000;
 /// The longest region path, in bytes.
-pub const REGION_BYTES_MAX: usize = 64;
+pub(crate) const REGION_BYTES_MAX: usize = 64;
 
 /// A node's settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -92,7 +92,7 @@ pub struct MembersConfig {
 
 /// Maximum number of observers that probe one agent, chosen so that a signed failure report from
 /// each fits in one datagram.
-pub const OBSERVERS_MAX: u32 = 10;
+pub(crate) const OBSERVERS_MAX: u32 = 10;
 
 /// Settings of the failure detector.
 #[derive(Debug, Clone, PartialEq, Eq)]

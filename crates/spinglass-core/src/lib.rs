@@ -55,8 +55,7 @@ mod zone;
 pub use config::{
     Checked, Config, ConfigError, DATAGRAM_BYTES_MAX, DATAGRAM_BYTES_MIN, DetectorConfig,
     DiscoveryConfig, Dissemination, Keep, LinkConfig, MESSAGE_BYTES_MAX, MembersConfig,
-    MulticastConfig, OBSERVERS_MAX, ObjectsConfig, REGION_BYTES_MAX, Reliability, Security, Start,
-    TableConfig,
+    MulticastConfig, ObjectsConfig, Reliability, Security, Start, TableConfig,
 };
 pub use error::{NodeError, PublishError};
 pub use event::{
@@ -64,7 +63,7 @@ pub use event::{
     Reject, Transmit,
 };
 pub use id::{Incarnation, MemberId, Sequence, StreamId, TopicId};
-pub use interest::demand::{Demand, DemandKind};
+pub use interest::demand::Demand;
 pub use interest::load::Load;
 pub use interest::pattern::{PATTERNS_MAX, Pattern, PatternError};
 pub use interest::share::{NoShare, Rating, Share, Sieve};
@@ -92,7 +91,8 @@ pub mod internal {
     use alloc::vec::Vec;
     use core::net::SocketAddr;
 
-    pub use crate::multicast::history::{HistoryEvent, HistoryMessage, SentRun};
+    pub use crate::multicast::history::{HistoryEvent, HistoryMessage};
+
     pub use crate::multicast::repair::gossip::as_heartbeat;
     pub use crate::node::Source;
     pub use crate::node::saved::{directives_revision, restore_directives, save_directives};

@@ -26,7 +26,7 @@ pub fn read_pem(path: &Path) -> io::Result<Vec<u8>> {
 
 /// Decodes a PEM file to UTF-8. The text around its blocks may be in any encoding.
 #[must_use]
-pub fn pem_of(bytes: &[u8]) -> Vec<u8> {
+pub(crate) fn pem_of(bytes: &[u8]) -> Vec<u8> {
     let (text, ..) = UTF_8.decode(bytes);
     text.into_owned().into_bytes()
 }

@@ -89,13 +89,13 @@ pub struct Bar {
 impl Bar {
     /// Creates a benchmark target that is met if `value >= bound`.
     #[must_use]
-    pub fn at_least(name: &str, value: f64, bound: f64) -> Self {
+    pub(crate) fn at_least(name: &str, value: f64, bound: f64) -> Self {
         Self { name: name.into(), value, bound, at_least: true }
     }
 
     /// Creates a benchmark target that is met if `value <= bound`.
     #[must_use]
-    pub fn at_most(name: &str, value: f64, bound: f64) -> Self {
+    pub(crate) fn at_most(name: &str, value: f64, bound: f64) -> Self {
         Self { name: name.into(), value, bound, at_least: false }
     }
 
@@ -123,7 +123,7 @@ impl Plot {
     /// Makes the horizontal or vertical axis logarithmic. Values that are not above zero are left
     /// out.
     #[must_use]
-    pub fn logarithmic(mut self, x: bool, y: bool) -> Self {
+    pub(crate) fn logarithmic(mut self, x: bool, y: bool) -> Self {
         self.logarithmic = (x, y);
         self
     }
@@ -148,7 +148,7 @@ impl Plot {
     ///
     /// # Errors
     /// Fails with the drawing library's message.
-    pub fn svg(&self) -> Result<String, String> {
+    pub(crate) fn svg(&self) -> Result<String, String> {
         let mut text = String::new();
         self.draw(&mut text).map_err(|error| error.to_string())?;
         Ok(text)

@@ -25,7 +25,7 @@ pub fn built_in() -> impl Iterator<Item = (&'static str, &'static str)> {
 
 /// The subset of [`built_in`] scenarios that release 0.1.0 shipped. It cannot grow, because the
 /// array's length is part of its public type.
-pub const BUILT_IN: [(&str, &str); 12] = [
+pub(crate) const BUILT_IN: [(&str, &str); 12] = [
     ("figure1", include_str!("../scenarios/figure1.toml")),
     ("figure3", include_str!("../scenarios/figure3.toml")),
     ("micropartitions", include_str!("../scenarios/micropartitions.toml")),

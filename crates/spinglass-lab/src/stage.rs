@@ -19,7 +19,7 @@ use spinglass_sim::queue::{Queue, nanos};
 /// running.
 pub const SLEEP_SLOT: Duration = Duration::from_millis(100);
 /// Buffer of a sleeping or busy host's socket: the usual `rmem_default` of Linux.
-pub const SOCKET_BYTES_MAX: usize = 212_992;
+pub(crate) const SOCKET_BYTES_MAX: usize = 212_992;
 /// Bytes of the headers of a UDP datagram, with IP and Ethernet.
 pub const HEADER_BYTES: usize = 42;
 
@@ -143,12 +143,17 @@ impl<P: Protocol> Cx<'_, P> {
     }
 
     /// Sends a message to the members in `among`, except this one, as a single IP multicast.
-    pub fn multicast_among(&mut self, among: Arc<[usize]>, bytes: usize, message: P::Message) {
+    pub(crate) fn multicast_among(
+        &mut self,
+        among: Arc<[usize]>,
+        bytes: usize,
+        message: P::Message,
+    ) {
         self.out.push(Out::Multicast { among: Some(among), bytes, message });
     }
 
     /// Schedules `timer` to be passed to the protocol's `wake` once `after` has elapsed.
-    pub fn set_timer(&mut self, after: Duration, timer: P::Timer) {
+    pub(crate) fn set_timer(&mut self, after: Duration, timer: P::Timer) {
         self.out.push(Out::Timer { at: self.now + nanos(after), timer });
     }
 
@@ -295,7 +300,8 @@ impl<P: Protocol> Stage<P> {
 
     /// Number of datagrams dropped because a socket was full.
     #[must_use]
-    pub const fn overflowed(&self) -> u64 {
+    #[cfg(test)]
+    pub(crate) const fn overflowed(&self) -> u64 {
         self.overflowed
     }
 

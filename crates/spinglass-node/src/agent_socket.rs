@@ -101,7 +101,7 @@ impl AgentSocket {
 
     /// Whether this is the socket of the system service.
     #[must_use]
-    pub fn is_of_service(&self) -> bool {
+    pub(crate) fn is_of_service(&self) -> bool {
         self.path == Path::new(SERVICE_SOCKET)
     }
 

@@ -72,9 +72,9 @@ pub use journal::{Damaged, Keep, Record, Saved, read};
 pub use member::Member;
 pub use outbox::{Outbox, Set, Timer};
 pub use protocol::{Protocol, ReadRound, ReadStatus};
-pub use roster::{FORMER_MAX, KEEPERS_MAX, MEMBERS_MAX, Member as ViewMember, Roster};
-pub use settings::{SLICE_MAX, Settings, UNCOMMITTED_MAX};
-pub use streams::{GAPS_MAX, STREAMS_MAX};
+pub use roster::{KEEPERS_MAX, MEMBERS_MAX, Member as ViewMember, Roster};
+pub use settings::Settings;
+pub use streams::STREAMS_MAX;
 pub use timeouts::RoundTrips;
 
 // A type alias could be deprecated, but would not name the constructor.

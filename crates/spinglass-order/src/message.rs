@@ -23,7 +23,6 @@
 //! one by one: see [`codec`](crate::codec).
 
 use alloc::boxed::Box;
-use alloc::vec::Vec;
 
 use crate::entry::Slice;
 use crate::ids::{Generation, Incarnation, Index, MemberIncarnation, Reach, Term};
@@ -210,6 +209,3 @@ pub struct StateName {
     /// The size of the state in bytes.
     pub bytes: u64,
 }
-
-/// Messages that the host has to send, by destination.
-pub type Letters = Vec<(To, Message)>;

@@ -18,7 +18,7 @@ pub const KEEPERS_MAX: usize = 7;
 
 /// Maximum number of former members remembered in order to reject their delayed messages. The
 /// oldest are forgotten, as no message is delayed that long.
-pub const FORMER_MAX: usize = 256;
+pub(crate) const FORMER_MAX: usize = 256;
 
 /// The group's members, voters and per-sender packet positions that result from applying the log up
 /// to one entry.

@@ -8,10 +8,10 @@ use crate::roster::KEEPERS_MAX;
 
 /// Maximum number of uncommitted entries, at which the leader stops ordering packets. Only a lost
 /// quorum gets there, since one entry covers all of a sender's waiting packets.
-pub const UNCOMMITTED_MAX: usize = 1_024;
+pub(crate) const UNCOMMITTED_MAX: usize = 1_024;
 /// Maximum number of entries in a message. A member that lacks all uncommitted entries gets them at
 /// once.
-pub const SLICE_MAX: usize = 2 * UNCOMMITTED_MAX;
+pub(crate) const SLICE_MAX: usize = 2 * UNCOMMITTED_MAX;
 
 /// The timeouts, limits and persistence mode of an ordered group. All members should use the same
 /// values.

@@ -11,7 +11,7 @@ use crate::roster::MEMBERS_MAX;
 pub const STREAMS_MAX: usize = 2 * MEMBERS_MAX;
 /// Maximum number of gaps tracked per stream. Beyond it, the last two are merged, so the received
 /// packets between them are fetched again or skipped.
-pub const GAPS_MAX: usize = 16;
+pub(crate) const GAPS_MAX: usize = 16;
 
 /// Tracks which multicast packets have arrived from each sender.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]

@@ -43,4 +43,4 @@ pub use proof::{Credentials, Guard};
 pub use proxy::Proxy;
 pub use server::{Door, Doorkeeper, Relay, Settings, Watch};
 pub use tls::{ClientTls, ServerTls};
-pub use url::{RELAY_PORT, RelayUrl, UrlError};
+pub use url::{RelayUrl, UrlError};

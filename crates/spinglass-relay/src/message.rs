@@ -44,7 +44,7 @@ const HAS_CHAIN: u8 = 2;
 /// A relay's random bytes, new for each connection.
 pub type Nonce = [u8; 32];
 /// Proof that a member knows a relay key.
-pub type Mac = [u8; 32];
+pub(crate) type Mac = [u8; 32];
 
 /// A member's proof that it may use the relay.
 #[derive(Debug, Clone, PartialEq, Eq)]

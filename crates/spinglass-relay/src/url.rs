@@ -10,7 +10,7 @@ use hyper::http::uri::InvalidUri;
 use rustls_pki_types::ServerName;
 
 /// The port of a relay whose URL names none: firewalls usually allow it.
-pub const RELAY_PORT: u16 = 443;
+pub(crate) const RELAY_PORT: u16 = 443;
 
 /// A relay's URL: `wss://HOST` or `wss://HOST:PORT`. It has no path: a relay can't share a server,
 /// since proofs are bound to the TLS connection, which must end at the relay.

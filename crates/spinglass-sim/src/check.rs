@@ -30,7 +30,7 @@ use crate::world::{Observer, World};
 
 /// The minimum size of a test payload, in bytes: it holds the publisher, its incarnation and the
 /// message's index.
-pub const PAYLOAD_BYTES_MIN: usize = 20;
+pub(crate) const PAYLOAD_BYTES_MIN: usize = 20;
 /// How many of the newest packets that a digest entry offers are checked against the sender's
 /// state.
 const ENTRY_LOOK_BACK: u64 = 64;
@@ -166,7 +166,7 @@ impl Checker {
     }
 
     /// Undoes the count of the last `publish`, because the protocol core refused that message.
-    pub fn refuse(&mut self, member: usize, incarnation: u64) {
+    pub(crate) fn refuse(&mut self, member: usize, incarnation: u64) {
         if let Some(count) = self.published.get_mut(&(member, incarnation)) {
             *count -= 1;
         }
@@ -185,7 +185,7 @@ impl Checker {
     }
 
     /// Records a liveness violation at the current virtual time, described by `what`.
-    pub fn violate_liveness(&mut self, world: &World, what: String) {
+    pub(crate) fn violate_liveness(&mut self, world: &World, what: String) {
         self.violate("liveness", 0, world.now().monotonic, what);
     }
 

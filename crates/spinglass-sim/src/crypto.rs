@@ -44,7 +44,7 @@ impl Oracle {
     /// Returns the number of nonce reuses: times that an encryption key was used again with the
     /// same counter. It must stay 0.
     #[must_use]
-    pub fn reused(&self) -> u64 {
+    pub(crate) fn reused(&self) -> u64 {
         self.reused.load(Ordering::Relaxed)
     }
 }
@@ -112,7 +112,7 @@ impl SimCrypto {
     /// Gives the member a random group key of its own for the first epoch, instead of the shared
     /// one. The key differs in each incarnation.
     #[must_use]
-    pub fn keyless(mut self, incarnation: u64) -> Self {
+    pub(crate) fn keyless(mut self, incarnation: u64) -> Self {
         let key = mix(self.rng.next_u64(), &incarnation.to_le_bytes());
         self.keep_epoch(Epoch(0), key);
         self
@@ -120,7 +120,7 @@ impl SimCrypto {
 
     /// Makes the member verify other members' certificates, accepting those that `trust` allows.
     #[must_use]
-    pub fn trusting(self, trust: Trust) -> Self {
+    pub(crate) fn trusting(self, trust: Trust) -> Self {
         Self { trust: Some(Box::new(trust)), ..self }
     }
 

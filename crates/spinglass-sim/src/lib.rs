@@ -25,10 +25,9 @@ pub mod table_truth;
 pub mod topology;
 pub mod world;
 
-pub use check::{Checker, Violation};
+pub use check::Checker;
 pub use network::{Burst, Door, LetsIn, Lossy, Network, Pipe, Thin};
 pub use setup::Setup;
-pub use table_check::TableChecker;
 pub use topology::{Link, Topology};
 pub use world::{Blind, Costs, Machine, Observer, World};
 

@@ -16,7 +16,7 @@ use crate::crypto::{Oracle, mix};
 /// Bytes of each certificate by default.
 const CERTIFICATE_BYTES: usize = 430;
 /// The id of the simulated certificate authority that all members trust.
-pub const TRUSTED: u64 = 1;
+pub(crate) const TRUSTED: u64 = 1;
 /// An authority that the members do not trust.
 pub const FOREIGN: u64 = 2;
 /// The SPIFFE trust domain of all simulated certificates.
@@ -100,7 +100,7 @@ impl Authority {
     /// Issues a simulated certificate chain with the content `paper`. Each of its two certificates
     /// is `certificate_bytes` long.
     #[must_use]
-    pub fn issue(&self, paper: &Paper, certificate_bytes: usize) -> Chain {
+    pub(crate) fn issue(&self, paper: &Paper, certificate_bytes: usize) -> Chain {
         let mut leaf = Vec::with_capacity(certificate_bytes);
         leaf.put_u64(self.number);
         leaf.put(&paper.public_key.0);
@@ -116,7 +116,7 @@ impl Authority {
 
     /// Issues a list that revokes the chains whose members' own certificates have these hashes.
     #[must_use]
-    pub fn revoke(&self, hashes: &[Hash]) -> Vec<u8> {
+    pub(crate) fn revoke(&self, hashes: &[Hash]) -> Vec<u8> {
         let mut list = Vec::new();
         list.put_u64(self.number);
         hashes.iter().for_each(|hash| list.put(&hash.0));

@@ -70,7 +70,7 @@ impl Setup {
     /// Returns the member through which member `index` joins: the first of its subgroup (island),
     /// or the second, if any, when `index` is itself the first.
     #[must_use]
-    pub fn seed_of(&self, index: usize) -> Option<usize> {
+    pub(crate) fn seed_of(&self, index: usize) -> Option<usize> {
         let first = index.checked_div(self.island_members).unwrap_or(0) * self.island_members;
         let seed = first + usize::from(index == first);
         let is_islander = self.island_members == 0 || seed < first + self.island_members;
@@ -80,7 +80,7 @@ impl Setup {
     /// Returns the cap on the incoming traffic of member `index`, in bytes per second. 0 means no
     /// cap.
     #[must_use]
-    pub fn cap(&self, index: usize) -> u64 {
+    pub(crate) fn cap(&self, index: usize) -> u64 {
         let turn = index.checked_rem(self.caps.len());
         turn.and_then(|turn| self.caps.get(turn).copied()).unwrap_or(0)
     }

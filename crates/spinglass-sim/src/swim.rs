@@ -218,14 +218,14 @@ impl Swim {
     }
 
     /// Blocks an agent from sending and receiving for the duration `span`.
-    pub fn block(&mut self, agent: usize, span: Duration) {
+    pub(crate) fn block(&mut self, agent: usize, span: Duration) {
         let until = self.now + u64::try_from(span.as_micros()).unwrap_or(u64::MAX);
         self.agents[agent].blocked_until = until;
     }
 
     /// Whether `agent` considers `about` failed.
     #[must_use]
-    pub fn holds_failed(&self, agent: usize, about: usize) -> bool {
+    pub(crate) fn holds_failed(&self, agent: usize, about: usize) -> bool {
         self.agents[agent].views[about].status == Status::Dead
     }
 

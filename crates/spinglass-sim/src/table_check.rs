@@ -45,7 +45,7 @@ const FRAME_HEADER_BYTES: usize = 3;
 /// Checks the invariants of all agents' membership tables and of the failure detector during a
 /// simulation.
 #[derive(Debug, Default)]
-pub struct TableChecker {
+pub(crate) struct TableChecker {
     /// Whether to parse the frames of sent datagrams. This needs simulated cryptography, which
     /// leaves them unencrypted.
     inspect: bool,
@@ -119,19 +119,25 @@ impl TableChecker {
     /// Creates an invariant checker. If `inspect` is set, it also parses sent datagrams, which
     /// requires simulated cryptography.
     #[must_use]
-    pub fn new(inspect: bool) -> Self {
+    pub(crate) fn new(inspect: bool) -> Self {
         Self { inspect, ..Self::default() }
     }
 
     /// Returns the violations of table invariants found so far, earliest first.
     #[must_use]
-    pub fn violations(&self) -> &[Violation] {
+    pub(crate) fn violations(&self) -> &[Violation] {
         &self.violations
     }
 
     /// Records that `member` violated the named invariant, unless the limit on recorded violations
     /// has been reached.
-    pub fn violate(&mut self, invariant: &'static str, member: usize, at: Instant, what: String) {
+    pub(crate) fn violate(
+        &mut self,
+        invariant: &'static str,
+        member: usize,
+        at: Instant,
+        what: String,
+    ) {
         if self.violations.len() < VIOLATIONS_MAX {
             self.violations.push(Violation { invariant, member, at: at.as_nanos(), what });
         }

@@ -110,7 +110,7 @@ impl Truth {
     /// Returns the differences between an agent's table and its expected content, deepest zone
     /// first.
     #[must_use]
-    pub fn differences(&self, agent: usize, node: &Node) -> Vec<Difference> {
+    pub(crate) fn differences(&self, agent: usize, node: &Node) -> Vec<Difference> {
         let table = node.table();
         let mut found = Vec::new();
         let mut differ = |invariant, what| found.push(Difference { invariant, agent, what });

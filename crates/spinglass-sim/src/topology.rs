@@ -92,13 +92,14 @@ impl Topology {
 
     /// Number of links from the root to the farthest node.
     #[must_use]
-    pub fn levels(&self) -> usize {
+    #[cfg(test)]
+    pub(crate) fn levels(&self) -> usize {
         self.nodes.iter().map(|node| node.depth).max().unwrap_or(0)
     }
 
     /// Returns the number of network links on the path between two members.
     #[must_use]
-    pub fn hops(&self, from: usize, to: usize) -> usize {
+    pub(crate) fn hops(&self, from: usize, to: usize) -> usize {
         let (mut a, mut b) = (self.places[from], self.places[to]);
         let mut hops = 0;
         while a != b {

@@ -320,19 +320,19 @@ impl World {
 
     /// A hash of all events handled so far.
     #[must_use]
-    pub const fn trace(&self) -> u64 {
+    pub(crate) const fn trace(&self) -> u64 {
         self.trace
     }
 
     /// Returns the total number of inputs that the members' protocol state machines have processed.
     #[must_use]
-    pub const fn handled(&self) -> u64 {
+    pub(crate) const fn handled(&self) -> u64 {
         self.handled
     }
 
     /// Shared state of the simulated cryptography.
     #[must_use]
-    pub const fn oracle(&self) -> &Oracle {
+    pub(crate) const fn oracle(&self) -> &Oracle {
         &self.oracle
     }
 
@@ -344,7 +344,7 @@ impl World {
 
     /// The number of a member's current incarnation, from 1.
     #[must_use]
-    pub fn incarnation(&self, index: usize) -> u64 {
+    pub(crate) fn incarnation(&self, index: usize) -> u64 {
         self.members.get(index).map_or(0, |member| member.starts)
     }
 

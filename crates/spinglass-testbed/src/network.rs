@@ -63,7 +63,7 @@ impl Namespace {
     }
 
     /// Like [`Self::ip`], but returns whether it succeeded.
-    pub fn try_ip(&self, words: &str) -> bool {
+    pub(crate) fn try_ip(&self, words: &str) -> bool {
         self.ip_command(words).output().is_ok_and(|output| output.status.success())
     }
 

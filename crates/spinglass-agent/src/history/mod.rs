@@ -22,7 +22,8 @@ use tokio::sync::watch;
 
 pub use self::charts::ChartsInfo;
 use self::charts::{Charts, EVERY, Usage};
-pub use self::log::{EventInfo, EventKind, FailedMachineInfo, HistoryInfo};
+pub(crate) use self::log::EventInfo;
+pub use self::log::{EventKind, FailedMachineInfo, HistoryInfo};
 use self::log::{Log, Sizes, Subject};
 use crate::events;
 

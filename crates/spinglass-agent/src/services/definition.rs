@@ -117,7 +117,7 @@ impl Declaration {
 
     /// How the service is partitioned, if it is.
     #[must_use]
-    pub fn layout(&self) -> Option<Layout> {
+    pub(crate) fn layout(&self) -> Option<Layout> {
         Some(Layout {
             partitions: self.partitions?,
             copies: self.copies.unwrap_or(1),
@@ -129,7 +129,7 @@ impl Declaration {
     /// Whether the declaration contains shell commands for the agent to run: as a health check, a
     /// load probe or hooks.
     #[must_use]
-    pub fn runs_commands(&self) -> bool {
+    pub(crate) fn runs_commands(&self) -> bool {
         matches!(self.check().kind, Kind::Run(_))
             || matches!(self.load, Some(Load::Run(_)))
             || self.has_hooks()

@@ -109,15 +109,6 @@ pub async fn instances(
     Ok(describe(&found))
 }
 
-/// The instances of all services of the agent's region.
-///
-/// # Errors
-/// The node is gone.
-pub async fn all_instances(services: &Services) -> Result<Vec<InstanceInfo>, Closed> {
-    let near = services.near().await?;
-    Ok(near.iter().flat_map(|(_, instances)| describe(instances)).collect())
-}
-
 /// Converts the instances of one service to `InstanceInfo`, marking which ones clients are sent to
 /// and why.
 #[must_use]

@@ -25,12 +25,9 @@ mod watchdog;
 pub use definition::{Declaration, Span, read};
 pub use folder::{Read, keep_reading, text_of};
 pub use http_check::HttpOptions;
-pub use info::{
-    InstanceInfo, LocalServiceInfo, ServiceInfo, all_instances, describe, instances, services,
-};
+pub use info::{InstanceInfo, LocalServiceInfo, ServiceInfo, describe, instances, services};
 pub use load::Load;
-pub use pack::Pack;
-pub use partitioned::{AssignmentInfo, Moves, PartitionInfo, Spread};
+pub use partitioned::{AssignmentInfo, Spread};
 pub use policy::{PolicyInfo, Trial};
 pub use program::{PolicyProgram, Question, Weights};
 pub use registry::{Origin, Registry, RegistryError};

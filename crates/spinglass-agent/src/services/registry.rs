@@ -202,7 +202,7 @@ impl Registry {
     ///
     /// # Errors
     /// As [`report`](Self::report). A report that cannot be saved only raises an alarm.
-    pub async fn report_and_wait(
+    pub(crate) async fn report_and_wait(
         &self,
         name: &str,
         port: Option<u16>,

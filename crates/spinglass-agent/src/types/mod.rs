@@ -6,8 +6,10 @@ mod store;
 mod table;
 
 pub use paths::PathInfo;
-pub use store::{EntryInfo, LockInfo, ValueInfo, describe_locks};
+pub(crate) use store::describe_locks;
+pub use store::{EntryInfo, LockInfo, ValueInfo};
+pub(crate) use table::RowLookupError;
 pub use table::{
-    AlarmInfo, Explained, HostsInfo, MemberInfo, RowInfo, RowLookupError, SummaryInfo, TopicInfo,
-    ZoneInfo, iso_8601,
+    AlarmInfo, Explained, HostsInfo, MemberInfo, RowInfo, SummaryInfo, TopicInfo, ZoneInfo,
+    iso_8601,
 };

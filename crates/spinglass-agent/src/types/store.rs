@@ -63,7 +63,7 @@ impl EntryInfo {
 
 /// Converts the held locks returned by [`spinglass::Store::locks`] to their JSON form.
 #[must_use]
-pub fn describe_locks(locks: Vec<(String, Lock)>) -> Vec<LockInfo> {
+pub(crate) fn describe_locks(locks: Vec<(String, Lock)>) -> Vec<LockInfo> {
     let describe = |(name, lock): (String, Lock)| LockInfo {
         name,
         holder: lock.holder.member.to_string(),

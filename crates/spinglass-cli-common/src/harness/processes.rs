@@ -624,7 +624,7 @@ impl Member {
 }
 
 /// Pauses a process with SIGSTOP if `stopped` is set, and otherwise resumes it with SIGCONT.
-pub fn set_stopped(pid: Pid, stopped: bool) {
+pub(crate) fn set_stopped(pid: Pid, stopped: bool) {
     let signal = if stopped { Signal::STOP } else { Signal::CONT };
     // If the process has ended, its silence shows it.
     let _ = kill_process(pid, signal);

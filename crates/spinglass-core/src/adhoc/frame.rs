@@ -22,7 +22,7 @@ pub(super) const PACKET_HEAD_MAX: usize = 3 + 8 + 8 + 5 + 3 + 3 + 1 + 64;
 /// A short identifier by which an ad hoc node's radio neighbours address it.
 pub type Tag = u32;
 /// A stream's identifier: the first eight bytes of the hash of the `Record` that describes it.
-pub type StreamTag = u64;
+pub(crate) type StreamTag = u64;
 
 /// Describes a stream: the packets that one originating node publishes on one topic during one run
 /// of its process.

@@ -38,7 +38,8 @@ use alloc::vec::Vec;
 use core::fmt;
 use core::net::SocketAddr;
 
-pub use crate::wire::members::record::{MemberRecord, RECORD_BYTES_MAX, UnverifiedRecord};
+pub(crate) use crate::wire::members::record::RECORD_BYTES_MAX;
+pub use crate::wire::members::record::{MemberRecord, UnverifiedRecord};
 
 pub(crate) use directory::Learned;
 

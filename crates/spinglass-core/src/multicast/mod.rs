@@ -42,16 +42,15 @@ use core::cell::Cell;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-pub use self::format::framing::{Assembler, Framer, MessageBatch, Misframed, Whole};
+pub use self::format::framing::{Assembler, Framer, MessageBatch, Whole};
 pub use self::format::proof::{VerifiedBursts, sign_burst};
 pub use self::retention::keep::KEPT_PACKETS_MAX;
 pub use self::sending::own::OwnReader;
 pub use self::streams::tally::TopicTally;
-pub use crate::wire::multicast::digest::{Digest, Entry, RANGES_MAX, Sample, Solicit};
+pub use crate::wire::multicast::digest::{Digest, Entry, Sample, Solicit};
 pub use crate::wire::multicast::pace::{PaceAsk, PaceReport};
-pub use crate::wire::multicast::packet::{
-    BURST_PACKETS_MAX, LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, PacketRef, proof_bytes,
-};
+pub(crate) use crate::wire::multicast::packet::{BURST_PACKETS_MAX, proof_bytes};
+pub use crate::wire::multicast::packet::{LEAF_HEADER_BYTES, NO_FIRST, PacketHeader, PacketRef};
 
 use self::flow::backpressure::{QUEUED_ROUNDS_MAX, RequestLimit};
 use self::flow::pace::Pace;

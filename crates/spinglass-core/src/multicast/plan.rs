@@ -33,7 +33,7 @@ const ROUNDS_MAX: u32 = 10_000;
 /// Returns the number of repair rounds after which the modelled probability of still missing a
 /// message is within the reliability target.
 #[must_use]
-pub fn give_up_rounds(question: &Question) -> u32 {
+pub(crate) fn give_up_rounds(question: &Question) -> u32 {
     let loss = f64::from(question.loss_percent.clamp(1, 99)) / 100.0;
     let target = libm::pow(10.0, -f64::from(question.nines));
     let mut pull = PullRepair::new(loss, loss, f64::from(question.fanout));
@@ -155,7 +155,7 @@ pub fn plan(question: &Question, load: &Load) -> Plan {
 /// The number grows with the group, since an event that is unlikely for each member happens to some
 /// member sooner or later (paper, section 3).
 #[must_use]
-pub fn crowd(members: usize, loss_percent: u32) -> u32 {
+pub(crate) fn crowd(members: usize, loss_percent: u32) -> u32 {
     let mean = f64::from(loss_percent) / 100.0;
     let often = 2.0 * mean * mean / (1.0 - mean).max(0.01);
     // Poisson: the probabilities that exactly this many ask, and that fewer do.

@@ -98,7 +98,13 @@ impl Node {
 
     /// Sends one signed datagram to a member, once its path has [room](Self::direct_room). One
     /// above the [limit](Self::direct_bytes_max) is dropped.
-    pub fn send_direct(&mut self, now: Now, to: MemberId, address: SocketAddr, payload: &[u8]) {
+    pub(crate) fn send_direct(
+        &mut self,
+        now: Now,
+        to: MemberId,
+        address: SocketAddr,
+        payload: &[u8],
+    ) {
         self.input(now, |node| {
             if payload.len() > node.direct_bytes_max() {
                 return;
@@ -114,7 +120,13 @@ impl Node {
     /// [capacity](Self::unsigned_room). An urgent one overtakes all but urgent packets. One above
     /// the [limit](Self::unsigned_bytes_max) is dropped, and older releases ignore them all. The
     /// receiver needs this member's record, which only a small datagram can include.
-    pub fn send_unsigned(&mut self, now: Now, to: SocketAddr, is_urgent: bool, payload: &[u8]) {
+    pub(crate) fn send_unsigned(
+        &mut self,
+        now: Now,
+        to: SocketAddr,
+        is_urgent: bool,
+        payload: &[u8],
+    ) {
         self.send_as(now, (to, Traffic::unsigned(is_urgent)), payload);
     }
 

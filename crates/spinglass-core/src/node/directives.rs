@@ -111,7 +111,7 @@ impl Node {
     ///
     /// # Errors
     /// This member may not give it, or it makes no sense at this moment: see [`DirectiveError`].
-    pub fn give_directive(
+    pub(crate) fn give_directive(
         &mut self,
         now: Now,
         directive: NewDirective,

@@ -19,7 +19,7 @@ impl Node {
     ///
     /// The node's first seeds stay; of the others, the latest [`SEEDS_MAX`](crate::SEEDS_MAX) are
     /// kept.
-    pub fn add_seeds(&mut self, now: Now, seeds: &[SocketAddr]) {
+    pub(crate) fn add_seeds(&mut self, now: Now, seeds: &[SocketAddr]) {
         self.input(now, |node| {
             let own = node.identity.address;
             let others = seeds.iter().filter(|seed| **seed != own);
@@ -34,7 +34,7 @@ impl Node {
     /// that a flapping machine does not disturb the group, and lost members are contacted rarely.
     /// With fast rejoin it returns within seconds of a heal, and contacts up to five missing
     /// members and seeds in each round.
-    pub fn set_fast_rejoin(&mut self, now: Now, is_on: bool) {
+    pub(crate) fn set_fast_rejoin(&mut self, now: Now, is_on: bool) {
         self.input(now, |node| node.table.set_fast_rejoin(is_on));
     }
 

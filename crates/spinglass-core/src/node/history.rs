@@ -28,7 +28,7 @@ impl Node {
     /// paper.
     ///
     /// Its messages from others may then have the header `&n`, which orders them across topics.
-    pub fn keep_history(&mut self, now: Now, bytes: usize, age: Duration) {
+    pub(crate) fn keep_history(&mut self, now: Now, bytes: usize, age: Duration) {
         self.input(now, |node| {
             node.multicast.keep_history(bytes, age, &mut cx!(node, now.monotonic));
             node.table.announce_history();

@@ -11,7 +11,7 @@ impl Node {
     /// Lets fast streams use datagrams of up to
     /// [`JUMBO_DATAGRAM_BYTES`](crate::link::JUMBO_DATAGRAM_BYTES) where probes of that size get
     /// through. The host must drop datagrams that are too large, and not fragment them.
-    pub fn allow_jumbo_datagrams(&mut self, now: Now) {
+    pub(crate) fn allow_jumbo_datagrams(&mut self, now: Now) {
         self.input(now, |node| node.jumbo = Some(Default::default()));
     }
 

@@ -316,7 +316,7 @@ impl Node {
 
     /// The first entry of a recording: all that is needed to create this node again, keys excepted.
     #[must_use]
-    pub fn beginnings(&self) -> Entry<'static> {
+    pub(crate) fn beginnings(&self) -> Entry<'static> {
         Entry::Beginnings(Box::new(Beginnings {
             config: self.config.get().clone(),
             identity: self.identity.clone(),
@@ -395,7 +395,7 @@ impl Node {
     }
 
     /// Notes that the host has read all that its sockets held.
-    pub const fn emptied(&mut self, now: Now) {
+    pub(crate) const fn emptied(&mut self, now: Now) {
         self.multicast.pace.overload.emptied(now.monotonic);
     }
 
@@ -509,7 +509,7 @@ impl Node {
 
     /// Returns the next trace event of a sampled packet. At most a thousand are queued; further
     /// ones are counted as [`Stats::sightings_missed`].
-    pub fn poll_sighting(&mut self) -> Option<Sighting> {
+    pub(crate) fn poll_sighting(&mut self) -> Option<Sighting> {
         self.tracer.poll()
     }
 

@@ -48,7 +48,7 @@ impl Node {
     /// # Errors
     /// The object is too large, the store is full of objects in use, or the attribute can't be set;
     /// the row has not changed.
-    pub fn put_object(
+    pub(crate) fn put_object(
         &mut self,
         now: Now,
         name: Name,
@@ -69,7 +69,7 @@ impl Node {
     ///
     /// # Errors
     /// Too many are being fetched, or the store is full of objects in use; nothing changed.
-    pub fn fetch_object(&mut self, now: Now, object: ObjectName) -> Result<(), ObjectError> {
+    pub(crate) fn fetch_object(&mut self, now: Now, object: ObjectName) -> Result<(), ObjectError> {
         self.input(now, |node| {
             if node.has_left {
                 return Err(ObjectError::Closed);

@@ -20,7 +20,7 @@ impl Node {
     /// The member moves to a new sealing key, so that its record is newer than the previous one,
     /// introduces itself to all members again, and issues its row. Others send to the previous
     /// address until they learn of the new one.
-    pub fn set_address(&mut self, now: Now, address: SocketAddr) {
+    pub(crate) fn set_address(&mut self, now: Now, address: SocketAddr) {
         self.input(now, |node| {
             if !node.has_left && node.identity.address != address {
                 node.identity.address = address;
@@ -37,7 +37,7 @@ impl Node {
     /// Asks the member at `whom` to report this member's external address, or to test it through a
     /// third member. The request is sent from the host's own socket;
     /// [`path_answer`](Self::path_answer) returns the reply.
-    pub fn ask_path(&mut self, now: Now, whom: SocketAddr, question: PathQuestion) {
+    pub(crate) fn ask_path(&mut self, now: Now, whom: SocketAddr, question: PathQuestion) {
         self.input(now, |node| {
             node.paths.ask(question, whom);
             node.outbox.post(None).later(whom, Content::Path(Intent::Ask(question)));

@@ -40,7 +40,7 @@ impl Node {
     ///
     /// # Errors
     /// The SQL is not a query, or too many questions are under way; nothing changed.
-    pub fn ask(&mut self, now: Now, question: &Question) -> Result<QuestionId, AskError> {
+    pub(crate) fn ask(&mut self, now: Now, question: &Question) -> Result<QuestionId, AskError> {
         self.input(now, |node| {
             if node.has_left {
                 return Err(AskError::Closed);

@@ -77,7 +77,7 @@ impl Node {
     /// Asks peers to reply to another port on which this host listens; `None`: to its usual
     /// address. A host picks a new port every [`REPLY_PORT_TTL`], and reads the previous one for
     /// as long again.
-    pub fn set_reply_port(&mut self, now: Now, port: Option<NonZeroU16>) {
+    pub(crate) fn set_reply_port(&mut self, now: Now, port: Option<NonZeroU16>) {
         self.input(now, |node| {
             node.reply_port = port;
             if port.is_some() && !node.has_left {
@@ -98,13 +98,6 @@ impl Node {
         whom.sort_unstable();
         whom.dedup();
         whom.into_iter().for_each(|to| cx.outbox.later(to, Content::ReplyPort));
-    }
-
-    /// Returns the alternative port at which this member receives replies; `None` for its usual
-    /// address.
-    #[must_use]
-    pub const fn reply_port(&self) -> Option<NonZeroU16> {
-        self.reply_port
     }
 
     /// Appends a frame with this member's reply port, if it has one and the message expects an

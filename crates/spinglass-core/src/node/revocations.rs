@@ -43,7 +43,7 @@ impl Node {
     ///
     /// # Errors
     /// The list is invalid, or this member is not in certified mode. Nothing changed.
-    pub fn heed_revocations(&mut self, now: Now, list: &[u8]) -> Result<(), DirectiveError> {
+    pub(crate) fn heed_revocations(&mut self, now: Now, list: &[u8]) -> Result<(), DirectiveError> {
         self.input(now, |node| {
             if node.trust.is_none() {
                 return Err(DirectiveError::NotCertified);

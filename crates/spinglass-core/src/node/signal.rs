@@ -55,7 +55,7 @@ pub struct Source {
 impl Node {
     /// Builds a signed, encrypted path test datagram for the host to send. It is padded with zeros
     /// to `bytes`, or to the largest size that the settings allow.
-    pub fn seal_signal(&mut self, now: Now, payload: &[u8], bytes: usize) -> Vec<u8> {
+    pub(crate) fn seal_signal(&mut self, now: Now, payload: &[u8], bytes: usize) -> Vec<u8> {
         self.input(now, |node| {
             let bytes = bytes.min(node.config.get().link.datagram_bytes);
             let mut buffer = Vec::with_capacity(bytes);
@@ -74,7 +74,7 @@ impl Node {
 
     /// Returns a datagram with this member's certificate chain, if it has one. A peer that does not
     /// know this member needs it before a path test datagram.
-    pub fn seal_certificate(&mut self, now: Now) -> Option<Vec<u8>> {
+    pub(crate) fn seal_certificate(&mut self, now: Now) -> Option<Vec<u8>> {
         self.input(now, |node| {
             let (route, mut buffer) = (Route { to: None, port: None, epoch: None }, Vec::new());
             node.write_certificate(route, node.own.id(), &mut buffer).then_some(buffer)

@@ -100,7 +100,7 @@ impl Node {
     /// # Errors
     /// The rules forbid it, the name or the text is not valid, or the zone is not on the path;
     /// nothing changed.
-    pub fn offer_summary(
+    pub(crate) fn offer_summary(
         &mut self,
         now: Now,
         zone: &ZonePath,
@@ -117,7 +117,7 @@ impl Node {
     ///
     /// # Errors
     /// The zone is not lost, or the rules do not let this member install functions above it.
-    pub fn remove_lost_zone(&mut self, now: Now, zone: &ZonePath) -> Result<(), SetError> {
+    pub(crate) fn remove_lost_zone(&mut self, now: Now, zone: &ZonePath) -> Result<(), SetError> {
         self.input(now, |node| {
             let removal = node.table.removal_of(zone);
             let removal = removal.ok_or_else(|| SetError::NotOnPath(zone.clone()))?;

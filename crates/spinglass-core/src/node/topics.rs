@@ -1,7 +1,6 @@
 //! Topics: the application's subscriptions, and how other members learn of them.
 
 use alloc::collections::BTreeMap;
-use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use super::Node;
@@ -52,7 +51,7 @@ impl Node {
 
     /// Ends the non-wildcard subscription to `topic`, and forgets its [sampling
     /// fraction](Self::rate).
-    pub fn unsubscribe(&mut self, now: Now, topic: TopicId) {
+    pub(crate) fn unsubscribe(&mut self, now: Now, topic: TopicId) {
         self.input(now, |node| {
             node.multicast.unsubscribe(topic, &mut cx!(node, now.monotonic));
             node.on_interest_changed();
@@ -60,7 +59,7 @@ impl Node {
     }
 
     /// Lets this node forget a [topic's name](Self::topic) once no subscription or stream uses it.
-    pub fn release_topic(&mut self, topic: TopicId) {
+    pub(crate) fn release_topic(&mut self, topic: TopicId) {
         self.members.release_text(topic);
     }
 
@@ -79,7 +78,7 @@ impl Node {
     ///
     /// # Errors
     /// There are 64 patterns already; nothing changed.
-    pub fn subscribe_pattern(
+    pub(crate) fn subscribe_pattern(
         &mut self,
         now: Now,
         pattern: &Pattern,
@@ -97,22 +96,13 @@ impl Node {
         })
     }
 
-    /// Returns the id and name of the next topic found to match a subscribed pattern, before any of
-    /// its messages. A topic may be reported again.
-    pub fn poll_matched(&mut self) -> Option<(TopicId, Arc<str>)> {
-        core::iter::from_fn(|| self.poll_match_change()).find_map(|change| match change {
-            MatchChange::Matched(topic, text) => Some((topic, text)),
-            MatchChange::Idle(_) | MatchChange::Missed(..) => None,
-        })
-    }
-
     pub(super) fn poll_match_change(&mut self) -> Option<MatchChange> {
         self.multicast.take_match_change()
     }
 
     /// Delivers the retained messages of a subscribed topic again, also of one that a pattern
     /// matches: see [`Event::Kept`].
-    pub fn replay(&mut self, now: Now, topic: TopicId) {
+    pub(crate) fn replay(&mut self, now: Now, topic: TopicId) {
         self.input(now, |node| node.multicast.replay(topic, &mut cx!(node, now.monotonic)));
     }
 
@@ -151,12 +141,6 @@ impl Node {
         self.multicast.delivery_position(stream)
     }
 
-    /// The first packet of a stream that is kept for later subscribers, if any is.
-    #[must_use]
-    pub fn kept_from(&self, stream: &StreamId) -> Option<Sequence> {
-        self.multicast.kept_from(stream)
-    }
-
     /// Creates a reader of the messages that this node publishes on `topic`: from the next packet
     /// on, or from the first one retained or still buffered for repair.
     #[must_use]
@@ -170,11 +154,6 @@ impl Node {
         self.multicast.read_own(reader, emit);
     }
 
-    /// The ids of the topics on which this node has published.
-    pub fn own_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
-        self.multicast.own_topics()
-    }
-
     /// The published topics for which this node still holds packets, or has messages waiting.
     pub fn sent_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
         self.multicast.sent_topics()
@@ -184,12 +163,6 @@ impl Node {
     #[must_use]
     pub fn is_sending(&self, topic: TopicId) -> bool {
         self.multicast.is_sending(topic.plain()) || self.multicast.is_sending(topic.for_all())
-    }
-
-    /// Whether this node has published on a topic.
-    #[must_use]
-    pub fn has_published(&self, topic: TopicId) -> bool {
-        self.multicast.has_published(topic)
     }
 
     /// Whether any other member subscribes to a topic, as far as this one knows. If none does, only
@@ -303,21 +276,21 @@ impl Node {
     /// later with [`Start::Buffered`]; the default is none. This node and some subscribers keep
     /// them, in at most [`KEPT_PACKETS_MAX`](crate::multicast::KEPT_PACKETS_MAX) packets per sender
     /// and half of each member's buffers.
-    pub fn keep(&mut self, now: Now, topic: TopicId, keep: Keep) {
+    pub(crate) fn keep(&mut self, now: Now, topic: TopicId, keep: Keep) {
         self.input(now, |node| node.multicast.keep(topic, keep));
     }
 
     /// Multiplies a topic's batching delay by `times` (1, the default, to 4) while this node
     /// publishes thousands of messages a second. Receivers then wake up and check a signature less
     /// often. That suits messages which wait at their receivers anyway.
-    pub fn stretch(&mut self, now: Now, topic: TopicId, times: usize) {
+    pub(crate) fn stretch(&mut self, now: Now, topic: TopicId, times: usize) {
         self.input(now, |node| node.multicast.stretch(topic, times));
     }
 
     /// Limits the repair of a topic's packets missed in an outage to five rounds, for protocols
     /// that retransmit by themselves, such as consensus. By default the node requests them for 60
     /// rounds or more, and delays their sender's later messages meanwhile.
-    pub fn skip_stale(&mut self, now: Now, topic: TopicId) {
+    pub(crate) fn skip_stale(&mut self, now: Now, topic: TopicId) {
         self.input(now, |node| node.multicast.skip_stale(topic));
     }
 

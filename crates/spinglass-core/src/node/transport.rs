@@ -20,7 +20,7 @@ use crate::wire::outbox::Content;
 impl Node {
     /// Probes the path to a member, if its address is known and it was not measured in the last
     /// second. [`rtt`](Self::rtt) has the result once the member has answered.
-    pub fn measure_path(&mut self, now: Now, member: MemberId) {
+    pub(crate) fn measure_path(&mut self, now: Now, member: MemberId) {
         self.input(now, |node| {
             if let Some(to) = node.members.address_of(member).filter(|_| member != node.id()) {
                 node.path_table.measure(to, now.monotonic, &mut node.outbox.post(None));
@@ -48,7 +48,7 @@ impl Node {
 
     /// Probes a representative of each zone in [`zone_paths`](Self::zone_paths), as far as the
     /// limit of 20 probes a second allows. Those that were measured longest ago come first.
-    pub fn measure_zones(&mut self, now: Now) {
+    pub(crate) fn measure_zones(&mut self, now: Now) {
         self.input(now, |node| {
             let silent = node.path_table.unresponsive(now.monotonic);
             let contact = |row: Arc<TableRow>| {

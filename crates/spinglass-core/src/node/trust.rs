@@ -140,7 +140,11 @@ impl Node {
     /// # Errors
     /// The chain is invalid or another member's; the rules keep this member out; or it is not in
     /// certified mode. Nothing changed.
-    pub fn renew_security(&mut self, now: Now, security: &Security) -> Result<(), NodeError> {
+    pub(crate) fn renew_security(
+        &mut self,
+        now: Now,
+        security: &Security,
+    ) -> Result<(), NodeError> {
         self.input(now, |node| {
             let Some(trust) = &mut node.trust else { return Err(NodeError::NotCertified) };
             let (config, identity) = (node.config.get(), &mut node.identity.clone());
@@ -164,7 +168,7 @@ impl Node {
     /// # Errors
     /// There are no roots or too many, or one is not a root; or this member is not in certified
     /// mode. Nothing changed.
-    pub fn trust_roots(&mut self, now: Now, roots: &[Vec<u8>]) -> Result<(), NodeError> {
+    pub(crate) fn trust_roots(&mut self, now: Now, roots: &[Vec<u8>]) -> Result<(), NodeError> {
         self.input(now, |node| {
             let Some(trust) = &mut node.trust else { return Err(NodeError::NotCertified) };
             node.crypto.trust_roots(roots).map_err(NodeError::Roots)?;
@@ -177,7 +181,7 @@ impl Node {
 
     /// Verifies and holds an encoded chain of certificates that the application has received, like
     /// one that a member has sent. An invalid one is ignored.
-    pub fn offer_certificate(&mut self, now: Now, chain: &[u8]) {
+    pub(crate) fn offer_certificate(&mut self, now: Now, chain: &[u8]) {
         if let Ok(chain) = Chain::parse(chain) {
             let _ = self.input(now, |node| node.on_certificate(chain, now));
         }

@@ -31,7 +31,7 @@ use crate::wire::table::object_name::ObjectName;
 
 /// Maximum number of fleet-wide commands (directives) held, including withdrawn ones. When full,
 /// those with new names are rejected.
-pub const DIRECTIVES_MAX: usize = 64;
+pub(crate) const DIRECTIVES_MAX: usize = 64;
 /// Maximum bytes of a revocation list or access rules inside a directive's table row; longer ones
 /// are sent as an object.
 pub(crate) const BODY_BYTES_MAX: usize = 560;

@@ -101,7 +101,7 @@ impl KeyAsk {
     }
 
     /// Appends the group key request's wire encoding to `buffer`.
-    pub fn encode(&self, buffer: &mut Vec<u8>) {
+    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u32(self.epoch);
         buffer.put(&self.offer.0);
         buffer.put(&self.signature.0);
@@ -125,7 +125,7 @@ impl KeyGive {
     }
 
     /// Appends the epoch number and the encrypted group key to `buffer`.
-    pub fn encode(&self, buffer: &mut Vec<u8>) {
+    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u32(self.epoch);
         buffer.put(&self.sealed.0);
     }

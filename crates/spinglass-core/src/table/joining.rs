@@ -149,7 +149,7 @@ impl Table {
     /// Whether this agent has not found its region yet: it knows no other agent, or a zone of its
     /// path has representatives that it does not know.
     #[must_use]
-    pub fn is_searching(&self) -> bool {
+    pub(crate) fn is_searching(&self) -> bool {
         let leaf = self.levels.len() - 1;
         let knows_any = self.levels.iter().any(|level| level.children().nth(1).is_some());
         let finds_stranger = (1..=leaf).any(|depth| !self.unknown_speakers(depth).is_empty());

@@ -67,9 +67,10 @@ pub use spinglass_summary::{
 };
 
 pub use crate::wire::table::gossip::{Inventory, InventoryLine, LINES_MAX, TableDigest, Want};
+pub(crate) use crate::wire::table::row::ROW_BYTES_MAX;
 pub(crate) use crate::wire::table::row::name_of as row_name;
 pub use crate::wire::table::row::{
-    ATTRIBUTE_BYTES_MAX, Kind, ROW_BYTES_MAX, RowKey, TableRow, UnverifiedRow, Version,
+    ATTRIBUTE_BYTES_MAX, Kind, RowKey, TableRow, UnverifiedRow, Version,
 };
 pub use crate::zone::{DEPTH_MAX, PathError, ZonePath};
 pub use discovery::ACQUAINTANCES_MAX;
@@ -531,7 +532,7 @@ impl Table {
     /// Returns the number of local gossip rounds since a row was received, or `None` if it is not
     /// in the table.
     #[must_use]
-    pub fn age(&self, row: &TableRow) -> Option<u32> {
+    pub(crate) fn age(&self, row: &TableRow) -> Option<u32> {
         let level = self.levels.get(self.depth_of(row.zone()).ok()?)?;
         if row.key() == self.own {
             return Some(0);
@@ -581,7 +582,7 @@ impl Table {
 
     /// Panics if a zone's table is internally inconsistent or exceeds its size limit. For tests and
     /// simulators.
-    pub fn check_invariants(&self) {
+    pub(crate) fn check_invariants(&self) {
         for level in &self.levels {
             level.check_invariants();
             assert!(level.lines().len() <= self.lines_max());

@@ -54,7 +54,7 @@ impl Table {
     /// Returns the number of agents in the fleet: those in this region, including this one, plus
     /// the member counts in other zones' summaries.
     #[must_use]
-    pub fn agents_in_all(&self) -> usize {
+    pub(crate) fn agents_in_all(&self) -> usize {
         let near = 1 + self.agents().filter(|row| row.key() != self.own).count();
         let beside = |(level, own): (&Level, &RowKey)| -> usize {
             let others = level.children().filter(|line| line.key() != *own);

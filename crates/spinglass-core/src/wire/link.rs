@@ -34,7 +34,7 @@ use crate::wire::{Malformed, Put, Reader};
 use follower::Follower;
 pub use strangers::Stranger;
 use strangers::{Refused, Strangers};
-pub use window::{Large, Window};
+pub use window::Window;
 
 /// The wire version that this build speaks.
 pub const VERSION: u8 = 1;
@@ -248,22 +248,15 @@ impl Link {
     /// Returns the member id, salt and generation from which this process's encryption key is
     /// derived.
     #[must_use]
-    pub const fn boot(&self) -> Boot {
+    pub(crate) const fn boot(&self) -> Boot {
         self.boot
     }
 
     /// Returns the generation (epoch) of the group key under which outgoing datagrams are
     /// encrypted.
     #[must_use]
-    pub const fn epoch(&self) -> Epoch {
+    pub(crate) const fn epoch(&self) -> Epoch {
         self.epoch
-    }
-
-    /// Whether the current key has encrypted so many datagrams, assuming the largest size, that
-    /// [`renew`](Self::renew) is due.
-    #[must_use]
-    pub const fn is_spent(&self) -> bool {
-        self.is_spent_at(usize::MAX)
     }
 
     /// Whether the encryption key has been used so often that it must be renewed, assuming
@@ -274,7 +267,7 @@ impl Link {
 
     /// Derives this process's next encryption key, and resets the datagram counter. The member's
     /// signed record must change with it.
-    pub fn renew(&mut self, crypto: &mut dyn Crypto) {
+    pub(crate) fn renew(&mut self, crypto: &mut dyn Crypto) {
         let boot = Boot { generation: self.boot.generation.saturating_add(1), ..self.boot };
         let Some(key) = crypto.link_key(self.epoch, &boot.sender, &boot.salt, boot.generation)
         else {
@@ -287,7 +280,7 @@ impl Link {
 
     /// Switches encryption to the group key of `epoch`, keeping the counter so that receivers need
     /// only one replay window. Returns `false`, changing nothing, if that key is unknown.
-    pub fn switch(&mut self, epoch: Epoch, crypto: &mut dyn Crypto) -> bool {
+    pub(crate) fn switch(&mut self, epoch: Epoch, crypto: &mut dyn Crypto) -> bool {
         let Boot { sender, salt, generation } = self.boot;
         let Some(key) = crypto.link_key(epoch, &sender, &salt, generation) else { return false };
         crypto.forget(self.key);
@@ -326,7 +319,7 @@ impl Link {
 
     /// Discards the peers' keys derived from an expired generation of the group key, but keeps
     /// their replay windows.
-    pub fn forget_epoch(&mut self, epoch: Epoch, crypto: &mut dyn Crypto) {
+    pub(crate) fn forget_epoch(&mut self, epoch: Epoch, crypto: &mut dyn Crypto) {
         let is_its = |met: &&mut Met| met.record.is_some() && met.epoch == epoch;
         for met in self.met.iter_mut().filter(is_its) {
             met.record = None;
@@ -348,7 +341,7 @@ impl Link {
 
     /// Starts a datagram to be encrypted with the group key of `epoch`, for a receiver that lacks
     /// the newest key. Returns `None` if that epoch's key is no longer held.
-    pub fn begin_under(
+    pub(crate) fn begin_under(
         &mut self,
         epoch: Epoch,
         long: bool,
@@ -488,7 +481,7 @@ impl Link {
 
     /// Discards the cached decryption keys for all of a member's process starts, but keeps their
     /// replay windows.
-    pub fn forget(&mut self, sender: MemberId, crypto: &mut dyn Crypto) {
+    pub(crate) fn forget(&mut self, sender: MemberId, crypto: &mut dyn Crypto) {
         let is_its =
             |met: &&mut Met| met.record.as_ref().is_some_and(|record| record.id() == sender);
         for met in self.met.iter_mut().filter(is_its) {

@@ -61,16 +61,14 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, watch};
 
 pub use self::adhoc::serve_adhoc;
-pub use self::standalone::{Settings, serve, serve_behind, serve_metrics, serve_recorded};
+pub use self::standalone::{Settings, serve};
 use crate::account::Ends;
 use crate::dns::Counts;
 use crate::listener::accept;
 use crate::sql::reader::Reader;
 use auth::{Admitted, HasToken, Peer};
 use experiment::Experiment;
-#[doc(hidden)]
-pub use guard::InvalidOrigin as NoOrigin;
-pub use guard::{InvalidOrigin, Origin};
+pub use guard::Origin;
 pub use metrics::counters;
 use problem::Problem;
 

@@ -12,7 +12,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use super::experiment::Experiment;
-use super::{Options, Origin, serve_agent, serve_health};
+use super::{Options, Origin, serve_agent};
 use crate::Claims;
 use crate::dns::Counts;
 
@@ -54,7 +54,7 @@ pub async fn serve(listener: TcpListener, node: Weak<Node>, settings: Settings) 
 
 /// Serves the HTTP API and the web console until dropped, also accepting requests from pages that a
 /// reverse proxy serves at the `proxied` origins.
-pub async fn serve_behind(
+pub(crate) async fn serve_behind(
     proxied: Vec<Origin>,
     listener: TcpListener,
     node: Weak<Node>,
@@ -65,7 +65,7 @@ pub async fn serve_behind(
 
 /// Serves HTTP like [`serve_behind`], and records history in `recorder`, which the caller may also
 /// read.
-pub async fn serve_recorded(
+pub(crate) async fn serve_recorded(
     recorder: Recorder,
     proxied: Vec<Origin>,
     listener: TcpListener,
@@ -80,10 +80,4 @@ pub async fn serve_recorded(
         .with_attribute_observer(claims);
     let options = Options { has_seeds, token, is_open, proxied, dns, experiment, remote: None };
     tokio::join!(serve_agent(listener, agent.clone(), options), agent.record_history());
-}
-
-/// Serves only the health and metrics endpoints, like [`serve_health`], for a program that has a
-/// node but no `Agent`.
-pub async fn serve_metrics(listener: TcpListener, node: Weak<Node>, has_seeds: bool, dns: Counts) {
-    serve_health(listener, Agent::new(node), has_seeds, dns).await;
 }

@@ -45,7 +45,7 @@ pub use self::fuzz::fuzz;
 use self::log::{RefusalLog, Subject};
 use self::packet::{Fault, Reason};
 pub use self::password::hash_password;
-pub use self::users::{InvalidUsers, Users};
+pub use self::users::Users;
 use self::workers::Workers;
 use crate::http::Origin;
 

@@ -62,7 +62,7 @@ use crate::listener::accept;
 use engine::Engine;
 use live::Live;
 use login::Sessions;
-pub use login::{Users, UsersError, verifier};
+pub use login::{Users, verifier};
 use quota::GlobalQuota;
 
 /// Maximum number of clients at a time; further ones wait to be accepted.

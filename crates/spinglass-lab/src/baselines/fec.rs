@@ -79,7 +79,7 @@ struct Open {
 
 /// One group member running the forward error correction baseline. Member 0 is the sender.
 #[derive(Debug)]
-pub struct Fec {
+pub(crate) struct Fec {
     settings: Settings,
     bytes: usize,
     /// The number of data messages published so far. Used only at the sender.
@@ -98,7 +98,7 @@ pub struct Fec {
 impl Fec {
     /// Creates a member whose parity packets have `bytes` bytes of payload.
     #[must_use]
-    pub const fn new(settings: Settings, bytes: usize) -> Self {
+    pub(crate) const fn new(settings: Settings, bytes: usize) -> Self {
         Self {
             settings,
             bytes,
@@ -115,13 +115,13 @@ impl Fec {
     /// Returns the number of FEC blocks for which this member has received enough packets to decode
     /// them.
     #[must_use]
-    pub const fn whole(&self) -> u64 {
+    pub(crate) const fn whole(&self) -> u64 {
         self.whole
     }
 
     /// Returns the number of parity packets that this member has sent.
     #[must_use]
-    pub const fn parities(&self) -> u64 {
+    pub(crate) const fn parities(&self) -> u64 {
         self.parities
     }
 

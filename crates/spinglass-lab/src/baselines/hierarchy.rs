@@ -28,7 +28,7 @@ impl Shape {
 
     /// Number of groups between a member and the source.
     #[must_use]
-    pub fn level(self, member: usize) -> u32 {
+    pub(crate) fn level(self, member: usize) -> u32 {
         let (mut level, mut at) = (0, member);
         while at > 0 {
             at = (at - 1) / self.width;
@@ -67,7 +67,7 @@ struct Part {
 /// One member of a tree of virtually synchronous groups. It receives in its parent's group and
 /// forwards to the group that it heads.
 #[derive(Debug)]
-pub struct Hierarchy {
+pub(crate) struct Hierarchy {
     shape: Shape,
     bytes: usize,
     above: Option<Part>,
@@ -88,7 +88,7 @@ impl Hierarchy {
     /// Creates member `own` of a tree of groups with the given `shape`. Messages have `bytes`
     /// bytes.
     #[must_use]
-    pub fn new(own: usize, shape: Shape, settings: Settings, bytes: usize) -> Self {
+    pub(crate) fn new(own: usize, shape: Shape, settings: Settings, bytes: usize) -> Self {
         let part = |head: usize| {
             let local = shape.local(head, own);
             let protocol = VirtualSynchrony::new(local, shape.width + 1, settings);
@@ -101,7 +101,7 @@ impl Hierarchy {
 
     /// Returns the peak length of this member's queue of messages to forward.
     #[must_use]
-    pub const fn waiting_most(&self) -> usize {
+    pub(crate) const fn waiting_most(&self) -> usize {
         self.waiting_most
     }
 

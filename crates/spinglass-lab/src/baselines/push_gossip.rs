@@ -12,7 +12,7 @@ const HEADER_BYTES: usize = 24;
 /// One group member running the push gossip baseline: it forwards each new message once to `fanout`
 /// random peers.
 #[derive(Debug)]
-pub struct PushGossip {
+pub(crate) struct PushGossip {
     members: usize,
     fanout: usize,
     /// The sequence number below which all messages have been received. Later ones are recorded in
@@ -25,20 +25,21 @@ pub struct PushGossip {
 impl PushGossip {
     /// Makes a member of a group of `members` that sends each message to `fanout` others.
     #[must_use]
-    pub const fn new(members: usize, fanout: usize) -> Self {
+    pub(crate) const fn new(members: usize, fanout: usize) -> Self {
         Self { members, fanout, before: 0, received: BTreeSet::new(), sent: 0 }
     }
 
     /// The fanout at which a message reaches all members with probability e^(-e^-c) at any group
     /// size: ln n + c (Kermarrec and others), scaled up to offset the datagram loss rate `loss`.
     #[must_use]
-    pub fn fanout(members: usize, c: f64, loss: f64) -> usize {
+    pub(crate) fn fanout(members: usize, c: f64, loss: f64) -> usize {
         (((members as f64).ln() + c) / (1.0 - loss)).ceil() as usize
     }
 
     /// Number of messages received.
     #[must_use]
-    pub fn delivered(&self) -> u64 {
+    #[cfg(test)]
+    pub(crate) fn delivered(&self) -> u64 {
         self.before + self.received.len() as u64
     }
 

@@ -13,7 +13,7 @@ use crate::stage::{Cx, Kind, Protocol};
 /// The size in bytes of a receiver's status report, and also of a data packet's header.
 const CONTROL_BYTES: usize = 40;
 /// Time between two status messages of a receiver.
-pub const STATUS_EVERY: Duration = Duration::from_millis(100);
+pub(crate) const STATUS_EVERY: Duration = Duration::from_millis(100);
 /// A repair server multicasts a repair if at least this many receivers lack the message, and
 /// unicasts it otherwise.
 const MULTICAST_FROM: usize = 3;
@@ -60,7 +60,7 @@ pub enum Timer {
 /// One group member running the repair tree baseline, acting as repair server for its children.
 /// Member 0 is the sender.
 #[derive(Debug)]
-pub struct RepairTree {
+pub(crate) struct RepairTree {
     own: usize,
     children: Arc<[usize]>,
     parent: usize,
@@ -79,7 +79,7 @@ pub struct RepairTree {
 impl RepairTree {
     /// Makes a member of a tree in which each server has `served_each` receivers.
     #[must_use]
-    pub fn new(own: usize, members: usize, served_each: usize) -> Self {
+    pub(crate) fn new(own: usize, members: usize, served_each: usize) -> Self {
         let first = own * served_each + 1;
         let children: Arc<[usize]> =
             (first.min(members)..(first + served_each).min(members)).collect();
@@ -97,13 +97,15 @@ impl RepairTree {
 
     /// The number of messages that this member has delivered in order.
     #[must_use]
-    pub const fn delivered(&self) -> u64 {
+    #[cfg(test)]
+    pub(crate) const fn delivered(&self) -> u64 {
         self.received
     }
 
     /// The number of messages that this member buffers for retransmission to its children.
     #[must_use]
-    pub fn buffered(&self) -> usize {
+    #[cfg(test)]
+    pub(crate) fn buffered(&self) -> usize {
         self.held.len()
     }
 

@@ -252,7 +252,7 @@ impl VirtualSynchrony {
 
     /// Whether this member has dropped out of the group's view and is trying to rejoin.
     #[must_use]
-    pub const fn is_outside(&self) -> bool {
+    pub(crate) const fn is_outside(&self) -> bool {
         self.is_outside
     }
 

@@ -31,7 +31,7 @@ pub struct Known {
 /// rounds until an update reaches all agents.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Astrolabe {
+pub(crate) struct Astrolabe {
     /// The zone trees to run in the Astrolabe paper's model, each with its reference result.
     pub known: Vec<Known>,
     /// Numbers of agents to run with Spinglass.

@@ -29,7 +29,7 @@ const HOLDERS_MEMBERS: usize = 64;
 /// bytes that each buffers.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Buffers {
+pub(crate) struct Buffers {
     /// The values to simulate for the expected number of members that buffer each message
     /// long-term.
     pub bufferers: Vec<f64>,

@@ -30,7 +30,7 @@ const AHEAD_TARGET: f64 = 1.0 - 1e-6;
 /// with the group size.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Fec {
+pub(crate) struct Fec {
     /// The group sizes to simulate.
     pub members: Vec<usize>,
     /// Additional group sizes for which the redundancy is only computed analytically, not

@@ -42,7 +42,7 @@ const FOLLOWED_ONE_IN: NonZeroU32 = NonZeroU32::new(16).unwrap();
 /// hierarchy (figure 2 of the Spinglass paper).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Figure2 {
+pub(crate) struct Figure2 {
     /// The receivers in each group of the hierarchy, not counting its head. Spinglass runs with the
     /// same total size, in regions as large as these groups.
     pub width: usize,

@@ -30,7 +30,7 @@ type Counted = (&'static str, fn(&Stats) -> u64);
 /// grows (figure 3 of the Spinglass paper).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Figure3 {
+pub(crate) struct Figure3 {
     /// The group sizes to simulate, in members.
     pub members: Vec<usize>,
     /// The random seeds with which each configuration is run.

@@ -22,7 +22,7 @@ const MISSING_PINGS: u32 = 3;
 /// failure detection gets more aggressive.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Micropartitions {
+pub(crate) struct Micropartitions {
     /// The group sizes to simulate, in members.
     pub members: Vec<usize>,
     /// Seconds of silence after which a member is suspected.

@@ -69,7 +69,7 @@ impl Results {
     /// The plot points of metric `measure` for one protocol and group size: one per x value,
     /// aggregated over all random seeds.
     #[must_use]
-    pub fn along_x(&self, protocol: &str, members: usize, measure: &str) -> Vec<Point> {
+    pub(crate) fn along_x(&self, protocol: &str, members: usize, measure: &str) -> Vec<Point> {
         let is_it = |job: &Job| job.protocol == protocol && job.members == members;
         self.points(is_it, |job| job.x, measure)
     }
@@ -77,7 +77,7 @@ impl Results {
     /// The plot points of metric `measure` for one protocol: one per group size, aggregated over
     /// all random seeds.
     #[must_use]
-    pub fn along_members(&self, protocol: &str, measure: &str) -> Vec<Point> {
+    pub(crate) fn along_members(&self, protocol: &str, measure: &str) -> Vec<Point> {
         self.points(|job| job.protocol == protocol, |job| job.members as f64, measure)
     }
 

@@ -36,7 +36,7 @@ const FITTED: usize = 1;
 /// given fraction (rating) of all messages.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Ratings {
+pub(crate) struct Ratings {
     /// The fraction of all messages that each class of members should receive: below 1, in
     /// descending order.
     pub ratings: Vec<f64>,

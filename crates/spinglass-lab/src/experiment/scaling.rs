@@ -40,7 +40,7 @@ const LINK_DELAY: Duration = Duration::from_micros(100);
 /// Settings of the experiment that measures each protocol's traffic per member as the group grows.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Scaling {
+pub(crate) struct Scaling {
     /// Group sizes for Spinglass.
     pub members: Vec<usize>,
     /// The group sizes for the repair tree, FEC and push gossip baselines, in which a member

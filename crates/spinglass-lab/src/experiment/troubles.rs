@@ -25,7 +25,7 @@ const TROUBLES: [&str; 3] = [SLEEPERS, DELAYS, LOSSES];
 /// delay, and with packet loss.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Troubles {
+pub(crate) struct Troubles {
     /// The group sizes to simulate, in members.
     pub members: Vec<usize>,
     /// The values to simulate for the fraction of 100 ms time slots in which a quarter of the

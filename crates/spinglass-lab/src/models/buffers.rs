@@ -12,7 +12,7 @@ pub fn nobody(members: usize, bufferers: f64) -> f64 {
 
 /// Estimates the probability that no member holds a message, by sampling `messages` messages.
 #[must_use]
-pub fn nobody_counted(members: usize, bufferers: f64, messages: u64, seed: u64) -> f64 {
+pub(crate) fn nobody_counted(members: usize, bufferers: f64, messages: u64, seed: u64) -> f64 {
     let mut rng = Prng::new(seed).fork("bufferers");
     let keeps_ppb = (bufferers / members as f64 * 1e9) as u64;
     let is_kept = |rng: &mut Prng| (0..members).any(|_| rng.below(1_000_000_000) < keeps_ppb);
@@ -23,7 +23,7 @@ pub fn nobody_counted(members: usize, bufferers: f64, messages: u64, seed: u64) 
 /// The probability that no copy of a message survives when the fraction `gone` of members fail:
 /// first if each buffers it independently, then if exactly the `bufferers` highest hashes do.
 #[must_use]
-pub fn nobody_left(members: usize, bufferers: u32, gone: f64) -> (f64, f64) {
+pub(crate) fn nobody_left(members: usize, bufferers: u32, gone: f64) -> (f64, f64) {
     let stay = f64::from(bufferers) * (1.0 - gone);
     (nobody(members, stay), gone.powi(bufferers as i32))
 }

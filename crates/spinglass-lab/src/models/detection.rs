@@ -31,7 +31,7 @@ impl Gossip {
     /// `mistake`, by the recurrence of van Renesse and others. A round has `members` gossip
     /// messages.
     #[must_use]
-    pub fn rounds(&self) -> f64 {
+    pub(crate) fn rounds(&self) -> f64 {
         let alive = self.members - self.failed;
         // know[k] is the probability that exactly k members know the counter.
         let mut know = vec![0.0; alive + 1];
@@ -54,7 +54,7 @@ impl Gossip {
     /// The fraction of `runs` Monte Carlo runs in which some live member still lacks a heartbeat
     /// counter after `rounds` rounds.
     #[must_use]
-    pub fn late_drawn(&self, rounds: f64, runs: u32, seed: u64) -> f64 {
+    pub(crate) fn late_drawn(&self, rounds: f64, runs: u32, seed: u64) -> f64 {
         let mut rng = Prng::new(seed).fork("detection");
         let alive = self.members - self.failed;
         let steps = (rounds * self.members as f64).round() as u64;
@@ -94,7 +94,7 @@ const BROADCAST_BOUND: u32 = 20;
 /// Mean time of the first broadcast after a catastrophe, in seconds. Each of `members` broadcasts
 /// with probability `(t / 20)^a` in the t-th second since it last received a broadcast.
 #[must_use]
-pub fn first_broadcast(members: usize, a: f64) -> f64 {
+pub(crate) fn first_broadcast(members: usize, a: f64) -> f64 {
     let mut none = 1.0;
     let mut mean = 0.0;
     for t in 1..=BROADCAST_BOUND {
@@ -108,7 +108,7 @@ pub fn first_broadcast(members: usize, a: f64) -> f64 {
 /// Finds the exponent `a` of the broadcast probability `(t / 20)^a` for which the group's first
 /// recovery broadcast comes after 10 s on average.
 #[must_use]
-pub fn broadcast_exponent(members: usize) -> f64 {
+pub(crate) fn broadcast_exponent(members: usize) -> f64 {
     let (mut low, mut high) = (0.0, 40.0);
     for _ in 0..60 {
         let middle = f64::midpoint(low, high);
@@ -123,7 +123,7 @@ pub fn broadcast_exponent(members: usize) -> f64 {
 
 /// Estimates the mean time of the first broadcast, in seconds, from `runs` random runs.
 #[must_use]
-pub fn first_broadcast_drawn(members: usize, a: f64, runs: u32, seed: u64) -> f64 {
+pub(crate) fn first_broadcast_drawn(members: usize, a: f64, runs: u32, seed: u64) -> f64 {
     let mut rng = Prng::new(seed).fork("broadcast");
     let mut sum = 0;
     for _ in 0..runs {
@@ -139,14 +139,14 @@ pub fn first_broadcast_drawn(members: usize, a: f64, runs: u32, seed: u64) -> f6
 /// Mean periods until a member first pings a failed one, if each other member pings one random
 /// member per period: e / (e - 1) in large groups.
 #[must_use]
-pub fn first_ping(members: usize) -> f64 {
+pub(crate) fn first_ping(members: usize) -> f64 {
     let others = (members - 1) as f64;
     1.0 / (1.0 - (1.0 - 1.0 / others).powf(others))
 }
 
 /// Estimates the mean periods until a failed member is first pinged, from `runs` random runs.
 #[must_use]
-pub fn first_ping_drawn(members: usize, runs: u32, seed: u64) -> f64 {
+pub(crate) fn first_ping_drawn(members: usize, runs: u32, seed: u64) -> f64 {
     let mut rng = Prng::new(seed).fork("ping");
     let mut periods = 0_u64;
     for _ in 0..runs {

@@ -33,7 +33,7 @@ pub fn needed(receivers: usize, block: u64, loss: f64) -> f64 {
 /// Returns the number of parity packets per data message to send proactively, so that all receivers
 /// can decode a block with probability `target`.
 #[must_use]
-pub fn needed_ahead(receivers: usize, block: u64, loss: f64, target: f64) -> f64 {
+pub(crate) fn needed_ahead(receivers: usize, block: u64, loss: f64, target: f64) -> f64 {
     let n = receivers as f64;
     let enough = enough(block, loss);
     let count = enough.iter().take_while(|one| one.powf(n) < target).count();
@@ -43,7 +43,7 @@ pub fn needed_ahead(receivers: usize, block: u64, loss: f64, target: f64) -> f64
 /// Returns the expected number of multicast retransmissions of a message until every receiver has
 /// it, without forward error correction.
 #[must_use]
-pub fn needed_again(receivers: usize, loss: f64) -> f64 {
+pub(crate) fn needed_again(receivers: usize, loss: f64) -> f64 {
     let n = receivers as f64;
     let all_within = |times: i32| (1.0 - loss.powi(times)).powf(n);
     (1..200).map(|times| 1.0 - all_within(times)).sum()

@@ -38,7 +38,7 @@ pub struct Seen {
 /// A model of gravitational gossip: classes of members with target fractions of messages, and the
 /// gossip parameters meant to achieve them.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Ratings {
+pub(crate) struct Ratings {
     /// The group's classes; members of the first one send the messages.
     pub classes: Vec<Class>,
     /// For each class, the relative weight with which its members are chosen as gossip targets.
@@ -62,14 +62,14 @@ impl Ratings {
     /// Creates the model with a gossip rate and a loss rate of zero. Use `fitted` to calibrate the
     /// gossip rate.
     #[must_use]
-    pub fn new(classes: Vec<Class>, rounds: u32) -> Self {
+    pub(crate) fn new(classes: Vec<Class>, rounds: u32) -> Self {
         let susceptibility = classes.iter().map(|class| susceptibility(class.rating)).collect();
         Self { classes, susceptibility, rounds, gossip: 0.0, loss: 0.0 }
     }
 
     /// Simulates the spread of `messages` messages, and returns the measurements of each class.
     #[must_use]
-    pub fn drawn(&self, messages: u32, seed: u64) -> Vec<Seen> {
+    pub(crate) fn drawn(&self, messages: u32, seed: u64) -> Vec<Seen> {
         let mut rng = Prng::new(seed).fork("ratings");
         let class_of: Vec<usize> = self.class_of();
         // Draws a member with probability proportional to its susceptibility.
@@ -145,7 +145,7 @@ impl Ratings {
     /// overall gossip rate and each class's weight. As these interact, it corrects only `gain` of
     /// the error.
     #[must_use]
-    pub fn corrected(mut self, seen: &[Seen], messages: u32, gain: f64) -> Self {
+    pub(crate) fn corrected(mut self, seen: &[Seen], messages: u32, gain: f64) -> Self {
         let wanted = |(class, seen): (&Class, &Seen)| {
             // If a class received everything, its true share is only known to be above this one.
             let most = 1.0 - 0.5 / (f64::from(messages) * class.members as f64);
@@ -164,7 +164,7 @@ impl Ratings {
     /// Calibrates the gossip rate by bisection until `class` receives its target fraction of
     /// messages, simulating `messages` messages per step.
     #[must_use]
-    pub fn fitted(mut self, class: usize, messages: u32, seed: u64) -> Self {
+    pub(crate) fn fitted(mut self, class: usize, messages: u32, seed: u64) -> Self {
         let (mut low, mut high) = (0.0, 8.0);
         for _ in 0..14 {
             self.gossip = f64::midpoint(low, high);

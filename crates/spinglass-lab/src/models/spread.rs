@@ -7,7 +7,7 @@ use spinglass_core::Prng;
 /// Parameters of the bimodal multicast model, in which each member gossips a message only once, on
 /// first receiving it.
 #[derive(Debug, Clone, Copy, PartialEq)]
-pub struct GossipOnce {
+pub(crate) struct GossipOnce {
     /// The number of members in the group, including the sender.
     pub members: usize,
     /// Mean number of members to which one gossips.
@@ -24,7 +24,7 @@ impl GossipOnce {
     /// Simulates `messages` messages and returns a histogram: entry k counts the messages that
     /// reached exactly k members.
     #[must_use]
-    pub fn drawn(&self, messages: u64, seed: u64) -> Vec<u64> {
+    pub(crate) fn drawn(&self, messages: u64, seed: u64) -> Vec<u64> {
         let mut rng = Prng::new(seed).fork("gossip once");
         let mut counts = vec![0; self.members + 1];
         for _ in 0..messages {

@@ -396,6 +396,7 @@ impl Subscription {
 
     /// Polls the subscription, and appends all its queued events to `events`. Yields `false` once
     /// the node has stopped.
+    #[doc(hidden)]
     pub fn poll_batch(&mut self, events: &mut VecDeque<Event>, cx: &Context<'_>) -> Poll<bool> {
         let is_open = self.queue.poll_take(&mut self.taken, cx);
         self.taken.drain(..).for_each(|delivery| delivery.append_to(events));
@@ -403,6 +404,7 @@ impl Subscription {
     }
 
     /// Whether the subscription has ended, as it does when the node stops.
+    #[doc(hidden)]
     pub fn is_closed(&self) -> bool {
         self.queue.is_closed()
     }

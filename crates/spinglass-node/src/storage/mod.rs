@@ -8,5 +8,6 @@ mod saver;
 
 pub use self::disk::Disk;
 pub use self::log_file::LogFile;
+pub(crate) use self::saver::SaveProgress;
 pub use self::saver::advice_for;
-pub use self::saver::{SaveProgress, SavedFile, Saver, Write};
+pub use self::saver::{SavedFile, Saver, Write};

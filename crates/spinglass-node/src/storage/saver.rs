@@ -88,7 +88,7 @@ impl Saver {
     }
 
     /// Waits until the last request is written, or one more attempt has failed.
-    pub async fn finish(self) {
+    pub(crate) async fn finish(self) {
         drop(self.requests);
         self.task.join().await;
     }

@@ -5,6 +5,6 @@ mod field;
 mod swarm;
 mod trial;
 
-pub use field::{Field, Movement, Place};
+pub use field::{Field, Place};
 pub use swarm::{Station, Swarm};
 pub use trial::{Outcome, Running, Trial, islands};

@@ -31,7 +31,7 @@ use crate::table_truth::{Difference, differences};
 use crate::world::World;
 
 /// The duration, in seconds, of the network partition that splits the fleet in half.
-pub const CUT_SECONDS: u64 = 600;
+pub(crate) const CUT_SECONDS: u64 = 600;
 /// Seconds after the network partition heals within which all agents' tables must be correct again.
 pub const WHOLE_SECONDS_MAX: u64 = 30;
 /// The maximum number of seconds to wait for the tables to converge after the network partition

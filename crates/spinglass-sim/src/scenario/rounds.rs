@@ -172,7 +172,7 @@ fn lose(world: &mut World, share: f64, rng: &mut Prng) -> usize {
 /// paper's model. In each synchronous round, every agent does a push-pull exchange with a random
 /// peer. Immediate forwarding of updates is not modelled.
 #[must_use]
-pub fn flat_model(agents: usize, runs: u32, seed: u64) -> f64 {
+pub(crate) fn flat_model(agents: usize, runs: u32, seed: u64) -> f64 {
     let mut rng = Prng::new(seed).fork("flat model");
     let mut rounds = 0_u32;
     for _ in 0..runs {

@@ -18,7 +18,7 @@ impl World {
     /// Whether member `index` is one of those (every third) that corrupt datagrams when
     /// `Setup::tamper_ppm` is set.
     #[must_use]
-    pub const fn is_tamperer(index: usize) -> bool {
+    pub(crate) const fn is_tamperer(index: usize) -> bool {
         index % 3 == 2
     }
 

@@ -29,7 +29,7 @@ impl World {
 
     /// Whether a member has turned hostile.
     #[must_use]
-    pub fn is_hostile(&self, index: usize) -> bool {
+    pub(crate) fn is_hostile(&self, index: usize) -> bool {
         self.badboys.contains_key(&index)
     }
 

@@ -135,7 +135,7 @@ impl World {
 
     /// Sets the separate port on which a member receives replies. With `None`, it uses its main
     /// port.
-    pub fn set_reply_port(&mut self, index: usize, port: Option<NonZeroU16>) {
+    pub(crate) fn set_reply_port(&mut self, index: usize, port: Option<NonZeroU16>) {
         let now = self.local_now(index);
         if self.ports.0.len() <= index {
             self.ports.0.resize(index + 1, [None; 2]);

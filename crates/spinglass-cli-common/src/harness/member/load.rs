@@ -182,7 +182,7 @@ impl Schedule {
     ///
     /// # Errors
     /// The timer can't be used.
-    pub async fn await_turn(&self, number: u64) -> Result<u64> {
+    pub(crate) async fn await_turn(&self, number: u64) -> Result<u64> {
         let pauses = number.is_multiple_of(YIELD_AFTER);
         let Some(interval_ns) = self.interval_ns else {
             if pauses {

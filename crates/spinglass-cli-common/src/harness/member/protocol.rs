@@ -103,7 +103,7 @@ pub struct Setup {
 impl Setup {
     /// Whether the `spinglass` binary can run this member: it needs no raw socket, hostile mode,
     /// certificates or multi-topic workload.
-    pub const fn is_plain(&self) -> bool {
+    pub(crate) const fn is_plain(&self) -> bool {
         !self.raw && !self.hostile && self.credentials.is_none() && self.topics.is_none()
     }
 }

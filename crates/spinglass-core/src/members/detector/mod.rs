@@ -42,9 +42,8 @@ use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-pub use crate::wire::members::accusation::{
-    ACCUSATIONS_MAX, Accusation, Verdict, accuse, is_genuine,
-};
+pub(crate) use crate::wire::members::accusation::ACCUSATIONS_MAX;
+pub use crate::wire::members::accusation::{Accusation, Verdict, accuse, is_genuine};
 
 use crate::config::DetectorConfig;
 use crate::event::Reject;

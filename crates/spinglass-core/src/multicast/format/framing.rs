@@ -74,7 +74,7 @@ impl Framer {
 
     /// The number of queued messages of which no byte has been put in a packet yet.
     #[must_use]
-    pub const fn unstarted(&self) -> usize {
+    pub(crate) const fn unstarted(&self) -> usize {
         self.unstarted
     }
 

@@ -38,7 +38,7 @@ use self::absence::{ABSENCE_MIN, Absence, Notice, REPEATS, Zones};
 pub(crate) use self::absence::{Contact, Sibling};
 use self::call::Source;
 use self::log::Log;
-pub use self::log::SentRun;
+pub(crate) use self::log::SentRun;
 pub(super) use self::progress::{Fetching, Progress};
 use self::serve::Budget;
 pub(crate) use self::serve::MayRead;

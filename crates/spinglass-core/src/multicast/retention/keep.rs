@@ -11,7 +11,7 @@ use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
 use alloc::vec::Vec;
 
 use crate::config::{Keep, Start};
-use crate::id::{Sequence, StreamId, TopicId};
+use crate::id::{StreamId, TopicId};
 use crate::interest::share::Rating;
 use crate::multicast::streams::set::Class;
 use crate::multicast::streams::stream::Stream;
@@ -258,13 +258,6 @@ impl Multicast {
     pub(in crate::multicast) fn is_buffered(&self, topic: TopicId, cx: &Cx<'_>) -> bool {
         let perhaps = self.perhaps(topic, cx).map(|(start, _)| start);
         [self.start(topic), perhaps].contains(&Some(Start::Buffered))
-    }
-
-    /// The sequence number of the stream's first retained packet, if any.
-    pub(crate) fn kept_from(&self, id: &StreamId) -> Option<Sequence> {
-        let stream = self.streams.get(id)?;
-        let from = stream.kept_from(self.round);
-        (from < stream.newest.end).then_some(Sequence(from))
     }
 
     /// Announces retained packets to new subscribers, and limits the memory that these packets use.

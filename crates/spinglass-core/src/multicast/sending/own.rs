@@ -59,23 +59,9 @@ impl Multicast {
         }
     }
 
-    /// The ids of the topics on which this member has published.
-    pub(crate) fn own_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
-        let idle = self.idle.iter().flat_map(|idle| idle.positions.after(None));
-        let idle = idle.filter(|(id, _)| id.sender == self.own).map(|(id, _)| id.topic);
-        self.sent_topics().chain(idle)
-    }
-
     /// The published topics for which this member still holds packets, or has messages waiting.
     pub(crate) fn sent_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
         self.senders.keys().copied()
-    }
-
-    /// Whether this member has published on a topic.
-    pub(crate) fn has_published(&self, topic: TopicId) -> bool {
-        let is_used =
-            |it| self.senders.contains_key(&it) || self.position(&self.own_id(it)).is_some();
-        is_used(topic.plain()) || is_used(topic.for_all())
     }
 
     fn own_stream(&self, topic: TopicId) -> Option<&Stream> {

@@ -19,7 +19,7 @@ use crate::wire::table::row::{Kind, TableRow, UnverifiedRow, Version};
 use crate::wire::{Malformed, Put, Reader};
 
 /// Maximum number of proven equivocators listed in one frame: 128 bytes beside a digest.
-pub const PROVEN_MAX: usize = 8;
+pub(crate) const PROVEN_MAX: usize = 8;
 /// The maximum size in bytes of a frame that lists proven equivocators.
 pub(crate) const PROVEN_BYTES_MAX: usize = FRAME_HEADER_BYTES + 1 + 16 * PROVEN_MAX;
 

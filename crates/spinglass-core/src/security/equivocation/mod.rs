@@ -30,8 +30,9 @@ mod exhibit;
 use alloc::collections::{BTreeMap, VecDeque};
 use alloc::vec::Vec;
 
+pub use exhibit::Proven;
 pub(crate) use exhibit::{Body, Exhibit, PROVEN_BYTES_MAX};
-pub use exhibit::{ExhibitRef, PROVEN_MAX, Proven};
+pub(crate) use exhibit::{ExhibitRef, PROVEN_MAX};
 
 use crate::budget::take_one;
 use crate::event::Offence;
@@ -41,7 +42,7 @@ use crate::id::MemberId;
 ///
 /// When full, the oldest is forgotten, and its member is accepted again until it is proven again:
 /// room for a third of a group of 3,000, in 2.5 MB at 1,200 bytes a datagram.
-pub const PROOFS_MAX: usize = 1024;
+pub(crate) const PROOFS_MAX: usize = 1024;
 /// Maximum number of equivocation proof halves kept until their other half, which is sent right
 /// after, arrives. When full, the oldest is evicted.
 const HALVES_MAX: usize = 256;

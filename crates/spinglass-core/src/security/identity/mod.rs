@@ -27,7 +27,7 @@ use crate::security::crypto::{Crypto, Hash, PublicKey};
 use crate::wire::{Malformed, Put, Reader};
 
 pub(crate) use name::is_segment;
-pub use name::{DOMAIN_BYTES_MAX, NameError, SPIFFE_BYTES_MAX, Scope, SpiffeId, TrustDomain};
+pub use name::{DOMAIN_BYTES_MAX, NameError, Scope, SpiffeId, TrustDomain};
 pub use refusal::Refusal;
 
 /// Maximum number of certificates in a chain: the member's own plus the intermediate CAs', not
@@ -38,7 +38,7 @@ pub const CHAIN_CERTIFICATES_MAX: usize = 5;
 pub const CHAIN_BYTES_MAX: usize = 8192;
 /// The tolerated clock skew between a member and its certificate authority, in seconds. Table rows
 /// may be dated ahead by the same amount.
-pub const CLOCK_SKEW_S: u64 = 60;
+pub(crate) const CLOCK_SKEW_S: u64 = 60;
 
 /// An unverified chain of certificates, in DER: the member's first, then certifiers in any order.
 /// The root may be among them, and is ignored.

@@ -13,7 +13,7 @@ const SCHEME: &str = "spiffe://";
 /// encoded with a one-byte length prefix.
 pub const DOMAIN_BYTES_MAX: usize = 100;
 /// The longest name of a member, in bytes: scheme, trust domain, zone, slash, node.
-pub const SPIFFE_BYTES_MAX: usize =
+pub(crate) const SPIFFE_BYTES_MAX: usize =
     SCHEME.len() + DOMAIN_BYTES_MAX + REGION_BYTES_MAX + 1 + NAME_BYTES_MAX;
 /// Asserts that the length of any SPIFFE ID fits in its one-byte length prefix.
 const _: () = assert!(SPIFFE_BYTES_MAX <= u8::MAX as usize);

@@ -26,7 +26,8 @@ use crate::security::identity::SpiffeId;
 use crate::wire::{Malformed, Put, Reader};
 
 pub use action::{Action, ActionPattern};
-pub use pattern::{NamePattern, PATTERN_BYTES_MAX, TopicPattern, WordPattern, ZonePattern};
+pub use pattern::{NamePattern, PATTERN_BYTES_MAX};
+pub(crate) use pattern::{TopicPattern, WordPattern};
 pub use strict::OverriddenDeny;
 
 /// Maximum number of rules in a policy.
@@ -34,7 +35,7 @@ pub const RULES_MAX: usize = 256;
 /// Maximum number of names, and of actions, in a rule.
 pub const PATTERNS_MAX: usize = 32;
 /// Maximum bytes of an encoded policy.
-pub const POLICY_BYTES_MAX: usize = 16_384;
+pub(crate) const POLICY_BYTES_MAX: usize = 16_384;
 
 /// The version byte that begins an encoded access policy.
 const VERSION: u8 = 1;

@@ -155,7 +155,7 @@ impl ZonePattern {
 
     /// Whether the pattern matches this zone.
     #[must_use]
-    pub fn matches(&self, zone: &ZonePath) -> bool {
+    pub(crate) fn matches(&self, zone: &ZonePath) -> bool {
         matches(self.names(), zone.names(), 0)
     }
 
@@ -201,7 +201,7 @@ impl TopicPattern {
 
     /// Whether the pattern matches this topic.
     #[must_use]
-    pub fn matches(&self, topic: &str) -> bool {
+    pub(crate) fn matches(&self, topic: &str) -> bool {
         let (pattern, topic) = without_right(&self.0, topic);
         let is_skipped = skips_internal(pattern) && topic.starts_with(INNER);
         !is_skipped && matches(levels(pattern), topic.split('/'), 0)
@@ -269,7 +269,7 @@ impl WordPattern {
 
     /// Whether the pattern matches this attribute, function or front end name.
     #[must_use]
-    pub fn matches(&self, word: &str) -> bool {
+    pub(crate) fn matches(&self, word: &str) -> bool {
         match self.0.strip_suffix('*') {
             Some(front) => word.starts_with(front),
             None => word == &*self.0,

@@ -43,7 +43,8 @@ use core::net::SocketAddr;
 
 use bytes::Bytes;
 
-pub use crate::wire::table::object::{ASK_PIECES_MAX, Ask, PieceRef, parse_name};
+pub(crate) use crate::wire::table::object::{ASK_PIECES_MAX, parse_name};
+pub use crate::wire::table::object::{Ask, PieceRef};
 pub use crate::wire::table::object_name::{OBJECT_BYTES_MAX, ObjectName, PIECE_BYTES};
 pub use tree::{Tree, verify};
 
@@ -314,12 +315,6 @@ impl Objects {
     #[must_use]
     pub const fn revision(&self) -> u64 {
         self.revision
-    }
-
-    /// Returns the total size, in bytes, of the stored objects and their Merkle trees.
-    #[must_use]
-    pub const fn held_bytes(&self) -> usize {
-        self.store.bytes()
     }
 
     /// Panics if the object store, a download or an upload queue is inconsistent or over its limit.

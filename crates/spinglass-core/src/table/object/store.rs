@@ -91,10 +91,6 @@ impl Store {
         }
     }
 
-    pub(crate) const fn bytes(&self) -> usize {
-        self.bytes
-    }
-
     pub(crate) fn check_invariants(&self) {
         let sum: usize = self.held.values().map(Held::cost).sum();
         assert!(sum == self.bytes, "an account that does not fit the objects");

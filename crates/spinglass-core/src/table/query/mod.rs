@@ -43,8 +43,7 @@ use core::time::Duration;
 use spinglass_summary::Query;
 
 pub use crate::wire::table::query::{
-    ANSWER_BYTES_MAX, Ask, FETCH_MAX, Fetch, Message, PIECE_BYTES_MAX, PIECES_MAX, Piece,
-    SQL_BYTES_MAX, WITHIN_MAX,
+    ANSWER_BYTES_MAX, Ask, Fetch, Message, PIECE_BYTES_MAX, Piece, SQL_BYTES_MAX, WITHIN_MAX,
 };
 pub use question::{Answer, AskError, Outcome, Question, QuestionId};
 pub use report::{Found, Reach, Report};
@@ -515,7 +514,7 @@ impl Queries {
 
     /// Panics if too many queries or subqueries are in progress, or a finished query is still
     /// tracked. For tests and simulators.
-    pub fn check_invariants(&self) {
+    pub(crate) fn check_invariants(&self) {
         assert!(self.searches.len() <= OWN_MAX + OTHERS_MAX);
         for search in self.searches.values() {
             assert!(search.subqueries.len() <= SUBQUERIES_MAX && !search.is_done());

@@ -23,9 +23,9 @@ use crate::wire::{Malformed, Put as _, Reader};
 /// The size of a frame's header, in bytes.
 pub const FRAME_HEADER_BYTES: usize = 3;
 /// Maximum number of topic ids in one request to resolve ids to topic names.
-pub const WHAT_TOPIC_MAX: usize = 16;
+pub(crate) const WHAT_TOPIC_MAX: usize = 16;
 /// Maximum number of member ids in one request for those members' signed records or certificates.
-pub const WHO_IS_MAX: usize = 16;
+pub(crate) const WHO_IS_MAX: usize = 16;
 
 // --- frames whose bodies are written in place, at the moment of sending
 

@@ -19,7 +19,7 @@ use crate::zone::ZonePath;
 
 /// Maximum number of signed failure reports in a removal verdict: one for each hash ring that
 /// assigns an observer.
-pub const ACCUSATIONS_MAX: usize = OBSERVERS_MAX as usize;
+pub(crate) const ACCUSATIONS_MAX: usize = OBSERVERS_MAX as usize;
 
 /// The domain separation prefix for signatures of failure reports.
 const SIGNING_DOMAIN: &[u8] = b"spinglass accusation 1";
@@ -80,7 +80,7 @@ impl Verdict {
     }
 
     /// Appends the wire encoding of the accused agent's identity and the accusations to `buffer`.
-    pub fn encode(&self, buffer: &mut Vec<u8>) {
+    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_text(self.zone.as_str());
         buffer.put_u64(self.subject.0);
         buffer.put_varint(self.incarnation.0);

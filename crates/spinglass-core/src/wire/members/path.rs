@@ -66,7 +66,7 @@ impl PathQuestion {
     }
 
     /// Appends the encoded request to `buffer`, padded with zeros to its fixed size.
-    pub fn encode(&self, buffer: &mut Vec<u8>) {
+    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
         let end = buffer.len() + self.task.bytes();
         let kind = match self.task {
             Task::Look => 0,
@@ -110,7 +110,7 @@ impl PathAnswer {
     }
 
     /// Appends the encoded reachability reply to `buffer`.
-    pub fn encode(&self, buffer: &mut Vec<u8>) {
+    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put_u8(u8::from(self.is_try));
         buffer.put_u64(self.number);
         buffer.put_address(self.address);

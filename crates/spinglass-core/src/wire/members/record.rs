@@ -16,7 +16,7 @@ pub(crate) const RECORDS_PER_DATAGRAM: usize = 5;
 
 /// The maximum size of a member record in bytes: key 32, incarnation 8, salt 16, generation 4,
 /// address 19, region 1 + 64, certificate 1 + 16, signature 64.
-pub const RECORD_BYTES_MAX: usize = 161 + REGION_BYTES_MAX;
+pub(crate) const RECORD_BYTES_MAX: usize = 161 + REGION_BYTES_MAX;
 
 /// The domain separation prefix for signatures of member records.
 const SIGNING_DOMAIN: &[u8] = b"spinglass member v1";
@@ -168,7 +168,7 @@ impl UnverifiedRecord {
 
     /// Whether this record equals a record that was verified before, signature included.
     #[must_use]
-    pub fn equals(&self, known: &MemberRecord) -> bool {
+    pub(crate) fn equals(&self, known: &MemberRecord) -> bool {
         self.0 == *known
     }
 

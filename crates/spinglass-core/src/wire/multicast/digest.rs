@@ -29,7 +29,7 @@ use crate::wire::{Malformed, Put, Reader};
 
 /// Maximum number of sequence ranges in one digest entry or repair request; further ones wait for
 /// the next.
-pub const RANGES_MAX: usize = 64;
+pub(crate) const RANGES_MAX: usize = 64;
 /// Maximum encoded size of a digest entry, without its ranges of missing packets.
 pub(crate) const ENTRY_BYTES_MAX: usize = 32 + 10 + 10 + 1 + 1 + 4 + 3 + 1 + 1;
 /// The number of a stream's newest packets from which a gossip digest picks one to fingerprint,

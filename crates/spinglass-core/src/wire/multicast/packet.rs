@@ -20,7 +20,7 @@ use crate::wire::{Malformed, Put, Reader};
 /// The size of a packet's header, in bytes.
 pub const LEAF_HEADER_BYTES: usize = 49;
 /// Packets that one signature covers at most.
-pub const BURST_PACKETS_MAX: usize = 128;
+pub(crate) const BURST_PACKETS_MAX: usize = 128;
 /// The value of a packet header's `first` offset when no message starts in the packet.
 pub const NO_FIRST: u16 = u16::MAX;
 
@@ -29,7 +29,7 @@ pub(crate) const HASH_BYTES: usize = 16;
 
 /// Bytes that the Merkle proof and signature add to each packet of a burst of `count` packets.
 #[must_use]
-pub const fn proof_bytes(count: usize) -> usize {
+pub(crate) const fn proof_bytes(count: usize) -> usize {
     depth(count) * HASH_BYTES + SIGNATURE_BYTES + 2
 }
 
@@ -148,7 +148,7 @@ impl<'a> PacketRef<'a> {
     }
 
     /// Appends the packet's wire encoding, including its Merkle proof and signature, to `buffer`.
-    pub fn encode(&self, buffer: &mut Vec<u8>) {
+    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
         buffer.put(self.bytes);
     }
 

@@ -109,7 +109,7 @@ impl TableDigest {
     }
 
     /// Appends the table digest's wire encoding to `buffer`.
-    pub fn encode(&self, buffer: &mut Vec<u8>) {
+    pub(crate) fn encode(&self, buffer: &mut Vec<u8>) {
         self.levels.iter().flatten().for_each(|part| buffer.put_u32(*part));
     }
 }

@@ -6,7 +6,7 @@ use super::object_name::ObjectName;
 use crate::wire::{Malformed, Put, Reader};
 
 /// Maximum number of object chunks in one request.
-pub const ASK_PIECES_MAX: usize = 64;
+pub(crate) const ASK_PIECES_MAX: usize = 64;
 pub(crate) const HASH_BYTES: usize = 16;
 
 /// A request for specific chunks (pieces) of an object, sent to an agent that holds it.
@@ -36,7 +36,7 @@ pub struct PieceRef<'a> {
 ///
 /// # Errors
 /// The body is not a name.
-pub fn parse_name(body: &[u8]) -> Result<ObjectName, Malformed> {
+pub(crate) fn parse_name(body: &[u8]) -> Result<ObjectName, Malformed> {
     let mut reader = Reader::new(body);
     let name = ObjectName::read(&mut reader)?;
     if reader.is_empty() { Ok(name) } else { Err(Malformed) }

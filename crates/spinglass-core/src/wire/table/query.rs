@@ -28,9 +28,9 @@ pub const ANSWER_BYTES_MAX: usize = 256 << 10;
 pub const PIECE_BYTES_MAX: usize = 900;
 /// Maximum number of fragments in a query response: enough for the largest response, even with
 /// small datagrams.
-pub const PIECES_MAX: u16 = 1024;
+pub(crate) const PIECES_MAX: u16 = 1024;
 /// Maximum number of query response fragments that one `Fetch` message may request.
-pub const FETCH_MAX: usize = 16;
+pub(crate) const FETCH_MAX: usize = 16;
 
 /// The wire type codes of the four frames of the fleet query protocol.
 pub(crate) const ASK: u8 = 20;

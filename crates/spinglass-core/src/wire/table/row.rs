@@ -25,7 +25,7 @@ use crate::zone::ZonePath;
 
 /// Maximum size of a signed table row, in bytes. With framing, encryption overhead and the sender's
 /// member record, it fits in a 1,200-byte datagram.
-pub const ROW_BYTES_MAX: usize = 900;
+pub(crate) const ROW_BYTES_MAX: usize = 900;
 /// Maximum size of a table row's attributes, in bytes. It leaves room for the other fields at their
 /// largest: kind 1, zone 65, key 32, version 20, time 8, flags 1, attribute count 2, signature 64.
 pub const ATTRIBUTE_BYTES_MAX: usize = ROW_BYTES_MAX - 193;

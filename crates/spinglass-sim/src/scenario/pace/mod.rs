@@ -126,9 +126,9 @@ pub enum Claim {
 }
 
 /// Seconds after which some members are cut off.
-pub const CUT_AFTER_SECONDS: f64 = 5.0;
+pub(crate) const CUT_AFTER_SECONDS: f64 = 5.0;
 /// Seconds for which members stay cut off.
-pub const CUT_SECONDS: f64 = 10.0;
+pub(crate) const CUT_SECONDS: f64 = 10.0;
 
 /// A period during which all simulated CPUs are slowed down.
 #[derive(Debug, Clone, Copy, Serialize)]
