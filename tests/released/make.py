@@ -1,8 +1,8 @@
-"""Makes the stored files and the datagrams of a release, by running its program.
+"""Makes the stored files of a release, by running its program.
 
     unshare -n python3 tests/released/make.py PROGRAM
 
-It runs as root, for the capture, in a network of its own. Keys and certificates are for tests only.
+It runs as root, in a network of its own. Keys and certificates are for tests only.
 """
 
 import atexit
@@ -10,8 +10,6 @@ import json
 import os
 import pathlib
 import shutil
-import socket
-import struct
 import subprocess
 import sys
 import tempfile
@@ -101,53 +99,8 @@ def wait_for(what, holds):
     sys.exit(f"not within 30 s: {what}")
 
 
-class Capture:
-    """Writes the datagrams of loopback to a file in pcap's format, without Ethernet's headers."""
-
-    def __init__(self, path):
-        self.socket = socket.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(0x0800))
-        self.socket.setsockopt(263, 15, 1)  # PACKET_VNET_HDR: tells how a burst is segmented.
-        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 32 << 20)
-        self.socket.bind(("lo", 0))
-        self.socket.settimeout(0.2)
-        self.out = open(path, "wb")
-        self.out.write(struct.pack("<IHHiIII", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 101))
-        self.is_over = False
-        self.thread = threading.Thread(target=self.read, daemon=True)
-        self.thread.start()
-
-    def read(self):
-        while not self.is_over:
-            try:
-                packet, (_, _, kind, _, _) = self.socket.recvfrom(1 << 18)
-            except TimeoutError:
-                continue
-            now = time.time()
-            segment = struct.unpack_from("<H", packet, 4)[0]
-            ip = packet[10 + 14:]
-            # Loopback shows each packet twice: as it leaves, and as it arrives.
-            if kind == socket.PACKET_OUTGOING or ip[9] != socket.IPPROTO_UDP:
-                continue
-            header, contents = ip[:28], ip[28:struct.unpack_from(">H", ip, 2)[0]]
-            step = segment or len(contents) or 1
-            for at in range(0, len(contents), step):
-                part = contents[at:at + step]
-                ip_length = struct.pack(">H", 28 + len(part))
-                udp_length = struct.pack(">H", 8 + len(part))
-                head = header[:2] + ip_length + header[4:24] + udp_length + b"\0\0"
-                size = len(head) + len(part)
-                when = (int(now), int(now % 1 * 1e6))
-                self.out.write(struct.pack("<IIII", *when, size, size) + head + part)
-
-    def stop(self):
-        self.is_over = True
-        self.thread.join()
-        self.out.close()
-
-
-def fleet(folder, papers, capture, recording):
+def fleet(folder, papers, recording):
     """Three agents do everything that members do with each other."""
-    capture = Capture(capture)
     first = Agent(folder, "n1", "/usa", 7710, papers("n1"))
     more = ["--record", str(recording)] if recording else []
     second = Agent(folder, "n2", "/usa", 7720, papers("n2"), more)
@@ -175,7 +128,7 @@ def fleet(folder, papers, capture, recording):
     wait_for("the object's name arrives", lambda: second.command("table", "get", "doc", "--of", "n1"))
     second.command("table", "get", "doc", "--of", "n1", "--to", "copy")
     second.command("query", "SELECT id, load FROM hosts ORDER BY load")
-    return agents, capture
+    return agents
 
 
 def stored(folder):
@@ -209,9 +162,8 @@ def main():
     stored(folder)
 
     group = lambda _: ["--group-key", "group.key"]
-    agents, capture = fleet(folder, group, HERE / "plain.pcap", folder / "recording")
+    agents = fleet(folder, group, folder / "recording")
     time.sleep(6)  # The agents store the addresses of those that they know.
-    capture.stop()
     for name in ("n2.state", "n2.state.peers"):
         shutil.copy(folder / name, keep / name.removeprefix("n2."))
     (keep / "n2.id").write_text(agents[1].id + "\n")
@@ -223,13 +175,12 @@ def main():
                            "--policy", "policy.toml", *(group(name) if name != "n3" else [])]
     for state in folder.glob("*.state*"):
         state.unlink()
-    agents, capture = fleet(folder, papers, HERE / "certified.pcap", None)
+    agents = fleet(folder, papers, None)
     agents[0].command("keys", "rotate")
     epoch = lambda agent: agent.command("keys", "show")
     wait_for("all agents have the next key", lambda: {*map(epoch, agents)} == {"epoch 1"})
     agents[0].command("respond", "revoke", "usa/revoked.crl")
     time.sleep(3)
-    capture.stop()
     for agent in agents:
         agent.stop()
 

@@ -10,8 +10,7 @@ use crate::types::iso_8601;
 /// A topic without publishers, subscribed to only for membership events. One of the store's topics
 /// is named to share its id prefix, so that advertising both does not enlarge a member's table row.
 const TOPIC: &str = "&events";
-/// The `tracing` target of membership log lines. It stays as in earlier releases, because operators
-/// filter by it.
+/// The `tracing` target of membership log lines. Operators filter by it, so it must not change.
 const LOG_TARGET: &str = "spinglass_doors::events";
 
 /// A membership event for logs and clients: a member came up, went down or misbehaved.

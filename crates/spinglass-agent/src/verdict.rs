@@ -1,6 +1,6 @@
 //! The verdict on an agent and its fleet, which `status`, `doctor`, HTTP and the console all show.
 //!
-//! [`Verdict::of`] is a pure function, so that commands can also apply it to older agents.
+//! [`Verdict::of`] is a pure function, so that commands can apply it to an agent's report.
 
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -1,7 +1,5 @@
 //! The program `spinglass`: the agent, the commands that use it, and the demo.
 //!
-//! The public modules are re-exports, which keep the paths of earlier versions.
-//!
 //! Exit codes: 0 all is well; 1 it failed, or what it checks does not hold; 2 wrong usage; 130
 //! interrupted.
 

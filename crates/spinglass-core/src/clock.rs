@@ -7,7 +7,7 @@
 //!
 //! ```text
 //!  a ── probe 17 ────────────▶ b
-//!  a ◀── answer 17, time 17: 12:00:05 ── b     exact; members of older versions send no time
+//!  a ◀── answer 17, time 17: 12:00:05 ── b     exact
 //!  a ◀── a row that b issued at 12:00:05 ───   it was 12:00:05 there, or is later by now
 //! ```
 //!

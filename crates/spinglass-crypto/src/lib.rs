@@ -388,8 +388,7 @@ mod tests {
         assert_eq!(tag(crypto.spare.as_ref().unwrap()), blank);
     }
 
-    /// Agents of release 0.1.0 encrypt with aws-lc-rs, so this build must produce identical
-    /// ciphertexts.
+    /// The wire format names standard ciphers, which any library must be able to open.
     #[test]
     fn ciphertexts_match_those_of_an_independent_library() {
         use aws_lc_rs::aead as other;

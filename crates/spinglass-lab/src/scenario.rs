@@ -20,12 +20,10 @@ use crate::experiment::{Experiment, SettingError};
 
 /// Names and files of all built-in scenarios.
 pub fn built_in() -> impl Iterator<Item = (&'static str, &'static str)> {
-    BUILT_IN.into_iter().chain([("adhoc", include_str!("../scenarios/adhoc.toml"))])
+    BUILT_IN.into_iter()
 }
 
-/// The subset of [`built_in`] scenarios that release 0.1.0 shipped. It cannot grow, because the
-/// array's length is part of its public type.
-pub(crate) const BUILT_IN: [(&str, &str); 12] = [
+const BUILT_IN: [(&str, &str); 13] = [
     ("figure1", include_str!("../scenarios/figure1.toml")),
     ("figure3", include_str!("../scenarios/figure3.toml")),
     ("micropartitions", include_str!("../scenarios/micropartitions.toml")),
@@ -38,6 +36,7 @@ pub(crate) const BUILT_IN: [(&str, &str); 12] = [
     ("ratings", include_str!("../scenarios/ratings.toml")),
     ("scaling", include_str!("../scenarios/scaling.toml")),
     ("troubles", include_str!("../scenarios/troubles.toml")),
+    ("adhoc", include_str!("../scenarios/adhoc.toml")),
 ];
 
 /// Selects between the full version of an experiment and a small, quick one.

@@ -10,12 +10,9 @@ use spinglass::env;
 
 use crate::host::{File, Host};
 use crate::native::Outgoing;
+use crate::protocol::limits::FAN_OUT_MAX;
 use crate::state::Link;
 use crate::{Delivery, Message, Refusal, Rights, SubscribeOptions};
-
-/// The number of deliveries to subscribers after which a batch of one client's packets counts as
-/// full.
-pub(super) const FAN_OUT_MAX: usize = 16_384;
 
 /// A publisher with at most this many unsent bytes is exempt from backpressure, unless the outbox
 /// exceeds `SHARED_BYTES_MAX`.

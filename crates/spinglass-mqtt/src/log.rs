@@ -96,8 +96,8 @@ pub(super) fn parse<R: Format>(file: &[u8]) -> Option<(Vec<R>, bool)> {
     Some((parsed, is_damaged))
 }
 
-/// Reads records of version 1: `length u32, its complement, hash u64, body`. A truncated last record
-/// does not count as damage.
+/// Reads records of version 1: `length u32, its complement, hash u64, body`. A truncated last
+/// record does not count as damage.
 pub(super) fn parse_v1<R: Codec>(bytes: &[u8]) -> (Vec<R>, bool) {
     let (mut reader, mut records, mut is_damaged) = (Reader::new(bytes), Vec::new(), false);
     while let (Ok(length), Ok(inverse), Ok(hash)) = (reader.u32(), reader.u32(), reader.u64()) {

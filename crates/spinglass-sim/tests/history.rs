@@ -602,7 +602,7 @@ fn a_publisher_serves_from_its_history_only_what_the_rules_let_a_member_read() {
 }
 
 #[test]
-fn idle_members_send_few_digests_unless_one_of_them_has_no_history() {
+fn idle_members_send_few_digests_only_if_they_keep_histories() {
     let digests = |with_history: usize| {
         let mut world = World::new(Setup::new(4, Config::lan(), 1), Network::default());
         let topic = world.topic("orders");
@@ -614,6 +614,31 @@ fn idle_members_send_few_digests_unless_one_of_them_has_no_history() {
         });
         after - before
     };
-    let (quiet, mixed) = (digests(4), digests(3));
-    assert!(quiet <= 13 && mixed >= 590, "{quiet} and {mixed} a minute");
+    let (with, without) = (digests(4), digests(0));
+    assert!(with <= 13 && without >= 590, "{with} and {without} a minute");
+}
+
+/// A member that announces no history is how one older than 0.1.4 looks.
+#[test]
+fn an_outdated_member_is_refused_until_it_restarts_upgraded() {
+    const OLD: usize = 3;
+    let mut world = World::new(Setup::new(4, Config::lan(), 1), Network::default());
+    let mut inboxes = Inboxes::default();
+    for member in 0..OLD {
+        world.keep_history(member, BYTES, AGE);
+    }
+    world.run(120 * S, &mut inboxes);
+    for member in 0..OLD {
+        let node = world.node(member).unwrap();
+        assert_eq!((node.member_count(), node.outdated_members().count()), (3, 1));
+    }
+
+    world.crash(OLD);
+    world.restart(OLD);
+    world.keep_history(OLD, BYTES, AGE);
+    world.run(120 * S, &mut inboxes);
+    for member in 0..=OLD {
+        let node = world.node(member).unwrap();
+        assert_eq!((node.member_count(), node.outdated_members().count()), (4, 0));
+    }
 }

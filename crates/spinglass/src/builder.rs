@@ -34,9 +34,10 @@ impl Node {
 impl Builder {
     // --- address
 
-    /// Sets the UDP address to bind. Default: 127.0.0.1 at any port, or at [`PORT`](spinglass_node::defaults::PORT) if
-    /// that is a [seed](Self::seeds) and free, held temporarily as with [`borrow`](Self::borrow).
-    /// A member with a key leaves that default for the network if its fleet has other machines.
+    /// Sets the UDP address to bind. Default: 127.0.0.1 at any port, or at
+    /// [`PORT`](spinglass_node::defaults::PORT) if that is a [seed](Self::seeds) and free, held
+    /// temporarily as with [`borrow`](Self::borrow). A member with a key leaves that default for
+    /// the network if its fleet has other machines.
     pub const fn bind(mut self, address: SocketAddr) -> Self {
         self.settings.bind = address;
         (self.settings.is_bound, self.settings.is_borrowed) = (true, false);

@@ -117,7 +117,6 @@ impl Directives {
     }
 
     /// Whether a long list of revocations was given so lately that others may still fetch it.
-    /// Agents of 0.1.3 pass a new key on meanwhile.
     async fn has_fresh_list(&self) -> bool {
         let has_fresh = self.inspect(|node| {
             let now = NodeStatus::of(node, None).wall();

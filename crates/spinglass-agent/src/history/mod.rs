@@ -278,7 +278,8 @@ impl Watcher {
         let now = env::wall();
         match event {
             Event::MemberUp(member) => {
-                if self.restarted.take() != Some(member.id) {
+                let has_restarted = self.restarted.take() == Some(member.id);
+                if !has_restarted {
                     let who = self.machine(member.id, &member.region);
                     let is_new = self.is_settled() || self.is_later(member.incarnation);
                     log.on_up(now, who, is_new);

@@ -22,8 +22,7 @@ const MODE: u32 = 0o600;
 struct Content {
     format: u32,
     services: Vec<SavedService>,
-    /// The drain flags and TTL reports of instances. Earlier releases ignore this field and
-    /// `files`.
+    /// The drain flags and TTL reports of instances.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     marks: Vec<SavedMarks>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]

@@ -173,7 +173,7 @@ pub(super) async fn issue(
         Ok(Answer::UnsavedDirectives(Some(warning))) => eprintln!("spinglass: {}", plain(&warning)),
         _ => eprintln!(
             "spinglass: the agent does not confirm that it has saved the directive, so a restart \
-             of the whole fleet may forget it: agents up to version 0.1.3 save none"
+             of the whole fleet may forget it"
         ),
     }
     Ok(Verdict::Good)

@@ -88,7 +88,7 @@ pub(crate) enum Request {
     Place,
     /// Subscribe to topics, and stream their events on this connection.
     Subscribe(SubscribeOptions),
-    /// Subscribe with options that older agents would ignore.
+    /// Subscribe from a point in the past.
     SubscribeFrom(SubscribeOptions),
     /// Publish the messages that the client goes on to send on this connection.
     Publish(Publication),
@@ -374,8 +374,7 @@ pub(crate) struct AgentInfo {
     /// The number of long-lived client connections, such as those of `send` and `recv`, that are
     /// open on the agent's socket.
     pub(crate) streams: usize,
-    /// The agent's maximum datagram size in bytes (`--datagram`), if it is set. Older agents do not
-    /// report it.
+    /// The agent's maximum datagram size in bytes (`--datagram`), if it is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) datagram: Option<usize>,
 }
@@ -512,9 +511,8 @@ impl Answer {
     pub(crate) fn parse(line: &[u8]) -> serde_json::Result<Self> {
         Ok(match serde_json::from_slice(line)? {
             Self::Error(error) if error.starts_with(UNKNOWN_REQUEST) => Self::Failure(
-                Code::Unsupported.with(
-                    "the agent is of an older release, which cannot do this: upgrade and restart it",
-                ),
+                Code::Unsupported
+                    .with("the agent is too old for this command: upgrade and restart it"),
             ),
             answer => answer,
         })
@@ -581,9 +579,7 @@ pub(crate) struct StoreStatus {
     pub(crate) members: usize,
     pub(crate) keepers: usize,
     pub(crate) durable_keepers: usize,
-    /// The number of distinct machines that host voting replicas (keepers); 0 if an older agent
-    /// does not report it.
-    #[serde(default)]
+    /// The number of distinct machines that host voting replicas (keepers).
     pub(crate) machines: usize,
     /// The ids of the voting replicas (keepers) that are unresponsive or do not acknowledge writes.
     #[serde(default)]

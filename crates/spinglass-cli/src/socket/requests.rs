@@ -18,8 +18,7 @@ pub(crate) struct Call {
     pub(crate) headers: Vec<(String, Wire)>,
     pub(crate) payload: Hex,
     pub(crate) timeout: Duration,
-    /// Whether the user gave no timeout, so that the agent may choose one. Older agents ignore this
-    /// and use `timeout`.
+    /// Whether the user gave no timeout, so that the agent may choose one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_default_timeout: bool,
     pub(crate) retry: bool,

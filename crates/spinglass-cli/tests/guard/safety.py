@@ -58,7 +58,7 @@ def a_second_guard_is_refused(machine: Machine) -> None:
 
 def restarts_count_nothing_twice(machine: Machine) -> None:
     machine.guard.terminate()
-    machine.guard.wait()
+    assert machine.guard.wait() == 0
     machine.start_guard()
     wait_for_all([machine], CLIENT)
     machine.agent.process.kill()

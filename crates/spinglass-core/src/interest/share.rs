@@ -43,8 +43,7 @@ impl Rating {
     /// The sampling fraction that selects no messages.
     pub const NONE: Self = Self(0);
     /// A passive subscription, which receives all messages but does not count as subscriber
-    /// [`Demand`](crate::Demand) for the topic. Older releases treat it as skipping one packet in a
-    /// million, which retransmission then recovers.
+    /// [`Demand`](crate::Demand) for the topic.
     pub const PASSIVE: Self = Self(ONE - 1);
 
     /// Combines two subscribers' sampling fractions into one that covers both. The result is

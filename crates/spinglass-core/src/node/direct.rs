@@ -118,7 +118,7 @@ impl Node {
 
     /// Sends one datagram that the host authenticates, once its path has
     /// [capacity](Self::unsigned_room). An urgent one overtakes all but urgent packets. One above
-    /// the [limit](Self::unsigned_bytes_max) is dropped, and older releases ignore them all. The
+    /// the [limit](Self::unsigned_bytes_max) is dropped. The
     /// receiver needs this member's record, which only a small datagram can include.
     pub(crate) fn send_unsigned(
         &mut self,

@@ -69,7 +69,7 @@ impl Node {
             return;
         }
         let to = match behind {
-            // Without a `KeyProof`, which older members do not send, only a rotator's key counts.
+            // Without a `KeyProof`, only a rotator's key counts.
             Some(behind) if self.object_rng.index(2) == 0 => self.choose_rotator().or(Some(behind)),
             Some(behind) => Some(behind),
             None if directives.handshake.is_locked_out() => self.choose_acquaintance(),

@@ -41,13 +41,6 @@ impl Node {
         self.multicast.sent_since(from)
     }
 
-    /// Whether every member in the table, and in the zones that it lists, reads histories.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn all_read_histories(&self) -> bool {
-        self.table.all_read_histories()
-    }
-
     /// Whether a member of this region has just left, and taken its history with it.
     #[doc(hidden)]
     #[must_use]
@@ -113,7 +106,7 @@ impl Node {
             }
         }
         let period = now..now + 2 * self.config.get().table.round;
-        self.multicast.watch_zones(siblings, self.all_read_histories(), period);
+        self.multicast.watch_zones(siblings, self.table.all_read_histories(), period);
     }
 
     pub(super) fn on_zone_answer(&mut self, from: MemberId, now: Instant) {

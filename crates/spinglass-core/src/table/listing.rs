@@ -7,7 +7,7 @@
 //! ```
 //!
 //! Unlike a comparison, a listing shows the newcomer when it has all rows, spends nothing on
-//! members that have left, and has a budget of its own. Released members skip both frames.
+//! members that have left, and has a budget of its own.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;

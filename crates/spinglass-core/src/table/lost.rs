@@ -1,7 +1,7 @@
 //! Zones beside this agent's path that fell silent without leaving.
 //!
 //! An operator removes one for all agents by the tombstone of a function that is named after it.
-//! That spreads and is authorized like any function, also by released agents. The tombstone is
+//! That spreads and is authorized like any function. The tombstone is
 //! remembered for as long as a loss, so that an agent that has missed it cannot
 //! [bring the zone back](super::lost_exchange).
 

@@ -2,7 +2,7 @@
 //!
 //! A policy is the row of a function named `service.NAME`. So it is signed, needs the right to
 //! install, holds in a zone and below, and may lapse. Its text is no summary function: summaries
-//! ignore the row, and agents of 0.1.0 pass it on.
+//! ignore the row.
 
 use alloc::collections::BTreeMap;
 use alloc::string::String;

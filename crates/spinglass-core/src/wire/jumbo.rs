@@ -2,7 +2,6 @@
 //!
 //! Packets keep their size, and repairs travel in ordinary datagrams. So a member behind a smaller
 //! MTU can always get every packet. If a path shrinks, its lease ends within [`LEASE_ROUNDS`].
-//! Older members answer no probe.
 
 use alloc::collections::BTreeMap;
 use alloc::vec::Vec;

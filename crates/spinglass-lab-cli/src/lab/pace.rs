@@ -28,7 +28,7 @@ enum Said {
     Strained,
     /// Claim to keep up
     Calm,
-    /// Give no feedback, like members of 0.1.0
+    /// Give no feedback
     Nothing,
 }
 

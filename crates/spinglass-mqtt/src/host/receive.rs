@@ -10,8 +10,8 @@ use tokio::task::{consume_budget, yield_now};
 
 use super::{Host, RETAINED};
 use crate::alarms::Problem;
-use crate::client::FAN_OUT_MAX;
 use crate::native::{self, agent_id};
+use crate::protocol::limits::FAN_OUT_MAX;
 use crate::protocol::topic;
 use crate::protocol::wire::{ClientKey, Envelope, Heartbeat, Presence};
 

@@ -34,7 +34,7 @@ pub(crate) trait Codec: Sized {
 }
 
 /// Implements [`Codec`] for a struct. The order of the fields here is the format. One behind a
-/// semicolon is missing in version 0.1.3, so nothing may follow such a struct.
+/// semicolon is missing in files of 0.1.3, so nothing may follow such a struct.
 macro_rules! codec {
     ($name:ident { $($field:ident),* $(; $added:ident)? }) => {
         impl Codec for $name {

@@ -2,6 +2,10 @@
 
 use crate::PACKET_BYTES_MAX;
 
+/// The number of deliveries to subscribers after which a batch of one client's packets counts as
+/// full.
+pub(crate) const FAN_OUT_MAX: usize = 16_384;
+
 /// The configurable resource limits of one agent's MQTT broker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 #[non_exhaustive]

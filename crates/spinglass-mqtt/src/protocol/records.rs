@@ -202,7 +202,7 @@ pub(crate) struct Commit {
 }
 codec!(Commit { wall_ms, machine_ms, owed_age_ms, positions; extension });
 
-/// The fields of a commit that version 0.1.3 neither writes nor reads.
+/// The fields of a commit that files of 0.1.3 lack.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct CommitExtension {
     pub(crate) heads: Vec<(ClientKey, HeadExtension)>,

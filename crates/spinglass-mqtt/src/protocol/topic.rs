@@ -4,8 +4,8 @@ use std::borrow::Cow;
 
 /// The start of the topics on which mosquitto's bridges publish whether they are connected.
 const BRIDGES: &str = "$SYS/broker/connection/";
-/// The prefix that replaces `BRIDGES` in traffic between agents, since earlier releases drop the
-/// rest of a batch at its first `$SYS` topic.
+/// The prefix that replaces `BRIDGES` in traffic between agents, where `$SYS` topics are
+/// invalid.
 const BRIDGES_ON_WIRE: &str = "$BRG/broker/connection/";
 /// The maximum length in bytes of a topic name, a topic filter or a client id.
 pub(crate) const NAME_BYTES_MAX: usize = 255;

@@ -10,7 +10,7 @@ use super::codec::Codec;
 use super::wire::{ClientKey, MessageId, Stamp};
 
 /// The byte that starts a message batch's trailer, which lists the queue groups that its messages
-/// were dispatched to. No encoded message begins with it, so older agents stop parsing there.
+/// were dispatched to. No encoded message begins with it.
 const MARKER: u8 = 0xff;
 /// The group id that matches all queue groups, used while the publisher has not yet learned the
 /// groups of other regions.
@@ -92,8 +92,7 @@ impl Trailer {
         self.sealed_ms.encode(out);
     }
 
-    /// Returns `None` if the reader is not at a trailer. Version 0.1.2 sends none, and that of
-    /// 0.1.3 ends after the groups.
+    /// Returns `None` if the reader is not at a trailer.
     pub(crate) fn read(mut reader: Reader<'_>) -> Option<Self> {
         (reader.u8().ok()? == MARKER).then_some(())?;
         let served = Served(Codec::read(&mut reader).ok()?);

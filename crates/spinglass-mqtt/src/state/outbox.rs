@@ -49,13 +49,8 @@ impl Outbox {
 }
 
 impl State {
-    /// Queues a message for multicast to the other brokers, and returns its id. Passing `None` only
-    /// opens a batch, whose header shows older agents how many messages have been sent.
-    pub(super) fn broadcast(
-        &mut self,
-        envelope: Option<&Envelope>,
-        author: Option<Author>,
-    ) -> MessageId {
+    /// Queues a message for multicast to the other brokers, and returns its id.
+    pub(super) fn broadcast(&mut self, envelope: &Envelope, author: Option<Author>) -> MessageId {
         let is_isolated = self.agent_count() == 1 && self.outbox.bytes() > ISOLATED_BYTES_MAX;
         let is_multicast = !is_isolated && !self.peers.is_empty();
         let is_unfit = |it: &Open| it.bytes.len() >= BATCH_BYTES || it.is_multicast != is_multicast;
@@ -72,19 +67,17 @@ impl State {
             trailer: Trailer::default(),
         });
         let id = ((self.agent, self.run), sequence);
-        if let Some(envelope) = envelope {
-            envelope.encode(&mut open.bytes);
-            open.is_acknowledged |= envelope.message.qos > 0;
-            let (topic, trailer) = (&envelope.message.topic, &mut open.trailer);
-            trailer.served.add(sequence, self.rules.queue_groups(topic).as_deref());
-            trailer.add_author(author);
-            if let Some(author) = author {
-                let last = self.publishers.last_message(author.client);
-                trailer.after.extend(last.map(|it| it.1).filter(|(run, _)| *run != id.0));
-                self.publishers.admit(author, topic, id, &self.clock);
-            }
-            outbox.sequence += 1;
+        envelope.encode(&mut open.bytes);
+        open.is_acknowledged |= envelope.message.qos > 0;
+        let (topic, trailer) = (&envelope.message.topic, &mut open.trailer);
+        trailer.served.add(sequence, self.rules.queue_groups(topic).as_deref());
+        trailer.add_author(author);
+        if let Some(author) = author {
+            let last = self.publishers.last_message(author.client);
+            trailer.after.extend(last.map(|it| it.1).filter(|(run, _)| *run != id.0));
+            self.publishers.admit(author, topic, id, &self.clock);
         }
+        outbox.sequence += 1;
         if is_multicast {
             outbox.added += (open.bytes.len() - before.unwrap_or(0)) as u64;
         }

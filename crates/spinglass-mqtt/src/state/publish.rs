@@ -150,7 +150,7 @@ impl State {
         }
         let envelope = Envelope { version, ..Envelope::new(message, self.clock.wall_ms()) };
         self.stats.received += 1;
-        let id = self.broadcast(Some(&envelope), author);
+        let id = self.broadcast(&envelope, author);
         self.accept(&envelope, Origin { author, ..Origin::local(Some(link.client), Some(id)) });
         self.bound_queues();
         Ok(Some(envelope))

@@ -87,7 +87,7 @@ impl Session {
         (self.info.id, self.info.user, self.rights) = (head.id, head.user, head.rights);
         (self.epoch, self.filters, self.ahead) = (head.epoch, head.filters, head.ahead);
         (self.was_restored, self.info.connected) = (head.was_restored, head.closed_ms.is_none());
-        // An extension follows, except from version 0.1.3.
+        // An extension follows, except in files of 0.1.3.
         let (created, connected, subscribed) = (head.lineage.created, head.epoch, head.epoch);
         self.stamps = Stamps { created, connected, subscribed, unsubscribed: 0 };
         self.standing = Standing::Unverified;

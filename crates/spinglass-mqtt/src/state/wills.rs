@@ -48,8 +48,8 @@ impl State {
         client: Option<ClientKey>,
         author: Option<Author>,
     ) {
-        let id = (self.outbox.bytes() < 2 * OUTBOX_BYTES_MAX)
-            .then(|| self.broadcast(Some(&will), author));
+        let id =
+            (self.outbox.bytes() < 2 * OUTBOX_BYTES_MAX).then(|| self.broadcast(&will, author));
         if id.is_none() {
             self.problems.insert(Problem::WillLost, will.message.topic.to_string());
         }

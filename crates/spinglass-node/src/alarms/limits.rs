@@ -9,8 +9,7 @@ use crate::env::{self, Instant};
 
 /// How long a limit alarm stays raised after its counter last increased.
 const RAISED_FOR: Duration = Duration::from_secs(60);
-/// The member count above which a region should be split. Agents of earlier releases hold at most
-/// this many table rows.
+/// The member count above which a region should be split.
 const LARGE_REGION: usize = 1024;
 const REGION_LARGE: &str = "region_large";
 const REGION_FULL: &str = "region_full";

@@ -70,8 +70,7 @@ pub struct Request {
 /// Why a call has no answer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CallError {
-    /// No connection could be opened, so nothing was sent. The member may run an older release
-    /// without connections.
+    /// No connection could be opened, so nothing was sent.
     Unavailable,
     /// The connection has ended, as after a restart. The request may have arrived.
     Reset,

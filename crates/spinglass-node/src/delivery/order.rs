@@ -58,8 +58,6 @@ pub(crate) struct Numbering {
     floor: u64,
     /// The last topic, and its level if it is ordered.
     last: Option<(TopicId, Option<u64>)>,
-    /// A revision of the table, and whether all members in it hide the header.
-    checked: Option<(u64, bool)>,
 }
 
 impl Numbering {
@@ -77,18 +75,7 @@ impl Numbering {
             None => self.floor,
         };
         let fits = draft.headers.encoded_bytes() + HEADER_BYTES_MAX <= HEADERS_BYTES_MAX;
-        if number > 0 && fits && self.is_hidden(node) {
-            with_count(draft, HEADER, number)
-        } else {
-            draft
-        }
-    }
-
-    /// Members of 0.1.3 and older would show the header to their applications.
-    fn is_hidden(&mut self, node: &CoreNode) -> bool {
-        let revision = node.table().revision();
-        self.checked.take_if(|(checked, _)| *checked != revision);
-        self.checked.get_or_insert_with(|| (revision, node.all_read_histories())).1
+        if number > 0 && fits { with_count(draft, HEADER, number) } else { draft }
     }
 
     pub(crate) fn count(&mut self) {

@@ -158,7 +158,7 @@ impl Reader {
             };
             match Arc::clone(&shared.connections).fetch(request, CALL_PATIENCE).await {
                 Ok(answer) => return Page::parse(&answer).ok(),
-                // The publisher runs 0.1.3.
+                // The publisher serves no history.
                 Err(CallError::Refused) if self.incarnation.is_none() => return None,
                 Err(_) => env::sleep(PAUSE * (1 << attempt.min(ATTEMPTS_UNANSWERED))).await,
             }

@@ -265,7 +265,7 @@ impl AddressMonitor {
     }
 
     /// After a period without incoming datagrams, asks peers which source address they see, and
-    /// advertises it. Released agents send all other traffic to the advertised address only.
+    /// advertises it. Members that have not heard from this one send to that address.
     async fn ask_others(&self, seen: &mut Observed, shared: &Shared, rng: &mut Prng) -> Option<()> {
         let datagrams = paths::received(shared).await?;
         seen.quiet = if datagrams == seen.datagrams { seen.quiet + 1 } else { 0 };

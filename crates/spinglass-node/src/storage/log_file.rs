@@ -39,7 +39,8 @@ impl LogFile {
         self.end
     }
 
-    /// Replaces the whole log with a [finished](records::finish_file) file, through the function `write`, which must be atomic.
+    /// Replaces the whole log with a [finished](records::finish_file) file, through the function
+    /// `write`, which must be atomic.
     pub fn replace(
         &mut self,
         bytes: &[u8],
@@ -51,8 +52,8 @@ impl LogFile {
         Ok(())
     }
 
-    /// Appends [pushed](records::push) records to the log and syncs it. A failure leaves the earlier
-    /// records intact.
+    /// Appends [pushed](records::push) records to the log and syncs it. A failure leaves the
+    /// earlier records intact.
     pub fn append(&mut self, bytes: &mut [u8]) -> io::Result<()> {
         records::seal_write(bytes, self.end);
         let file = match &mut self.file {

@@ -1,4 +1,5 @@
-//! Logs, and the writing of files beside the event loop, with alarms when the disk hangs or refuses.
+//! Logs, and the writing of files beside the event loop, with alarms when the disk hangs or
+//! refuses.
 
 mod disk;
 mod log_file;

@@ -7,8 +7,8 @@
 //!
 //! Numbers are little-endian. The header's checksum also covers the frame's offset, so a body that
 //! itself contains a log is never taken for frames. The kind says whether a frame begins a write.
-//! A write begins only once all earlier bytes are durable. A file is created whole, by a rename, and
-//! ends with an empty frame that begins a write.
+//! A write begins only once all earlier bytes are durable. A file is created whole, by a rename,
+//! and ends with an empty frame that begins a write.
 //!
 //! **Recovery.** A crash leaves each sector of the last write either whole or zero, and may cut it
 //! short. So, as in etcd's log, unreadable bytes are a *torn write* if no write begins after them,
@@ -216,7 +216,8 @@ mod tests {
             let (read_back, is_damaged) = bodies(&file);
             let durable = writes[..writes.len() - 1].concat();
             prop_assert!(!is_damaged);
-            prop_assert!(read_back.starts_with(&durable) && writes.concat().starts_with(&read_back));
+            prop_assert!(read_back.starts_with(&durable));
+            prop_assert!(writes.concat().starts_with(&read_back));
 
             file.truncate(read(&file, LINE.len()).end);
             let end = file.len();

@@ -53,7 +53,7 @@ pub enum Way {
     Groan,
     /// The attacker's flow control reports always claim that it keeps up, whatever its load.
     Grin,
-    /// The member never sends flow control reports, like members of version 0.1.0.
+    /// The member never sends flow control reports.
     Mute,
     /// Flips a bit in other members' packets after verifying them. Models a faulty member, not a
     /// hostile one.

@@ -72,8 +72,8 @@ pub use self::witness::Witness;
 pub use self::witness::serve_as_witness;
 use spinglass_node::env::Instant;
 
-/// The topic that carries agents' store status announcements (beacons), store discovery requests
-/// from older versions, and requests for tie-breaking voters.
+/// The topic that carries agents' store status announcements (beacons), store discovery requests,
+/// and requests for tie-breaking voters.
 ///
 /// A search chose the last level, so that the name begins with the same four bytes as that of
 /// `&events`, which every agent takes. Rows list only these bytes, so they do not grow.
@@ -285,7 +285,7 @@ impl Ordered {
     }
 
     /// Waits until all entries committed before this call are applied, without writing to the log.
-    /// Returns `false` if that was not confirmed; members of older releases do not respond.
+    /// Returns `false` if that was not confirmed.
     pub(crate) async fn read_index(&self) -> bool {
         call(&self.calls, Command::Read).await.is_ok()
     }

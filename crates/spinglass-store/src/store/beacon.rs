@@ -62,8 +62,7 @@ pub(super) struct Traits {
     /// The id of the agent's failure domain: agents with the same id may fail together.
     #[serde(rename = "place")]
     pub(super) failure_domain: u32,
-    /// The id of the agent's machine, equal for all agents on it; 0 if unknown, as for agents of
-    /// earlier releases.
+    /// The id of the agent's machine, equal for all agents on it; 0 if unknown.
     pub(super) machine: u64,
     #[serde(skip_serializing_if = "is_default")]
     pub(super) is_server: bool,

@@ -69,7 +69,6 @@ impl Lease {
 /// granted.
 ///
 /// In the log and in calls it is a list of numbers, in which the lease follows the sessions.
-/// Released agents ignore it as an unknown session, and so leave it out of their answers.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Renewal {
     pub(super) sessions: Vec<u64>,

@@ -66,8 +66,7 @@ pub struct StoreDetails {
     pub report: StoreReport,
     /// The current leader; `None` if this agent is in contact with none.
     pub leader: Option<MemberId>,
-    /// The last known keepers. An agent without a replica learns them from the leader, unless that
-    /// is of an earlier release.
+    /// The last known keepers. An agent without a replica learns them from the leader.
     pub keepers: Vec<(MemberId, KeeperState)>,
     /// The size that counts against [`STORE_BYTES_MAX`]; `None` without a replica.
     pub bytes: Option<usize>,

@@ -1,7 +1,7 @@
 //! The store's state machine: keys with values, and locks. Every replica applies the same commands.
 //!
-//! A *legacy* store behaves, and saves its state, exactly as released agents do. It is upgraded by
-//! a command once all its members support the extended commands.
+//! A *legacy* store behaves, and saves its state, exactly as in 0.1.1, whose logs must replay. It
+//! is upgraded by a command once all its members support the extended commands.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -68,7 +68,7 @@ pub(super) struct State {
     pub(super) identity: Option<Identity>,
     pub(super) timers: Timers,
     /// For each lock session, the lease time that remains beyond its current expiry timer. It must
-    /// never affect a command's result, since replicas of earlier versions do not track it.
+    /// never affect a command's result, since snapshots do not hold it.
     pub(super) extensions: BTreeMap<u64, Duration>,
     pub(super) history: History,
     /// The store revision of the last applied command.

@@ -167,14 +167,14 @@ impl Store {
         Ok(group)
     }
 
-    /// Returns the builder for a topic's ordered group. The group may be replaced by a new one while it
-    /// has no quorum, since an in-memory group may never regain it.
+    /// Returns the builder for a topic's ordered group. The group may be replaced by a new one
+    /// while it has no quorum, since an in-memory group may never regain it.
     fn group_of(&self, topic: &TopicHandle, founders: Founders) -> OrderedBuilder {
         self.0.registry.builder(topic, founders).yield_when_paused()
     }
 
-    /// Waits until this node's earlier membership of the topic's group has ended, which may take longer
-    /// than the join timeout.
+    /// Waits until this node's earlier membership of the topic's group has ended, which may take
+    /// longer than the join timeout.
     async fn until_left(&self, topic: &TopicHandle) {
         let registry = &self.0.registry;
         registry.stop_witnessing(topic.topic()).await;

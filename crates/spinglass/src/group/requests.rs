@@ -15,7 +15,7 @@ impl Group {
 
     /// Asks every member that serves this topic, and waits until all have answered or timed out.
     pub fn request_all(&self, message: impl Into<Draft>) -> RequestAll {
-        self.request(message).to_all()
+        self.request(message).into_all()
     }
 
     /// Returns a builder for a worker that answers [requests](Self::request) on this topic, which

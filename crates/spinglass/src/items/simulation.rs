@@ -97,7 +97,7 @@ struct World {
     /// The optional rate limit on member 0's link: bytes per millisecond, and the time at which its
     /// queue drains.
     slow_link: Option<(u64, u64)>,
-    /// Whether all members refuse connections, as agents of older releases do.
+    /// Whether all members refuse connections.
     uses_topics: bool,
     /// A member that receives, but whose messages and calls are all lost.
     mute: Option<usize>,

@@ -85,7 +85,7 @@ impl Node {
 
     /// Waits until this new member, having [met another one](Self::wait_for_members), also knows
     /// its region's subscribers. That takes a round trip or two, or 0.6 s if the other members are
-    /// also new or run an older release. Messages published before then reach those subscribers
+    /// also new. Messages published before then reach those subscribers
     /// only if they were sent within half a second of each other.
     ///
     /// # Errors

@@ -18,8 +18,7 @@ const OPEN_MAX: usize = 8;
 /// A probe that asks whether a peer knows a new worker is repeated after this time plus two round
 /// trips.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(250);
-/// The number of unanswered worker announcement probes after which a peer is assumed to be dead or
-/// of an older release.
+/// The number of unanswered worker announcement probes after which a peer is assumed to be dead.
 const PROBES_MAX: u32 = 4;
 /// The maximum time that a new worker waits for its region to learn of it. Gossip has spread its
 /// advertisement by then, even in a large region.

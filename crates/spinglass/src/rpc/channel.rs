@@ -8,8 +8,8 @@ use spinglass_core::wire::Malformed;
 use super::wire::{Body, HEADER_BYTES_MAX, Message, Packet};
 use spinglass_node::connection::{self, Limits};
 
-/// The limits of a request/reply channel. The window is 128 segments, the most that agents of older
-/// releases can acknowledge.
+/// The limits of a request/reply channel. The window is 128 segments, which one acknowledgment
+/// covers.
 const LIMITS: Limits = Limits {
     window: u128::BITS as usize,
     message_bytes: crate::MESSAGE_BYTES_MAX + 4096,

@@ -76,7 +76,7 @@ impl Request {
         Self { shared: Arc::clone(shared), topic, content, timeout: None, retries: false }
     }
 
-    pub(crate) const fn to_all(self) -> RequestAll {
+    pub(crate) const fn into_all(self) -> RequestAll {
         RequestAll(self)
     }
 

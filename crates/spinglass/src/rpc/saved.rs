@@ -78,8 +78,8 @@ fn parse(file: &Bytes) -> (Vec<Work>, bool) {
     (jobs, is_whole)
 }
 
-/// Reads records of version 1, `length u32, CRC-32, body`, up to the first damaged one. Also returns
-/// whether there is none.
+/// Reads records of version 1, `length u32, CRC-32, body`, up to the first damaged one. Also
+/// returns whether there is none.
 fn read_v1(records: &[u8]) -> (Vec<&[u8]>, bool) {
     let (mut reader, mut bodies) = (Reader::new(records), Vec::new());
     while !reader.is_empty() {

@@ -21,8 +21,7 @@ pub(super) enum Kind {
     ToClient,
     /// The server does not know the connection.
     Reset,
-    /// Asks a silent client whether it still has the connection. Members of older releases ignore
-    /// this packet kind and all later ones.
+    /// Asks a silent client whether it still has the connection.
     Query,
     /// A client's reply to `Query` that it no longer has the connection. The token field carries
     /// the client's per-process id.

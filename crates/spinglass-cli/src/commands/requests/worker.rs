@@ -55,13 +55,6 @@ where
 
     async fn stay_connected(&mut self, stopping: &watch::Receiver<bool>) -> Result<()> {
         let (request, client, join) = (Request::Serve(self.offer.clone()), self.client, self.join);
-        if self.offer.repeats > 0 {
-            // An agent of an earlier release would ignore the option, but refuses this request.
-            let probe = Request::Jobs { topic: self.offer.topic.clone(), waits: false };
-            if let Some(mut link) = to_agent(client, join, &probe).await? {
-                first_answer(&mut link).await?;
-            }
-        }
         // An own member might not reach the fleet of an agent that has run here.
         let mut needs_agent = !join.configures_member() && client.used_socket().is_some();
         let mut outage = Outage::default();

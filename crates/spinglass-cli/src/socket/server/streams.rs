@@ -101,13 +101,12 @@ impl Publication {
         Self { topic: topic.into(), for_all, headers, keep, confirms: false, waits: false }
     }
 
-    /// Asks the agent to confirm which messages it has sent to the network. Older agents ignore
-    /// this.
+    /// Asks the agent to confirm which messages it has sent to the network.
     pub(crate) fn with_confirmations(self) -> Self {
         Self { confirms: true, ..self }
     }
 
-    /// Asks the agent for the outcomes of this stream's jobs. Older agents ignore this.
+    /// Asks the agent for the outcomes of this stream's jobs.
     pub(crate) fn with_outcomes(self, waits: bool) -> Self {
         Self { waits, ..self }
     }

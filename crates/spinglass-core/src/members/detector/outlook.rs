@@ -5,8 +5,8 @@
 //! - An agent alone with its subject probes agents beyond the region, to make sure that its own
 //!   network works, and drops the subject by itself ([`Silence`]).
 //! - The representatives of its neighbours watch each zone. If none of its contacts answers, they
-//!   notify some other agents that hold the zone's row ([`Frame::Doubt`], which released versions
-//!   ignore). Those probe the zone themselves, and notify others. Each agent drops the row only
+//!   notify some other agents that hold the zone's row ([`Frame::Doubt`]). Those
+//!   probe the zone themselves, and notify others. Each agent drops the row only
 //!   after its own probes fail; another agent's suspicion only makes it sooner.
 //!   If the zone has more agents than contacts, the others first get time to speak for it.
 //! - An agent that was dropped this way is probed now and then, and met again when it answers.

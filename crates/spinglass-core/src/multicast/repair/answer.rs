@@ -59,8 +59,8 @@ impl Multicast {
     // --- answering
 
     /// Answers a repair request with the wanted packets, newest first, within the round's repair
-    /// budget. If the asker may read this member's history, that serves too, since members of 0.1.3
-    /// cannot call it.
+    /// budget. If the asker may read this member's history, that serves too, which saves
+    /// the asker a call.
     pub(crate) fn on_solicit(
         &mut self,
         from: &Peer,

@@ -87,8 +87,8 @@ impl Windows {
         self.get(to).is_none_or(|window| !window.has_answered() && !window.awaits_ack())
     }
 
-    /// Returns the forwarding role that a flow's next packets assign to `to`. Agents of older
-    /// releases always get the default role.
+    /// Returns the forwarding role that a flow's next packets assign to `to`. A member that has
+    /// not answered yet gets the default role.
     pub(crate) fn role(&self, to: SocketAddr, flow: &FlowId) -> Role {
         let window = self.get(to).filter(|window| window.has_answered());
         window.and_then(|it| it.queue.flow(flow)).map(Flow::role).unwrap_or_default()

@@ -24,7 +24,7 @@ pub(super) struct Unused {
 /// Enables the store and witness roles at every agent, as `spinglass agent` does, and measures the
 /// idle cost added to `before`.
 pub(super) async fn measure(plan: &Plan, nodes: &[Arc<Node>], before: &Idle) -> Result<Unused> {
-    let _stores: Vec<Store> = nodes.iter().map(|node| Store::new(node)).collect();
+    let _stores: Vec<Store> = nodes.iter().map(Store::new).collect();
     let _lending: JoinSet<()> = nodes.iter().map(|node| node.serve_as_witness()).collect();
     sleep(plan.round * SETTLE_ROUNDS).await;
     let after = inside::idle(plan, nodes).await?;

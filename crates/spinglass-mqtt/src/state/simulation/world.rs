@@ -274,7 +274,9 @@ impl World {
         let clients = std::mem::take(&mut state.presences).into_iter();
         let clients = clients
             .map(|(client, (it, ttl_ms))| (Key::Client(client), Some(it.to_bytes()), ttl_ms));
-        state.arrivals().into_iter().for_each(|it| _ = state.settle_arrival(it));
+        for arrival in state.arrivals() {
+            state.settle_arrival(arrival);
+        }
         for (key, value, ttl_ms) in retained.chain(clients) {
             self.version += 1;
             let item = Item {

@@ -121,7 +121,7 @@ pub enum Claim {
     Strained,
     /// Hostile members claim to keep up.
     Calm,
-    /// Hostile members send no flow control feedback, like members of version 0.1.0.
+    /// Hostile members send no flow control feedback.
     Nothing,
 }
 

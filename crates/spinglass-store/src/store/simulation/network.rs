@@ -53,8 +53,7 @@ struct Entry {
     subscriptions: Vec<(TopicId, Duration, SharedQueue)>,
     /// The hosts that this host considers fleet members, and when it last saw each.
     members: BTreeMap<usize, Duration>,
-    /// The host's inbox for connection datagrams; `None` if it accepts no connections, like an
-    /// agent of an earlier release.
+    /// The host's inbox for connection datagrams; `None` if no connection reaches it.
     datagrams: Option<mpsc::UnboundedSender<Datagram>>,
     /// The time at which the member's simulated network link finishes transmitting its queued
     /// datagrams.
@@ -82,7 +81,7 @@ struct State {
     loss_ppm: u64,
     /// The simulated transmission time per byte, which limits bandwidth.
     byte_time: Duration,
-    /// Whether some simulated hosts refuse store connections, as agents of earlier versions do.
+    /// Whether some simulated hosts refuse store connections.
     is_mixed: bool,
     dice: Dice,
 }

@@ -179,7 +179,8 @@ impl Facts {
         }
         let answers = 1 + self.beacons(FRESH).count();
         let is_most = 2 * answers > self.fleet.size || answers >= ANSWERS_ENOUGH;
-        // An agent without seeds would also found a store if it were alone. The long wait is the time in which an agent notices that it is cut off.
+        // An agent without seeds would also found a store if it were alone. The long wait is the
+        // time in which an agent notices that it is cut off.
         let is_quick = is_most || !self.census.has_other_seeds;
         let wait = if is_quick { (2 * ANSWER + round_trips).min(3 * FRESH) } else { 3 * FRESH };
         let seen = 1 + self.beacons(FRESH).filter(|it| it.1.traits.counts_for(&self.host)).count();

@@ -10,11 +10,10 @@
 //! `actions`, `program_log`, `routing`, `alarms` and `announcements` do I/O; the other files are
 //! functions of [`Facts`].
 //!
-//! A *keeper* is a voting replica. A *legacy* store was read from the files of a release whose stores
-//! had no id and no leases; its first leader upgrades it. When two stores meet,
-//! one *gives way*: it ends, and its agents join the other. A store has *accounted for* a copy once
-//! it has recorded where the copy came from, and its revisions have caught up with those of the
-//! copy.
+//! A *keeper* is a voting replica. A *legacy* store was read from the files of a release whose
+//! stores had no id and no leases; its first leader upgrades it. When two stores meet, one *gives
+//! way*: it ends, and its agents join the other. A store has *accounted for* a copy once it has
+//! recorded where the copy came from, and its revisions have caught up with those of the copy.
 //!
 //! Debug builds, and so all simulations, check the invariants: those of the facts in
 //! [`Facts::check_invariants`] and [`Facts::enter`], and those of the actions in `execute`.

@@ -10,7 +10,7 @@ use crate::store::report::{Availability, StoreReport, StoreRole};
 impl Facts {
     /// Whether callers are sent to the replica.
     pub(super) fn takes_calls(&self) -> bool {
-        // Released agents make their first call wait for the keepers, too.
+        // A young store without an id first waits for its keepers.
         let lacks_keepers = self.inside().is_some_and(|it| {
             let is_young = self.time_in_phase() < FRESH && it.status.view.number < 8;
             it.identity.is_none() && is_young && it.keepers().len() < self.fleet.size.min(3)

@@ -61,7 +61,7 @@ impl Tally {
 }
 
 impl Facts {
-    /// Whether this agent knows that the fleet's store has opened, or is of an older version.
+    /// Whether this agent knows that the fleet's store has opened, or has the legacy format.
     pub(super) fn is_founded(&self) -> bool {
         match self.inside() {
             Some(member) => member.identity.as_ref().is_none_or(|identity| identity.is_open),

@@ -1,5 +1,5 @@
 //! The holder's side of a transfer: it answers a call with a page of records. If several followers
-//! call for a source at once, its pages go to all by multicast, as do those for released agents.
+//! call for a source at once, its pages go to all by multicast, as do those for unreachable ones.
 
 use std::sync::Arc;
 

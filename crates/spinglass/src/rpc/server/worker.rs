@@ -24,8 +24,7 @@ pub(super) enum Permit {
     /// The sender has permitted the job to start. The worker returns the permission unless it
     /// starts the job soon.
     Granted,
-    /// The job may start at any time, because its sender has left or runs an older release without
-    /// permits.
+    /// The job may start at any time, because its sender has left.
     Permanent,
 }
 
