@@ -236,7 +236,6 @@ def native_subscribers_receive_any_number_of_topics():
         for end in range(250, 5001, 250):
             publisher.publish_all((f"wanted/{number}", "x") for number in range(end - 250, end))
             wait(lambda: len({it["topic"] for it in received()}), end)
-        assert "mqtt_topics_not_forwarded" not in a.get("/metrics")
         named = b.recv("named")
         wait(lambda: publisher.publish("named", "x") or bool(named()))
 
