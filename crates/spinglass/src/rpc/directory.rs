@@ -227,6 +227,16 @@ impl Directory {
         }
     }
 
+    /// Adds a queue group that existed before this node's restart, as one that has just lost its
+    /// last worker.
+    pub(super) fn restore(&mut self, entry: Entry, now: Instant) {
+        if self.vacant.len() < VACANT_ENTRIES_MAX {
+            self.vacant.insert(entry, now + VACANCY_MAX);
+            self.members.insert(entry, Vec::new());
+            self.shapes.insert(entry.shape);
+        }
+    }
+
     /// Removes the queue groups that have had no worker for too long. Returns whether any was
     /// removed.
     pub(super) fn expire(&mut self, now: Instant) -> bool {
@@ -259,8 +269,9 @@ impl Directory {
 
     /// Returns the entry by which a group gets the messages of a topic, or would.
     pub(super) fn entry_for(&self, topic: &str, group: GroupId) -> Entry {
-        let mut entries = self.matching(topic).map(|(entry, _)| *entry);
-        entries.find(|it| it.group == group).unwrap_or_else(|| Entry::new(topic, group))
+        let entries = self.matching(topic).filter(|(entry, _)| entry.group == group);
+        let staffed_first = entries.min_by_key(|(_, members)| members.is_empty());
+        staffed_first.map_or_else(|| Entry::new(topic, group), |(entry, _)| *entry)
     }
 
     pub(super) fn first_worker(&self, entry: Entry) -> Option<(MemberId, SocketAddr)> {

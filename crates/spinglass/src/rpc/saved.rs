@@ -11,7 +11,7 @@ use spinglass_core::Instant;
 use spinglass_core::wire::Reader;
 
 use super::Shared;
-use super::directory::GroupId;
+use super::directory::{Entry, GroupId};
 use super::queueing::Published;
 use super::service::{Service, State};
 use super::wire::{Body, Message, Work};
@@ -42,9 +42,16 @@ impl SavedJobs {
             let is_kept = fs::rename(&path, &copy).is_ok();
             let copy = is_kept.then(|| copy.display().to_string());
             let file = path.display();
-            tracing::warn!(%file, copy, "saved jobs are lost: their file is damaged");
+            let intact = waiting.len();
+            tracing::warn!(%file, copy, intact, "saved jobs may be lost: their file is damaged");
         }
         Self { path, waiting, is_damaged: !is_whole }
+    }
+
+    /// The topics and queue groups of the waiting jobs, which new messages must reach too.
+    pub(super) fn entries(&self) -> impl Iterator<Item = Entry> {
+        let jobs = self.waiting.iter().filter(|work| work.group.needs_claims());
+        jobs.map(|work| Entry::new(&work.topic, work.group))
     }
 }
 

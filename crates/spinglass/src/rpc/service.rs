@@ -90,8 +90,12 @@ pub(crate) struct Service {
 
 impl Service {
     pub(crate) fn new(clock: Clock, seed: u64, saved: Option<SavedJobs>) -> Self {
+        let mut endpoint = Endpoint::new(seed);
+        for entry in saved.iter().flat_map(SavedJobs::entries) {
+            endpoint.client.directory.restore(entry, clock.monotonic());
+        }
         let state = State {
-            endpoint: Endpoint::new(seed),
+            endpoint,
             discovery: Discovery::default(),
             callers: BTreeMap::new(),
             workers: BTreeMap::new(),

@@ -105,6 +105,40 @@ fn waiting_jobs_outlive_orderly_restarts_of_their_publisher_and_run_once() {
 }
 
 #[test]
+fn a_restarted_publisher_keeps_queueing_for_a_group_whose_worker_is_away() {
+    const PUBLISHER: usize = 2;
+    const WORKER: usize = 3;
+    for seed in spinglass_testbed::seeds(0..3) {
+        let mut done = simulation(seed, 4, 2 * MS).0.block_on(async {
+            drop(spawn(SEED, async {
+                let _node = builder(SEED).start().await.unwrap();
+                std::future::pending::<()>().await;
+            }));
+            drop(spawn(WORKER, async {
+                let node = builder(WORKER).start().await.unwrap();
+                let _worker = node.topic("jobs").subscribe_queue("workers").await.unwrap();
+                sleep(10 * S).await;
+                node.close().await.unwrap();
+            }));
+            drop(spawn(PUBLISHER, async {
+                for (number, before, after) in [(0, 15 * S, S), (1, 5 * S, 60 * S)] {
+                    let builder = builder(PUBLISHER).state_file("/simulated/state");
+                    let node = builder.start().await.unwrap();
+                    sleep(before).await;
+                    node.topic("jobs").publish(vec![number]).await.unwrap();
+                    sleep(after).await;
+                    node.close().await.unwrap();
+                }
+            }));
+            sleep(40 * S).await;
+            spawn(WORKER, work(WORKER)).await.unwrap()
+        });
+        done.sort_unstable();
+        assert_eq!(done, [0, 1], "seed {seed}");
+    }
+}
+
+#[test]
 fn any_member_lists_the_workers_and_backlogs_of_all_regions() {
     for (publisher, asker) in [(REMOTE, 2), (2, REMOTE)] {
         let overview = simulation(1, 3, 300 * MS).0.block_on(async move {
