@@ -301,6 +301,12 @@ impl Cluster {
         Self::disk(machine, |disk| disk.content_mut(Path::new(LOG)).map_or(0, |log| log.len()))
     }
 
+    /// Deletes a machine's log, and leaves its other files.
+    pub(super) fn remove_log(machine: usize) {
+        let remove = || env::fs::remove(Path::new(LOG));
+        Process::start(machine, Duration::ZERO, 1.0).enter(remove).unwrap();
+    }
+
     /// Corrupts the start of a machine's log, where the damage is detectable.
     pub(super) fn damage_log(machine: usize) {
         note(format_args!("damage the log of {machine}"));

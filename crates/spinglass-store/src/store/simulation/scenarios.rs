@@ -97,6 +97,21 @@ fn an_agent_that_joins_a_store_without_a_quorum_reports_the_outage() {
     });
 }
 
+#[test]
+fn a_keeper_whose_log_is_gone_fetches_the_store_without_being_called() {
+    check(sweep(0..3, 0..10), || async {
+        let mut cluster = fleet(3, true).await;
+        set(&cluster, 0, "key").await;
+        cluster.stop_as(&[1], true).await;
+        Cluster::remove_log(1);
+        cluster.start(1, true);
+        let has_store = |it: &Cluster| it.store(1).is_ready() && Cluster::log_bytes(1) > 0;
+        cluster.until(SERVICE_WITHIN, "the store is fetched", has_store).await;
+        cluster.crash(&[0]).await;
+        assert_eq!(keys(&cluster, 1, "key").await, ["key"]);
+    });
+}
+
 /// Checks that the log is replayed after a power failure even if it has more entries, or more
 /// bytes, than a member keeps in memory.
 #[test]

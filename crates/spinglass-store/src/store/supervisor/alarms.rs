@@ -109,7 +109,8 @@ impl Supervisor {
             self.running.as_ref().and_then(|it| it.replica.gate.observed().set_aside.take())
         {
             let advice = "check the disk. This agent votes again once it has the store from the \
-                          others; then `spinglass kv dismiss` ends this alarm";
+                          others. Without others, run `spinglass kv recover` and import a backup. \
+                          Then `spinglass kv dismiss` ends this alarm";
             alarms.raise(Alarm::new(LOG, says, advice));
         }
         for (holds, delay, alarm) in self.facts.conditions(report) {

@@ -171,7 +171,10 @@ impl Facts {
     fn should_join(&self) -> bool {
         let (own, leader) = (number(&self.own), self.leader(FRESH));
         let is_server = self.host.is_server && self.host.may_keep;
+        // A keeper whose log is gone is still a member, so the leader does not invite it.
+        let is_missed = leader.is_some_and(|it| it.failing_keepers.contains(&own));
         leader.is_some_and(|it| it.invited.contains(&own) || is_server && it.members < REPLICAS_MAX)
+            || is_missed && self.host.may_keep
             || self.is_used && self.wants_replica()
             || self.has_foreign_copy()
     }
