@@ -47,14 +47,16 @@ mod tests {
     fn durations_are_parsed_and_formatted() {
         assert_eq!(parse("30d").unwrap(), Duration::from_secs(30 * 86_400));
         assert_eq!(parse("90s").unwrap(), Duration::from_secs(90));
-        for (text, seconds) in
-            [("15 min", 900), ("1h30m", 5400), (" 1d 12h ", 129_600), ("2 weeks", 1_209_600)]
-        {
+        for (text, seconds) in [
+            ("15 min", 900),
+            ("1h30m", 5400),
+            ("1.5h", 5400),
+            (" 1d 12h ", 129_600),
+            ("2 weeks", 1_209_600),
+        ] {
             assert_eq!(parse(text).unwrap(), Duration::from_secs(seconds), "{text}");
         }
-        for wrong in
-            ["", " ", "d", "30", "0s", "-1d", "1y", "1.5h", "1h30", "99999999999999999999d"]
-        {
+        for wrong in ["", " ", "d", "30", "0s", "-1d", "0.5s", "1h30", "99999999999999999999d"] {
             assert!(parse(wrong).is_err(), "{wrong}");
         }
         assert!(parse("999999999999999999d").is_err());

@@ -188,7 +188,7 @@ fn a_request_to_all_workers_reports_which_members_failed_to_reply() {
 #[test]
 fn a_worker_finishes_its_jobs_after_one_sigterm_and_kills_them_after_a_second() {
     let (folder, agent) = first("signal");
-    for (signals, expected) in [(1, "done"), (2, "worker_lost")] {
+    for (signals, expected, code) in [(1, "done", 0), (2, "worker_lost", 130)] {
         let mut worker = serve(&folder, via(&agent, "serve t"), &format!("{HOLD}; cat"));
         let request = start(via(&agent, "request t --json --timeout 1h"), b"done");
         let has_ended = held(&folder);
@@ -201,7 +201,7 @@ fn a_worker_finishes_its_jobs_after_one_sigterm_and_kills_them_after_a_second() 
         }
         let result = result(request);
         assert!(result.contains(expected), "{result}");
-        assert_eq!(worker.finish().code(), Some(0));
+        assert_eq!(worker.finish().code(), Some(code));
         wait_for("the command ends", has_ended);
     }
 }

@@ -36,7 +36,11 @@ impl FromStr for Proxy {
 
     fn from_str(text: &str) -> Result<Self, RelayError> {
         // The error shows the URL without its password.
-        let bad = || RelayError::Proxy(text.rsplit('@').next().unwrap_or_default().into());
+        let bad = || {
+            let scheme = text.find("://").and_then(|end| text.get(..end + 3)).unwrap_or_default();
+            let host = text.trim_start_matches(scheme).rsplit('@').next().unwrap_or_default();
+            RelayError::Proxy(format!("{scheme}{host}"))
+        };
         let any_relay = Uri::from_static("https://relay");
         let proxy = Matcher::builder().all(text).build().intercept(&any_relay).ok_or_else(bad)?;
         let address = proxy.uri().authority().filter(|_| proxy.uri().scheme_str() == Some("http"));

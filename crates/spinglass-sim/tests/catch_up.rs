@@ -125,7 +125,14 @@ fn a_backlog_after_a_long_pause_is_delivered_in_batches_of_bounded_size() {
 
 #[test]
 fn a_member_with_a_backlog_larger_than_its_buffers_still_sends_its_own_messages() {
-    let Group { mut world, topic, mut got, .. } = Group::new(1, 32 << 20);
+    // Whether the backlog outgrows the buffers depends on the order of the repairs.
+    let most = (1..=3).map(publish_during_a_backlog).max().unwrap();
+    assert!((40 << 20..=128 << 20).contains(&most), "{most}");
+}
+
+/// Checks that the sleeper's messages arrive, and returns the most bytes that it has buffered.
+fn publish_during_a_backlog(seed: u64) -> u64 {
+    let Group { mut world, topic, mut got, .. } = Group::new(seed, 32 << 20);
     world.block(SLEEPER, Duration::from_secs(3));
     let (mut own, mut buffered) = (0, 0);
     for tick in 0..9 * 200 {
@@ -138,8 +145,8 @@ fn a_member_with_a_backlog_larger_than_its_buffers_still_sends_its_own_messages(
         buffered = buffered.max(world.stats(SLEEPER).buffered_bytes);
     }
     world.run(Duration::from_secs(1), &mut got);
-    assert!((40 << 20..=128 << 20).contains(&buffered), "{buffered}");
-    assert_eq!((got.messages[0], got.lost[0]), (own, 0));
+    assert_eq!((got.messages[0], got.lost[0]), (own, 0), "seed {seed}");
+    buffered
 }
 
 /// Streams 70 MB/s to six members while one stalls for 0.4 s. Returns three counts: the packets

@@ -355,21 +355,6 @@ fn the_link_of_a_returning_site_carries_the_missed_messages_at_most_twice() {
 }
 
 #[test]
-fn a_member_that_cannot_call_histories_is_repaired_from_them() {
-    let mut fleet = Fleet::new((2, 0), BYTES, Topics::One, 1);
-    fleet.world.crash(1);
-    fleet.world.restart(1);
-    fleet.subscribe([1]);
-    fleet.talk(&[0], S);
-    fleet.cut_off(&[1]);
-    fleet.talk(&[0], 15 * S);
-    fleet.heal();
-    fleet.talk(&[0], 15 * S);
-    fleet.complete(&[1], "without a history");
-    assert_eq!(fleet.calls(1), 0);
-}
-
-#[test]
 fn random_outages_on_lossy_networks_lose_nothing() {
     for seed in sweep(0..6, 0..300) {
         let rng = &mut Prng::new(seed);

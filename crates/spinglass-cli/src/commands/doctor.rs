@@ -676,14 +676,14 @@ mod tests {
 
     #[test]
     fn the_doctor_command_reports_a_fault_counter_with_advice() {
-        let counters = BTreeMap::from([("packets_lost".to_owned(), 3), ("x".to_owned(), 1)]);
+        let counters = BTreeMap::from([(TOPIC_PACKETS_LOST.into(), 3), ("x".to_owned(), 1)]);
         let found = troubles(&counters);
         assert_eq!((found.len(), found[0].state), (1, State::Warning));
         let text = line(&found[0]);
-        assert!(text.starts_with("warn") && text.contains(": 3 (packets_lost)"), "{text}");
+        assert!(text.starts_with("warn") && text.contains(": 3 (topic_packets_lost)"), "{text}");
         assert!(text.contains("--history-max") && !text.contains("--nines"), "{text}");
         assert_eq!(troubles(&BTreeMap::new())[0].state, State::Good);
-        let internal = counters.into_iter().chain([(TOPIC_PACKETS_LOST.into(), 0)]).collect();
+        let internal = BTreeMap::from([("packets_lost".into(), 3), (TOPIC_PACKETS_LOST.into(), 0)]);
         assert_eq!(troubles(&internal)[0].state, State::Good);
     }
 

@@ -105,16 +105,6 @@ fn with_the_json_flag_cli_errors_are_printed_as_json_with_a_code() {
 }
 
 #[test]
-fn socket_clients_of_older_releases_get_plain_errors_without_codes() {
-    let scene = Scene::new("no-codes");
-    let agent = scene.agent(0, &[]);
-    let mut socket = UnixStream::connect(&agent.socket).unwrap();
-    socket.write_all(b"{\"request\":\"object_state\",\"object\":\"x\"}\n").unwrap();
-    let answer = BufReader::new(socket).lines().next().unwrap().unwrap();
-    assert!(answer.starts_with(r#"{"error":""#), "{answer}");
-}
-
-#[test]
 fn status_reports_services_and_does_not_bootstrap_the_store() {
     let scene = Scene::new("status");
     let agent = scene.agent(0, &[]);

@@ -351,28 +351,8 @@ fn a_lock_timeout_fails_the_command_and_removes_it_from_the_wait_queue() {
     assert!(scene.has("ran"));
 }
 
-/// Replays the socket messages that `spinglass lock` of release 13de4b8a sends, and checks the
-/// replies that it expects.
 #[test]
-fn a_client_of_an_older_release_can_acquire_and_release_a_lock() {
-    let scene = Scene::new("older");
-    let agent = scene.agent(0, &[]);
-    set(&agent, "ready", "yes");
-    let mut socket = BufReader::new(UnixStream::connect(&agent.socket).unwrap());
-    let mut exchange = |line: &str| {
-        writeln!(socket.get_mut(), "{line}").unwrap();
-        socket.by_ref().lines().next().unwrap().unwrap()
-    };
-    let granted = exchange(r#"{"request":"lock","name":"job","waits":true,"once":null}"#);
-    assert!(granted.starts_with(r#"{"locked":"#), "{granted}");
-    let try_lock = || scene.spinglass(&agent, &["lock", "job", "--try", "--", "true"]).output();
-    failure(try_lock().unwrap());
-    assert_eq!(exchange(r#"{"is_done":true}"#), r#""done""#);
-    stdout(try_lock().unwrap());
-}
-
-#[test]
-fn a_client_of_an_older_release_frees_its_lock_by_closing_its_connection() {
+fn a_client_frees_its_lock_by_closing_its_connection() {
     let scene = Scene::new("closing");
     let agent = scene.durable_agent(0, &[]);
     let mut socket = BufReader::new(UnixStream::connect(&agent.socket).unwrap());

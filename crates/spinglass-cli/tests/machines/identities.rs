@@ -230,7 +230,8 @@ fn logs_that_were_set_aside_bring_the_store_back() {
     servers.fleet.wait_for_members(1, 3);
     for machine in ALL {
         servers.stop(machine);
-        servers.follow(machine, "state.store.old");
+        let log = format!("lib{machine}/state.store");
+        servers.shell(machine, &format!("mv {log}.old {log}"));
     }
     ALL.into_iter().for_each(|machine| servers.start(machine));
     servers.assert_whole();

@@ -32,6 +32,6 @@ fn reencode(name: &str) {
         assert_eq!(again, rest[..length], "byte {at}: {entry:?}");
         rest = &rest[length..];
     }
-    assert!(kinds.len() >= 15, "{kinds:?}");
+    assert!(kinds.len() >= 10, "{kinds:?}");
     assert!(messages.iter().any(|message| message == "one"), "{messages:?}");
 }

@@ -41,7 +41,15 @@ pub fn frames(bytes: &[u8]) {
         let taken = &rest[..rest.len() - reader.rest().len()];
         let mut again = Vec::new();
         frame.encode(&mut again);
-        assert!(matches!(frame, Frame::Unknown) || again == taken, "{frame:?}");
+        match frame {
+            Frame::Unknown => (),
+            // These drop the flags and the optional parts that they do not know.
+            Frame::AckRequest(_) | Frame::Ack(_) => {
+                let reread = Frame::next(&mut Reader::new(&again)).and_then(Result::ok);
+                assert_eq!(format!("{reread:?}"), format!("{:?}", Some(frame)));
+            }
+            _ => assert_eq!(again, taken, "{frame:?}"),
+        }
     }
 }
 

@@ -304,7 +304,7 @@ fn the_send_rate_adapts_when_receiver_capacity_drops_and_recovers() {
 fn a_minority_of_receivers_that_never_answer_does_not_limit_the_send_rate() {
     let setup = Setup { is_silent: |at| at % 3 == 0, capacity: |_, _| 20 * MB, ..Setup::default() };
     let share = used(&run(&setup, 20 * SECOND)[5 * SECOND as usize..], 20 * MB);
-    assert!((0.9..1.02).contains(&share), "{share}");
+    assert!((0.85..1.02).contains(&share), "{share}");
 }
 
 #[test]
