@@ -5,7 +5,7 @@
 //! the request, calls the method, and maps the [`ErrorKind`] to its own status codes.
 //!
 //! Every caller may read. An operation that changes something takes the caller, and begins with
-//! [`Caller::authorize`].
+//! `Caller::authorize`.
 
 mod agent;
 pub mod atomic_file;

@@ -75,7 +75,7 @@ impl Error for Unread {}
 /// Writes to standard output.
 ///
 /// # Errors
-/// [`Unread`], or standard output can't be written.
+/// `Unread`, or standard output can't be written.
 pub fn write(bytes: &[u8]) -> Result<()> {
     let mut out = io::stdout().lock();
     out.write_all(bytes).and_then(|()| out.flush()).map_err(unwritten)

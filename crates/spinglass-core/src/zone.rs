@@ -14,14 +14,14 @@ pub const DEPTH_MAX: usize = 8;
 /// A zone's path: names between slashes, the root being `/` alone.
 ///
 /// A name is 1 or more of `a` to `z`, digits, `-`, `_` and `.`; a path has at most [`DEPTH_MAX`]
-/// names and [`REGION_BYTES_MAX`] bytes.
+/// names and `REGION_BYTES_MAX` bytes.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ZonePath(Arc<str>);
 
 /// The reason why a string is not a valid zone path.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PathError {
-    /// The zone path is longer than [`REGION_BYTES_MAX`] bytes.
+    /// The zone path is longer than `REGION_BYTES_MAX` bytes.
     TooLong,
     /// The zone path has more than [`DEPTH_MAX`] segments.
     TooDeep,

@@ -16,7 +16,7 @@ pub fn read_text(path: &Path) -> io::Result<String> {
     text_of(&Zeroizing::new(fs::read(path)?))
 }
 
-/// Reads a PEM file, as [`pem_of`] decodes it.
+/// Reads a PEM file, as `pem_of` decodes it.
 ///
 /// # Errors
 /// The file can't be read.

@@ -1,7 +1,7 @@
 //! Swarm runs of the table: the seed draws all parameters; all faults act at once, then it heals.
 //!
 //! In the first phase the network and the hosts show all their faults, attributes are set, and
-//! functions come and go; [`TableChecker`] must hold (safety). In the second phase the network
+//! functions come and go; `TableChecker` must hold (safety). In the second phase the network
 //! heals, clocks are right, and crashed agents restart. Within stated bounds after healing, after a
 //! change and after a crash, every table must match [`table_truth`](crate::table_truth).
 

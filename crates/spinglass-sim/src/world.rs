@@ -4,7 +4,7 @@
 //! the same core and the same driver as on sockets. The world adds the behaviour of hosts: they
 //! sleep in slots of 100 ms, are slow, crash, and restart in a new incarnation.
 //!
-//! A run is a function of its seed: [`World::trace`] is a hash of all events handled.
+//! A run is a function of its seed: `World::trace` is a hash of all events handled.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

@@ -218,9 +218,10 @@ impl Builder {
         self
     }
 
-    /// The largest datagram this member makes. Default: [`DATAGRAM_BYTES_LOOPBACK`] if it is bound
-    /// to loopback and there is no relay, else [`DATAGRAM_BYTES_PATH`]. Unless this is set, fast
-    /// streams also use jumbo frames on hops where probes of that size get through.
+    /// The largest datagram this member makes. Default:
+    /// [`DATAGRAM_BYTES_LOOPBACK`](crate::DATAGRAM_BYTES_LOOPBACK) if it is bound to loopback and
+    /// there is no relay, else [`DATAGRAM_BYTES_PATH`](crate::DATAGRAM_BYTES_PATH). Unless this is
+    /// set, fast streams also use jumbo frames on hops where probes of that size get through.
     pub const fn datagram_bytes(mut self, bytes: usize) -> Self {
         self.settings.datagram_bytes = Some(bytes);
         self
@@ -233,8 +234,9 @@ impl Builder {
         self
     }
 
-    /// The IP multicast group, usually [`MULTICAST_GROUP`], and the address of the interface that
-    /// sends and receives it. Members on one network find each other by it, without seeds.
+    /// The IP multicast group, usually [`MULTICAST_GROUP`](crate::MULTICAST_GROUP), and the address
+    /// of the interface that sends and receives it. Members on one network find each other by it,
+    /// without seeds.
     pub const fn multicast(mut self, group: SocketAddrV4, interface: Ipv4Addr) -> Self {
         self.settings.multicast = Some(MulticastPath { group, interface });
         self

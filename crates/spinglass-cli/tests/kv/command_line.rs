@@ -1,7 +1,5 @@
 //! Conventions of the command line: help, aliases, `status`, and errors as JSON.
 
-use std::io::{BufRead as _, BufReader, Write as _};
-use std::os::unix::net::UnixStream;
 use std::process::{Command, Output};
 
 use serde_json::Value;

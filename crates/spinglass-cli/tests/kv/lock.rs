@@ -1,6 +1,6 @@
 //! No process of one holder runs beside the next holder, however the first one ends.
 
-use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::net::UnixStream;
 use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 
@@ -8,7 +8,7 @@ use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use spinglass_testbed::{Agent, Process, wait_for};
 
 use super::http::Http;
-use super::{Scene, failure, set, stdout};
+use super::{Scene, failure, stdout};
 use crate::machines::require::{Need, require};
 
 /// A shell script that resists termination: it and a detached daemon copy both log SIGTERM and keep

@@ -25,7 +25,7 @@ const SIGNING_DOMAIN: &[u8] = b"spinglass direct v1";
 /// Maximum number of received direct datagrams queued for the host. Further ones are dropped.
 const RECEIVED_MAX: usize = 1024;
 
-/// A verified datagram from [`Node::send_direct`]. A member of the group can replay it.
+/// A verified datagram from `Node::send_direct`. A member of the group can replay it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Direct {
@@ -53,7 +53,7 @@ impl Node {
         self.introduced_bytes_max() - FRAME_HEADER_BYTES - size_of::<(MemberId, Signature)>()
     }
 
-    /// The payload size limit of an [unsigned](Self::send_unsigned) direct datagram.
+    /// The payload size limit of an unsigned direct datagram.
     #[must_use]
     pub fn unsigned_bytes_max(&self) -> usize {
         self.config.get().link.datagram_bytes - OVERHEAD_BYTES - FRAME_HEADER_BYTES
@@ -78,7 +78,7 @@ impl Node {
         self.room((address, Traffic::Requests), in_flight, now.monotonic)
     }
 
-    /// Bytes of [unsigned](Self::send_unsigned) datagrams that the path to an address accepts now.
+    /// Bytes of unsigned datagrams that the path to an address accepts now.
     #[must_use]
     pub fn unsigned_room(
         &self,

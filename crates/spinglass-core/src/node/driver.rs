@@ -48,7 +48,7 @@ pub trait Host {
     }
 
     /// Called when a topic matches a wildcard subscription, before its first message: see
-    /// [`Node::poll_matched`]. Recordings omit it.
+    /// `Node::poll_matched`. Recordings omit it.
     fn matched(&mut self, _topic: TopicId, _text: &Arc<str>) {}
 
     /// Notes that a matched topic has no stream left. Its last events may follow in the same drain,
@@ -158,12 +158,12 @@ impl Driver {
     }
 
     /// Lets the node forget a topic name that the application no longer uses: see
-    /// [`Node::release_topic`].
+    /// `Node::release_topic`.
     pub fn release_topic(&mut self, now: Now, topic: TopicId) {
         self.call(now, Call::ReleaseTopic { topic });
     }
 
-    /// Ends a subscription: see [`Node::unsubscribe`].
+    /// Ends a subscription: see `Node::unsubscribe`.
     pub fn unsubscribe(&mut self, now: Now, topic: TopicId) {
         self.call(now, Call::Unsubscribe { topic });
     }
@@ -197,10 +197,10 @@ impl Driver {
         self.call(now, Call::Rate { topic, rating: fraction });
     }
 
-    /// Subscribes to all topics that a pattern matches: see [`Node::subscribe_pattern`].
+    /// Subscribes to all topics that a pattern matches: see `Node::subscribe_pattern`.
     ///
     /// # Errors
-    /// As [`Node::subscribe_pattern`]; nothing changed.
+    /// As `Node::subscribe_pattern`; nothing changed.
     pub fn subscribe_pattern(
         &mut self,
         now: Now,
@@ -216,12 +216,12 @@ impl Driver {
         self.node.subscribe_pattern(now, pattern, start, fraction)
     }
 
-    /// Retains messages of a topic for later subscribers: see [`Node::keep`].
+    /// Retains messages of a topic for later subscribers: see `Node::keep`.
     pub fn keep(&mut self, now: Now, topic: TopicId, keep: Keep) {
         self.call(now, Call::Keep { topic, keep });
     }
 
-    /// Sends a busy topic in larger bursts: see [`Node::stretch`].
+    /// Sends a busy topic in larger bursts: see `Node::stretch`.
     pub fn stretch(&mut self, now: Now, topic: TopicId, times: usize) {
         self.call(now, Call::Stretch { topic, times });
     }
@@ -239,10 +239,10 @@ impl Driver {
         self.node.set_attributes(now, attributes)
     }
 
-    /// Puts an object under an attribute of this agent's row: see [`Node::put_object`].
+    /// Puts an object under an attribute of this agent's row: see `Node::put_object`.
     ///
     /// # Errors
-    /// As [`Node::put_object`].
+    /// As `Node::put_object`.
     pub fn put_object(
         &mut self,
         now: Now,
@@ -254,10 +254,10 @@ impl Driver {
         self.node.put_object(now, name, bytes)
     }
 
-    /// Begins to fetch an object: see [`Node::fetch_object`].
+    /// Begins to fetch an object: see `Node::fetch_object`.
     ///
     /// # Errors
-    /// As [`Node::fetch_object`]; nothing changed.
+    /// As `Node::fetch_object`; nothing changed.
     pub fn fetch_object(&mut self, now: Now, object: ObjectName) -> Result<(), ObjectError> {
         let now = self.note(now, || Call::FetchObject { object });
         self.node.fetch_object(now, object)
@@ -284,10 +284,10 @@ impl Driver {
     }
 
     /// Installs a summary function as a default, unless the zone has or had one of this name: see
-    /// [`Node::offer_summary`].
+    /// `Node::offer_summary`.
     ///
     /// # Errors
-    /// As [`Node::offer_summary`]; nothing changed.
+    /// As `Node::offer_summary`; nothing changed.
     pub fn offer_summary(
         &mut self,
         now: Now,
@@ -303,10 +303,10 @@ impl Driver {
         self.node.offer_summary(now, zone, name, sql)
     }
 
-    /// Publishes a signed command (directive) to all members: see [`Node::give_directive`].
+    /// Publishes a signed command (directive) to all members: see `Node::give_directive`.
     ///
     /// # Errors
-    /// As [`Node::give_directive`].
+    /// As `Node::give_directive`.
     pub fn give_directive(
         &mut self,
         now: Now,
@@ -316,40 +316,40 @@ impl Driver {
         self.node.give_directive(now, directive)
     }
 
-    /// Replaces this member's certificate and rules: see [`Node::renew_security`].
+    /// Replaces this member's certificate and rules: see `Node::renew_security`.
     ///
     /// # Errors
-    /// As [`Node::renew_security`]; nothing changed.
+    /// As `Node::renew_security`; nothing changed.
     pub fn renew_security(&mut self, now: Now, security: &Security) -> Result<(), NodeError> {
         let now = self.note(now, || Call::Renew { security: security.clone() });
         self.node.renew_security(now, security)
     }
 
-    /// Trusts these roots and no others: see [`Node::trust_roots`].
+    /// Trusts these roots and no others: see `Node::trust_roots`.
     ///
     /// # Errors
-    /// As [`Node::trust_roots`]; nothing changed.
+    /// As `Node::trust_roots`; nothing changed.
     pub fn trust_roots(&mut self, now: Now, roots: &[Vec<u8>]) -> Result<(), NodeError> {
         let now = self.note(now, || Call::Roots { roots: roots.into() });
         self.node.trust_roots(now, roots)
     }
 
-    /// Applies a list of revocations: see [`Node::heed_revocations`].
+    /// Applies a list of revocations: see `Node::heed_revocations`.
     ///
     /// # Errors
-    /// As [`Node::heed_revocations`]; nothing changed.
+    /// As `Node::heed_revocations`; nothing changed.
     pub fn heed_revocations(&mut self, now: Now, list: &[u8]) -> Result<(), DirectiveError> {
         let now = self.note(now, || Call::Heed { list: list.into() });
         self.node.heed_revocations(now, list)
     }
 
-    /// Adds addresses to join by: see [`Node::add_seeds`].
+    /// Adds addresses to join by: see `Node::add_seeds`.
     pub fn add_seeds(&mut self, now: Now, seeds: &[SocketAddr]) {
         let now = self.note(now, || Call::AddSeeds { seeds: seeds.into() });
         self.node.add_seeds(now, seeds);
     }
 
-    /// Keeps a history, and reads those of others: see [`Node::keep_history`].
+    /// Keeps a history, and reads those of others: see `Node::keep_history`.
     pub fn keep_history(&mut self, now: Now, bytes: usize, age: Duration) {
         self.call(now, Call::KeepHistory { bytes, age });
     }
@@ -382,7 +382,7 @@ impl Driver {
         self.call(now, Call::LimitAge { age, filter: filter.into() });
     }
 
-    /// Removes a lost zone: see [`Node::remove_lost_zone`].
+    /// Removes a lost zone: see `Node::remove_lost_zone`.
     ///
     /// # Errors
     /// As there.
@@ -391,38 +391,38 @@ impl Driver {
         self.node.remove_lost_zone(now, zone)
     }
 
-    /// Turns fast rejoin on or off: see [`Node::set_fast_rejoin`].
+    /// Turns fast rejoin on or off: see `Node::set_fast_rejoin`.
     pub fn set_fast_rejoin(&mut self, now: Now, is_on: bool) {
         self.call(now, Call::SetFastRejoin { is_on });
     }
 
-    /// Probes the path to a member: see [`Node::measure_path`].
+    /// Probes the path to a member: see `Node::measure_path`.
     pub fn measure_path(&mut self, now: Now, member: MemberId) {
         self.call(now, Call::MeasurePath { member });
     }
 
-    /// Probes the paths to other zones: see [`Node::measure_zones`].
+    /// Probes the paths to other zones: see `Node::measure_zones`.
     pub fn measure_zones(&mut self, now: Now) {
         self.call(now, Call::MeasureZones);
     }
 
     /// Allows larger datagrams on network paths that can carry them: see
-    /// [`Node::allow_jumbo_datagrams`].
+    /// `Node::allow_jumbo_datagrams`.
     pub fn allow_jumbo_datagrams(&mut self, now: Now) {
         self.call(now, Call::AllowJumboDatagrams);
     }
 
-    /// Gives up a topic's stale packets early: see [`Node::skip_stale`].
+    /// Gives up a topic's stale packets early: see `Node::skip_stale`.
     pub fn skip_stale(&mut self, now: Now, topic: TopicId) {
         self.call(now, Call::SkipStale { topic });
     }
 
-    /// Verifies and holds another member's certificate: see [`Node::offer_certificate`].
+    /// Verifies and holds another member's certificate: see `Node::offer_certificate`.
     pub fn offer_certificate(&mut self, now: Now, chain: &[u8]) {
         self.call(now, Call::OfferCertificate { chain: chain.into() });
     }
 
-    /// Sends a signed datagram to one member: see [`Node::send_direct`].
+    /// Sends a signed datagram to one member: see `Node::send_direct`.
     pub fn send_direct(&mut self, now: Now, to: MemberId, address: SocketAddr, payload: &[u8]) {
         self.call(now, Call::SendDirect { to, address, payload: payload.into() });
     }
@@ -434,18 +434,18 @@ impl Driver {
         self.call(now, Call::SendTagged { address: to, payload: payload.into() });
     }
 
-    /// Sends a datagram that the host authenticates: see [`Node::send_unsigned`].
+    /// Sends a datagram that the host authenticates: see `Node::send_unsigned`.
     pub fn send_unsigned(&mut self, now: Now, to: SocketAddr, is_urgent: bool, payload: &[u8]) {
         self.call(now, Call::SendUnsigned { address: to, is_urgent, payload: payload.into() });
     }
 
-    /// Encrypts `payload` into a datagram that the host sends itself: see [`Node::seal_signal`].
+    /// Encrypts `payload` into a datagram that the host sends itself: see `Node::seal_signal`.
     pub fn seal_signal(&mut self, now: Now, payload: &[u8], bytes: usize) -> Vec<u8> {
         let now = self.note(now, || Call::SealSignal { bytes, payload: payload.into() });
         self.node.seal_signal(now, payload, bytes)
     }
 
-    /// Returns a datagram with this member's certificate chain: see [`Node::seal_certificate`].
+    /// Returns a datagram with this member's certificate chain: see `Node::seal_certificate`.
     pub fn seal_certificate(&mut self, now: Now) -> Option<Vec<u8>> {
         let now = self.note(now, || Call::SealCertificate);
         self.node.seal_certificate(now)
@@ -457,31 +457,31 @@ impl Driver {
         self.call(now, Call::LimitTopicNames { limit });
     }
 
-    /// Delivers a topic's retained messages again: see [`Node::replay`].
+    /// Delivers a topic's retained messages again: see `Node::replay`.
     pub fn replay(&mut self, now: Now, topic: TopicId) {
         self.call(now, Call::Replay { topic });
     }
 
-    /// Changes the address at which others reach this member: see [`Node::set_address`].
+    /// Changes the address at which others reach this member: see `Node::set_address`.
     pub fn set_address(&mut self, now: Now, address: SocketAddr) {
         self.call(now, Call::SetAddress { address });
     }
 
     /// Asks another member to report or test this member's external address: see
-    /// [`Node::ask_path`].
+    /// `Node::ask_path`.
     pub fn ask_path(&mut self, now: Now, whom: SocketAddr, question: PathQuestion) {
         self.call(now, Call::AskPath { whom, question });
     }
 
-    /// Sets the port at which this member wants answers: see [`Node::set_reply_port`].
+    /// Sets the port at which this member wants answers: see `Node::set_reply_port`.
     pub fn set_reply_port(&mut self, now: Now, port: Option<NonZeroU16>) {
         self.call(now, Call::SetReplyPort { port });
     }
 
-    /// Starts a distributed query of other agents: see [`Node::ask`].
+    /// Starts a distributed query of other agents: see `Node::ask`.
     ///
     /// # Errors
-    /// As [`Node::ask`]; nothing changed.
+    /// As `Node::ask`; nothing changed.
     pub fn ask(&mut self, now: Now, question: &Question) -> Result<QuestionId, AskError> {
         let now = self.note(now, || Call::Ask { question: question.clone() });
         self.node.ask(now, question)

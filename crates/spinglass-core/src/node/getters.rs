@@ -17,7 +17,7 @@ use crate::table::{RowKey, Table, ZonePath, member};
 
 impl Node {
     /// Returns the id of a topic name, and remembers the name for access rules and patterns. Call
-    /// it before publishing or subscribing, and [release](Self::release_topic) it after the last
+    /// it before publishing or subscribing, and release it after the last
     /// use.
     pub fn topic(&mut self, text: &str) -> TopicId {
         let topic = TopicId::of_text(text, &mut *self.crypto);

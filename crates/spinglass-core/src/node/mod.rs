@@ -502,7 +502,7 @@ impl Node {
     }
 
     /// Traces one in `one_in` of the packets in which a message starts; `None` stops that. All
-    /// members choose the same packets. See [`poll_sighting`](Self::poll_sighting).
+    /// members choose the same packets. See `poll_sighting`.
     pub fn follow_messages(&mut self, one_in: Option<NonZeroU32>) {
         self.tracer.follow(one_in);
     }

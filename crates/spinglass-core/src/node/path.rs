@@ -44,7 +44,7 @@ impl Node {
         });
     }
 
-    /// Returns the reply to the last reachability request ([`ask_path`](Self::ask_path)), if it has
+    /// Returns the reply to the last reachability request (`ask_path`), if it has
     /// arrived.
     #[must_use]
     pub const fn path_answer(&self) -> Option<PathAnswer> {

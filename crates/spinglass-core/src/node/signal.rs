@@ -25,7 +25,7 @@ const SIGNING_DOMAIN: &[u8] = b"spinglass signal v1";
 /// dropped.
 const RECEIVED_MAX: usize = 256;
 
-/// A verified datagram from [`Node::seal_signal`], with which hosts test the paths between them. A
+/// A verified datagram from `Node::seal_signal`, with which hosts test the paths between them. A
 /// member of the group can replay it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]

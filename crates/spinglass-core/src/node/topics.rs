@@ -107,7 +107,7 @@ impl Node {
     }
 
     /// Returns, as gaps, the retained packets that were evicted at the stream limit from topics
-    /// that `pattern` may match. A [replay](Self::replay) cannot deliver them.
+    /// that `pattern` may match. A replay cannot deliver them.
     #[must_use]
     pub fn evicted_retained(&self, pattern: &Pattern) -> Vec<Gap> {
         let mut gaps = self.multicast.evicted_retained();
@@ -166,7 +166,7 @@ impl Node {
     }
 
     /// Whether any other member subscribes to a topic, as far as this one knows. If none does, only
-    /// this member stores [kept](Self::keep) messages.
+    /// this member stores kept messages.
     #[must_use]
     pub fn is_taken_by_others(&self, topic: TopicId) -> bool {
         self.members.is_taken_by_others(topic, &self.table)

@@ -102,7 +102,7 @@ impl Node {
     }
 
     /// The largest backlog in bytes of this member's packets for any one responsive peer. Topics
-    /// whose subscribers [fetch what they miss](Self::skip_stale) do not count.
+    /// whose subscribers fetch what they miss do not count.
     #[must_use]
     pub fn queued_bytes(&self, now: Instant) -> usize {
         let Some(windows) = self.path_table.windows() else { return 0 };

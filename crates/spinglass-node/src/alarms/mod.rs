@@ -2,7 +2,7 @@
 //! and clears it when the problem is over. The log, `spinglass doctor`, `/readyz`, the metrics and
 //! the console all read this list.
 //!
-//! A loss is never over, so its alarm ends in another way: see [`losses`].
+//! A loss is never over, so its alarm ends in another way: see `losses`.
 
 pub(crate) mod limits;
 pub(crate) mod link;

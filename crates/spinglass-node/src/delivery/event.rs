@@ -3,14 +3,14 @@
 use spinglass_core::{DownReason, Gap, Incarnation, Member, MemberId, Message, Offence, StreamId};
 
 /// A message, loss notice or membership change delivered by a
-/// [`Subscription`](crate::Subscription).
+/// [`Subscription`](crate::delivery::subscription::Subscription).
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Event {
     /// A complete message received on the topic. Each sender's messages arrive in the order sent.
     Message(Message),
     /// Packets that the network permanently lost, at their position in the stream.
-    /// [`Node::loss`](crate::Node::loss) describes them.
+    /// `Node::loss` describes them.
     Gap(Gap),
     /// Reports messages dropped because this subscriber read too slowly, at the point in the stream
     /// where they are missing.
@@ -46,7 +46,7 @@ pub enum Event {
 }
 
 /// Events of one stream that were dropped because the subscriber's queue was full, or because they
-/// exceeded its [maximum age](crate::Wanted::max_age).
+/// exceeded its maximum age.
 ///
 /// The member itself has these messages, and passes them on to others; only this subscriber misses
 /// them.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use spinglass_core::MemberId;
 
-/// The messages that a subscription does not get, from [`Node::loss`](crate::Node::loss).
+/// The messages that a subscription does not get, from `Node::loss`.
 ///
 /// It displays as their amount, such as `12 messages`, or else `3 packets`.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Traffic to and from each address. It shows which members do not reach each other.
 //!
 //! Invariant: an address is tracked only after this member has sent member traffic to it, so
-//! unknown senders use no memory. At most [`ADDRESSES_MAX`] are followed.
+//! unknown senders use no memory. At most `ADDRESSES_MAX` are followed.
 
 use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};

@@ -11,7 +11,7 @@ use crate::runtime::inbox::Command;
 use crate::shared::Shared;
 
 /// A handle to all current and future topics that match a wildcard pattern. It stops working once
-/// its [`Node`](crate::Node) stops.
+/// its `Node` stops.
 pub struct Groups {
     shared: Arc<Shared>,
     pattern: Pattern,
@@ -40,7 +40,7 @@ impl Groups {
     }
 
     /// Subscribes to new messages on all topics that match the pattern and that the access rules
-    /// allow. [`Node::topic_text`](crate::Node::topic_text) returns a message's topic. Membership
+    /// allow. `Node::topic_text` returns a message's topic. Membership
     /// events start once the first topic matches. The subscription ends immediately if this member
     /// already has 64 patterns.
     ///

@@ -16,7 +16,7 @@ use crate::shared::Shared;
 const SIGHTINGS_MAX: usize = 4096;
 
 /// A trace event: this member sent, received or delivered a sampled message. See
-/// [`Node::follow_messages`](crate::Node::follow_messages).
+/// `Node::follow_messages`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sighting {
     /// When the trace event occurred, by this member's wall clock.

@@ -55,7 +55,7 @@ pub(crate) async fn acquire(state: &Path) -> Result<Option<Arc<File>>, StartErro
     Err(StartError::StateInUse(state.into()))
 }
 
-/// Whether a process holds the lock on `STATE.lock`. Unlike [`acquire`], it changes no file.
+/// Whether a process holds the lock on `STATE.lock`. Unlike `acquire`, it changes no file.
 #[must_use]
 pub fn is_held(state: &Path) -> bool {
     let file = File::open(beside(state, ".lock"));

@@ -154,7 +154,7 @@ impl Shared {
     }
 
     /// Waits until a new member knows its region's subscribers. See
-    /// [`Node::wait_until_synchronized`].
+    /// `Node::wait_until_synchronized`.
     pub async fn wait_until_synchronized(&self) -> Result<(), Closed> {
         const POLL_INTERVAL: Duration = Duration::from_millis(5);
         while self.inspect(crate::runtime::linger::is_synchronizing).await.ok_or(Closed)? {

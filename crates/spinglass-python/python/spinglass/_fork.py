@@ -5,7 +5,7 @@ import socket
 import stat
 from contextlib import suppress
 
-# The abstract socket at which a node takes requests for an address: see `monitors/borrowed_port.rs`.
+# The abstract socket at which a node takes requests for an address: see `borrowed_port.rs`.
 _LOAN_PREFIX = b"\0spinglass/port/"
 
 

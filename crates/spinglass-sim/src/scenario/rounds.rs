@@ -6,7 +6,7 @@
 //! sibling zone. One agent sets an attribute. The update has reached an agent when a table of its
 //! path holds the row that shows it.
 //!
-//! With one level all agents are in the root zone: a flat system. [`flat_model`] computes the
+//! With one level all agents are in the root zone: a flat system. `flat_model` computes the
 //! rounds of the paper's simulator for it.
 
 use std::collections::BTreeSet;
@@ -53,7 +53,7 @@ pub struct Report {
     /// Rounds until the update reached an agent, averaged over agents and updates.
     pub mean_rounds: f64,
     /// For a fleet with a single zone, the rounds until an update reaches the last agent in the
-    /// Astrolabe paper's model: see [`flat_model`].
+    /// Astrolabe paper's model: see `flat_model`.
     pub model_rounds: Option<f64>,
     /// Rows of crashed agents that living agents hold before the first update; 0 if the dead were
     /// removed and their representatives replaced.

@@ -86,10 +86,10 @@ impl OrderedBuilder {
     /// Keeps the group's log and state in a file, so that the group survives the loss of all its
     /// members at once. A change returns once it is on disk at a quorum.
     ///
-    /// All members should do so, each with a [key of its own](crate::Builder::signing_key_file)
+    /// All members should do so, each with a key of its own
     /// that stays the same. A member that is dropped does not leave the group, but goes on from its
-    /// file at its next start. A group with a [`Replicated`](crate::Replicated) state must have it
-    /// from the beginning.
+    /// file at its next start. A group with a [`Replicated`](crate::ordered::Replicated) state must
+    /// have it from the beginning.
     #[must_use]
     pub fn on_disk(mut self, file: impl Into<PathBuf>) -> Self {
         self.file = Some(file.into());
@@ -120,7 +120,7 @@ impl OrderedBuilder {
     /// Joins as a witness, which replicates the group's log without being a member, so that a group
     /// of two survives the loss of one. Waits until the group exists. The node stops being a
     /// witness if it joins as a member or learner.
-    /// [`Node::serve_as_witness`](crate::Node::serve_as_witness) does this for any group that asks.
+    /// `Node::serve_as_witness` does this for any group that asks.
     ///
     /// # Errors
     /// See [`OrderedError`].

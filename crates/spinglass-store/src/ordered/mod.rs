@@ -7,7 +7,7 @@
 //!                     └──────┘ ◀─▶ &order/trades/MEMBER    control messages to one member
 //! ```
 //!
-//! [`engine`] is the group without time and sockets, around the protocol of `spinglass-order`. That
+//! `engine` is the group without time and sockets, around the protocol of `spinglass-order`. That
 //! crate elects the leader, called the sequencer, in `protocol/election.rs`.
 
 mod application;

@@ -1,5 +1,5 @@
 //! The fleet's store: keys with values, and locks, which all agents see alike. Some agents have a
-//! replica, as an [ordered group](crate::Ordered), and answer the others' calls.
+//! replica, as an [ordered group](crate::ordered::Ordered), and answer the others' calls.
 //!
 //! ```text
 //!  Store ──route──▶ Backend ──▶ Replica ──▶ the group's task ──▶ State
@@ -399,8 +399,8 @@ impl Store {
     }
 
     /// Recovers from quorum loss with the [survivors](Self::survivors) alone: see
-    /// [`Ordered::recover`](crate::Ordered::recover). An agent outside the consensus group creates
-    /// a new store from the copy that it saved when it left, or an empty one. A store that
+    /// [`Ordered::recover`](crate::ordered::Ordered::recover). An agent outside the consensus group
+    /// creates a new store from the copy that it saved when it left, or an empty one. A store that
     /// works takes over the agents that still wait for a lost one.
     ///
     /// # Errors

@@ -101,7 +101,7 @@ impl StoreOptions {
     }
 
     /// Marks this node as a long-running agent, which gives it priority as a store voter. A node
-    /// that is neither an agent nor has a [state file](crate::Builder::state_file) votes only while
+    /// that is neither an agent nor has a state file votes only while
     /// no such node can.
     #[must_use]
     pub const fn agent(self) -> Self {

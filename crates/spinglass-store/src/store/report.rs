@@ -25,7 +25,7 @@ pub enum Availability {
     TooFewAgents {
         /// The number of agents that this agent currently sees, including itself.
         seen: usize,
-        /// The number of agents [required](crate::StoreOptions::expect) to create the store.
+        /// The number of agents [required](crate::store::StoreOptions::expect) to create the store.
         expected: usize,
     },
     /// This agent has a replica, but can't reach a majority of the voting replicas.

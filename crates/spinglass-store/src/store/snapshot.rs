@@ -31,8 +31,8 @@ const BATCH_BYTES: usize = 1 << 20;
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Snapshot {
-    /// The store revision at which the keys were read. A [watch](crate::Store::watch) from it
-    /// misses no later change.
+    /// The store revision at which the keys were read. A [watch](crate::store::Store::watch) from
+    /// it misses no later change.
     pub revision: Position,
     /// The keys with their values, sorted by key.
     pub entries: Vec<(String, Entry)>,
@@ -191,7 +191,8 @@ impl Snapshot {
         Ok(Self { revision: Position(revision), entries, prefix })
     }
 
-    /// The changes that set all these keys, in batches for [`Store::change`](crate::Store::change).
+    /// The changes that set all these keys, in batches for
+    /// [`Store::change`](crate::store::Store::change).
     #[must_use]
     pub fn batches(&self) -> Vec<Vec<KeyChange>> {
         let (mut batches, mut bytes) = (Vec::<Vec<KeyChange>>::new(), BATCH_BYTES);

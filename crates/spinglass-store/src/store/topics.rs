@@ -39,7 +39,7 @@ pub(super) type Topics = Arc<Mutex<BTreeMap<String, Weak<Ordered>>>>;
 impl Store {
     /// Joins a topic's ordered group, creating it if there is none. The agent leaves the group when
     /// its last handle is dropped. In a large fleet, if the group has enough members, the agent is
-    /// only a [learner](crate::OrderedBuilder::follow) until it publishes.
+    /// only a [learner](crate::ordered::OrderedBuilder::follow) until it publishes.
     ///
     /// # Errors
     /// See [`StoreError`].

@@ -1,7 +1,7 @@
 //! View-synchronous groups. Views are agreed, but messages have no total order: each is delivered
 //! as it arrives, after one hop, in its sender's order or in causal order.
 //!
-//! An ordered group beside the topic makes the views, and [`flush`] puts them between the messages.
+//! An ordered group beside the topic makes the views, and `flush` puts them between the messages.
 
 mod flush;
 #[cfg(test)]

@@ -95,7 +95,7 @@ impl TrustDomain {
 ///
 /// Written `spiffe://<trust domain><zone path>/<node>`: a SPIFFE ID [SPIFFE-ID §2] whose path's
 /// last segment is the node and whose others are the zone. A subset of what SPIFFE allows: the zone
-/// keeps to [`ZonePath`]'s letters and depth, the whole to [`SPIFFE_BYTES_MAX`] bytes. As in
+/// keeps to [`ZonePath`]'s letters and depth, the whole to `SPIFFE_BYTES_MAX` bytes. As in
 /// SPIFFE, there is no query, fragment, port, user, percent-encoding, empty segment, `.` or `..`,
 /// and no slash at the end. A name has one form, and is compared by its bytes; nodes may have
 /// capital letters, and `N1` is not `n1`.

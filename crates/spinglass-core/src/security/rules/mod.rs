@@ -6,7 +6,7 @@
 //! policy, the name and the action, not on a clock or other state.
 //!
 //! A policy comes from a file or in a signed directive. [`Policy::encode`] writes it for a
-//! directive, in a canonical form of at most [`POLICY_BYTES_MAX`] bytes.
+//! directive, in a canonical form of at most `POLICY_BYTES_MAX` bytes.
 //!
 //! ```text
 //!  policy = version u8 (1) | rule*

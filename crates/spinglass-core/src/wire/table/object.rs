@@ -14,7 +14,7 @@ pub(crate) const HASH_BYTES: usize = 16;
 pub struct Ask {
     /// The root hash and size that identify the requested object.
     pub name: ObjectName,
-    /// The pieces' indices, rising; 1 to [`ASK_PIECES_MAX`] of them.
+    /// The pieces' indices, rising; 1 to `ASK_PIECES_MAX` of them.
     pub pieces: Vec<u32>,
 }
 

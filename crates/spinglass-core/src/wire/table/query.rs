@@ -86,7 +86,7 @@ pub struct Piece {
 pub struct Fetch {
     /// The id of the query whose response fragments are requested.
     pub number: u64,
-    /// The indices of the requested fragments, ascending; at most [`FETCH_MAX`]. An empty list lets
+    /// The indices of the requested fragments, ascending; at most `FETCH_MAX`. An empty list lets
     /// the responder drop its cached response.
     pub indices: Vec<u16>,
 }

@@ -1,7 +1,7 @@
 //! Causal delivery: a reply is never delivered before the message that it answers.
 //!
 //! Each message names those that its sender has read since its last one; all earlier ones follow
-//! from these. [`holdback`] holds it back until they are there. There are no views and no keepers,
+//! from these. `holdback` holds it back until they are there. There are no views and no keepers,
 //! so nobody waits for a slow member, and a message takes one hop.
 
 mod holdback;

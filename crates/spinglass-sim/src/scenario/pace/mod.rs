@@ -94,7 +94,7 @@ pub struct Trouble {
     pub hostile: f64,
     /// The answer that hostile members give when a sender asks whether they keep up.
     pub claim: Claim,
-    /// The share of members that are cut off for [`CUT_SECONDS`], after [`CUT_AFTER_SECONDS`].
+    /// The share of members that are cut off for `CUT_SECONDS`, after `CUT_AFTER_SECONDS`.
     pub cut_off: f64,
 }
 
