@@ -16,11 +16,11 @@ pub fn proxy_for(url: &RelayUrl, variable: impl Fn(&str) -> Option<String>) -> O
         let mut values = [name, &name.to_uppercase()].map(&variable).into_iter().flatten();
         values.find(|text| !text.trim().is_empty()).map(|text| text.trim().to_owned())
     };
-    let exempt = match value("no_proxy").unwrap_or_default() {
-        // The matcher applies `*` only to names.
-        all if all == "*" => return None,
-        list => list,
-    };
+    let exempt = value("no_proxy").unwrap_or_default();
+    // The matcher applies `*` only to names.
+    if exempt == "*" {
+        return None;
+    }
     let matcher = Matcher::builder().all("proxy").no(exempt).build();
     let is_exempt = url.https().is_ok_and(|relay| matcher.intercept(&relay).is_none());
     value("https_proxy").filter(|_| !url.is_loopback() && !is_exempt)

@@ -237,8 +237,14 @@ impl OrderedBuilder {
         let guard = RegistryGuard(Some((registry.clone(), group.topic(), before)));
         // A witness has no disk. A group with a gate finds keepers of its own.
         if !is_witness && file.is_none() && settings.keepers >= 3 && gate.is_none() {
-            let own = (group.clone(), id, fleet.region.clone());
-            env::spawn(witness::recruit(own, settings.clone(), watched.clone()));
+            let region = fleet.region.clone();
+            env::spawn(witness::recruit(
+                group.clone(),
+                id,
+                region,
+                settings.clone(),
+                watched.clone(),
+            ));
         }
         let opened = match file {
             Some(path) => {

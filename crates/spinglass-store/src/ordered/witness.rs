@@ -74,7 +74,9 @@ impl Witness {
 /// Requests a witness whenever the group has two members and no third voter. Runs until this member
 /// stops.
 pub(super) async fn recruit(
-    (group, own, region): (TopicHandle, MemberId, String),
+    group: TopicHandle,
+    own: MemberId,
+    region: String,
     settings: Settings,
     mut status: watch::Receiver<OrderedStatus>,
 ) {

@@ -358,10 +358,10 @@ impl Prober {
             let from = &origin(&signal.sender, signal.source, signal.bytes);
             match *message {
                 Message::Challenge { nonce, local, terms } => {
-                    peers.on_challenge(from, (nonce, local, terms), cx, out);
+                    peers.on_challenge(from, nonce, local, terms, cx, out);
                 }
                 Message::Response { nonce, local, report } => {
-                    let asked = peers.on_response(from, (nonce, local, report), cx, out);
+                    let asked = peers.on_response(from, nonce, local, report, cx, out);
                     out.extend(asked.and_then(|asked| reach.on_response(asked, peers, now)));
                 }
                 _ => (),

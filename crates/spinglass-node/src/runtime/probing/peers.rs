@@ -357,7 +357,9 @@ impl Peers {
     pub(super) fn on_challenge(
         &mut self,
         from: &Origin,
-        (nonce, local, terms): (u64, SocketAddr, Terms),
+        nonce: u64,
+        local: SocketAddr,
+        terms: Terms,
         cx: &Cx<'_>,
         out: &mut Vec<Outgoing>,
     ) {
@@ -401,7 +403,9 @@ impl Peers {
     pub(super) fn on_response(
         &mut self,
         from: &Origin,
-        (nonce, local, report): (u64, SocketAddr, Report),
+        nonce: u64,
+        local: SocketAddr,
+        report: Report,
         cx: &Cx<'_>,
         out: &mut Vec<Outgoing>,
     ) -> Option<SocketAddr> {

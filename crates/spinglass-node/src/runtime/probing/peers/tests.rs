@@ -72,7 +72,7 @@ impl Fixture {
     fn respond(&mut self, name: SocketAddr, nonce: u64, local: SocketAddr, path: Path) {
         let report = Report { path, observed: at("192.0.2.1"), token: 1, counter: None };
         self.with(|peers, cx, out| {
-            peers.on_response(&from(name, local, 0), (nonce, local, report), cx, out)
+            peers.on_response(&from(name, local, 0), nonce, local, report, cx, out)
         });
     }
 
@@ -187,7 +187,7 @@ fn a_challenge_from_a_forged_source_draws_one_response_of_at_most_its_size() {
     let (mut it, name, third) = (Fixture::new(), at("192.0.2.2"), at("203.0.113.9"));
     let terms = Terms { path: Path::At(at("192.0.2.1")), is_mutual: true };
     it.with(|peers, cx, out| {
-        peers.on_challenge(&from(name, third, 300), (7, third, terms), cx, out);
+        peers.on_challenge(&from(name, third, 300), 7, third, terms, cx, out);
     });
     it.run(400);
     it.out.retain(|it| matches!(it, Outgoing::Over(hop, ..) if hop.to == third));
