@@ -9,8 +9,8 @@ use std::time::Duration;
 use anyhow::{Error, Result, bail};
 use serde::{Deserialize, Serialize};
 use spinglass::{
-    Alarm, DownReason, Event, Gap, Lagged, MemberId, Node, Pattern, RowKind, Subscription, Table,
-    TableRow, Value,
+    Alarm, DownReason, Event, Gap, Lagged, MemberId, Node, Pattern, Row, RowKind, Subscription,
+    Table, TableRow, Value,
 };
 use spinglass_agent::events;
 use tokio::sync::mpsc;
@@ -97,18 +97,10 @@ pub(crate) struct Machine {
 
 impl Machine {
     pub(crate) fn of(row: &TableRow) -> Self {
-        let plain = |(name, value): (&spinglass::Name, &Value)| {
-            let text = match value {
-                Value::Text(text) => text.to_string(),
-                Value::Int(_) | Value::Float(_) | Value::Bool(_) => value.to_string(),
-                _ => return None,
-            };
-            (!name.as_str().starts_with('&')).then(|| (name.as_str().to_owned(), text))
-        };
         Self {
             name: row.name().into(),
             address: row.contacts().first().map(|it| it.ip().to_string()).unwrap_or_default(),
-            attributes: row.attributes().iter().filter_map(plain).collect(),
+            attributes: plain_attributes(row.attributes()),
         }
     }
 
@@ -117,6 +109,19 @@ impl Machine {
     pub(crate) fn role(&self) -> &str {
         self.attributes.get("role").map_or("", String::as_str)
     }
+}
+
+fn plain_attributes(row: &Row) -> BTreeMap<String, String> {
+    let mut attributes = BTreeMap::new();
+    for (name, value) in row.iter().filter(|(name, _)| !name.as_str().starts_with('&')) {
+        let text = match value {
+            Value::Text(text) => text.to_string(),
+            Value::Int(_) | Value::Float(_) | Value::Bool(_) => value.to_string(),
+            _ => continue,
+        };
+        attributes.insert(name.as_str().to_owned(), text);
+    }
+    attributes
 }
 
 /// An event to pass to a handler.
@@ -279,6 +284,12 @@ impl EventSource {
         let region = rows.last().into_iter().flat_map(|(_, rows)| rows);
         let agents = region.filter(|row| row.kind() == RowKind::Agent);
         self.known.extend(agents.map(|row| (row.member(), Machine::of(row))));
+        // The own row shows new attributes only from the next round on, as at the agent's start.
+        if let Ok(own) = self.table.own().await
+            && let Some(machine) = self.known.get_mut(&self.own)
+        {
+            machine.attributes = plain_attributes(&own);
+        }
     }
 }
 
