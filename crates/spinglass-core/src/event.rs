@@ -10,6 +10,7 @@ use spinglass_summary::Row;
 
 use crate::id::{Incarnation, MemberId, Sequence, StreamId};
 use crate::multicast::format::draft::Draft;
+use crate::multicast::format::stamp::Stamp;
 
 /// An event for the application.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -84,13 +85,31 @@ pub struct Message {
     /// The message's bytes, 0 to 16 MiB. They may share their memory with messages that arrived at
     /// the same time: copy a payload that you keep for long.
     pub payload: Bytes,
+    #[doc(hidden)]
+    pub stamp: Option<Stamp>,
 }
 
 impl Message {
     /// The message that the packets from `first` to `last` of a stream hold.
     #[must_use]
     pub fn new(stream: StreamId, first: Sequence, last: Sequence, content: Draft) -> Self {
-        Self { stream, first, last, headers: content.headers, payload: content.payload }
+        Self {
+            stream,
+            first,
+            last,
+            headers: content.headers,
+            payload: content.payload,
+            stamp: None,
+        }
+    }
+
+    /// When the message was published, in milliseconds since 1970 by its publisher's clock.
+    ///
+    /// It is unknown for a publisher of version 0.1.4, on internal topics, and in a fast stream for
+    /// the first millisecond after packets that this member has not received.
+    #[must_use]
+    pub fn published_ms(&self) -> Option<u64> {
+        self.stamp.map(Stamp::unix_ms)
     }
 }
 
@@ -104,16 +123,19 @@ pub struct Gap {
     pub from: Sequence,
     /// The number of consecutive lost packets, at least 1.
     pub packets: u64,
-    /// The number of lost messages. It is known if the publisher has said that its history has
-    /// dropped them, and includes those that a filter would have left out.
+    /// The number of lost messages, if it is known. It includes those that a filter would have left
+    /// out.
     pub messages: Option<u64>,
+    /// Whether only gossip has given the packets up, and their publisher's history may hold them.
+    #[doc(hidden)]
+    pub is_recoverable: bool,
 }
 
 impl Gap {
     /// A gap with an unknown number of messages.
     #[must_use]
     pub const fn new(stream: StreamId, from: Sequence, packets: u64) -> Self {
-        Self { stream, from, packets, messages: None }
+        Self { stream, from, packets, messages: None, is_recoverable: false }
     }
 }
 

@@ -91,9 +91,11 @@ pub mod internal {
     use alloc::vec::Vec;
     use core::net::SocketAddr;
 
-    pub use crate::multicast::history::{HistoryEvent, HistoryMessage};
-
+    pub use crate::multicast::history::{
+        Asked, GAPS_KEPT, HistoryEvent, HistoryMessage, SUBSCRIBERS as HISTORY_READERS, SentRuns,
+    };
     pub use crate::multicast::repair::gossip::as_heartbeat;
+    pub use crate::multicast::subscription::start::START_MARGIN;
     pub use crate::node::Source;
     pub use crate::node::saved::{directives_revision, restore_directives, save_directives};
     pub use crate::node::saved_functions::{functions_revision, restore_functions, save_functions};

@@ -94,6 +94,8 @@ pub struct Stats {
     pub messages_delivered: u64,
     /// Total bytes of the messages delivered to the application.
     pub bytes_delivered: u64,
+    /// Missing packets that gossip has given up, most of which a history then supplies.
+    pub packets_unrepaired: u64,
     /// Missing packets whose recovery was abandoned. Each is covered by a gap notice.
     pub packets_lost: u64,
     /// Missing packets deliberately not requested, because their stream exceeded this member's
@@ -235,13 +237,13 @@ pub struct LimitStats {
     /// Streams that ended before their topic's name was known, so that no wildcard subscription
     /// could match them.
     pub topics_unnamed: u64,
-    /// The memory that this node's history takes, in bytes.
+    /// The size of this node's history, in bytes.
     pub history_bytes: u64,
     /// Packets that this node has sent from its history.
     pub history_packets_sent: u64,
-    /// How often this node has asked a publisher what it has missed.
+    /// How often a subscription of this node has turned to a publisher's history.
     pub history_calls: u64,
-    /// Catch-ups that this node has given up, with a gap, because it could not keep up.
+    /// Catch-ups that this node has given up, because their publisher did not answer.
     pub history_abandoned: u64,
     /// Member records evicted because the limit `members.records_max` was reached.
     pub records_evicted: u64,

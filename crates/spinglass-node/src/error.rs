@@ -256,11 +256,23 @@ pub struct Closed;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
     "{bytes} bytes were still waiting to be sent: allow more time for the receivers' pace, or \
-     check the workers of queue groups"
+     check for paused subscribers, and the workers of queue groups"
 )]
 pub struct Unsent {
     /// Bytes of messages that were not sent.
     pub bytes: usize,
+}
+
+/// The reason why published messages are not safe in the history.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum SyncError {
+    /// The node was closed or dropped.
+    #[error("the node has stopped before the messages were saved")]
+    Closed,
+    /// The disk has failed or hangs. The messages were sent, and their saving is still tried.
+    #[error("the messages were sent, but a crash may lose them: {0}")]
+    Disk(String),
 }
 
 /// An error from issuing a directive: a signed fleet-wide command, such as a revocation.

@@ -7,6 +7,7 @@
 //!  env, defaults                 the machine, or its simulation
 //!  member_names, alarms          messages for people
 //!  storage, account, security    files
+//!  history_log                   the messages that this member has published, on disk
 //!  net, delivery                 sockets; the queues of subscribers
 //!  runtime                       the event loop
 //!  connection                    reliable streams between two members
@@ -30,6 +31,8 @@ pub mod error;
 #[expect(missing_docs, reason = "internal")]
 pub mod handle;
 pub mod history;
+#[expect(missing_docs, reason = "internal")]
+pub mod history_log;
 #[expect(missing_docs, reason = "internal")]
 pub mod member_names;
 mod monitors;

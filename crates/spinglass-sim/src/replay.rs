@@ -230,7 +230,7 @@ impl Replay {
             }
             Entry::Event { event } => {
                 self.count(&event);
-                let got = self.node.poll_event();
+                let got = self.node.poll_event().map(Event::recorded);
                 (got.as_ref() != Some(&event))
                     .then(|| format!("delivered {got:?}; recorded: {event:?}"))
             }

@@ -33,15 +33,15 @@ struct Group {
 }
 
 impl Group {
-    /// With `has_released`, the last member announces no more than version 0.1.3.
-    fn new(seed: u64, members: usize, has_released: bool) -> Self {
+    /// With `is_wide`, the members keep no history, and so stay on the wide tree.
+    fn new(seed: u64, members: usize, is_wide: bool) -> Self {
         let mut setup = Setup::new(members, Config::lan(), seed);
         setup.config.fixed_pace = false;
         let network = Network { delay_max: Network::default().delay_min, ..Network::default() };
         let mut world = World::new(setup, network);
         world.set_socket_bytes(4 << 20);
-        for member in 0..members - usize::from(has_released) {
-            world.keep_history(member, 32 << 20, 900 * S);
+        if !is_wide {
+            (0..members).for_each(|member| world.keep_history(member, 32 << 20, 900 * S));
         }
         let topic = world.topic("bulk");
         (0..members).for_each(|member| world.subscribe(member, topic, Start::Live));
@@ -122,7 +122,7 @@ fn a_backlogged_stream_fills_most_of_each_link_and_needs_few_repairs() {
 
 /// Among eight members, the wide tree has no forwarder.
 #[test]
-fn a_light_stream_returns_to_the_wide_tree_and_a_released_member_keeps_all_on_it() {
+fn a_light_stream_returns_to_the_wide_tree_and_members_without_a_history_stay_on_it() {
     for seed in spinglass_testbed::seeds(0..1) {
         let forwarded = |it: &Group| it.total(|it| it.packets_forwarded);
         let mut group = Group::new(seed, 8, false);
@@ -131,9 +131,9 @@ fn a_light_stream_returns_to_the_wide_tree_and_a_released_member_keeps_all_on_it
         let before = forwarded(&group);
         group.publish(2, (1, S / 100), 1..8);
         assert!(before > 0 && forwarded(&group) == before);
-        let mut mixed = Group::new(seed, 8, true);
-        mixed.flood(3, 1..8);
-        assert_eq!(forwarded(&mixed), 0);
+        let mut wide = Group::new(seed, 8, true);
+        wide.flood(3, 1..8);
+        assert_eq!(forwarded(&wide), 0);
     }
 }
 
@@ -143,12 +143,12 @@ fn assert_outlasts(count: usize, disturb: fn(&mut Group, usize)) {
     const MEMBERS: usize = 16;
     for seed in spinglass_testbed::seeds(0..1) {
         let healthy = 1..MEMBERS - count;
-        let [narrow, wide] = [false, true].map(|has_released| {
-            let mut group = Group::new(seed, MEMBERS, has_released);
+        let [narrow, wide] = [false, true].map(|is_wide| {
+            let mut group = Group::new(seed, MEMBERS, is_wide);
             group.flood(2, healthy.clone());
             (healthy.end..MEMBERS).for_each(|member| disturb(&mut group, member));
             let share = group.flood(6, healthy.clone());
-            if !has_released {
+            if !is_wide {
                 group.assert_complete(healthy.clone());
             }
             share

@@ -295,16 +295,20 @@ impl Builder {
         self
     }
 
-    /// Sets the memory in which this node keeps the messages that it has published, for subscribers
-    /// that have missed them in an outage. With 0 it keeps none. Default: 32 MiB.
+    /// Sets the size of the history, in which this node keeps the messages that it has published,
+    /// for subscribers that are slow or were cut off. It lies beside the state file, or else in a
+    /// temporary file, and takes at most half of the free space. With 0 it keeps none.
+    ///
+    /// Default: 4 GiB, or a tenth of the free space.
     pub const fn history_bytes_max(mut self, bytes: usize) -> Self {
-        self.settings.history.0 = bytes;
+        self.settings.history.chosen_bytes = Some(bytes as u64);
         self
     }
 
-    /// Sets for how long a message stays in this node's history at most. Default: 15 minutes.
+    /// Sets for how long a message stays in this node's history, and for how long this node's
+    /// subscriptions wait for a silent publisher. Default: 24 hours.
     pub const fn history_age_max(mut self, age: Duration) -> Self {
-        self.settings.history.1 = age;
+        self.settings.history.age = age;
         self
     }
 

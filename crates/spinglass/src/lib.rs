@@ -122,9 +122,10 @@ pub use spinglass_node::delivery::options::Wanted;
 pub use spinglass_node::delivery::subscription::Subscription;
 pub use spinglass_node::delivery::topics::Topic;
 pub use spinglass_node::error::{
-    Closed, DirectiveError, PublishError, SeedError, StartError, TableError, TryPublishError,
-    Unsent,
+    Closed, DirectiveError, PublishError, SeedError, StartError, SyncError, TableError,
+    TryPublishError, Unsent,
 };
+pub use spinglass_node::history_log::{Blocker, Durability, HistoryStatus, ReaderLag, ReaderState};
 pub use spinglass_node::net::relay::PathChoice;
 pub use spinglass_node::net::reply_ports::ReplyPorts;
 pub use spinglass_node::net::seed::{HostPort, Seed};

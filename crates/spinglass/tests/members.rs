@@ -225,7 +225,7 @@ async fn a_publisher_that_exceeds_its_rate_limit_waits_and_loses_no_message() {
 }
 
 #[tokio::test]
-async fn a_slow_subscriber_gets_lagged_events_while_others_lose_nothing() {
+async fn a_slow_subscriber_loses_nothing_and_delays_no_other() {
     let few = |index, builder: Builder| match index {
         1 => builder.subscription_limits(10, 1 << 20),
         _ => builder,
@@ -234,8 +234,6 @@ async fn a_slow_subscriber_gets_lagged_events_while_others_lose_nothing() {
     let (mut slow, mut healthy) = (subscribe(&nodes[1]).await, subscribe(&nodes[2]).await);
     for number in 0..1000_u32 {
         nodes[0].group("news").publish(number.to_string()).await.unwrap();
-    }
-    for number in 0..1000_u32 {
         assert_eq!(next_message(&mut healthy).await, number.to_string());
     }
     // The slow subscriber's node has received everything, too; only the subscriber has not read it.
@@ -243,27 +241,19 @@ async fn a_slow_subscriber_gets_lagged_events_while_others_lose_nothing() {
         nodes[1].stats().await.protocol.messages_delivered >= 1000
     })
     .await;
-    let (mut received, mut missed) = (0, 0);
-    while received + missed < 1000 {
-        match patiently(slow.next()).await.unwrap() {
-            Event::Message(message) => {
-                assert_eq!(message.payload, (received + missed).to_string());
-                received += 1;
-            }
-            Event::Lagged(lagged) => missed += lagged.messages,
-            Event::MemberUp(_) | Event::MemberDown { .. } => (),
-            event => panic!("{event:?}"),
-        }
+    for number in 0..1000_u32 {
+        assert_eq!(next_message(&mut slow).await, number.to_string());
     }
-    assert!(missed > 0, "it was slow");
-    assert_eq!(nodes[1].stats().await.runtime.messages_lagged, missed);
+    assert!(nodes[1].limit_stats().await.history_calls > 0, "it was slow");
+    assert_eq!(nodes[1].stats().await.runtime.messages_lagged, 0);
 }
 
 #[tokio::test]
 async fn batched_messages_count_individually_against_a_subscriptions_queue_limit() {
     for (events, bytes) in [(50, 1 << 20), (1 << 20, 500)] {
-        let nodes =
-            members(2, |_, builder: Builder| builder.subscription_limits(events, bytes)).await;
+        // Without a history, the messages beyond the limit are dropped.
+        let limited = |_, it: Builder| it.history_bytes_max(0).subscription_limits(events, bytes);
+        let nodes = members(2, limited).await;
         let mut slow = subscribe(&nodes[1]).await;
         nodes[0].group("news").publish("first").await.unwrap();
         next_message(&mut slow).await;

@@ -191,9 +191,8 @@ async fn a_wildcard_subscription_receives_every_topic_whose_name_matches() {
     drop(beside);
     nodes[1].stats().await;
     nodes[2].group("grid/ny/hz").publish("51").await.expect("publish succeeds");
-    // A message from just before the subscription may come first.
-    let first = next_message(&mut all).await;
-    assert_eq!(if first == "700" { next_message(&mut all).await } else { first }, "51");
+    // Messages from just before the subscription may come first.
+    while next_message(&mut all).await != "51" {}
     assert!(nodes[1].groups("grid/#/hz").is_err());
     let patterns = (0..70).map(|at| nodes[0].groups(&format!("{at}/#")).expect("valid pattern"));
     let mut taken: Vec<Subscription> = patterns.map(|groups| groups.subscribe()).collect();

@@ -42,10 +42,12 @@ use core::cell::Cell;
 use core::net::SocketAddr;
 use core::time::Duration;
 
-pub use self::format::framing::{Assembler, Framer, MessageBatch, Whole};
+pub use self::format::framing::{Assembled, Assembler, Framer, MessageBatch, Run, Whole};
 pub use self::format::proof::{VerifiedBursts, sign_burst};
+pub use self::format::stamp::{HistoryKind, Stamp};
 pub use self::retention::keep::KEPT_PACKETS_MAX;
 pub use self::sending::own::OwnReader;
+pub use self::sending::sender::SendProgress;
 pub use self::streams::tally::TopicTally;
 pub use crate::wire::multicast::digest::{Digest, Entry, Sample, Solicit};
 pub use crate::wire::multicast::pace::{PaceAsk, PaceReport};
@@ -71,13 +73,13 @@ use self::repair::peers::Peers;
 use self::repair::tails::Tails;
 use self::retention::held::HeldRun;
 pub(crate) use self::retention::held::{Held, HeldRef, UNSHARED_BYTES};
-use self::retention::keep::{Audience, TAIL_ROUNDS};
+use self::retention::keep::{Audience, KEPT_GIVE_UP_ROUNDS, TAIL_ROUNDS};
 use self::retention::pool::Pool;
 use self::sending::send_queue::SendQueue;
 pub(crate) use self::sending::sender::ENVELOPE_BYTES;
 use self::sending::sender::{Pacer, Sender, Settings};
 use self::streams::idle::Idle;
-use self::streams::set::Streams;
+use self::streams::set::{Class, Streams};
 use self::streams::slot::{Holding, Released};
 use self::streams::stream::Stream;
 use self::streams::tally::Past;
@@ -174,7 +176,7 @@ pub(crate) struct Multicast {
     streams: Streams,
     /// The resume positions of freed idle streams. Boxed, since many members have none.
     idle: Option<Box<Idle>>,
-    /// This member's history, and its calls for others'. `None` in the paper's protocol.
+    /// The notices about histories. `None` in the paper's protocol.
     history: Option<Box<History>>,
     /// The sending state of each topic on which this member has a stream or queued messages.
     senders: BTreeMap<TopicId, Box<Sender>>,
@@ -427,7 +429,10 @@ impl Multicast {
                 let give_up = patience.rounds(round_trip_to(stream.id.sender, cx));
                 let queued =
                     if stream.upstream.awaited_round == round { QUEUED_ROUNDS_MAX } else { 0 };
-                lost = stream.give_up(round, give_up, longest.max(queued));
+                // Few members hold old packets, and a history has them sooner.
+                let is_recorded = self.history.is_some() && stream.class == Class::Application;
+                let old_rounds = if is_recorded { 0 } else { KEPT_GIVE_UP_ROUNDS };
+                lost = stream.give_up(round, give_up, old_rounds, longest.max(queued));
             }
             if self.starts.as_ref().is_some_and(|it| it.skipping.contains(&stream.id.topic.plain()))
             {
@@ -492,10 +497,10 @@ impl Multicast {
     }
 
     /// Removes a member that is down from the recently seen gossip partners.
-    pub(crate) fn on_member_down(&mut self, id: MemberId, reason: DownReason, now: Instant) {
+    pub(crate) fn on_member_down(&mut self, id: MemberId, reason: DownReason) {
         self.peers.forget(id);
         if reason == DownReason::Left {
-            self.on_member_left(id, now);
+            self.on_member_left(id);
         }
     }
 
@@ -510,8 +515,7 @@ impl Multicast {
         move |sequence| {
             last.get().and_then(|run| run.get(sequence)).or_else(|| {
                 let buffered = stream.and_then(|stream| stream.run_of(sequence));
-                let buffered = buffered.or_else(|| self.early(&id, sequence));
-                last.set(buffered.or_else(|| self.recorded(&id, sequence)));
+                last.set(buffered.or_else(|| self.early(&id, sequence)));
                 last.get()?.get(sequence)
             })
         }
@@ -540,6 +544,5 @@ impl Multicast {
         assert!(held + dropped == account, "{held} and {dropped} packets held, {account} counted");
         self.streams.check_invariants();
         self.check_limits();
-        self.check_history();
     }
 }

@@ -166,8 +166,9 @@ calls! {
         14 KeepHistory { bytes: usize, age: Duration }
             => |node, now| node.keep_history(now, bytes, age),
         15 FindPublishers { age: Duration } => |node, now| node.find_publishers(now, age),
+        // Only the recordings of 0.1.4 have this call.
         16 ConfirmDelivery { publisher: MemberId, least: Duration, most: Duration }
-            => |node, now| node.confirm_delivery(now, publisher, least..most),
+            => |_, _| (publisher, least, most),
         17 LimitAge { age: Option<Duration>, filter: Cow<'a, str> }
             => |node, _| node.multicast.limit_age(&filter, age),
         18 RemoveLostZone { zone: Cow<'a, str> } => |node, now| {
@@ -175,6 +176,11 @@ calls! {
         },
         19 SendTagged { address: SocketAddr, payload: Cow<'a, [u8]> }
             => |node, now| node.send_as(now, (address, Traffic::Requests), &payload),
+        20 RestoreHistory { has_earlier: bool }
+            => |node, now| node.multicast.restore_history(has_earlier, now.monotonic),
+        21 OfferHistory { subscriber: MemberId, age: Duration }
+            => |node, now| node.offer_history(now, subscriber, age),
+        22 AnnounceClosing => |node, now| node.announce_closing(now),
         30 RestoreFunctions { saved: Cow<'a, [u8]> }
             => |node, now| node.restore_functions(now, &saved),
         60 SealSignal { bytes: usize, payload: Cow<'a, [u8]> }

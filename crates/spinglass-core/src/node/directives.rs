@@ -191,7 +191,7 @@ impl Node {
         self.stats.orders_given += 1;
         if let Some(topic) = self.directives_topic() {
             let payload = Bytes::copy_from_slice(row.encoded());
-            self.multicast.publish(topic, payload.into(), now.monotonic);
+            self.multicast.publish(topic, payload.into(), now, &self.members);
         }
         self.heed_directives(None, now);
         Ok(())

@@ -6,7 +6,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::net::SocketAddr;
 use core::num::{NonZeroU16, NonZeroU32};
-use core::ops::{ControlFlow, Range};
+use core::ops::ControlFlow;
 use core::time::Duration;
 
 use bytes::Bytes;
@@ -361,18 +361,23 @@ impl Driver {
         self.call(now, Call::FindPublishers { age });
     }
 
-    /// Makes sure that no message is missing that `publisher` has published within `ages` before
-    /// now. Call it until it returns an age: all older messages were then delivered or given up.
+    /// Notes that the history outlives this process. `has_earlier` says that earlier processes have
+    /// left messages in it, which are then offered to all subscribers.
     #[doc(hidden)]
-    pub fn confirm_delivery(
-        &mut self,
-        now: Now,
-        publisher: MemberId,
-        ages: Range<Duration>,
-    ) -> Option<Duration> {
-        let Range { start: least, end: most } = ages;
-        let now = self.note(now, || Call::ConfirmDelivery { publisher, least, most });
-        self.node.confirm_delivery(now, publisher, ages)
+    pub fn restore_history(&mut self, now: Now, has_earlier: bool) {
+        self.call(now, Call::RestoreHistory { has_earlier });
+    }
+
+    /// Answers [`HistoryEvent::Asked`]: the history has messages for this subscriber.
+    #[doc(hidden)]
+    pub fn offer_history(&mut self, now: Now, subscriber: MemberId, age: Duration) {
+        self.call(now, Call::OfferHistory { subscriber, age });
+    }
+
+    /// Asks this publisher's subscribers to read now what they still lack.
+    #[doc(hidden)]
+    pub fn announce_closing(&mut self, now: Now) {
+        self.call(now, Call::AnnounceClosing);
     }
 
     /// Sets the age at which the subscription to a topic or pattern gives up a missing packet. The
@@ -573,7 +578,7 @@ impl Driver {
     fn next_event(&mut self) -> Option<Event> {
         let event = self.node.poll_event();
         if let (Some(recorder), Some(event)) = (&mut self.recorder, &event) {
-            recorder.record(&Entry::Event { event: event.clone() });
+            recorder.record(&Entry::Event { event: event.clone().recorded() });
         }
         event
     }

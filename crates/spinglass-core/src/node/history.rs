@@ -1,75 +1,84 @@
-//! A node's part in histories: what the failure detector, the table and the rules say about them.
+//! A node's part in histories: what the failure detector and the table say about them.
 
 use alloc::vec::Vec;
-use core::ops::Range;
 use core::time::Duration;
 
 use super::Node;
-use crate::event::{Event, Reject};
-use crate::id::{MemberId, StreamId};
-use crate::multicast::Cx;
-use crate::multicast::history::{Contact, HistoryMessage, SentRun, Sibling, ago};
-use crate::security::rules::Action;
-use crate::security::trust::Trust;
+use crate::event::{Event, Gap, Reject};
+use crate::id::{MemberId, TopicId};
+use crate::multicast::history::{Contact, HistoryMessage, Sibling};
+use crate::multicast::{Cx, HistoryKind, Multicast, SendProgress};
 use crate::time::{Instant, Now};
-use crate::wire::origin::Peer;
-
-/// Whether the rules let a member read the topic with this name.
-fn may_read(trust: Option<&Trust>, member: MemberId, text: Option<&str>) -> bool {
-    let Some(trust) = trust.filter(|trust| trust.rules().is_some()) else { return true };
-    let reader = trust.holder(member).zip(text);
-    reader.is_some_and(|(holder, text)| trust.decide(holder, &Action::Subscribe(text)).allowed)
-}
 
 impl Node {
-    /// Keeps the packets that this node publishes from now on, up to `bytes` of memory and for at
-    /// most `age`, for subscribers that have missed them. It also makes this node fetch what it has
-    /// missed from other publishers, even if `bytes` is 0. By default it does neither, as in the
-    /// paper.
+    /// Hands the host the packets that this node publishes from now on, for a history that holds
+    /// them for `age`, unless `bytes` is 0. The node also shows the host when to read other
+    /// members' histories. By default it does neither, as in the paper.
     ///
     /// Its messages from others may then have the header `&n`, which orders them across topics.
     pub(crate) fn keep_history(&mut self, now: Now, bytes: usize, age: Duration) {
+        let kind = if bytes > 0 { HistoryKind::Temporary } else { HistoryKind::None };
         self.input(now, |node| {
-            node.multicast.keep_history(bytes, age, &mut cx!(node, now.monotonic));
+            node.multicast.keep_history(kind, age, &mut cx!(node, now.monotonic));
             node.table.announce_history();
         });
     }
 
-    /// The runs of this node's history that were sent at `from` or later, in that order.
-    #[doc(hidden)]
-    pub fn history(&self, from: Instant) -> impl Iterator<Item = SentRun<'_>> {
-        self.multicast.sent_since(from)
+    pub(super) fn offer_history(&mut self, now: Now, subscriber: MemberId, age: Duration) {
+        self.input(now, |node| {
+            Multicast::offer_history(subscriber, age, &mut cx!(node, now.monotonic));
+        });
     }
 
-    /// Whether a member of this region has just left, and taken its history with it.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn has_just_left(&self, member: MemberId) -> bool {
-        self.multicast.has_just_left(member)
-    }
-
-    /// Whether a stream is this node's, and the rules let a member read it.
-    pub(super) fn may_read_own_history(&self, member: MemberId, stream: StreamId) -> bool {
-        let text = || self.members.text(stream.topic).map(AsRef::as_ref);
-        stream.sender == self.own.id() && may_read(self.trust.as_deref(), member, text())
+    pub(super) fn announce_closing(&mut self, now: Now) {
+        self.input(now, |node| node.multicast.announce_closing(now, &node.members));
     }
 
     pub(super) fn find_publishers(&mut self, now: Now, age: Duration) {
         self.input(now, |node| node.multicast.find_publishers(age, now.monotonic));
     }
 
-    pub(super) fn confirm_delivery(
-        &mut self,
-        now: Now,
-        publisher: MemberId,
-        ages: Range<Duration>,
-    ) -> Option<Duration> {
-        self.input(now, |node| {
-            let now = now.monotonic;
-            let period = ago(now, ages.end)..ago(now, ages.start);
-            let until = node.multicast.confirm(publisher, period, &mut cx!(node, now))?;
-            Some(now.since(until))
-        })
+    /// Whether a publisher has left in an orderly way, or has said that it is about to.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn has_closed(&self, publisher: MemberId) -> bool {
+        self.multicast.has_closed(publisher)
+    }
+
+    /// Whether a member belongs to this node's region.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_near(&self, member: MemberId) -> bool {
+        self.members.is_near(member)
+    }
+
+    /// For how long this member has been out of touch with its region, if it is.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn absence(&self, now: Instant) -> Option<Duration> {
+        self.multicast.absent_since(now).map(|since| now.since(since))
+    }
+
+    /// The age of the oldest message that waits to be sent, and may still overtake no other.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn unsent_age(&self, now: Instant) -> Duration {
+        self.multicast.unsent_age(self.longest_rtt(), now)
+    }
+
+    /// How far the sending of a topic's messages has come.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn send_progress(&self, topic: TopicId) -> SendProgress {
+        self.multicast.send_progress(topic)
+    }
+
+    /// Counts a gap that the host has reported in place of reading a history.
+    #[doc(hidden)]
+    pub fn count_gap(&mut self, gap: &Gap) {
+        self.stats.gaps += 1;
+        self.stats.packets_lost = self.stats.packets_lost.saturating_add(gap.packets);
+        self.multicast.count_lost(gap.stream.topic, gap.packets);
     }
 
     /// Whether the others of its region have removed this member, although they answer it.
@@ -79,8 +88,10 @@ impl Node {
     }
 
     pub(super) fn on_history_round(&mut self, round: u32, now: Instant) {
+        // Notices have no stamps, so they need no date.
+        let now = Now { monotonic: now, wall_ms: 0 };
         let (contact, read) = (self.detector.contact(), self.multicast.reads_histories());
-        if self.multicast.on_history_round(round, contact, &mut cx!(self, now)) {
+        if self.multicast.on_history_round(round, contact, now, &mut cx!(self, now.monotonic)) {
             self.on_interest_changed();
             if self.multicast.reads_histories() != read {
                 self.table.set_subscriber(!read);
@@ -106,7 +117,7 @@ impl Node {
             }
         }
         let period = now..now + 2 * self.config.get().table.round;
-        self.multicast.watch_zones(siblings, self.table.all_read_histories(), period);
+        self.multicast.watch_zones(siblings, period);
     }
 
     pub(super) fn on_zone_answer(&mut self, from: MemberId, now: Instant) {
@@ -118,24 +129,13 @@ impl Node {
     /// Handles a notice to all publishers or to all subscribers.
     pub(super) fn on_history_event(&mut self, event: &Event, now: Instant) {
         let Event::Message(message) = event else { return };
-        let id = message.stream.sender;
-        match (HistoryMessage::parse(&message.payload), self.members.address_of(id)) {
-            (Ok(notice), Some(address)) => {
-                self.on_history(&Peer { id, address, port: None }, notice, now);
-            }
-            (Ok(_), None) => self.stats.reject(Reject::UnknownSender),
-            (Err(_), _) => self.stats.reject(Reject::Malformed),
+        match HistoryMessage::parse(&message.payload) {
+            Ok(notice) => self.on_history(message.stream.sender, notice, now),
+            Err(_) => self.stats.reject(Reject::Malformed),
         }
     }
 
-    pub(super) fn on_history(&mut self, from: &Peer, message: HistoryMessage, now: Instant) {
-        let (trust, own) = (self.trust.as_deref(), self.own.id());
-        let they_may_read = |text: Option<&str>| may_read(trust, from.id, text);
-        let it_may_read = |text: Option<&str>| may_read(trust, own, text);
-        let cx = &mut cx!(self, now, Some(from));
-        let rights = [&they_may_read as _, &it_may_read as _];
-        let topics = self.multicast.on_history(from, message, &self.table, rights, cx);
-        self.trust.iter_mut().filter(|_| !topics.is_empty()).for_each(|trust| trust.on_text());
-        self.name_topics(topics.into_iter().map(|topic| (topic, Some(from.id))), now);
+    pub(super) fn on_history(&mut self, from: MemberId, message: HistoryMessage, now: Instant) {
+        self.multicast.on_history(from, message, self.table.region(), &mut cx!(self, now));
     }
 }

@@ -28,6 +28,7 @@ use crate::budget::take_one;
 use crate::event::Reject;
 use crate::id::{Incarnation, MemberId};
 use crate::members::UnverifiedRecord;
+use crate::multicast::Cx;
 use crate::table::{Kind, TableCx, UnverifiedRow};
 use crate::time::Now;
 use crate::wire::outbox::Content;
@@ -201,7 +202,7 @@ impl Node {
         self.identity.incarnation = incarnation;
         self.link.renew(&mut *self.crypto);
         self.renew_record();
-        self.multicast.begin_incarnation(incarnation, self.members.was_answered(), now.monotonic);
+        self.multicast.begin_incarnation(incarnation, now, &mut cx!(self, now.monotonic));
         self.table.live_on(incarnation);
     }
 }

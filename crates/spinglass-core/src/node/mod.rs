@@ -448,7 +448,7 @@ impl Node {
             let room = node.multicast.check_room(topic, draft.bytes());
             room.map_err(|limit| PublishError::Full { limit })?;
             node.stats.messages_published += 1;
-            node.multicast.publish(topic, draft, now.monotonic);
+            node.multicast.publish(topic, draft, now, &node.members);
             Ok(())
         })
     }
@@ -647,8 +647,7 @@ impl Node {
                 self.multicast.on_tail(from, &digest, &mut cx!(self, at, Some(from)));
             }
             Frame::Solicit(solicit) => {
-                let may_read = self.may_read_own_history(from.id, solicit.stream);
-                self.multicast.on_solicit(from, &solicit, may_read, &mut cx!(self, at, Some(from)));
+                self.multicast.on_solicit(from, &solicit, &mut cx!(self, at, Some(from)));
             }
             Frame::PaceAsk(ask) => {
                 self.multicast.on_pace_ask(from, &ask, &mut cx!(self, at, Some(from)));
@@ -659,7 +658,7 @@ impl Node {
             Frame::Position(position) => {
                 self.multicast.on_position(from, position, &mut cx!(self, at, Some(from)));
             }
-            Frame::History(message) => self.on_history(from, message, at),
+            Frame::History(message) => self.on_history(from.id, message, at),
             Frame::Ack(ack) => self.on_ack_frame(from, &ack, at),
             Frame::Mtu(frame) => self.on_mtu_frame(from, frame),
             Frame::WhoIs(members) => self.on_who_is(from, &members),

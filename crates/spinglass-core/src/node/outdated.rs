@@ -52,8 +52,8 @@ impl Node {
         let round = self.multicast.round();
         let refused = &mut self.outdated.members;
         refused.retain(|_, refusal| round - refusal.last_round < SILENT_ROUNDS);
-        if self.table.may_be_quiet() {
-            // All rows announce histories.
+        // Gossip may be quiet only if all rows announce histories.
+        if self.multicast.history_topics().is_none() || self.table.may_be_quiet() {
             return;
         }
         for row in self.table.agents().filter(|row| self.table.is_outdated(row)) {

@@ -111,7 +111,6 @@ impl Node {
         self.name_topics(touched.iter().map(|(stream, from)| (stream.topic, Some(*from))), now);
         for (stream, _) in touched {
             self.multicast.deliver(stream, &mut cx!(self, now));
-            self.multicast.on_stream_changed(stream, &mut cx!(self, now));
         }
     }
 

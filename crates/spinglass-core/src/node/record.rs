@@ -29,7 +29,7 @@ use core::net::SocketAddr;
 pub(crate) use self::arguments::Argument;
 pub use self::codec::is_cut_off;
 pub use self::entry::Entry;
-use crate::event::Datagram;
+use crate::event::{Datagram, Event};
 use crate::security::crypto::PublicKey;
 use crate::time::Now;
 
@@ -58,6 +58,20 @@ pub struct Beginnings {
     pub seeds: Vec<SocketAddr>,
     /// When the node was created.
     pub now: Now,
+}
+
+impl Event {
+    /// The event as a recording has it, without the fields that only the host reads.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn recorded(mut self) -> Self {
+        match &mut self {
+            Self::Message(message) => message.stamp = None,
+            Self::Gap(gap) => gap.is_recoverable = false,
+            _ => (),
+        }
+        self
+    }
 }
 
 impl<'a> Entry<'a> {

@@ -208,7 +208,7 @@ impl Node {
         for event in self.table.take_events() {
             match &event {
                 Event::MemberDown { id, reason, .. } => {
-                    self.multicast.on_member_down(*id, *reason, now);
+                    self.multicast.on_member_down(*id, *reason);
                 }
                 Event::MemberUp(member) => self.members.forget_introductions(member.address),
                 Event::Message(_)

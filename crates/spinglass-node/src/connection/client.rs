@@ -152,6 +152,13 @@ impl Client {
         self.last_call
     }
 
+    /// Lets the next call to a member connect at once, although the last attempt has failed.
+    pub(super) fn end_backoff(&mut self, to: MemberId, now: Instant) {
+        if let Some(Peer { state: State::Connecting(attempt), .. }) = self.peers.get_mut(&to) {
+            attempt.retry_at = attempt.retry_at.map(|_| now);
+        }
+    }
+
     pub(super) fn cancel(&mut self, to: MemberId, id: CallId, now: Instant) {
         self.peers.entry(to).and_modify(|peer| peer.cancel(id, now));
         self.active.insert(to);

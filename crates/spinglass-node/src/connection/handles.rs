@@ -51,6 +51,11 @@ impl Connections {
         Call { connections: Arc::clone(self), server, id, result: receiver, has_effect: false }
     }
 
+    /// Ends the pause after a failed connection to a member that is active again.
+    pub(crate) fn reconnect(&self, member: MemberId) {
+        self.change(|state, now| state.endpoint.client.end_backoff(member, now));
+    }
+
     /// Makes a read-only call and awaits the response, retrying once if the connection is reset.
     pub async fn fetch(
         self: Arc<Self>,

@@ -3,10 +3,10 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use bytes::Bytes;
-use spinglass_core::{MemberId, MessageBatch, StreamId, TopicId};
+use spinglass_core::{Gap, MemberId, StreamId};
 
 use crate::delivery::event::{Event, Lagged};
-use crate::delivery::item::Delivery;
+use crate::delivery::item::{Delivery, Named};
 use crate::delivery::names::Name;
 use crate::delivery::options::Wanted;
 use crate::delivery::subscription::Limits;
@@ -14,92 +14,89 @@ use crate::delivery::subscription::Limits;
 /// The maximum number of streams with their own count of dropped events. Further streams share one
 /// count.
 const LAGGED_MAX: usize = 65_536;
+/// An empty buffer keeps room for this many events.
+const KEPT_CAPACITY: usize = 1024;
 
 /// The events that are ready for a subscriber.
 #[derive(Default)]
 pub(super) struct Buffer {
-    events: VecDeque<Delivery>,
-    /// The number of queued messages that `events.len()` does not count: all but one of each batch.
+    events: VecDeque<Entry>,
+    /// The number of queued messages that count against the limit beside `events.len()`.
     batched: usize,
     bytes: usize,
-    lagged: BTreeMap<StreamId, Lagged>,
+    lagged: BTreeMap<StreamId, (Lagged, Option<Name>)>,
     members: BTreeMap<MemberId, Event>,
     /// For each key, the index in `events` of its newest message, which a later one with that key
     /// replaces.
     latest: BTreeMap<Bytes, usize>,
     /// Indices of messages that a newer one has superseded. They are removed in bulk.
     superseded: Vec<usize>,
-    /// Keeps the topic names of queued events resolvable. `taken_names` does so for the batch that
-    /// the subscriber is reading.
-    names: BTreeMap<TopicId, Name>,
-    taken_names: BTreeMap<TopicId, Name>,
+}
+
+struct Entry {
+    item: Named,
+    /// Its part of [`Buffer::batched`].
+    batched: usize,
 }
 
 impl Buffer {
     /// Queues the wanted events of a delivery. Returns how many messages did not fit.
     ///
-    /// A catch-up comes faster than any reader reads, so a batch that `is_delayed` counts as one
+    /// Without `limits`, the caller has made sure that there is room, and a batch counts as one
     /// event. Its bytes bound its memory.
-    pub(super) fn extend(
-        &mut self,
-        delivery: Delivery,
-        name: Option<&Name>,
-        (limits, wanted): (Limits, &Wanted),
-        is_delayed: bool,
-    ) -> u64 {
-        let mut dropped = 0;
-        if let Delivery::Batch(batch) = &delivery
+    pub(super) fn extend(&mut self, item: Named, limits: Option<Limits>, wanted: &Wanted) -> u64 {
+        if let Delivery::Batch(batch) = &item.delivery
             && !wanted.is_selective()
-            && self.reserve(batch, limits, is_delayed)
+            && self.lagged.is_empty()
+            && limits.is_none_or(|limits| {
+                self.len() + batch.len() <= limits.events
+                    && self.bytes + item.delivery.bytes() <= limits.bytes
+            })
         {
-            self.events.push_back(delivery);
-        } else {
-            for event in delivery.into_events().filter(|event| wanted.has(event)) {
-                dropped += u64::from(!self.push(event, limits, wanted));
-            }
+            let batched = if limits.is_some() { batch.len() - 1 } else { 0 };
+            self.push_back(item, batched);
+            return 0;
         }
-        self.keep_name(name);
+        let mut dropped = 0;
+        for event in item.delivery.into_events().filter(|event| wanted.has(event)) {
+            dropped += u64::from(!self.push(event, item.name.as_ref(), limits, wanted));
+        }
         dropped
     }
 
     /// Reports the wanted events of a delivery as dropped. Returns how many messages they are.
-    pub(super) fn skip(&mut self, delivery: Delivery, name: Option<&Name>, wanted: &Wanted) -> u64 {
+    pub(super) fn skip(&mut self, Named { delivery, name }: Named, wanted: &Wanted) -> u64 {
         let events = delivery.into_events().filter(|event| wanted.has(event));
-        let dropped = events.map(|event| u64::from(!self.drop_event(event))).sum();
-        self.keep_name(name);
-        dropped
+        events.map(|event| u64::from(!self.drop_event(event, name.as_ref()))).sum()
     }
 
-    fn keep_name(&mut self, name: Option<&Name>) {
-        // Each waiting event, and each count of dropped ones, may be of another topic.
-        let has_room = self.names.len() < self.events.len() + self.lagged.len();
-        if let Some(name) = name.filter(|_| has_room) {
-            self.names.entry(name.topic()).or_insert_with(|| name.clone());
-        }
+    fn len(&self) -> usize {
+        self.events.len() + self.batched - self.superseded.len()
     }
 
-    /// How many events may be added until half of the limits is used.
-    pub(super) fn room(&self, limits: Limits) -> usize {
-        let room = limits.events.div_ceil(2).saturating_sub(self.events.len() + self.batched);
-        if self.bytes > limits.bytes / 2 { 0 } else { room }
+    pub(super) fn is_full(&self, limits: Limits) -> bool {
+        self.len() >= limits.events.max(1) || self.bytes >= limits.bytes.max(1)
     }
 
-    /// Moves all events to the end of `events`. Returns whether there were any.
-    pub(super) fn take(&mut self, events: &mut VecDeque<Delivery>) -> bool {
-        self.report_dropped();
-        self.taken_names = std::mem::take(&mut self.names);
-        if self.events.is_empty() {
-            return false;
-        }
-        (self.bytes, self.batched) = (0, 0);
-        self.latest.clear();
+    /// Moves the oldest events to `taken` until they have `bytes`. Returns whether there were any.
+    pub(super) fn take(&mut self, taken: &mut VecDeque<Named>, bytes: usize) -> bool {
         self.compact();
-        if events.is_empty() {
-            std::mem::swap(&mut self.events, events);
-        } else {
-            events.append(&mut self.events);
+        self.latest.clear();
+        let (before, mut left) = (taken.len(), bytes);
+        while left > 0 {
+            if self.events.is_empty() {
+                self.report_dropped();
+            }
+            let Some(Entry { item, batched }) = self.events.pop_front() else { break };
+            let bytes = item.delivery.bytes();
+            (self.bytes, self.batched) = (self.bytes - bytes, self.batched - batched);
+            left = left.saturating_sub(bytes + size_of::<Entry>());
+            taken.push_back(item);
         }
-        true
+        if self.events.is_empty() {
+            self.events.shrink_to(KEPT_CAPACITY);
+        }
+        taken.len() > before
     }
 
     #[cfg(test)]
@@ -107,30 +104,30 @@ impl Buffer {
         self.events.capacity()
     }
 
-    /// Reserves queue capacity for a whole batch. Returns `false` if it does not fit, or if a
-    /// report of dropped events must come first.
-    fn reserve(&mut self, batch: &MessageBatch, limits: Limits, is_delayed: bool) -> bool {
-        // A message without a payload takes a byte.
-        let (events, bytes) = match is_delayed {
-            true => (1, batch.payload_bytes() + batch.len()),
-            false => (batch.len(), batch.payload_bytes()),
-        };
-        let fits = self.events.len() + self.batched + events <= limits.events
-            && self.bytes + bytes <= limits.bytes
-            && self.lagged.is_empty();
-        if fits {
-            self.batched += events - 1;
-            self.bytes += bytes;
-        }
-        fits
+    fn push_back(&mut self, item: Named, batched: usize) {
+        self.bytes += item.delivery.bytes();
+        self.batched += batched;
+        self.events.push_back(Entry { item, batched });
+    }
+
+    fn push_event(&mut self, event: Event, name: Option<Name>) {
+        self.push_back(Named { delivery: event.into(), name }, 0);
     }
 
     /// Queues an event, or records it as dropped if the queue is full. Returns `false` if a message
     /// was dropped.
-    fn push(&mut self, mut event: Event, limits: Limits, wanted: &Wanted) -> bool {
+    fn push(
+        &mut self,
+        mut event: Event,
+        name: Option<&Name>,
+        limits: Option<Limits>,
+        wanted: &Wanted,
+    ) -> bool {
+        let limits = limits.unwrap_or(Limits { events: usize::MAX, bytes: usize::MAX });
         let key = wanted.key(&event);
         let (stream, bytes) = match &event {
             Event::Message(message) => (Some(message.stream), message.payload.len()),
+            Event::Gap(gap) if self.join_gap(gap) => return true,
             Event::Gap(gap) => (Some(gap.stream), 0),
             Event::Lagged(lagged) => (Some(lagged.stream), 0),
             Event::MemberUp(_)
@@ -138,19 +135,18 @@ impl Buffer {
             | Event::Quarantined { .. }
             | Event::FalseSummary { .. } => (None, 0),
         };
-        let waiting = self.events.len() + self.batched - self.superseded.len();
+        let waiting = self.len();
         let full = waiting >= limits.events || waiting > 0 && self.bytes + bytes > limits.bytes;
         let supersedes = key.as_ref().is_some_and(|key| self.supersede(key, bytes, limits));
         if full && !supersedes {
-            return self.drop_event(event);
+            return self.drop_event(event, name);
         }
         if !full
             && !self.lagged.is_empty()
-            && let Some(lagged) = stream.and_then(|stream| self.lagged.remove(&stream))
+            && let Some((lagged, name)) = stream.and_then(|stream| self.lagged.remove(&stream))
         {
-            self.events.push_back(Event::Lagged(lagged).into());
+            self.push_event(Event::Lagged(lagged), name);
         }
-        self.bytes += bytes;
         if let Event::Message(message) = &mut event
             && wanted.is_selective()
         {
@@ -161,8 +157,22 @@ impl Buffer {
             // A copy, since the key outlives the message that it is a part of.
             self.latest.insert(Bytes::copy_from_slice(&key), self.events.len());
         }
-        self.events.push_back(event.into());
+        self.push_event(event, name.cloned());
         true
+    }
+
+    /// Adds a gap from a history to the last event, if that is the gap just before it.
+    fn join_gap(&mut self, gap: &Gap) -> bool {
+        let last = self.events.back_mut().map(|entry| &mut entry.item.delivery);
+        let Some(Delivery::One(Event::Gap(last))) = last else { return false };
+        let follows = gap.is_recoverable
+            && last.stream == gap.stream
+            && last.from.0.checked_add(last.packets) == Some(gap.from.0);
+        if follows {
+            last.packets += gap.packets;
+            last.messages = last.messages.zip(gap.messages).map(|(a, b)| a.saturating_add(b));
+        }
+        follows
     }
 
     /// Discards the queued message with `key` in favour of a new one of `bytes` bytes, which the
@@ -171,9 +181,8 @@ impl Buffer {
     fn supersede(&mut self, key: &Bytes, bytes: usize, limits: Limits) -> bool {
         let is_alone = self.events.len() - self.superseded.len() == 1;
         let Some(slot) = self.latest.get(key).copied() else { return false };
-        let Some(Delivery::One(Event::Message(old))) = self.events.get_mut(slot) else {
-            return false;
-        };
+        let old = self.events.get_mut(slot).map(|entry| &mut entry.item.delivery);
+        let Some(Delivery::One(Event::Message(old))) = old else { return false };
         let others = self.bytes - old.payload.len();
         if others + bytes > limits.bytes.max(self.bytes) && !is_alone {
             return false;
@@ -201,12 +210,12 @@ impl Buffer {
         }
     }
 
-    fn drop_event(&mut self, event: Event) -> bool {
+    fn drop_event(&mut self, event: Event, name: Option<&Name>) -> bool {
         let mut note = |stream, messages, bytes, gap_packets| {
             let has_room = self.lagged.len() < LAGGED_MAX || self.lagged.contains_key(&stream);
             let stream = if has_room { stream } else { StreamId::default() };
             let nothing = Lagged { stream, messages: 0, bytes: 0, gap_packets: 0 };
-            let lagged = self.lagged.entry(stream).or_insert(nothing);
+            let (lagged, _) = self.lagged.entry(stream).or_insert_with(|| (nothing, name.cloned()));
             lagged.messages += messages;
             lagged.bytes += bytes;
             lagged.gap_packets += gap_packets;
@@ -235,9 +244,11 @@ impl Buffer {
     /// Queues notices for the subscriber about events that overflowed its queue and have not been
     /// reported yet.
     fn report_dropped(&mut self) {
-        let lagged = std::mem::take(&mut self.lagged);
-        self.events.extend(lagged.into_values().map(Event::Lagged).map(Delivery::One));
-        let members = std::mem::take(&mut self.members);
-        self.events.extend(members.into_values().map(Delivery::One));
+        for (lagged, name) in std::mem::take(&mut self.lagged).into_values() {
+            self.push_event(Event::Lagged(lagged), name);
+        }
+        for event in std::mem::take(&mut self.members).into_values() {
+            self.push_event(event, None);
+        }
     }
 }

@@ -9,11 +9,12 @@ use spinglass_core::{DownReason, Gap, Incarnation, Member, MemberId, Message, Of
 pub enum Event {
     /// A complete message received on the topic. Each sender's messages arrive in the order sent.
     Message(Message),
-    /// Packets that the network permanently lost, at their position in the stream.
+    /// Packets that are lost for good, since their publisher's history has dropped them or the
+    /// publisher stays away, at their position in the stream.
     /// `Node::loss` describes them.
     Gap(Gap),
-    /// Reports messages dropped because this subscriber read too slowly, at the point in the stream
-    /// where they are missing.
+    /// Reports messages that are in no history and were dropped because this subscriber read too
+    /// slowly, at the point in the stream where they are missing.
     Lagged(Lagged),
     /// A member appeared, or came back in a new incarnation.
     MemberUp(Member),

@@ -1,5 +1,8 @@
 //! The items of the queues between the core and a subscriber.
 
+use std::ops::Range;
+
+use spinglass_core::multicast::{HistoryKind, Stamp};
 use spinglass_core::{MessageBatch, StreamId};
 
 use crate::delivery::event::Event;
@@ -21,7 +24,7 @@ pub(crate) struct Named {
     pub(crate) name: Option<Name>,
 }
 
-/// The size of the deliveries that are held back.
+/// The size of the deliveries that are held back. A batch counts as one event.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Usage {
     events: usize,
@@ -30,12 +33,12 @@ pub(crate) struct Usage {
 
 impl Usage {
     pub(crate) fn add(&mut self, delivery: &Delivery) {
-        self.events += delivery.messages().max(1);
+        self.events += 1;
         self.bytes += delivery.bytes();
     }
 
     pub(crate) fn remove(&mut self, delivery: &Delivery) {
-        self.events -= delivery.messages().max(1);
+        self.events -= 1;
         self.bytes -= delivery.bytes();
     }
 
@@ -62,11 +65,52 @@ impl Delivery {
         }
     }
 
-    fn bytes(&self) -> usize {
+    /// The packets in which its messages lie. A batch may begin in the second of them.
+    pub(crate) const fn packets(&self) -> Option<Range<u64>> {
+        match self {
+            Self::One(Event::Message(it)) => Some(it.first.0..it.last.0.saturating_add(1)),
+            Self::One(_) => None,
+            Self::Batch(it) => Some(it.first_packet().0..it.last_packet().0.saturating_add(1)),
+        }
+    }
+
+    /// The packets of messages or of a gap.
+    pub(crate) const fn extent(&self) -> Option<Range<u64>> {
+        match self {
+            Self::One(Event::Gap(gap)) => Some(gap.from.0..gap.from.0.saturating_add(gap.packets)),
+            _ => self.packets(),
+        }
+    }
+
+    /// The stamp of its first message.
+    pub(crate) const fn stamp(&self) -> Option<Stamp> {
+        match self {
+            Self::One(Event::Message(message)) => message.stamp,
+            Self::One(_) => None,
+            Self::Batch(batch) => batch.stamp(),
+        }
+    }
+
+    pub(crate) fn first_number(&self) -> Option<u64> {
+        self.stamp()?.number()
+    }
+
+    /// The number of the message after its last one.
+    pub(crate) fn next_number(&self) -> Option<u64> {
+        self.stamp()?.after(self.messages() as u64).number()
+    }
+
+    /// Whether its messages are in their publisher's history.
+    pub(crate) fn is_recorded(&self) -> bool {
+        self.stamp().is_some_and(|stamp| stamp.history() != HistoryKind::None)
+    }
+
+    /// Its payload, in which each message of a batch takes a byte more, so that none is free.
+    pub(crate) fn bytes(&self) -> usize {
         match self {
             Self::One(Event::Message(message)) => message.payload.len(),
             Self::One(_) => 0,
-            Self::Batch(batch) => batch.payload_bytes(),
+            Self::Batch(batch) => batch.payload_bytes() + batch.len(),
         }
     }
 

@@ -7,7 +7,7 @@ use spinglass_core::MemberId;
 
 /// The messages that a subscription does not get, from `Node::loss`.
 ///
-/// It displays as their amount, such as `12 messages`, or else `3 packets`.
+/// It displays as their amount, such as `12 messages`, or `an unknown number of messages`.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Loss {
@@ -27,7 +27,7 @@ impl fmt::Display for Loss {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.messages {
             Some(messages) => write!(formatter, "{messages} messages"),
-            None => write!(formatter, "{} packets", self.packets),
+            None => formatter.write_str("an unknown number of messages"),
         }
     }
 }

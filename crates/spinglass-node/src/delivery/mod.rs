@@ -1,6 +1,7 @@
 //! The way of messages from the event loop to subscribers: events, their queues, and their order.
 
 mod buffer;
+pub(crate) mod catch_up;
 pub(crate) mod causes;
 pub mod counter_header;
 pub mod event;
@@ -10,5 +11,6 @@ pub mod names;
 pub mod options;
 pub(crate) mod order;
 pub mod past;
+pub(crate) mod queue;
 pub mod subscription;
 pub mod topics;

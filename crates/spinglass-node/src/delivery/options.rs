@@ -19,6 +19,18 @@ const GAP_PACKETS_MAX: u64 = 1 << 12;
 /// one with the same key.
 type KeyOf = Box<dyn Fn(&Message) -> Bytes + Send + Sync>;
 
+/// How a subscription uses publishers' histories.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Recovery {
+    /// It reads what it has missed, and publishers wait for it once their history is full.
+    #[default]
+    Leased,
+    /// It reads what it has missed, but holds nobody back.
+    Unleased,
+    /// Its reader recovers by itself.
+    None,
+}
+
 /// The options for `Group::subscribe_to`: where a subscription
 /// starts, and which messages it receives.
 ///
@@ -36,6 +48,7 @@ pub struct Wanted {
     pub(crate) age_max: Option<Duration>,
     /// The positions at which streams resume, by their keys, the most recent last.
     pub(crate) positions: Vec<(u64, StreamPosition)>,
+    pub(crate) recovery: Recovery,
     filter: Option<Filter>,
     key_of: Option<KeyOf>,
 }
@@ -62,6 +75,25 @@ impl Wanted {
         Self { since: Some(age), ..self }
     }
 
+    /// Never makes a publisher wait. If this subscription falls further behind than a publisher's
+    /// history reaches, it gets a gap.
+    #[must_use]
+    pub fn without_lease(self) -> Self {
+        Self { recovery: Recovery::Unleased, ..self }
+    }
+
+    /// Reads no history, for a protocol that recovers lost messages by itself.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn without_history(self) -> Self {
+        Self { recovery: Recovery::None, ..self }
+    }
+
+    /// Whether publishers wait for this subscription. They do not if its options ask for loss.
+    pub(crate) fn is_leased(&self) -> bool {
+        self.recovery == Recovery::Leased && self.age_max.is_none() && self.key_of.is_none()
+    }
+
     /// Leaves out what a client has received before, by the keys of streams.
     #[doc(hidden)]
     #[must_use]
@@ -69,9 +101,9 @@ impl Wanted {
         Self { positions, ..self }
     }
 
-    /// Prefers a gap to messages that an outage has delayed by more than `age`. If all of this
-    /// member's subscriptions to a topic do, such messages are not fetched, and newer ones do not
-    /// wait for them. Otherwise they are reported as [`Event::Lagged`].
+    /// Prefers a gap to messages that an outage or a backlog has delayed by more than `age`. They
+    /// are not fetched, newer ones do not wait for them, and no publisher waits for this
+    /// subscription. Those that arrive all the same are reported as [`Event::Lagged`].
     #[must_use]
     pub fn max_age(self, age: Duration) -> Self {
         Self { age_max: Some(age), ..self }
@@ -127,7 +159,11 @@ impl Wanted {
     pub(crate) fn is_selective(&self) -> bool {
         self.filter.is_some()
             || self.key_of.is_some()
-            || self.fraction.is_some_and(|it| it < Rating::ALL)
+            || self.fraction.is_some_and(|it| it < Rating::PASSIVE)
+    }
+
+    pub(crate) const fn conflates(&self) -> bool {
+        self.key_of.is_some()
     }
 
     /// Whether any of the `packets` packets starting at number `from` is in the fraction of

@@ -12,7 +12,9 @@ use crate::delivery::names::Name;
 use crate::delivery::options::Wanted;
 use crate::delivery::subscription::{Queue, Subscription};
 use crate::delivery::topics::id_of;
-use crate::error::{Closed, PublishError, TryPublishError};
+use crate::error::{Closed, PublishError, SyncError, TryPublishError};
+use crate::history_log::Durability;
+use crate::runtime::flush::TopicFlush;
 use crate::runtime::inbox::{Caller, Command, Refused};
 use crate::shared::Shared;
 
@@ -142,6 +144,9 @@ impl TopicHandle {
         if self.shared.inbox.is_closing() && !self.name().starts_with('&') {
             return Err(PublishError::Closed.into());
         }
+        if !self.shared.history.admits(self.topic) && !self.name().starts_with('&') {
+            return Err(TryPublishError::Full(draft));
+        }
         let queued = match &self.dispatch {
             Some(dispatch) => dispatch.dispatch(self.name.text(), self.topic, draft, caller),
             None => self.shared.inbox.publish(self.topic, draft, caller),
@@ -157,6 +162,20 @@ impl TopicHandle {
         let (done, flushed) = oneshot::channel();
         self.shared.inbox.command(Command::Flush(done)).map_err(|_| Closed)?;
         flushed.await.map_err(|_| Closed)
+    }
+
+    /// Waits until the messages that were published on this topic are sent, and safe in the
+    /// history.
+    pub async fn confirm(&self, durability: Durability) -> Result<(), SyncError> {
+        let (flush, flushed) = TopicFlush::new(self.topic, &self.shared.inbox);
+        self.shared.inbox.command(Command::FlushTopic(flush)).map_err(|_| SyncError::Closed)?;
+        flushed.await.map_err(|_| SyncError::Closed)?;
+        self.shared.history.confirm(durability).await.map_err(SyncError::Disk)
+    }
+
+    /// Sets whether subscribers get gaps where this member would have to wait for them.
+    pub fn set_lossy(&self, is_lossy: bool) {
+        self.shared.history.set_lossy(self.topic, is_lossy);
     }
 
     /// Returns the total bytes of messages that this member has queued for publishing, on all

@@ -22,6 +22,7 @@ use crate::env::Instant;
 use crate::net::socket::BatchedSocket;
 use crate::runtime::clock::Clock;
 use crate::runtime::faults::Dropper;
+use crate::runtime::flush::TopicFlush;
 use crate::runtime::layer::Layer;
 use crate::runtime::task::Task;
 use crate::security::Renewal;
@@ -80,6 +81,8 @@ pub enum Command {
     Keep { topic: TopicId, keep: Keep },
     /// Report when everything published so far is sent.
     Flush(oneshot::Sender<()>),
+    /// Report when the messages on one topic are sent that were queued before a mark.
+    FlushTopic(TopicFlush),
     /// Trace one in `one_in` messages, and send the trace events (sightings) to `queue`.
     Follow { one_in: NonZeroU32, queue: mpsc::Sender<Sighting>, answer: oneshot::Sender<Clock> },
     /// Drops received packets deliberately, for fault injection.
@@ -95,8 +98,9 @@ pub enum Command {
     Ask { question: Question, answer: oneshot::Sender<Result<Answer, AskError>> },
     /// Applies reloaded certificates, access rules and revocation lists.
     Renew(Box<Renewal>),
-    /// Shut down gracefully, and report how many bytes were not sent.
-    Close { within: Duration, done: oneshot::Sender<usize> },
+    /// Shut down gracefully, and report how many bytes were not delivered. With `awaits_readers`,
+    /// subscribers that make progress are waited for beyond `within`.
+    Close { within: Duration, awaits_readers: bool, done: oneshot::Sender<usize> },
     /// Stops the event loop immediately, because the node's handle was dropped.
     Stop,
 }

@@ -36,6 +36,12 @@ impl Linger {
         self.until
     }
 
+    /// Stays for a subscriber that is reading the history, and may fall behind again.
+    pub(crate) fn prolong(&mut self, node: &Node, now: Instant) {
+        self.until = self.until.max(now + quiet_time(node));
+        self.limit = self.limit.max(self.until);
+    }
+
     /// Whether the member may leave. It stays while it sends or repairs packets, or is still
     /// discovering its region's members. A slow but responsive path keeps it until `deadline`.
     pub(crate) fn is_over(&mut self, node: &Node, deadline: Instant, now: Instant) -> bool {

@@ -19,6 +19,10 @@ impl Parked {
         self.0.contains_key(&topic)
     }
 
+    pub(super) fn count(&self, topic: TopicId) -> usize {
+        self.0.get(&topic).map_or(0, VecDeque::len)
+    }
+
     /// The total size of the messages set aside for stalled topics. An empty message counts as one
     /// byte.
     pub(super) fn bytes(&self) -> usize {

@@ -14,7 +14,9 @@ use std::sync::atomic::Ordering;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use spinglass_core::internal::HistoryEvent;
 use spinglass_core::query::{Answer, AskError, QuestionId};
+use spinglass_core::rules::Action;
 use spinglass_core::{
     Datagram, Draft, Driver, Instant, Node as CoreNode, Now, PublishError, TopicId,
 };
@@ -24,6 +26,7 @@ use tokio::sync::{oneshot, watch};
 use crate::alarms::losses;
 use crate::delivery::order::Numbering;
 use crate::env::{self, Scoped, Sleep, timeout};
+use crate::history_log::History;
 use crate::net::relay;
 use crate::net::reply_ports::ReplySockets;
 use crate::net::socket::BatchedSocket;
@@ -32,6 +35,7 @@ use crate::runtime::clock::Clock;
 use crate::runtime::directive_file::DirectiveFile;
 use crate::runtime::exchange::Exchange;
 use crate::runtime::faults::Dropper;
+use crate::runtime::flush::TopicFlush;
 use crate::runtime::function_file::FunctionFile;
 use crate::runtime::host::RuntimeHost;
 use crate::runtime::hub::Router;
@@ -70,6 +74,7 @@ pub struct Task {
     host: RuntimeHost,
     clock: Clock,
     exchange: Arc<Exchange>,
+    history: Arc<History>,
     node_status: watch::Sender<NodeStatus>,
     dropper: Option<Dropper>,
     /// Saves the member's incarnation and known peers to disk, if a state file is configured.
@@ -101,6 +106,7 @@ pub struct Task {
     commands: VecDeque<Command>,
     releases: Releases,
     flushes: Vec<oneshot::Sender<()>>,
+    topic_flushes: Vec<TopicFlush>,
     /// Whether the protocol core has ever rejected a queued message, so that only the first
     /// rejection is logged.
     has_refused: bool,
@@ -116,6 +122,8 @@ pub struct Task {
 #[derive(Debug)]
 struct Closing {
     deadline: Instant,
+    /// Whether subscribers that are behind and make progress are waited for beyond the deadline.
+    awaits_readers: bool,
     /// The final wait for subscribers' repair requests; set once everything has been sent or the
     /// deadline has passed.
     linger: Option<Linger>,
@@ -152,6 +160,7 @@ impl Task {
         host: RuntimeHost,
         clock: Clock,
         exchange: Arc<Exchange>,
+        history: Arc<History>,
         dropper: Option<Dropper>,
         prober: Prober,
     ) -> (Self, watch::Receiver<NodeStatus>) {
@@ -162,6 +171,7 @@ impl Task {
             host,
             clock,
             exchange,
+            history,
             node_status,
             dropper,
             state_file: None,
@@ -184,6 +194,7 @@ impl Task {
             commands: VecDeque::new(),
             releases: Releases::default(),
             flushes: Vec::new(),
+            topic_flushes: Vec::new(),
             asking: BTreeMap::new(),
             has_refused: false,
             rules_changes: 0,
@@ -251,8 +262,9 @@ impl Task {
             }
             let alarms = Arc::clone(&self.exchange.alarms);
             let state = state_file.finish(self.node().incarnation(), self.node().acquaintances());
+            let history = Arc::clone(&self.history);
             let last = async {
-                state.await;
+                tokio::join!(state, history.finish());
                 if let Some(file) = directives {
                     file.finish().await;
                 }
@@ -602,6 +614,7 @@ impl Task {
                 self.flushes.retain(|caller| !caller.is_closed());
                 self.flushes.push(done);
             }
+            Command::FlushTopic(flush) => self.topic_flushes.push(flush),
             Command::Inspect(Inspect(inspect)) => inspect(self),
             Command::Act(Act(act)) => act(&mut self.driver, now),
             Command::Drop(dropper) => self.dropper = Some(dropper),
@@ -630,12 +643,14 @@ impl Task {
                 Ok(id) => drop(self.asking.insert(id, answer)),
                 Err(error) => drop(answer.send(Err(error))),
             },
-            Command::Close { within, done } => {
+            Command::Close { within, awaits_readers, done } => {
                 let deadline = now.monotonic + within;
-                let begun = Closing { deadline, linger: None, unsent: 0, done: Vec::new() };
+                let begun =
+                    Closing { deadline, awaits_readers, linger: None, unsent: 0, done: Vec::new() };
                 let closing = self.closing.get_or_insert(begun);
                 // The earliest deadline of all callers holds.
                 closing.deadline = closing.deadline.min(deadline);
+                closing.awaits_readers &= awaits_readers;
                 closing.done.push(done);
             }
             // A closing member has lost its handle, too, and completes its departure.
@@ -691,6 +706,7 @@ impl Task {
         self.host.hub.take_met();
         let (has_events, dropped) = self.router(now).dispatch();
         self.owes_yield |= has_events;
+        self.update_history(now);
         self.host.stats.messages_lagged += dropped;
         if dropped > 0 {
             self.exchange.alarms.raise(losses::lagged());
@@ -702,12 +718,59 @@ impl Task {
         }
     }
 
+    /// Appends what was sent to the history, answers those who ask for it, and counts the gaps that
+    /// other members' histories have left.
+    fn update_history(&mut self, now: Now) {
+        let mut sent = Vec::new();
+        let mut has_offered = false;
+        for event in self.host.hub.take_own_history_events() {
+            match event {
+                HistoryEvent::Sent(runs) => sent.push(*runs),
+                HistoryEvent::Withdrawn(incarnation) => {
+                    sent.retain(|runs| runs.stream.incarnation != incarnation);
+                    self.history.withdraw(incarnation);
+                }
+                HistoryEvent::Asked(asked) => {
+                    let node = self.driver.node();
+                    let allows =
+                        |text: &str| node.allows(asked.subscriber, &Action::Subscribe(text));
+                    if self.history.has_for(&asked, |text| allows(text) != Some(false)) {
+                        self.driver.offer_history(now, asked.subscriber, asked.age);
+                        has_offered = true;
+                    }
+                }
+                HistoryEvent::Offered { .. } | HistoryEvent::Delayed(_) => (),
+            }
+        }
+        if !sent.is_empty() {
+            self.history.append(sent.into_iter());
+        }
+        if has_offered {
+            self.due = Some(now.monotonic);
+        }
+        for gap in self.host.hub.take_unrecovered() {
+            self.driver.node_mut().count_gap(&gap);
+        }
+    }
+
+    fn finish_topic_flushes(&mut self) {
+        let between = |topic| {
+            let queued = self.messages.iter().filter(|(it, _)| *it == topic).count();
+            queued + self.parked.count(topic)
+        };
+        let (inbox, node) = (&self.exchange.inbox, self.driver.node());
+        for flush in self.topic_flushes.extract_if(.., |flush| flush.poll(inbox, node, between)) {
+            flush.finish();
+        }
+    }
+
     /// Publishes the node's status, completes finished flushes, and advances a graceful shutdown.
     /// Returns whether the event loop continues.
     fn publish_progress(&mut self, now: Now) -> Turn {
         let node_status = NodeStatus::of(self.driver.node(), Some(&self.node_status.borrow()));
         self.node_status
             .send_if_modified(|known| std::mem::replace(known, node_status) != node_status);
+        self.finish_topic_flushes();
         if self.flushes.is_empty() && self.closing.is_none() {
             return Turn::Again;
         }
@@ -720,18 +783,27 @@ impl Task {
         }
         let Some(closing) = &mut self.closing else { return Turn::Again };
         let now_at = now.monotonic;
-        let node = self.driver.node();
+        // A durable history serves its readers after the restart, so only a request waits for them.
+        let serves_readers = closing.awaits_readers || !self.history.is_durable();
         if closing.linger.is_none() && (flushed || now_at >= closing.deadline) {
-            closing.linger = Some(Linger::start(node, flushed, now_at));
+            closing.linger = Some(Linger::start(self.driver.node(), flushed, now_at));
+            if serves_readers {
+                self.driver.announce_closing(now);
+                self.due = Some(now_at);
+            }
         }
-        if closing
-            .linger
-            .as_mut()
-            .is_none_or(|linger| !linger.is_over(node, closing.deadline, now_at))
-        {
+        let (node, Some(linger)) = (self.driver.node(), &mut closing.linger) else {
+            return Turn::Again;
+        };
+        let may_wait = serves_readers && (closing.awaits_readers || now_at < closing.deadline);
+        if may_wait && self.history.is_being_read() {
+            linger.prolong(node, now_at);
+        }
+        if !linger.is_over(node, closing.deadline, now_at) {
             return Turn::Again;
         }
-        closing.unsent = unsent + node.queued_bytes(now_at);
+        let unread = if self.history.is_durable() { 0 } else { self.history.unread_bytes() };
+        closing.unsent = unsent + node.queued_bytes(now_at) + unread as usize;
         self.stop(now);
         Turn::Stop
     }

@@ -20,6 +20,7 @@ use crate::delivery::causes::Causes;
 use crate::delivery::subscription::Limits;
 use crate::env;
 use crate::error::Closed;
+use crate::history_log::History;
 use crate::runtime::exchange::Exchange;
 use crate::runtime::inbox::{Act, Command, Inspect};
 use crate::runtime::task::Task;
@@ -31,6 +32,7 @@ use crate::storage::SaveProgress;
 pub struct Shared {
     pub exchange: Arc<Exchange>,
     pub limits: Limits,
+    pub history: Arc<History>,
     /// This member's private key.
     pub signer: Arc<SigningKey>,
     /// Messages that this node has published in causal order.

@@ -20,15 +20,16 @@ pub use self::local::AGENT_KEY;
 use self::running::NodeInfo;
 pub use self::running::{Running, Starting};
 use crate::account::key::UserKey;
-use crate::alarms::Alarms;
+use crate::alarms::{Alarm, Alarms};
 use crate::connection::{ConnectionLayer, Connections};
 use crate::defaults::{DATAGRAM_BYTES_LOOPBACK, DATAGRAM_BYTES_PATH, MULTICAST_GROUP};
 use crate::delivery::causes::Causes;
 use crate::delivery::names::Names;
-use crate::delivery::subscription::Limits;
+use crate::delivery::queue::{Limits, Link};
 use crate::env::{self, Scoped};
 use crate::error::{SeedError, StartError};
 use crate::history;
+use crate::history_log::{self, History};
 use crate::member_names::NamesFile;
 use crate::monitors::address_monitor::{self, AddressMonitor};
 use crate::monitors::borrowed_port::Bound;
@@ -67,9 +68,6 @@ const ANNOUNCE_TURN: Duration = Duration::from_secs(1);
 const SUBSCRIPTION_EVENTS_MAX: usize = 1 << 17;
 /// The default limit on the bytes of messages queued for a subscriber.
 const SUBSCRIPTION_BYTES_MAX: usize = 64 << 20;
-/// The default limits of a publisher's history.
-const HISTORY_BYTES: usize = 32 << 20;
-const HISTORY_AGE: Duration = Duration::from_secs(15 * 60);
 
 /// Checks that the files beside a state file belong to this identity.
 type CheckOwner = fn(&Path, Option<MemberId>) -> Result<(), StartError>;
@@ -110,7 +108,7 @@ pub struct Settings {
     pub dissemination: Option<Dissemination>,
     pub multicast: Option<MulticastPath>,
     pub limits: Limits,
-    pub history: (usize, Duration),
+    pub history: history_log::Limits,
     pub topic_names_max: Option<usize>,
     pub record: Option<PathBuf>,
     pub drops: Option<(f64, u64)>,
@@ -143,7 +141,7 @@ impl Default for Settings {
             dissemination: None,
             multicast: None,
             limits,
-            history: (HISTORY_BYTES, HISTORY_AGE),
+            history: history_log::Limits::default(),
             topic_names_max: None,
             record: None,
             drops: None,
@@ -260,7 +258,12 @@ impl Settings {
         if self.may_use_jumbo() && !own.may_fragment() {
             driver.allow_jumbo_datagrams(clock.now());
         }
-        driver.keep_history(clock.now(), self.history.0, self.history.1);
+        let history = Arc::new(self.open_history(durable_state.as_deref(), known.id, &alarms));
+        let history_bytes = usize::try_from(self.history.bytes()).unwrap_or(usize::MAX);
+        driver.keep_history(clock.now(), history_bytes, self.history.age);
+        if history.is_durable() {
+            driver.restore_history(clock.now(), history.has_records());
+        }
         if let Some(limit) = self.topic_names_max {
             driver.limit_topic_names(clock.now(), limit);
         }
@@ -278,6 +281,7 @@ impl Settings {
         let shared = Shared {
             exchange: Arc::clone(&exchange),
             limits: self.limits,
+            history: Arc::clone(&history),
             signer,
             causes: Causes::default(),
             durable_state,
@@ -297,13 +301,19 @@ impl Settings {
         agent_alarm.into_iter().for_each(|alarm| shared.alarms.raise(alarm));
         let mut host = RuntimeHost::new(own, multicast, self.replies(address));
         let (reads, wanted_reads) = tokio::sync::mpsc::unbounded_channel();
-        host.hub = Hub::new(exchange.names.clone()).with_history(reads, &exchange);
-        let mut background = vec![Scoped::spawn(history::run(Arc::clone(&shared), wanted_reads))];
+        host.hub = Hub::new(exchange.names.clone()).with_histories(Link::new(reads));
+        let (alarms, publishers) = (Arc::clone(&shared.alarms), Arc::clone(&exchange));
+        let wake_publishers = move || publishers.inbox.wake_publishers();
+        let mut background = vec![
+            Scoped::spawn(history::run(Arc::clone(&shared), wanted_reads)),
+            Scoped::spawn(history_log::writer::run(Arc::clone(&history), alarms, wake_publishers)),
+        ];
         host.by_relay = relays.is_some();
         host.tunnel = relay.map(|relay| relay.keep(&mut background));
         host.wants_relay = host.tunnel.is_some();
         let prober = Prober::new(driver.node(), self.addressing(), seed);
-        let (task, node_status) = Task::new(driver, host, clock, exchange, dropper, prober);
+        let (task, node_status) =
+            Task::new(driver, host, clock, exchange, history, dropper, prober);
         let mut task = task.with_directive_file(directive_file).with_function_file(function_file);
         task.add_layer(ConnectionLayer::new(&shared.connections, &shared.signer));
         let seeds = (self.seeds.clone(), names);
@@ -341,6 +351,27 @@ impl Settings {
     }
 
     // --- steps of a start
+
+    /// Opens the history beside the state file. A member without one, or without a lasting
+    /// identity, has a history that ends with it.
+    fn open_history(&self, state: Option<&Path>, id: MemberId, alarms: &Alarms) -> History {
+        let Some(state) = state.filter(|_| self.history.bytes() > 0) else {
+            return History::temporary(self.history);
+        };
+        let folder = env::fs::beside(state, ".history");
+        History::open(self.history, folder.clone(), id).unwrap_or_else(|error| {
+            let says = format!(
+                "the history in {} can't be read, so new messages do not outlive this run: {error}",
+                folder.display()
+            );
+            alarms.raise(Alarm::new(
+                "history_unreadable",
+                says,
+                "repair or remove it, and restart",
+            ));
+            History::temporary(self.history)
+        })
+    }
 
     /// Names the fleet by the place of its key where there is one, since keys are rotated.
     fn fleet_name(&self) -> Option<Vec<u8>> {

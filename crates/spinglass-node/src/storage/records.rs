@@ -14,6 +14,9 @@
 //! short. So, as in etcd's log, unreadable bytes are a *torn write* if no write begins after them,
 //! and they are cut short or contain a zeroed sector. That write was never acknowledged, and the
 //! log ends before it. All other unreadable bytes are *damage*, and reading continues behind them.
+//!
+//! The history syncs many writes at once, and its records say by themselves what is missing between
+//! them. So it reads every [intact](intact) frame.
 
 use std::ops::Range;
 
@@ -58,7 +61,7 @@ pub fn finish_file(file: &mut Vec<u8>, start: usize) {
 }
 
 /// Prepares pushed records for being appended at `offset`, in one write.
-pub(super) fn seal_write(records: &mut [u8], offset: u64) {
+pub(crate) fn seal_write(records: &mut [u8], offset: u64) {
     seal(records, offset, BEGINS_WRITE);
 }
 
@@ -105,9 +108,14 @@ struct Frame {
 
 impl Frame {
     fn at(file: &[u8], offset: usize) -> Option<Self> {
+        Self::in_part(file, 0, offset)
+    }
+
+    /// `file` holds the bytes from `base` on, to which `offset` and the result are relative.
+    fn in_part(file: &[u8], base: u64, offset: usize) -> Option<Self> {
         let header = file.get(offset..)?.first_chunk::<HEADER_BYTES>()?;
         let is_intact = matches!(header[0], BEGINS_WRITE | CONTINUES_WRITE)
-            && header_checksum(header, offset as u64) == number_at(header, CHECKED_BYTES);
+            && header_checksum(header, base + offset as u64) == number_at(header, CHECKED_BYTES);
         let start = offset + HEADER_BYTES;
         let body = start..start.checked_add(number_at(header, 1) as usize)?;
         let (begins_write, checksum) = (header[0] == BEGINS_WRITE, number_at(header, 5));
@@ -118,6 +126,24 @@ impl Frame {
         file.get(self.body.end) == Some(&END)
             && crc32fast::hash(&file[self.body.clone()]) == self.checksum
     }
+}
+
+/// The bytes that a frame adds to its body.
+pub(crate) const FRAME_BYTES: usize = HEADER_BYTES + 1;
+
+/// The places of all intact records' bodies in the part of a file that begins at `base`.
+pub(crate) fn intact(part: &[u8], base: u64) -> Vec<Range<usize>> {
+    let (mut records, mut offset) = (Vec::new(), 0);
+    while offset < part.len() {
+        match Frame::in_part(part, base, offset).filter(|frame| frame.is_whole(part)) {
+            Some(Frame { body, .. }) => {
+                offset = body.end + 1;
+                records.push(body);
+            }
+            None => offset += 1,
+        }
+    }
+    records
 }
 
 /// Reads the records that follow a file's first line of `start` bytes.

@@ -17,6 +17,7 @@ mod fleet;
 mod gateway;
 mod lock_out;
 mod log;
+mod lossless;
 mod member;
 mod network;
 mod plan;

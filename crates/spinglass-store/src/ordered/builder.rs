@@ -17,6 +17,7 @@ use super::wal_format::Content;
 use super::wal_writer::{Owner, WalWriter};
 use super::witness::{self, Witness};
 use super::{Founders, Ordered, OrderedError, OrderedStatus, Registry, rights};
+use spinglass_node::delivery::options::Wanted;
 use spinglass_node::env;
 use spinglass_node::pubsub::topic::TopicHandle;
 
@@ -274,7 +275,8 @@ impl OrderedBuilder {
         let place = fleet.failure_domain();
         let join = Join { founders, place, is_lent: is_witness, ..Join::default() };
         let options = JoinOptions { join, is_learner: role == JoinAs::Learner, founds_now };
-        let inputs = [group.subscribe(), log.subscribe(), log.for_member(id).subscribe()];
+        let payload = group.subscribe_to(Wanted::live().without_history());
+        let inputs = [payload, log.subscribe(), log.for_member(id).subscribe()];
         let (channels, topics) = (Channels { commands, urgent, status }, (group, log));
         let task =
             Task::new(engine, options, topics, inputs, channels, application, (registry, disk));

@@ -17,7 +17,7 @@ pub struct PatternSet {
 
 impl PatternSet {
     pub(super) fn new(shared: Arc<Shared>) -> (Self, Subscription) {
-        let wanted = Wanted::live().with_own().share(Rating::PASSIVE);
+        let wanted = Wanted::live().with_own().without_lease().share(Rating::PASSIVE);
         let queue = Arc::new(Queue::new(shared.limits, wanted));
         let subscription = Subscription::new(Arc::clone(&queue));
         (Self { shared, queue, patterns: Vec::new() }, subscription)

@@ -10,7 +10,9 @@ use spinglass_core::{Denied, Draft, Keep, Rating, Start, TopicId};
 use crate::rpc::Dispatcher;
 use spinglass_node::delivery::options::Wanted;
 use spinglass_node::delivery::subscription::Subscription;
+use spinglass_node::error::SyncError;
 use spinglass_node::error::{Closed, PublishError, TryPublishError};
+use spinglass_node::history_log::Durability;
 use spinglass_node::pubsub::causal::Causal;
 use spinglass_node::pubsub::topic;
 use spinglass_store::ordered::{Founders, OrderedBuilder, Registry};
@@ -117,6 +119,22 @@ impl Group {
     /// The node is gone.
     pub async fn flush(&self) -> Result<(), Closed> {
         self.topic.flush().await
+    }
+
+    /// Waits until the messages that were published on this topic are sent, and safe in this
+    /// member's history. A member without a state file has no lasting history, so it only sends.
+    ///
+    /// # Errors
+    /// The node is gone, or its disk has failed.
+    pub async fn confirm(&self, durability: Durability) -> Result<(), SyncError> {
+        self.topic.confirm(durability).await
+    }
+
+    /// Sets whether this member never waits for the topic's subscribers or for its disk, as a
+    /// source that cannot wait needs. Subscribers then get gaps once the history is full. Default:
+    /// `false`.
+    pub fn set_lossy(&self, is_lossy: bool) {
+        self.topic.set_lossy(is_lossy);
     }
 
     /// Returns the total bytes of messages that this member has queued for publishing, on all

@@ -6,6 +6,7 @@ mod wait;
 use std::net::SocketAddr;
 use std::num::NonZeroU32;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use spinglass_core::table::ZonePath;
@@ -29,6 +30,7 @@ use spinglass_node::delivery::event::Event;
 use spinglass_node::delivery::loss::Loss;
 use spinglass_node::delivery::topics::{self, Topic};
 use spinglass_node::error::{Closed, StartError, Unsent};
+use spinglass_node::history_log::HistoryStatus;
 use spinglass_node::net::traffic::Traffic;
 use spinglass_node::pubsub::groups::Groups;
 use spinglass_node::pubsub::sightings::Sightings;
@@ -271,7 +273,19 @@ impl Node {
     /// Returns how full the node's bounded internal tables are, and how many entries their limits
     /// have evicted or dropped.
     pub async fn limit_stats(&self) -> LimitStats {
-        self.shared().inspect(CoreNode::limit_stats).await.unwrap_or_default()
+        let mut stats = self.shared().inspect(CoreNode::limit_stats).await.unwrap_or_default();
+        let history = &self.shared().history;
+        stats.history_bytes = history.bytes();
+        stats.history_packets_sent = history.counters.packets_served.load(Ordering::Relaxed);
+        stats.history_calls = history.counters.catch_ups.load(Ordering::Relaxed);
+        stats.history_abandoned = history.counters.catch_ups_abandoned.load(Ordering::Relaxed);
+        stats
+    }
+
+    /// Returns the size and age of this member's history, and the subscriptions that are behind it.
+    pub async fn history(&self) -> HistoryStatus {
+        let absence = self.shared().act(|driver, now| driver.node().absence(now.monotonic)).await;
+        self.shared().history.status(absence.flatten())
     }
 
     /// Returns the RTT, loss and rate of the paths to sibling regions, and to the zones that hold
@@ -331,19 +345,22 @@ impl Node {
     }
 
     /// Shuts down gracefully: leaves in-memory ordered groups, sends queued messages, stays a few
-    /// gossip rounds to retransmit lost ones, then leaves the fleet.
+    /// gossip rounds to retransmit lost ones, waits for the subscribers that are behind for as long
+    /// as they make progress, then leaves the fleet.
     ///
     /// # Errors
     /// Not everything could be sent within five seconds, perhaps only to subscribers behind a slow
-    /// link; the node has stopped all the same.
+    /// link; or a paused subscriber lacks messages, and no state file keeps the history. The node
+    /// has stopped all the same.
     pub async fn close(self) -> Result<(), Unsent> {
-        self.close_within(CLOSE_DEADLINE).await
+        self.leave_after_readers(CLOSE_DEADLINE).await
     }
 
-    /// Shuts the node down like [`close`](Self::close), with another deadline.
+    /// Shuts the node down like [`close`](Self::close), with a deadline that also bounds the wait
+    /// for subscribers.
     ///
     /// # Errors
-    /// Not everything could be sent within that time; the node has stopped all the same.
+    /// Not everything could be delivered within that time; the node has stopped all the same.
     pub async fn close_within(self, within: Duration) -> Result<(), Unsent> {
         self.leave(within).await
     }
@@ -352,14 +369,27 @@ impl Node {
     /// holders of the node then see it as closed.
     ///
     /// # Errors
-    /// Not everything could be sent within that time; the node has stopped all the same.
+    /// Not everything could be delivered within that time; the node has stopped all the same.
     pub async fn leave(&self, within: Duration) -> Result<(), Unsent> {
+        self.shut_down(within, false).await
+    }
+
+    /// Shuts the node down like [`close`](Self::close), but by reference, and with `within` for the
+    /// sending of queued messages.
+    ///
+    /// # Errors
+    /// As for `close`.
+    pub async fn leave_after_readers(&self, within: Duration) -> Result<(), Unsent> {
+        self.shut_down(within, true).await
+    }
+
+    async fn shut_down(&self, within: Duration, awaits_readers: bool) -> Result<(), Unsent> {
         let within = self.registry.leave_all(within).await;
         self.shared().inbox.begin_closing();
         let within = self.items.flush(within).await;
         let within = self.requests().rpc.drain(within).await;
         let (done, closed) = oneshot::channel();
-        if self.shared().inbox.command(Command::Close { within, done }).is_err() {
+        if self.shared().inbox.command(Command::Close { within, awaits_readers, done }).is_err() {
             return Ok(());
         }
         match closed.await.map(|bytes| bytes + self.requests().rpc.unaccepted_bytes()) {

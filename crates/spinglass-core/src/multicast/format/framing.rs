@@ -13,6 +13,7 @@ use bytes::{Buf, Bytes};
 use spinglass_summary::Row;
 
 use super::draft::{Draft, HEADERS_BYTES_MAX};
+use super::stamp::Stamp;
 use crate::config::MESSAGE_BYTES_MAX;
 use crate::event::Message;
 use crate::id::{Sequence, StreamId};
@@ -78,6 +79,16 @@ impl Framer {
         self.unstarted
     }
 
+    /// The number of messages that are queued, wholly or in part.
+    pub(in crate::multicast) fn messages(&self) -> usize {
+        self.waiting.len()
+    }
+
+    /// Whether a message was put in packets only in part.
+    pub(in crate::multicast) fn is_open(&self) -> bool {
+        self.waiting.len() > self.unstarted
+    }
+
     pub(in crate::multicast) fn oldest(&self) -> Option<Instant> {
         self.waiting.front().map(|piece| piece.starts.unwrap_or(self.started))
     }
@@ -125,6 +136,8 @@ pub struct Assembler {
     /// The headers of an earlier message, kept so that later messages can reuse their names without
     /// allocating.
     like: Row,
+    /// The stamp of the next message to be completed, unless that has its own.
+    stamp: Option<Stamp>,
 }
 
 #[derive(Debug, Default)]
@@ -158,12 +171,52 @@ pub struct Whole {
     pub last: Sequence,
     /// The message's headers and payload.
     pub draft: Draft,
+    /// The message's time and number, if they are known.
+    pub stamp: Option<Stamp>,
+}
+
+impl Whole {
+    /// Makes it a message of `stream`.
+    #[must_use]
+    pub fn of(self, stream: StreamId) -> Message {
+        let Self { first, last, draft: Draft { headers, payload }, stamp } = self;
+        Message { stream, first, last, headers, payload, stamp }
+    }
+}
+
+/// Consecutive packets of one stream without their headers and signature, as a history keeps them.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Run {
+    /// The number of the first packet.
+    pub first: u64,
+    /// The size of each packet's content, which is not zero. The last may be shorter.
+    pub packet_bytes: u16,
+    /// The offset in `content` at which the first message starts, if any does.
+    pub start: Option<u32>,
+    /// The stamp of that message, or else of the next one.
+    pub stamp: Stamp,
+    /// The number of messages that start in these packets.
+    pub messages: u32,
+    /// Whether the last of them continues after these packets.
+    pub is_open: bool,
+    /// The packets' contents, which are not empty.
+    pub content: Bytes,
+}
+
+impl Run {
+    /// The number of the packet after the last one.
+    #[must_use]
+    pub fn end(&self) -> u64 {
+        self.first.saturating_add(self.content.len().div_ceil(self.packet_bytes.into()) as u64)
+    }
 }
 
 /// A single message or a batch of messages, reassembled from packets by an [`Assembler`].
 #[derive(Debug)]
-pub(in crate::multicast) enum Assembled {
+pub enum Assembled {
+    /// A message that has headers, or was not in one piece.
     One(Whole),
+    /// Consecutive messages without headers.
     Batch(MessageBatch),
 }
 
@@ -172,8 +225,8 @@ impl Assembled {
         match self {
             Self::One(whole) => emit(whole),
             Self::Batch(batch) => {
-                batch.for_each(|Message { first, last, headers, payload, .. }| {
-                    emit(Whole { first, last, draft: Draft { headers, payload } });
+                batch.for_each(|Message { first, last, headers, payload, stamp, .. }| {
+                    emit(Whole { first, last, draft: Draft { headers, payload }, stamp });
                 });
             }
         }
@@ -194,11 +247,15 @@ pub struct MessageBatch {
     packet_end: u32,
     messages: u32,
     payload_bytes: u32,
+    /// The packet in which the last message ends.
+    last: Sequence,
+    /// The stamp of the next message.
+    stamp: Option<Stamp>,
 }
 
 impl MessageBatch {
     /// Consumes the next complete messages without headers as one batch, if there are at least two.
-    fn read(stream: StreamId, rest: &mut Cursor<'_>) -> Option<Self> {
+    fn read(stream: StreamId, stamp: Option<Stamp>, rest: &mut Cursor<'_>) -> Option<Self> {
         let Cursor { run: Contents { sequence, packet_bytes, content }, at, packet_end } = *rest;
         let (mut messages, mut payload_bytes, mut end) = (0, 0, at);
         while let Some(payload) =
@@ -221,6 +278,8 @@ impl MessageBatch {
                 packet_end,
                 messages,
                 payload_bytes,
+                last: rest.last_packet(),
+                stamp,
             }
         })
     }
@@ -229,6 +288,24 @@ impl MessageBatch {
     #[must_use]
     pub const fn stream(&self) -> &StreamId {
         &self.stream
+    }
+
+    /// No unread message starts before this packet.
+    #[must_use]
+    pub const fn first_packet(&self) -> Sequence {
+        Sequence(self.sequence)
+    }
+
+    /// The packet in which the last message ends.
+    #[must_use]
+    pub const fn last_packet(&self) -> Sequence {
+        self.last
+    }
+
+    /// The stamp of the first unread message.
+    #[must_use]
+    pub const fn stamp(&self) -> Option<Stamp> {
+        self.stamp
     }
 
     /// The total payload size in bytes of the batch's unread messages.
@@ -253,12 +330,15 @@ impl Iterator for MessageBatch {
         (self.sequence, self.at, self.packet_end) =
             (last.0, rest.at as u32, rest.packet_end as u32);
         self.payload_bytes -= payload.len() as u32;
+        let stamp = self.stamp;
+        self.stamp = stamp.map(|stamp| stamp.after(1));
         Some(Message {
             stream,
             first,
             last,
             headers: Row::empty(),
             payload: content.slice(payload),
+            stamp,
         })
     }
 
@@ -288,7 +368,7 @@ impl Assembler {
     /// message.
     #[must_use]
     pub fn at_start() -> Self {
-        Self { state: State::Between, like: Row::empty() }
+        Self { state: State::Between, like: Row::empty(), stamp: None }
     }
 
     /// Returns the sequence number of the packet in which the partly reassembled message starts, if
@@ -304,6 +384,7 @@ impl Assembler {
     /// Discards the partly reassembled message after packet loss.
     pub fn cut(&mut self) {
         self.state = State::Lost;
+        self.stamp = None;
     }
 
     /// Takes the next packet's content and hands out every message that it completes.
@@ -322,6 +403,26 @@ impl Assembler {
         self.push_run(StreamId::default(), run, first, emit).map(drop).map_err(|_| Misframed)
     }
 
+    /// Takes a run from a history, and hands out every message that it completes. The run must
+    /// follow the last one, unless the assembler is new or was cut.
+    ///
+    /// # Errors
+    /// A message is malformed or too large; the rest of the run is skipped.
+    pub fn push_recorded(
+        &mut self,
+        stream: StreamId,
+        run: &Run,
+        emit: impl FnMut(Assembled),
+    ) -> Result<(), Misframed> {
+        if !self.is_synchronized() {
+            self.stamp = run.start.map(|_| run.stamp);
+        }
+        let packet_bytes = run.packet_bytes.into();
+        let contents = Contents { sequence: run.first, packet_bytes, content: &run.content };
+        let start = run.start.map(|start| start as usize);
+        self.push_from(stream, contents, start, emit).map(drop).map_err(|_| Misframed)
+    }
+
     /// Whether the reassembler is synchronized with message boundaries, which it must be to accept
     /// several packets at once.
     pub(in crate::multicast) const fn is_synchronized(&self) -> bool {
@@ -335,20 +436,31 @@ impl Assembler {
         stream: StreamId,
         run: Contents<'_>,
         first: u16,
+        emit: impl FnMut(Assembled),
+    ) -> Result<Sequence, Sequence> {
+        self.push_from(stream, run, (first != NO_FIRST).then_some(first.into()), emit)
+    }
+
+    fn push_from(
+        &mut self,
+        stream: StreamId,
+        run: Contents<'_>,
+        start: Option<usize>,
         mut emit: impl FnMut(Assembled),
     ) -> Result<Sequence, Sequence> {
         let mut rest = Cursor { run, at: 0, packet_end: run.packet_bytes };
         if !self.is_synchronized() {
-            if first == NO_FIRST || usize::from(first) > run.content.len() {
+            let Some(start) = start.filter(|start| *start <= run.content.len()) else {
                 return Ok(rest.last_packet());
-            }
-            rest.take(first.into());
+            };
+            rest.take(start);
             self.state = State::Between;
         }
         while rest.len() > 0 {
             if matches!(self.state, State::Between)
-                && let Some(batch) = MessageBatch::read(stream, &mut rest)
+                && let Some(batch) = MessageBatch::read(stream, self.stamp, &mut rest)
             {
+                self.stamp = self.stamp.map(|stamp| stamp.after(batch.len() as u64));
                 emit(Assembled::Batch(batch));
             } else if self.read(&mut rest, &mut |whole| emit(Assembled::One(whole))).is_err() {
                 self.cut();
@@ -379,7 +491,7 @@ impl Assembler {
                 if head.length <= rest.len() {
                     let bytes = rest.run.content.slice_ref(rest.take(head.length));
                     let draft = head.draft(bytes, &mut self.like)?;
-                    whole(Whole { first, last: rest.last_packet(), draft });
+                    whole(self.complete(first, rest.last_packet(), draft));
                     return Ok(());
                 }
                 // A length alone allocates little: the message grows as its bytes arrive.
@@ -391,9 +503,15 @@ impl Assembler {
             self.state = State::Message { first, head, bytes };
         } else {
             let draft = head.draft(bytes.into(), &mut self.like)?;
-            whole(Whole { first, last: rest.last_packet(), draft });
+            whole(self.complete(first, rest.last_packet(), draft));
         }
         Ok(())
+    }
+
+    fn complete(&mut self, first: Sequence, last: Sequence, mut draft: Draft) -> Whole {
+        let stamp = Stamp::take_from(&mut draft.headers).or(self.stamp);
+        self.stamp = stamp.map(|stamp| stamp.after(1));
+        Whole { first, last, draft, stamp }
     }
 }
 
@@ -484,7 +602,7 @@ impl Head {
             return Err(Misframed);
         }
         bytes.advance(taken);
-        if like.is_empty() {
+        if like.len() < headers.len() {
             like.clone_from(&headers);
         }
         Ok(Draft { headers, payload: bytes })

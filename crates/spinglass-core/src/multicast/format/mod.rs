@@ -6,3 +6,4 @@ pub(super) mod framing;
 pub(super) mod proof;
 #[cfg(test)]
 mod run_tests;
+pub(crate) mod stamp;

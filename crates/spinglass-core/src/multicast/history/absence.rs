@@ -11,7 +11,7 @@ use crate::table::ZonePath;
 use crate::time::Instant;
 
 /// Gossip repairs a shorter absence by itself.
-pub(super) const ABSENCE_MIN: Duration = Duration::from_millis(1200);
+const ABSENCE_MIN: Duration = Duration::from_millis(1200);
 /// An absence is noticed up to this long after its start. Packets sent just before it may not have
 /// been repaired either.
 const NOTICED_WITHIN: Duration = Duration::from_secs(4);
@@ -27,10 +27,11 @@ const MISSES_MIN: u32 = 10;
 const PROBES_PER_ROUND: usize = 4;
 const ZONES_MAX: usize = 1024;
 
-/// A notice about the time from `since` on, and its repetitions.
+/// A notice about the time from `since` to `until`, and its repetitions.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Notice {
     pub(super) since: Instant,
+    pub(super) until: Instant,
     due: Instant,
     sent: u32,
     repeats: u32,
@@ -43,9 +44,10 @@ impl Notice {
         (since, repeats): (Instant, u32),
         now: Instant,
     ) -> Self {
-        let new = Self { since, due: now, sent: 0, repeats };
+        let new = Self { since, until: now, due: now, sent: 0, repeats };
         earlier.map_or(new, |it| Self {
             since: since.min(it.since),
+            until: now,
             due: it.due.min(now + PROBE_INTERVAL),
             sent: 0,
             repeats: repeats.max(it.repeats.saturating_sub(it.sent)),
@@ -88,10 +90,15 @@ pub(super) struct Absence {
 }
 
 impl Absence {
+    /// The start of the current absence.
+    pub(super) fn current(&self, now: Instant) -> Option<Instant> {
+        self.present.filter(|present| now.since(*present) >= ABSENCE_MIN)
+    }
+
     /// The number of the current absence, or of one that is still being announced, and the time
     /// from which packets may be missing.
     pub(super) fn recent(&self, now: Instant) -> Option<(u32, Instant)> {
-        match self.present.filter(|present| now.since(*present) >= ABSENCE_MIN) {
+        match self.current(now) {
             Some(present) => Some((self.ended + 1, ago(present, NOTICED_WITHIN))),
             None => self.notice.map(|notice| (self.ended, notice.since)),
         }
@@ -127,8 +134,7 @@ impl Absence {
     }
 }
 
-/// The zones beside this member's path. It probes those with publishers on behalf of its own zone,
-/// and any in which a publisher has stopped answering it.
+/// The zones beside this member's path. It probes those with publishers on behalf of its own zone.
 #[derive(Debug, Default)]
 pub(super) struct Zones(BTreeMap<ZonePath, Watch>);
 
@@ -185,15 +191,6 @@ impl Zones {
     /// Starts afresh, since this member's own lack of contact says nothing about its zone.
     pub(super) fn reset(&mut self, now: Instant) {
         self.0.values_mut().for_each(|watch| (watch.answered, watch.misses) = (now, 0));
-    }
-
-    /// Whether another region is out of reach as a whole. It is probed for a while from now on.
-    pub(super) fn is_silent(&mut self, region: &ZonePath, now: Instant) -> bool {
-        let mut zones = self.0.iter_mut();
-        zones.find(|(zone, _)| region.is_within(zone)).is_none_or(|(_, watch)| {
-            watch.until = watch.until.max(now + 2 * PROBE_INTERVAL);
-            watch.misses > MISSES_MIN / 3
-        })
     }
 
     /// The contacts to probe in this round. Each probe counts as missed until it is answered.

@@ -1,92 +1,135 @@
-//! The second tier of repair: a publisher keeps its last packets, and subscribers fetch from it
-//! what gossip has missed, as in PGM's transmit window (RFC 3208).
+//! Notices about histories. The host keeps what this member has sent, and reads from other members'
+//! histories what gossip has missed. The core shows it when there is something to read.
 //!
 //! ```text
 //!  subscriber ── missed: these topics, for 40 s ──▶ all with a history    after an absence
 //!             ◀── offer ─────────────────────────── those that have sent any
-//!             ── list: these topics, for 40 s ────▶ publisher
-//!             ◀── pages: packets 5 to 9 of a, … ───
-//!             ── fetch: packets 7 to 9 of a ──────▶                       also for any late hole
-//!             ◀── repairs; gone: all below 8 ──────
 //! ```
 //!
-//! A publisher that was absent makes its offer to all subscribers. Between zones, representatives
-//! notice an absence for their zone. Members with a history subscribe to one internal topic, and
-//! members with subscriptions to another, so these notices reach only zones that they concern.
-//!
-//! Invariants: the history stays within its bytes and its age; a publisher serves a bounded number
-//! of bytes per round, and waits for nobody; a subscriber has one call per publisher at a time.
+//! A publisher that was absent, or has restarted, makes its offer to all subscribers. Between
+//! zones, representatives notice an absence for their zone. Members with a history subscribe to one
+//! internal topic, and members with subscriptions to another, so these notices reach only zones
+//! that they concern.
 
 mod absence;
-mod call;
-mod fetch;
-mod list;
-mod log;
-mod progress;
-mod serve;
 
 use alloc::boxed::Box;
-use alloc::collections::BTreeMap;
+use alloc::collections::{BTreeSet, VecDeque};
+use alloc::sync::Arc;
 use alloc::vec::Vec;
-use core::net::SocketAddr;
 use core::ops::Range;
 use core::time::Duration;
 
 use spinglass_summary::Value;
 
-use self::absence::{ABSENCE_MIN, Absence, Notice, REPEATS, Zones};
+use self::absence::{Absence, Notice, REPEATS, Zones};
 pub(crate) use self::absence::{Contact, Sibling};
-use self::call::Source;
-use self::log::Log;
-pub(crate) use self::log::SentRun;
-pub(super) use self::progress::{Fetching, Progress};
-use self::serve::Budget;
-pub(crate) use self::serve::MayRead;
+use super::format::framing::Run;
+use super::format::stamp::HistoryKind;
 use super::receiving::delivery::Layer;
-use super::retention::held::HeldRun;
 use super::retention::keep::TAIL_ROUNDS;
-use super::sending::sender::Burst;
+use super::streams::set::Class;
 use super::{Cx, Multicast};
+use crate::budget::take_one;
 use crate::config::Start;
-use crate::id::{MemberId, StreamId, TopicId};
-use crate::interest::pattern::INNER;
-use crate::table::{Table, ZonePath};
-use crate::time::Instant;
+use crate::event::Gap;
+use crate::id::{Incarnation, MemberId, Sequence, StreamId, TopicId};
+use crate::interest::pattern::{INNER, Matching};
+use crate::interest::share::Rating;
+use crate::interest::{has_patterns, share_in};
+use crate::members::Members;
+use crate::table::ZonePath;
+use crate::time::{Instant, Now};
 use crate::wire::frame::types::Frame;
 use crate::wire::multicast::history::Body;
 pub use crate::wire::multicast::history::HistoryMessage;
-use crate::wire::origin::Peer;
 
-/// The topics of notices to the members with a history, and to those with subscriptions.
-const PUBLISHERS: &str = "&history/publishers";
-const SUBSCRIBERS: &str = "&history/subscribers";
+/// The topic of notices to the members with a history.
+const PUBLISHERS: &str = "&histories/publishers";
+/// The topic of notices to the members with subscriptions.
+pub const SUBSCRIBERS: &str = "&histories/subscribers";
 /// The number of the probes by which zones are watched.
 pub(crate) const ZONE_PROBE: u64 = u64::MAX - 1;
+/// Notices from subscribers that are handled per round.
+const NOTICES_PER_ROUND: u32 = 512;
+/// A history still reports gaps for this long after its last message has expired.
+pub const GAPS_KEPT: Duration = Duration::from_secs(24 * 60 * 60);
+/// Reading this much twice costs little, and is quicker than gossip while trees have no paths yet.
+const LIGHT_BYTES: usize = 16 << 10;
+/// The most publishers that are remembered as closed, or as checked after an absence.
+const PUBLISHERS_MAX: usize = 4096;
 
-/// Information for the application's layer that its events have no field for.
+/// Information for the host that the application's events have no field for.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum HistoryEvent {
+    /// This member has sent packets that belong in its history.
+    Sent(Box<SentRuns>),
+    /// No other member has received this incarnation's packets, and their messages are sent again.
+    Withdrawn(Incarnation),
+    /// A subscriber may have missed messages. The host answers by [`crate::Driver::offer_history`]
+    /// if it has any of them.
+    Asked(Asked),
+    /// A publisher's history may have messages that this member has missed.
+    Offered {
+        /// The member to ask.
+        publisher: MemberId,
+        /// The age of the oldest of them, if anybody knows a bound.
+        age: Option<Duration>,
+    },
     /// The following messages were published at least this long ago. Zero ends that.
     Delayed(Duration),
-    /// A publisher that has reported a loss has this name.
-    Named(MemberId, Box<str>),
-    /// This publisher has messages in its history that the member may want.
-    Offered(MemberId),
 }
 
-/// A member's own history, and its reading of others'.
+/// One burst of this member's packets.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct SentRuns {
+    /// Their stream.
+    pub stream: StreamId,
+    /// The name of its topic, if that is known.
+    pub text: Option<Arc<str>>,
+    /// The packets.
+    pub runs: Vec<Run>,
+}
+
+/// A subscriber's question for the messages of a period.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Asked {
+    /// The member that asks.
+    pub subscriber: MemberId,
+    /// The age of the oldest message that it may have missed.
+    pub age: Duration,
+    /// Its encoded subscriptions; empty for all topics.
+    interest: Vec<u8>,
+}
+
+impl Asked {
+    /// Whether the subscriber may want a topic.
+    #[must_use]
+    pub fn wants(&self, topic: TopicId, text: &str) -> bool {
+        let interest = Some(self.interest.as_slice()).filter(|it| !it.is_empty());
+        let matching = if has_patterns(interest) { Matching::of(text) } else { Matching::Any };
+        share_in(interest, topic, &matching).rating > Rating::NONE
+    }
+}
+
+/// The state of a member's notices.
 #[derive(Debug)]
 pub(super) struct History {
-    log: Log,
+    kind: HistoryKind,
     age_max: Duration,
-    budget: Budget,
-    sources: BTreeMap<MemberId, Source>,
-    contact: Contact,
-    /// The last time at which this member was paused, or out of touch with its whole region.
-    isolated: Instant,
-    /// Whether all members of the fleet answer calls.
-    is_universal: bool,
+    /// When this member began to keep a history.
+    started: Instant,
+    /// When it last sent a packet for its history. An earlier incarnation's count as `started`.
+    last_sent: Option<Instant>,
+    /// When it first did. The start of the clock stands for an earlier incarnation.
+    first_sent: Option<Instant>,
+    bytes_sent: usize,
+    notices_left: u32,
     absence: Absence,
+    /// The number of an absence of this member, and the publishers that were checked after it.
+    checked: (u32, BTreeSet<MemberId>),
+    /// The publishers that have left, or have said that they are about to, the latest last.
+    closed: VecDeque<MemberId>,
     zones: Zones,
     /// This publisher's offer to all subscribers of a zone.
     offer: (Option<Notice>, ZonePath),
@@ -102,20 +145,41 @@ pub(super) struct History {
 }
 
 impl History {
-    pub(super) fn is_calling(&self, publisher: MemberId) -> bool {
-        self.sources.get(&publisher).is_some_and(Source::is_calling)
+    fn note_closed(&mut self, publisher: MemberId) {
+        if !self.closed.contains(&publisher) {
+            self.closed.push_back(publisher);
+        }
+        if self.closed.len() > PUBLISHERS_MAX {
+            self.closed.pop_front();
+        }
+    }
+
+    fn poll_zone_missed(&mut self, now: Instant) -> Option<Body> {
+        let ended = now.since(self.zone_missed.0?.until);
+        let age = Notice::poll(&mut self.zone_missed.0, now)?;
+        Some(Body::ZoneMissed { age, ended, zone: self.zone_missed.1.clone() })
+    }
+
+    /// Whether to leave a zone to gossip after an absence that ended at this time. Every zone
+    /// reports one when it learns of a new publisher. Gossip still finds streams that began within
+    /// `recent` of its end, and a read of the history would send their backlog a second time.
+    fn is_left_to_gossip(&self, ended: Instant, recent: Duration) -> bool {
+        self.bytes_sent > LIGHT_BYTES && self.first_sent > Some(ago(ended, recent))
+    }
+
+    /// This publisher's offer to all subscribers, if one is due and it has sent anything.
+    fn poll_offer(&mut self, now: Instant) -> Option<Body> {
+        let age = Notice::poll(&mut self.offer.0, now)?;
+        let since = ago(now, age);
+        self.last_sent.filter(|last| *last >= since)?;
+        let age = (since > self.started).then_some(age);
+        Some(Body::Offer { age, zone: self.offer.1.clone() })
     }
 }
 
 /// The time `age` before `now`, or the start of the clock.
 pub(crate) fn ago(now: Instant, age: Duration) -> Instant {
     Instant::default() + now.since(Instant::default()).saturating_sub(age)
-}
-
-fn send(to: SocketAddr, body: Body, cx: &mut Cx<'_>) {
-    let asks = matches!(body, Body::List { .. } | Body::Fetch { .. });
-    let frames = &[Frame::History(HistoryMessage(body))];
-    if asks { cx.outbox.ask(to, frames) } else { cx.outbox.send(to, frames) }
 }
 
 /// Begins a notice for a zone. An unfinished one is widened to a zone that contains both.
@@ -130,8 +194,8 @@ fn notify(
 }
 
 impl Multicast {
-    /// Lets this member read others' histories, and keep one within these limits from now on.
-    pub(crate) fn keep_history(&mut self, bytes_max: usize, age_max: Duration, cx: &mut Cx<'_>) {
+    /// Lets this member read others' histories, and keep one of this kind and age from now on.
+    pub(crate) fn keep_history(&mut self, kind: HistoryKind, age_max: Duration, cx: &mut Cx<'_>) {
         let [publishers, subscribers] = [PUBLISHERS, SUBSCRIBERS].map(|text| {
             let topic = TopicId::of_text(text, cx.crypto);
             cx.members.name_text(topic, text);
@@ -139,31 +203,41 @@ impl Multicast {
             self.skip_stale(topic);
             topic
         });
-        let history = self.history.get_or_insert_with(|| {
-            Box::new(History {
-                log: Log::default(),
-                age_max,
-                budget: Budget::default(),
-                sources: BTreeMap::new(),
-                contact: Contact::Good,
-                isolated: Instant::default(),
-                is_universal: false,
-                absence: Absence::default(),
-                zones: Zones::default(),
-                offer: (None, ZonePath::root()),
-                zone_missed: (None, ZonePath::root()),
-                search: None,
-                sought: None,
-                publishers,
-                subscribers,
-            })
-        });
-        (history.log, history.age_max) = (Log::new(bytes_max), age_max);
+        self.history = Some(Box::new(History {
+            kind,
+            age_max,
+            started: cx.now,
+            last_sent: None,
+            first_sent: None,
+            bytes_sent: 0,
+            notices_left: NOTICES_PER_ROUND,
+            absence: Absence::default(),
+            checked: (0, BTreeSet::new()),
+            closed: VecDeque::new(),
+            zones: Zones::default(),
+            offer: (None, ZonePath::root()),
+            zone_missed: (None, ZonePath::root()),
+            search: None,
+            sought: None,
+            publishers,
+            subscribers,
+        }));
     }
 
-    /// Forgets the packets of an earlier incarnation.
-    pub(super) fn clear_history(&mut self) {
-        self.history.iter_mut().for_each(|it| it.log = Log::new(it.log.bytes_max()));
+    /// Notes that the history outlives this process, and offers what earlier ones have left in it.
+    pub(crate) fn restore_history(&mut self, has_earlier: bool, now: Instant) {
+        let Some(history) = self.history.as_deref_mut() else { return };
+        history.kind = HistoryKind::Durable;
+        if has_earlier {
+            history.kind = HistoryKind::Restored;
+            history.last_sent = Some(history.started);
+            history.first_sent = Some(Instant::default());
+            notify(&mut history.offer, ZonePath::root(), (history.started, REPEATS), now);
+        }
+    }
+
+    pub(super) fn history_kind(&self) -> HistoryKind {
+        self.history.as_ref().map_or(HistoryKind::None, |history| history.kind)
     }
 
     /// The topics of notices to publishers and to subscribers, if this member takes part.
@@ -181,41 +255,44 @@ impl Multicast {
         self.history.as_ref().is_some_and(|it| it.absence.recent(now).is_some())
     }
 
-    /// Whether a topic has no recovery of its own, as far as its id shows.
-    pub(super) fn has_history_topic(&self, topic: TopicId) -> bool {
-        !self.skips_stale(topic) && !self.layers.contains_key(&topic.plain())
+    /// Since when this member has been out of touch with its region, if it is.
+    pub(crate) fn absent_since(&self, now: Instant) -> Option<Instant> {
+        self.history.as_ref()?.absence.current(now)
     }
 
-    /// Whether a topic is the application's, and so belongs in histories.
-    pub(super) fn is_historic(&self, topic: TopicId, cx: &Cx<'_>) -> bool {
-        self.has_history_topic(topic)
-            && cx.members.text(topic).is_none_or(|it| !it.starts_with(INNER))
+    /// Whether this member uses histories, and a topic is the application's, with no recovery of
+    /// its own.
+    pub(super) fn is_historic(&self, topic: TopicId, members: &Members) -> bool {
+        self.history.is_some()
+            && !self.skips_stale(topic)
+            && !self.layers.contains_key(&topic.plain())
+            && members.text(topic).is_none_or(|it| !it.starts_with(INNER))
     }
 
-    /// Adds a burst of this member's own packets to its history.
-    pub(super) fn record(&mut self, topic: TopicId, burst: &Burst, cx: &Cx<'_>) {
-        if self.history.as_ref().is_some_and(|it| it.log.bytes_max() > 0)
-            && self.is_historic(topic, cx)
-            && let Some(history) = self.history.as_deref_mut()
-        {
-            let (text, pool) =
-                (cx.members.text(topic), &mut self.runs.get_or_insert_default().pool);
-            let mut starts = burst.starts.iter().copied();
-            for run in &burst.runs {
-                let starts = starts.by_ref().take(run.packets());
-                history.log.push((topic, text), (run.clone(), starts), cx.now, pool);
-            }
+    /// Whether this member's packets on a topic go into its history.
+    pub(super) fn is_recorded(&self, topic: TopicId) -> bool {
+        self.history_kind() != HistoryKind::None
+            && self.senders.get(&topic).is_some_and(|sender| sender.stamper.is_some())
+    }
+
+    /// The gap for packets that gossip will not bring.
+    pub(super) fn missing(&self, id: StreamId, from: u64, packets: u64, cx: &Cx<'_>) -> Gap {
+        let is_recoverable = self.is_historic(id.topic, cx.members);
+        Gap { is_recoverable, ..Gap::new(id, Sequence(from), packets) }
+    }
+
+    /// Hands a burst of this member's own packets to the host.
+    pub(super) fn record(&mut self, stream: StreamId, runs: Vec<Run>, cx: &mut Cx<'_>) {
+        let Some(history) = self.history.as_deref_mut() else { return };
+        if history.kind != HistoryKind::None && !runs.is_empty() {
+            history.last_sent = Some(cx.now);
+            history.first_sent.get_or_insert(cx.now);
+            let bytes = runs.iter().map(|run| run.content.len()).sum();
+            history.bytes_sent = history.bytes_sent.saturating_add(bytes);
+            let text = cx.members.text(stream.topic).cloned();
+            let sent = Box::new(SentRuns { stream, text, runs });
+            cx.deliveries.emit_history(HistoryEvent::Sent(sent));
         }
-    }
-
-    pub(crate) fn sent_since(&self, from: Instant) -> impl Iterator<Item = SentRun<'_>> {
-        self.history.iter().flat_map(move |history| history.log.since(from))
-    }
-
-    /// The number of this member's first packet on a topic that was sent at this time or later, if
-    /// its history shows that.
-    pub(super) fn first_recorded_since(&self, topic: TopicId, time: Instant) -> Option<u64> {
-        self.history.as_ref()?.log.first_since(topic, time)
     }
 
     pub(crate) fn find_publishers(&mut self, age: Duration, now: Instant) {
@@ -227,14 +304,68 @@ impl Multicast {
         }
     }
 
-    /// The run of this member's history that has a packet, or else the next one above it.
-    pub(super) fn recorded(&self, id: &StreamId, sequence: u64) -> Option<&HeldRun> {
-        let history = self.history.as_ref().filter(|_| *id == self.own_id(id.topic))?;
-        history.log.run_of(id.topic, sequence)
+    /// Has a publisher's history checked at its first packet around an absence of this member,
+    /// which may come long before its offer.
+    pub(super) fn check_after_absence(&mut self, publisher: MemberId, cx: &mut Cx<'_>) {
+        let Some(History { absence, checked, .. }) = self.history.as_deref_mut() else { return };
+        let Some((number, since)) = absence.recent(cx.now) else { return };
+        if checked.0 != number {
+            *checked = (number, BTreeSet::new());
+        }
+        if publisher != self.own && checked.1.len() < PUBLISHERS_MAX && checked.1.insert(publisher)
+        {
+            let age = Some(cx.now.since(since));
+            cx.deliveries.emit_history(HistoryEvent::Offered { publisher, age });
+        }
     }
 
-    pub(super) fn history_bytes(&self) -> usize {
-        self.history.as_ref().map_or(0, |it| it.log.bytes())
+    /// Has the histories checked whose topics no member has named, since a pattern may match them.
+    fn check_unnamed(&self, cx: &mut Cx<'_>) {
+        let rounds = u32::from(self.config.give_up_rounds_min);
+        let mut publishers = BTreeSet::new();
+        for stream in self.streams.active() {
+            if stream.newest.round() + rounds == self.round
+                && stream.assembler.is_none()
+                && stream.class == Class::Application
+                && self.is_unresolved(stream.id.topic)
+            {
+                publishers.insert(stream.id.sender);
+            }
+        }
+        let age = Some(self.config.round * (TAIL_ROUNDS + rounds));
+        for publisher in publishers {
+            cx.deliveries.emit_history(HistoryEvent::Offered { publisher, age });
+        }
+    }
+
+    pub(super) fn on_member_left(&mut self, member: MemberId) {
+        self.history.iter_mut().for_each(|history| history.note_closed(member));
+    }
+
+    /// Whether a member has left in an orderly way, or has said that it is about to.
+    pub(crate) fn has_closed(&self, member: MemberId) -> bool {
+        self.history.as_ref().is_some_and(|history| history.closed.contains(&member))
+    }
+
+    /// Asks this publisher's subscribers to read now what they still lack.
+    pub(crate) fn announce_closing(&mut self, now: Now, members: &Members) {
+        if let Some(history) = self.history.as_deref().filter(|it| it.last_sent.is_some()) {
+            self.publish_notice(history.subscribers, Body::Closing, now, members);
+        }
+    }
+
+    /// Answers a subscriber that has [asked](HistoryEvent::Asked).
+    pub(crate) fn offer_history(subscriber: MemberId, age: Duration, cx: &mut Cx<'_>) {
+        if let Some(to) = cx.members.address_of(subscriber) {
+            let offer = Body::Offer { age: Some(age), zone: ZonePath::root() };
+            cx.outbox.send(to, &[Frame::History(HistoryMessage(offer))]);
+        }
+    }
+
+    fn publish_notice(&mut self, topic: TopicId, body: Body, now: Now, members: &Members) {
+        let mut bytes = Vec::new();
+        HistoryMessage(body).encode(&mut bytes);
+        self.publish(topic, bytes.into(), now, members);
     }
 
     fn encoded_interest(&self) -> Vec<u8> {
@@ -244,37 +375,30 @@ impl Multicast {
         }
     }
 
-    /// Runs before holes are given up. Returns whether this member's subscriptions have changed.
+    /// Sends the notices that are due. Returns whether this member's subscriptions have changed.
     pub(crate) fn on_history_round(
         &mut self,
         round: u32,
         contact: Contact,
+        date: Now,
         cx: &mut Cx<'_>,
     ) -> bool {
         let Some(history) = self.history.as_deref() else { return false };
-        let ([publishers, subscribers], now) = ([history.publishers, history.subscribers], cx.now);
-        let (has_log, has_subscribed) = (!history.log.is_empty(), self.has_subscribed(cx));
+        let (publishers, subscribers, now) = (history.publishers, history.subscribers, cx.now);
+        let kept = history.age_max.saturating_add(GAPS_KEPT);
+        let has_log = history.last_sent.is_some_and(|last| now.since(last) < kept);
+        let has_subscribed = self.has_subscribed(cx);
         let has_changed =
             self.follow(publishers, has_log, cx) | self.follow(subscribers, has_subscribed, cx);
-        let has_spare_capacity =
-            self.pace.overload.reasons(now) == 0 && !self.pace.was_held_lately();
         let Some(history) = self.history.as_deref_mut() else { return false };
-        history.budget = Budget::new(has_spare_capacity);
-        if has_log {
-            history.log.expire(history.age_max, now, &mut self.runs.get_or_insert_default().pool);
-        }
+        history.notices_left = NOTICES_PER_ROUND;
         if let Some(since) =
             history.absence.on_round(contact, (cx.members.count(), round < TAIL_ROUNDS), now)
         {
             notify(&mut history.offer, ZonePath::root(), (since, REPEATS), now);
         }
         // In a pair, the other member's death looks the same.
-        history.contact = if cx.members.count() > 2 { contact } else { Contact::Good };
-        let was_paused = self.config.round * round.saturating_sub(self.round) >= ABSENCE_MIN;
-        if was_paused || matches!(history.contact, Contact::Lost | Contact::Removed) {
-            history.isolated = now;
-        }
-        if history.contact == Contact::Lost {
+        if contact == Contact::Lost && cx.members.count() > 2 {
             history.zones.reset(now);
         }
         for to in history.zones.probes(self.config.round, now) {
@@ -287,20 +411,14 @@ impl Multicast {
         let missed = Notice::poll(&mut history.absence.notice, now);
         let missed = missed.max(Notice::poll(&mut history.search, now)).filter(|_| has_subscribed);
         let missed = missed.map(|age| age.max(sought.unwrap_or_default()));
-        let zone_missed = Notice::poll(&mut history.zone_missed.0, now)
-            .map(|age| (publishers, Body::ZoneMissed { age, zone: history.zone_missed.1.clone() }));
-        let offer = Notice::poll(&mut history.offer.0, now)
-            .filter(|age| history.log.has_sent_since(ago(now, *age)))
-            .map(|age| (subscribers, Body::Offer { age, zone: history.offer.1.clone() }));
+        let zone_missed = history.poll_zone_missed(now).map(|notice| (publishers, notice));
+        let offer = history.poll_offer(now).map(|offer| (subscribers, offer));
         let missed =
             missed.map(|age| (publishers, Body::Missed { age, interest: self.encoded_interest() }));
         for (topic, body) in [missed, zone_missed, offer].into_iter().flatten() {
-            let mut bytes = Vec::new();
-            HistoryMessage(body).encode(&mut bytes);
-            self.publish(topic, bytes.into(), now);
+            self.publish_notice(topic, body, date, cx.members);
         }
-        self.list_unnamed(cx);
-        self.call_on_round(round, cx);
+        self.check_unnamed(cx);
         has_changed
     }
 
@@ -315,15 +433,9 @@ impl Multicast {
         has_changed
     }
 
-    /// Sets the zones beside this member's path for a period, and whether all have histories.
-    pub(crate) fn watch_zones(
-        &mut self,
-        siblings: Vec<Sibling<'_>>,
-        is_universal: bool,
-        period: Range<Instant>,
-    ) {
+    /// Sets the zones beside this member's path for a period.
+    pub(crate) fn watch_zones(&mut self, siblings: Vec<Sibling<'_>>, period: Range<Instant>) {
         if let Some(history) = self.history.as_deref_mut() {
-            history.is_universal = is_universal;
             history.zones.update(siblings, self.round < TAIL_ROUNDS, period);
         }
     }
@@ -337,63 +449,43 @@ impl Multicast {
         }
     }
 
-    /// Handles a message from a frame or a topic. `table` is this member's. `may_read` answers for
-    /// the sender and for this member. Returns the topics whose streams have got new holes.
+    /// Handles a notice from a frame or a topic. `region` is this member's.
     pub(crate) fn on_history(
         &mut self,
-        from: &Peer,
+        from: MemberId,
         HistoryMessage(body): HistoryMessage,
-        table: &Table,
-        [they_may_read, may_read]: [MayRead<'_>; 2],
+        region: &ZonePath,
         cx: &mut Cx<'_>,
-    ) -> Vec<TopicId> {
-        let Some(history) = self.history.as_deref_mut() else { return Vec::new() };
-        let region = table.region();
-        let is_answer = matches!(body, Body::Offer { .. } | Body::Page { .. } | Body::Gone { .. });
-        if !is_answer && !history.budget.admit() {
-            return Vec::new();
-        }
+    ) {
+        let Some(history) = self.history.as_deref_mut() else { return };
         // A notice may have waited for as long as a topic's last packets are kept.
-        let since = |age| ago(cx.now, age + self.config.round * TAIL_ROUNDS);
+        let margin = self.config.round * TAIL_ROUNDS;
         match body {
-            Body::Missed { age, interest } => {
-                if self.has_sent_for((&interest, since(age)), they_may_read) {
-                    send(from.address, Body::Offer { age, zone: ZonePath::root() }, cx);
-                }
+            Body::Missed { age, interest } if take_one(&mut history.notices_left) => {
+                let asked = Asked { subscriber: from, age: age + margin, interest };
+                cx.deliveries.emit_history(HistoryEvent::Asked(asked));
             }
-            Body::ZoneMissed { age, zone } if !region.is_within(&zone) => {
+            Body::ZoneMissed { age, ended, zone }
+                if !region.is_within(&zone)
+                    && !history.is_left_to_gossip(ago(cx.now, ended), margin / 2) =>
+            {
                 // The zone repeats its notice. One repetition here merges those of several zones.
-                notify(&mut history.offer, zone, (since(age), 1), cx.now);
+                notify(&mut history.offer, zone, (ago(cx.now, age + margin), 1), cx.now);
             }
             Body::Offer { age, zone } if region.is_within(&zone) => {
-                cx.deliveries.emit_history(HistoryEvent::Offered(from.id));
-                self.list_since(from.id, since(age), cx);
+                history.closed.retain(|closed| *closed != from);
+                let age = age.map(|age| age + margin);
+                cx.deliveries.emit_history(HistoryEvent::Offered { publisher: from, age });
             }
-            Body::ZoneMissed { .. } | Body::Offer { .. } => (),
-            Body::List { call, age, cursor, interest } => {
-                self.on_list(from, (call, age, cursor), (&interest, they_may_read), cx);
+            Body::Closing => {
+                history.note_closed(from);
+                let mut streams = self.streams.active().filter(|it| it.id.sender == from);
+                if streams.any(|it| it.class == Class::Application && it.has_undelivered()) {
+                    let age = Some(margin);
+                    cx.deliveries.emit_history(HistoryEvent::Offered { publisher: from, age });
+                }
             }
-            Body::Page { call, incarnation, cursor, next, entries } => {
-                return self.on_page(
-                    (from.id, incarnation),
-                    (call, cursor, next),
-                    entries,
-                    may_read,
-                    cx,
-                );
-            }
-            Body::Fetch { incarnation, ranges } => {
-                let name = table.own_row().map_or("", |row| row.name());
-                self.on_fetch(from, (incarnation, ranges), (they_may_read, name), cx);
-            }
-            Body::Gone { incarnation, name, ranges } => {
-                self.on_gone((from.id, incarnation), name, ranges, cx);
-            }
+            Body::Missed { .. } | Body::ZoneMissed { .. } | Body::Offer { .. } => (),
         }
-        Vec::new()
-    }
-
-    pub(super) fn check_history(&self) {
-        self.history.iter().for_each(|history| history.log.check_invariants());
     }
 }

@@ -4,13 +4,11 @@ use core::mem::replace;
 use core::time::Duration;
 
 use super::delivery::Consumer;
-use crate::event::{Event, Gap, Message};
+use crate::event::{Event, Gap};
 use crate::id::{Sequence, StreamId};
 use crate::interest::share::{Rating, Sieve};
-use crate::multicast::format::draft::Draft;
 use crate::multicast::format::framing::{Assembled, Assembler, Contents, MessageBatch, Whole};
 use crate::multicast::history::HistoryEvent;
-use crate::multicast::streams::set::Class;
 use crate::multicast::streams::slot::Next;
 use crate::multicast::streams::tally::TopicTally;
 use crate::multicast::{Cx, Multicast};
@@ -24,7 +22,10 @@ impl Multicast {
             return;
         }
         let consumer = self.consumer(id.topic);
-        let has_history = self.history.is_some() && self.has_history_topic(id.topic);
+        let has_history = self.is_historic(id.topic, cx.members);
+        if has_history {
+            self.check_after_absence(id.sender, cx);
+        }
         let Some(stream) = self.streams.get_mut(&id) else { return };
         if stream.discover_until_round.is_some_and(|until| self.round < until) {
             return;
@@ -34,7 +35,6 @@ impl Multicast {
         let takes_batches = consumer == Consumer::Application
             && sieve.rating() == Rating::ALL
             && !cx.tracer.is_enabled();
-        let has_history = has_history && stream.class == Class::Application;
         let mut delay = Duration::ZERO;
         while stream.credit > 0 {
             stream.end_replay(stream.next());
@@ -58,8 +58,8 @@ impl Multicast {
                     let content = &stream.joined_content(&held);
                     let Some(assembler) = &mut stream.assembler else { continue };
                     let waited = self.config.round * self.round.saturating_sub(held.round + 1);
-                    let sent = stream.history.on_delivery(sequence);
-                    let age = sent.map_or(waited, |sent| cx.now.since(sent).max(waited));
+                    let sent = stream.dated.filter(|(end, _)| sequence < *end);
+                    let age = sent.map_or(waited, |(_, sent)| cx.now.since(sent).max(waited));
                     if has_history && replace(&mut delay, age) != age {
                         cx.deliveries.emit_history(HistoryEvent::Delayed(age));
                     }
@@ -85,8 +85,14 @@ impl Multicast {
                 Next::PassedOver => stream.assembler.iter_mut().for_each(Assembler::cut),
                 Next::Lost { from, packets, thinned } => {
                     cx.stats.packets_thinned += thinned;
-                    cx.stats.packets_lost += packets - thinned;
-                    stream.tally.packets_lost += packets;
+                    let is_replay =
+                        (stream.begins || stream.suspended.is_some()) && from < stream.owed_from;
+                    let is_recoverable = has_history && thinned == 0 && !is_replay;
+                    cx.stats.packets_unrepaired += packets - thinned;
+                    if !is_recoverable {
+                        cx.stats.packets_lost += packets - thinned;
+                        stream.tally.packets_lost += packets;
+                    }
                     // Packets that were carried for others, sent before the application wanted
                     // them, or no longer kept are no gap.
                     let kept = if stream.begins { stream.kept_from(self.round) } else { 0 };
@@ -101,9 +107,7 @@ impl Multicast {
                         .open_since()
                         .filter(|first| sieve.takes(first.0) && first.0 >= deliver_from);
                     if open.is_some() || are_meant {
-                        let count = stream.history.count(&(from..from + packets)).flatten();
-                        let messages = count.map(|it| u64::from(it) + u64::from(open.is_some()));
-                        let gap = Gap { messages, ..Gap::new(id, Sequence(from), packets) };
+                        let gap = Gap { is_recoverable, ..Gap::new(id, Sequence(from), packets) };
                         emit_gap(consumer, gap, cx);
                     }
                     assembler.cut();
@@ -129,12 +133,11 @@ fn emit_message(
         return;
     }
     tally.delivered(1, whole.draft.payload.len());
-    let Whole { first, last, draft: Draft { headers, payload } } = whole;
+    let message = whole.of(stream);
     cx.stats.messages_delivered += 1;
-    cx.stats.bytes_delivered += payload.len() as u64;
-    let delivered = || Seen::Delivered { last, bytes: payload.len() };
-    cx.tracer.note(cx.now, stream, first.0, delivered);
-    let message = Message { stream, first, last, headers, payload };
+    cx.stats.bytes_delivered += message.payload.len() as u64;
+    let delivered = || Seen::Delivered { last: message.last, bytes: message.payload.len() };
+    cx.tracer.note(cx.now, stream, message.first.0, delivered);
     cx.deliveries.push(consumer, Event::Message(message));
 }
 
@@ -146,7 +149,7 @@ fn emit_batch(batch: MessageBatch, tally: &mut TopicTally, cx: &mut Cx<'_>) {
 }
 
 pub(in crate::multicast) fn emit_gap(consumer: Consumer, gap: Gap, cx: &mut Cx<'_>) {
-    cx.stats.gaps += 1;
+    cx.stats.gaps += u64::from(!gap.is_recoverable);
     cx.tracer.note_lost(cx.now, gap.stream, gap.from.0, gap.packets);
     cx.deliveries.push(consumer, Event::Gap(gap));
 }

@@ -118,7 +118,6 @@ impl Multicast {
             });
             self.release_early(id, !is_flowing, cx);
             self.deliver(id, cx);
-            self.on_stream_changed(id, cx);
         }
     }
 }

@@ -59,15 +59,8 @@ impl Multicast {
     // --- answering
 
     /// Answers a repair request with the wanted packets, newest first, within the round's repair
-    /// budget. If the asker may read this member's history, that serves too, which saves
-    /// the asker a call.
-    pub(crate) fn on_solicit(
-        &mut self,
-        from: &Peer,
-        solicit: &Solicit,
-        may_read: bool,
-        cx: &mut Cx<'_>,
-    ) {
+    /// budget.
+    pub(crate) fn on_solicit(&mut self, from: &Peer, solicit: &Solicit, cx: &mut Cx<'_>) {
         cx.stats.solicits_received += 1;
         self.gossip.on_loss();
         if !cx.members.is_near(from.id) {
@@ -88,7 +81,7 @@ impl Multicast {
         let wanted = solicit.wanted.iter().cloned().flat_map(Range::rev);
         for sequence in wanted.take(RANGES_MAX * SOLICIT_PACKETS_MAX) {
             let is_buffered = |it: &Stream| it.held(sequence).is_some();
-            if may_read || self.streams.get(&solicit.stream).is_some_and(is_buffered) {
+            if self.streams.get(&solicit.stream).is_some_and(is_buffered) {
                 self.repair(from, solicit.stream, sequence, reserve, cx);
             }
         }

@@ -10,7 +10,6 @@ use super::peers::rounds_later;
 use super::request_backoff::{expected_answer, is_local};
 use crate::id::{MemberId, StreamId};
 use crate::interest::share::too_small;
-use crate::multicast::history::Fetching;
 use crate::multicast::streams::slot::Hole;
 use crate::multicast::streams::stream::Stream;
 use crate::multicast::{Cx, Multicast};
@@ -116,7 +115,6 @@ impl Multicast {
         let stream = self.streams.get(&id)?;
         let (load, packet_bytes) = (stream.load(), stream.packet_bytes().max(1));
         let is_delayed = stream.upstream.delays(self.round);
-        let is_fetched = stream.history.fetching != Fetching::No;
         let limit = (self.request_limit.left as usize).div_ceil(packet_bytes);
         let capacity = self.ledger.solicit_bytes() / packet_bytes;
         // Other streams must not take all of the limit while this one's delivery is held up.
@@ -145,7 +143,7 @@ impl Multicast {
         let per_request = self.config.repair_bytes_per_round / 2 / packet_bytes;
         let per_request = per_request.clamp(1, SOLICIT_PACKETS_MAX);
         let mut whom = BTreeMap::new();
-        let may_ask_sender = !due.is_empty() && !is_fetched && self.may_ask_sender(id, cx);
+        let may_ask_sender = !due.is_empty() && self.may_ask_sender(id, cx);
         for asked in [young, again] {
             let sequences: Vec<u64> = asked.iter().map(|(sequence, _)| *sequence).collect();
             // If only the sender has it, a few of the members that lack it ask the sender.
@@ -247,7 +245,6 @@ impl Multicast {
             || is_delayed && self.round.is_multiple_of(2)
             || stream.backs_off()
             || has_slept
-            || stream.history.fetching == Fetching::Shared
             || is_bulk && self.catch_up.is_in_order(self.round);
         let is_spaced = self.pace.is_recovering() || self.pace.is_polled() && !is_in_order;
         let at_once = if is_spaced { SOLICIT_PACKETS_MAX } else { usize::MAX };
@@ -255,14 +252,7 @@ impl Multicast {
         let holes =
             core::iter::from_fn(|| if is_in_order { holes.next() } else { holes.next_back() });
         let gap_wait = self.gap_wait * if is_delayed && !has_slept { QUEUED_WAITS } else { 1 };
-        // Only the history has packets that have been missing for longer than members hold any.
-        let oldest = match stream.history.fetching {
-            Fetching::Alone => self.round.saturating_sub(self.patience().rounds_max),
-            Fetching::No | Fetching::Shared => 0,
-        };
-        let is_held =
-            |(at, hole): &(&u64, &Hole)| hole.since_round >= oldest || stream.is_retained(**at);
-        for (sequence, hole) in holes.take(HOLES_SCANNED).filter(is_held) {
+        for (sequence, hole) in holes.take(HOLES_SCANNED) {
             let at = match hole.asked {
                 None => hole.since + gap_wait,
                 // An answer fails for lack of budget, which takes part of a round to return.
@@ -443,11 +433,10 @@ impl Multicast {
         falling: &[u64],
         cx: &mut Cx<'_>,
     ) {
-        let falling = self.without_undated(to, stream, falling, cx);
         // A flooded member names a port, and loses most requests at any rate.
         let falling = match self.config.solicit_on_arrival && port.is_none() {
-            true => self.admit_requests(to, stream, &falling, cx),
-            false => falling,
+            true => self.admit_requests(to, stream, falling, cx),
+            false => falling.into(),
         };
         let wanted = ranges_of(falling.iter().copied());
         if wanted.is_empty() {

@@ -251,11 +251,6 @@ impl HeldRun {
         self.at(self.range().end - 1 - self.first)
     }
 
-    /// The size of the buffer that the run keeps alive.
-    pub(in crate::multicast) const fn buffer_bytes(&self) -> usize {
-        self.head.buffer.len()
-    }
-
     pub(in crate::multicast) const fn packets(&self) -> usize {
         self.held.count_ones() as usize
     }

@@ -5,3 +5,4 @@ pub(super) mod publish;
 pub(super) mod send_queue;
 pub(super) mod sender;
 pub(super) mod shape;
+pub(super) mod stamper;

@@ -4,9 +4,8 @@
 //! Reading changes nothing in the protocol, and is not part of a recording.
 
 use crate::config::Start;
-use crate::event::{Event, Gap, Message};
+use crate::event::{Event, Gap};
 use crate::id::Sequence;
-use crate::multicast::format::draft::Draft;
 use crate::multicast::format::framing::{Assembler, Whole};
 use crate::multicast::streams::stream::Stream;
 use crate::multicast::{Multicast, TopicId};
@@ -17,6 +16,8 @@ use crate::multicast::{Multicast, TopicId};
 pub struct OwnReader {
     topic: TopicId,
     next: u64,
+    /// The first packet that was sent after the reader was made.
+    live_from: u64,
     assembler: Assembler,
 }
 
@@ -31,7 +32,7 @@ impl Multicast {
         };
         let next = self.own_stream(topic).map_or_else(|| self.next_own(topic), from);
         let assembler = if next == 0 { Assembler::at_start() } else { Assembler::default() };
-        OwnReader { topic, next, assembler }
+        OwnReader { topic, next, live_from: self.next_own(topic), assembler }
     }
 
     /// Reports the messages sent since the reader's last read. Packets that are no longer held are
@@ -45,15 +46,14 @@ impl Multicast {
                 let held = stream.held_falling(from..u64::MAX).last();
                 reader.next = held.map_or_else(|| stream.high(), |(sequence, _)| sequence);
                 reader.assembler.cut();
-                let packets = reader.next - from;
-                emit(Event::Gap(Gap::new(id, Sequence(from), packets)));
+                let gap = Gap::new(id, Sequence(from), reader.next - from);
+                // A reader of retained messages begins below packets that were never owed to it.
+                let is_recoverable = from >= reader.live_from && self.is_recorded(id.topic);
+                emit(Event::Gap(Gap { is_recoverable, ..gap }));
                 continue;
             };
             reader.next += 1;
-            let message = |whole: Whole| {
-                let Whole { first, last, draft: Draft { headers, payload } } = whole;
-                emit(Event::Message(Message { stream: id, first, last, headers, payload }));
-            };
+            let message = |whole: Whole| emit(Event::Message(whole.of(id)));
             // This member has framed the packet, so it is well formed.
             let _ = reader.assembler.push(Sequence(from), held.first(), &held.content(), message);
         }

@@ -7,18 +7,20 @@ use core::time::Duration;
 use bytes::Bytes;
 
 use super::send_queue::SendQueue;
-use super::sender::{Burst, Sender, Settings};
+use super::sender::{Burst, SendProgress, Sender, Settings};
+use super::stamper::Stamper;
 use crate::config::Dissemination;
 use crate::id::{Incarnation, Sequence, StreamId, TopicId};
 use crate::interest::share::PacketKey;
+use crate::members::Members;
 use crate::multicast::format::draft::Draft;
 use crate::multicast::format::framing::Assembler;
-use crate::multicast::history::ago;
+use crate::multicast::history::{HistoryEvent, ago};
 use crate::multicast::retention::held::HeldRun;
 use crate::multicast::streams::stream::Stream;
 use crate::multicast::subscription::start::SendLog;
 use crate::multicast::{Cx, LEAF_HEADER_BYTES, Multicast, proof_bytes};
-use crate::time::Instant;
+use crate::time::{Instant, Now};
 use crate::timer::Timer;
 use crate::transport::SILENCE;
 use crate::wire::outbox::Way;
@@ -50,8 +52,8 @@ const LATEST_TOPICS_MAX: usize = 64;
 
 impl Multicast {
     /// Queues a message to publish.
-    pub(crate) fn publish(&mut self, topic: TopicId, draft: Draft, now: Instant) {
-        let stretch = self.enqueue(topic, draft, now).stretch;
+    pub(crate) fn publish(&mut self, topic: TopicId, draft: Draft, now: Now, members: &Members) {
+        let stretch = self.enqueue(topic, draft, now, members).stretch;
         if !topic.is_for_all() {
             self.pacer.came();
             self.pacer.stretch = stretch;
@@ -79,22 +81,46 @@ impl Multicast {
         StreamId { topic, sender: self.own, incarnation: self.incarnation }
     }
 
-    fn enqueue(&mut self, topic: TopicId, draft: Draft, now: Instant) -> &Sender {
-        let id = self.own_id(topic);
-        let resumed = (!self.senders.contains_key(&topic)).then(|| self.resumption(topic, now));
-        if resumed.is_some() {
-            self.take_position(&id);
+    fn enqueue(
+        &mut self,
+        topic: TopicId,
+        mut draft: Draft,
+        now: Now,
+        members: &Members,
+    ) -> &Sender {
+        let mut new = None;
+        if !self.senders.contains_key(&topic) {
+            new = Some(self.resume_sender(topic, now.monotonic, members));
         }
-        let sender = self.senders.entry(topic).or_insert_with(|| {
-            let (next, log) = resumed.unwrap_or_default();
-            let mut sender = Box::new(Sender::new(id, next, log));
-            sender.configure(self.settings.get(&topic).copied().unwrap_or_default());
-            sender
-        });
+        let history = self.history_kind();
+        let sender = match new {
+            Some(new) => self.senders.entry(topic).or_insert(new),
+            None => self.senders.get_mut(&topic).expect("it was just found"),
+        };
         let before = sender.waiting();
-        sender.push(draft, now);
+        sender.stamp(&mut draft, now.wall_ms, history);
+        sender.push(draft, now.monotonic);
         self.queue.update(topic, before, sender.waiting());
         sender
+    }
+
+    /// Creates the sending state of a topic that is new or was idle.
+    fn resume_sender(&mut self, topic: TopicId, now: Instant, members: &Members) -> Box<Sender> {
+        let id = self.own_id(topic);
+        let (next, log) = self.resumption(topic, now);
+        self.take_position(&id);
+        let mut sender = Box::new(Sender::new(id, next, log));
+        sender.configure(self.settings.get(&topic).copied().unwrap_or_default());
+        if self.is_historic(topic, members) {
+            let counted = self.idle.as_mut().and_then(|idle| idle.own_numbers.remove(&topic));
+            sender.stamper =
+                Some(Box::new(Stamper::new(counted.or_else(|| (next == 0).then_some(0)))));
+        }
+        sender
+    }
+
+    pub(crate) fn send_progress(&self, topic: TopicId) -> SendProgress {
+        self.senders.get(&topic).map(|sender| sender.progress()).unwrap_or_default()
     }
 
     /// The sequence number at which to resume publishing on an idle topic, and a log of when its
@@ -128,9 +154,6 @@ impl Multicast {
         age: Duration,
         now: Instant,
     ) -> u64 {
-        if let Some(first) = self.first_recorded_since(topic, ago(now, age)) {
-            return first;
-        }
         let idle = || self.resumption(topic, now).1.first_within(age, now);
         let sender = self.senders.get(&topic);
         let first = sender.map_or_else(idle, |sender| sender.log.first_within(age, now));
@@ -143,6 +166,9 @@ impl Multicast {
         let is_idle = !self.is_sending(topic);
         if is_idle && let Some(sender) = self.senders.remove(&topic) {
             self.past.add(topic, sender.tally());
+            if let Some(number) = sender.stamper.and_then(|stamper| stamper.next_number()) {
+                self.idle.get_or_insert_default().own_numbers.insert(topic, number);
+            }
         }
         is_idle
     }
@@ -160,19 +186,23 @@ impl Multicast {
     pub(crate) fn begin_incarnation(
         &mut self,
         incarnation: Incarnation,
-        was_received: bool,
-        now: Instant,
+        now: Now,
+        cx: &mut Cx<'_>,
     ) {
-        self.incarnation = incarnation;
+        let was_received = cx.members.was_answered();
+        let former = core::mem::replace(&mut self.incarnation, incarnation);
+        if !was_received && self.history.is_some() {
+            cx.deliveries.emit_history(HistoryEvent::Withdrawn(former));
+        }
         self.queue = SendQueue::default();
-        self.clear_history();
         if let Some(idle) = &mut self.idle {
             idle.positions.forget(self.own, |_| true);
             idle.own_floor = 0;
+            idle.own_numbers.clear();
         }
         for (topic, mut former) in core::mem::take(&mut self.senders) {
             for draft in self.published(&mut former, !was_received) {
-                self.enqueue(topic, draft, now);
+                self.enqueue(topic, draft, now, cx.members);
             }
         }
     }
@@ -215,10 +245,10 @@ impl Multicast {
 
     /// The age of the oldest message that waits to be sent. A stalled topic counts only for as long
     /// as a path that has failed can look full, since others may overtake it.
-    pub(in crate::multicast) fn unsent_age(&self, cx: &Cx<'_>) -> Duration {
-        let stall_max = 2 * SILENCE + 4 * cx.paths.longest();
+    pub(crate) fn unsent_age(&self, longest_rtt: Duration, now: Instant) -> Duration {
+        let stall_max = 2 * SILENCE + 4 * longest_rtt;
         let age = |topic| {
-            let age = cx.now.since(self.senders.get(&topic)?.waiting_since()?);
+            let age = now.since(self.senders.get(&topic)?.waiting_since()?);
             (age < stall_max || !self.is_stalled(topic)).then_some(age)
         };
         self.queue.topics().filter_map(age).max().unwrap_or_default()
@@ -371,6 +401,8 @@ impl Multicast {
         sender.shape.advance(self.round, cx.stats.repair_bytes_sent, runs.knows_narrow_trees);
         let burst = sender.next_burst(self.round, packet_bytes, bytes_max, &mut runs.pool, cx);
         self.queue.update(topic, before, sender.waiting());
+        let runs = sender.runs_of(&burst);
+        self.record(self.own_id(topic), runs, cx);
         if !self.latest_topics.contains(&topic) {
             self.latest_topics.truncate(LATEST_TOPICS_MAX - 1);
             self.latest_topics.push_front(topic);
@@ -395,7 +427,6 @@ impl Multicast {
         cx.stats.packets_published += until - start;
         self.pacer.spend(bytes);
         self.pace.published(bytes);
-        self.record(id.topic, &burst, cx);
         if !self.streams.contains(&id) {
             self.add_stream(Stream::new(id, start, now, round), cx);
         }

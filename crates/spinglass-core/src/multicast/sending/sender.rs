@@ -1,5 +1,6 @@
 //! The sending side of a topic: waiting messages, numbered packets, and the pace.
 
+use alloc::boxed::Box;
 use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -9,13 +10,15 @@ use bytes::Bytes;
 use smallvec::SmallVec;
 
 use super::shape::Shape;
+use super::stamper::Stamper;
 use crate::config::Keep;
 use crate::id::{Sequence, StreamId};
 use crate::interest::load::LoadMeter;
 use crate::multicast::Cx;
 use crate::multicast::format::draft::Draft;
-use crate::multicast::format::framing::Framer;
+use crate::multicast::format::framing::{Framer, Run};
 use crate::multicast::format::proof::RunProof;
+use crate::multicast::format::stamp::HistoryKind;
 use crate::multicast::retention::held::HeldRun;
 use crate::multicast::retention::keep::{Keeper, TAIL_ROUNDS};
 use crate::multicast::retention::pool::Pool;
@@ -72,7 +75,16 @@ impl Default for Settings {
 pub(in crate::multicast) struct Burst {
     pub(in crate::multicast) runs: Vec<HeldRun>,
     /// The number of messages that start in each packet.
-    pub(in crate::multicast) starts: SmallVec<[u32; 8]>,
+    starts: SmallVec<[u32; 8]>,
+}
+
+/// Counts of the messages on a topic since it was last idle.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct SendProgress {
+    /// The messages that were queued.
+    pub published: u64,
+    /// Those of them that have left the queue whole.
+    pub sent: u64,
 }
 
 /// This member's stream on one topic.
@@ -93,6 +105,8 @@ pub(in crate::multicast) struct Sender {
     /// The rounds in which the last few packets were made.
     last: VecDeque<u32>,
     pub(in crate::multicast) log: SendLog,
+    /// `None` on a topic without a history, whose messages have no stamps.
+    pub(in crate::multicast) stamper: Option<Box<Stamper>>,
     /// Until this round, packet headers mark the whole stream as recent, so that receivers start at
     /// its first packet.
     start_until: u32,
@@ -116,6 +130,7 @@ impl Sender {
             round_starts,
             last,
             log,
+            stamper: None,
             start_until,
         }
     }
@@ -135,6 +150,40 @@ impl Sender {
         self.tally.published(draft.payload.len());
         self.keeper.push(&draft.payload, self.framer.unstarted());
         self.framer.push(draft, now);
+    }
+
+    pub(in crate::multicast) fn stamp(&mut self, draft: &mut Draft, ms: u64, kind: HistoryKind) {
+        if let Some(stamper) = &mut self.stamper {
+            stamper.on_publish(draft, ms, kind);
+        }
+    }
+
+    /// The burst that was just made, in the form that a history keeps. Call it for every burst.
+    pub(in crate::multicast) fn runs_of(&mut self, burst: &Burst) -> Vec<Run> {
+        let Some(stamper) = &mut self.stamper else { return Vec::new() };
+        let mut starts = burst.starts.iter();
+        let mut runs = Vec::<Run>::with_capacity(burst.runs.len());
+        for held in &burst.runs {
+            let messages = starts.by_ref().take(held.packets()).sum();
+            let Some(stamp) = stamper.on_start(messages) else { continue };
+            let (first, packet_bytes) = (held.range().start, held.head().content_bytes() as u16);
+            let start = held.iter().find(|(_, packet)| packet.starts_message());
+            let start = start.map(|(sequence, packet)| {
+                (sequence - first) as u32 * u32::from(packet_bytes) + u32::from(packet.first())
+            });
+            if let Some(previous) = runs.last_mut() {
+                previous.is_open = start != Some(0);
+            }
+            let (is_open, content) = (self.framer.is_open(), held.contents_from(first, usize::MAX));
+            runs.push(Run { first, packet_bytes, start, stamp, messages, is_open, content });
+        }
+        runs
+    }
+
+    /// How many messages were published, and how many of them were sent whole.
+    pub(in crate::multicast) fn progress(&self) -> SendProgress {
+        let published = self.tally.messages_published;
+        SendProgress { published, sent: published - self.framer.messages() as u64 }
     }
 
     /// Drains the queued messages as chunks of bytes, each with the offset of the first message

@@ -58,6 +58,8 @@ pub(in crate::multicast) struct Idle {
     /// The first sequence number of this member's streams that have no saved position. It is above
     /// all packets of streams whose positions were evicted.
     pub(in crate::multicast) own_floor: u64,
+    /// The number of the next message in each of this member's idle streams that has stamps.
+    pub(in crate::multicast) own_numbers: BTreeMap<TopicId, u64>,
     /// Whether any saved resume position of another member's idle stream has been evicted.
     pub(in crate::multicast) has_forgotten: bool,
     /// Departed senders whose stream positions were dropped. `ended_order` lists them oldest first,
@@ -93,7 +95,6 @@ impl Multicast {
             active_streams: self.streams.active_len() as u64,
             positions: self.idle.as_ref().map_or(0, |it| it.positions.len() as u64),
             claims_dropped: self.claims.dropped,
-            history_bytes: self.history_bytes() as u64,
             ..self.idle.as_ref().map(|it| it.stats.clone()).unwrap_or_default()
         }
     }
@@ -143,7 +144,6 @@ impl Multicast {
         };
         stream.discover_until_round.is_some()
             || self.is_starting(id)
-            || self.is_unresolved(id.topic) && self.is_calling(id.sender)
             || id.sender != self.own && stream.newest.is_young(self.round) && needs_text()
     }
 
@@ -223,10 +223,10 @@ impl Multicast {
                 self.limit_stats_mut().topics_unnamed += 1;
                 let from = position.next.max(stream.deliver_from);
                 let packets = stream.high().saturating_sub(from);
-                self.report_missed(Gap::new(id, Sequence(from), packets), Start::Live, cx);
+                self.report_missed(self.missing(id, from, packets, cx), Start::Live, cx);
             }
         } else if let Some(first) = stream.open_since() {
-            emit_gap(consumer, Gap::new(id, Sequence(first), stream.high() - first), cx);
+            emit_gap(consumer, self.missing(id, first, stream.high() - first, cx), cx);
         }
         if position.next > 0 && !is_over(&id, cx) {
             self.remember(id, position, stream.newest.retained(), cx);
@@ -250,6 +250,7 @@ impl Multicast {
             idle.stats.positions_evicted += 1;
             if id.sender == self.own {
                 idle.own_floor = idle.own_floor.max(position.next);
+                idle.own_numbers.remove(&id.topic);
             } else {
                 idle.has_forgotten = true;
             }

@@ -27,7 +27,6 @@ use crate::interest::load::Load;
 use crate::interest::share::{PacketKey, Rating, Share, Sieve};
 use crate::multicast::flow::backpressure::Upstream;
 use crate::multicast::format::framing::Assembler;
-use crate::multicast::history::Progress;
 use crate::multicast::repair::catch_up::BACKLOG_BYTES;
 use crate::multicast::repair::tails::Tail;
 use crate::multicast::retention::held::{Held, HeldRef, HeldRun};
@@ -87,7 +86,8 @@ pub(in crate::multicast) struct Stream {
     pub(in crate::multicast) credit: usize,
     pub(in crate::multicast) tail: Tail,
     pub(in crate::multicast) upstream: Upstream,
-    pub(in crate::multicast) history: Progress,
+    /// The packets below this number were old when the stream began, and were sent by that time.
+    pub(in crate::multicast) dated: Option<(u64, Instant)>,
     pub(in crate::multicast) class: Class,
     packet_bytes: usize,
     /// The stream's data rate, as stated in its newest packet.
@@ -158,7 +158,7 @@ impl Stream {
             credit: BACKLOG_BYTES,
             tail: Tail::default(),
             upstream: Upstream::default(),
-            history: Progress::default(),
+            dated: None,
             class: Class::Application,
             packet_bytes: 0,
             load: Load::NONE,
@@ -337,7 +337,6 @@ impl Stream {
             self.runs.insert(held);
         }
         let filled = self.holes.remove(&sequence);
-        self.history.on_repair(sequence, round);
         if filled.is_some_and(|hole| hole.is_kept || self.is_replayed) && self.is_retained(sequence)
         {
             self.fetched_round = round;
@@ -666,11 +665,13 @@ impl Stream {
 
     /// Gives up packets that have been missing for `rounds` in which this member was awake, or for
     /// `rounds_max`; returns how many. Retained packets are waited for as long as others of them
-    /// come: a narrow link may need minutes for them.
+    /// come: a narrow link may need minutes for them. Other packets that were already old when they
+    /// were missed get at least `old_rounds`.
     pub(in crate::multicast) fn give_up(
         &mut self,
         round: u32,
         rounds: u32,
+        old_rounds: u32,
         rounds_max: u32,
     ) -> u64 {
         let is_fetching = self.fetched_round > 0
@@ -680,59 +681,19 @@ impl Stream {
             return 0;
         }
         let is_wanted = self.is_replayed && is_retained;
+        let old_rounds = if is_retained { KEPT_GIVE_UP_ROUNDS } else { old_rounds };
         let old = |hole: &Hole| {
             let is_kept = hole.is_kept || is_wanted;
-            let patience = if is_kept { rounds.max(KEPT_GIVE_UP_ROUNDS) } else { rounds };
+            let patience = if is_kept { rounds.max(old_rounds) } else { rounds };
             let patience = (patience + u32::from(hole.slept)).min(rounds_max.max(patience));
             round.saturating_sub(hole.since_round) >= patience
         };
-        self.give_up_below(self.history.awaited_from(), old)
+        self.give_up_while(old)
     }
 
-    /// Gives up the packets below `until` that were already old when they were missed, and are not
-    /// retained. Returns how many.
-    pub(in crate::multicast) fn give_up_old(&mut self, until: u64) -> u64 {
-        let retained = self.newest.end.saturating_sub(self.newest.retained().into());
-        let until = if self.newest.is_retained() { until.min(retained) } else { until };
-        self.give_up_below(until, |hole| hole.is_kept)
-    }
-
-    /// Gives up the packets that are known to have been sent before `time`. Returns how many.
+    /// Gives up the packets that have been missing since before `time`. Returns how many.
     pub(in crate::multicast) fn give_up_before(&mut self, time: Instant) -> u64 {
-        self.give_up_below(self.history.sent_before(time), |_| true)
-            + self.give_up_while(|hole| hole.since < time)
-    }
-
-    /// Whether the stream has begun after the packet `sequence`, and has delivered nothing yet.
-    pub(in crate::multicast) const fn has_skipped(&self, sequence: u64) -> bool {
-        self.deliver_from > sequence
-            && sequence >= self.floor
-            && self.tally.messages_delivered == 0
-            && self.assembler.is_some()
-    }
-
-    /// Marks the packets up to the end of `sent` as missing, since their sender has listed those.
-    pub(in crate::multicast) fn expect(
-        &mut self,
-        sent: Range<u64>,
-        load: Load,
-        now: Instant,
-        round: u32,
-    ) {
-        if self.would_jump(sent.end) {
-            self.jump(sent.end - HOLES_PER_PACKET_MAX);
-        }
-        for sequence in self.high()..sent.end {
-            let is_meant = sequence >= sent.start || self.took(sequence);
-            let slot = if is_meant { self.unseen(sequence, load) } else { Slot::PassedOver };
-            if slot == Slot::Missing {
-                self.holes.insert(sequence, Hole { is_kept: true, ..Hole::new(now, round, load) });
-            }
-            self.slots.push_back(slot);
-        }
-        self.take_from(sent.start);
-        self.deliver_from =
-            if self.deliver_from == NOTHING { sent.start } else { self.deliver_from };
+        self.give_up_while(|hole| hole.since < time)
     }
 
     /// Whether the sender still retains a packet for later subscribers.
@@ -750,7 +711,7 @@ impl Stream {
         if is_outage {
             self.give_up_while(is_due)
         } else if self.holes.len() <= FEW_HOLES && self.upstream.awaited_round != round {
-            self.give_up(round, rounds, rounds)
+            self.give_up(round, rounds, KEPT_GIVE_UP_ROUNDS, rounds)
         } else {
             0
         }
@@ -776,12 +737,8 @@ impl Stream {
     }
 
     fn give_up_while(&mut self, old: impl Fn(&Hole) -> bool) -> u64 {
-        self.give_up_below(u64::MAX, old)
-    }
-
-    fn give_up_below(&mut self, until: u64, old: impl Fn(&Hole) -> bool) -> u64 {
         let mut given_up = 0;
-        while let Some((sequence, _)) = self.holes.range(..until).next().filter(|(_, it)| old(it)) {
+        while let Some((sequence, _)) = self.holes.first_key_value().filter(|(_, it)| old(it)) {
             let sequence = *sequence;
             self.lose(sequence);
             given_up += 1;

@@ -82,7 +82,7 @@ impl TopicTally {
         self.bytes_received += other.bytes_received;
         self.messages_delivered += other.messages_delivered;
         self.bytes_delivered += other.bytes_delivered;
-        self.packets_lost += other.packets_lost;
+        self.packets_lost = self.packets_lost.saturating_add(other.packets_lost);
     }
 }
 
@@ -107,6 +107,10 @@ impl Past {
 }
 
 impl Multicast {
+    pub(crate) fn count_lost(&mut self, topic: TopicId, packets_lost: u64) {
+        self.past.add(topic, &TopicTally { packets_lost, ..TopicTally::default() });
+    }
+
     /// Collects this member's traffic counters for each topic, by topic id.
     pub(crate) fn topics(&self) -> BTreeMap<TopicId, TopicTally> {
         let mut topics = self.past.0.clone();

@@ -2,5 +2,5 @@
 
 pub(super) mod cap;
 pub(super) mod patterns;
-pub(super) mod start;
+pub(crate) mod start;
 pub(super) mod subscribe;

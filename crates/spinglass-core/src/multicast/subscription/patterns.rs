@@ -157,7 +157,7 @@ impl Multicast {
     /// against the patterns.
     pub(in crate::multicast) fn report_missed(&mut self, gap: Gap, start: Start, cx: &mut Cx<'_>) {
         if let Some(patterns) = self.patterns.as_mut().filter(|_| gap.packets > 0) {
-            cx.stats.gaps += 1;
+            cx.stats.gaps += u64::from(!gap.is_recoverable);
             patterns.unreported.push_back(MatchChange::Missed(gap, start));
         }
     }

@@ -322,7 +322,7 @@ impl Multicast {
         stream.floor = floor.min(first);
         stream.is_fresh = sequence.0 == 0 && via == Via::Spread;
         if self.history.is_some() && (2..=TAIL_ROUNDS).contains(&age) {
-            stream.history.on_sent(sequence.0 + 1, ago(cx.now, self.config.round * (age - 1)));
+            stream.dated = Some((sequence.0 + 1, ago(cx.now, self.config.round * (age - 1))));
         }
         if buffered && !was_there && first > 0 {
             stream.discover_until_round = Some(self.round + DISCOVER_ROUNDS);

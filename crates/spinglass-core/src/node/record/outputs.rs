@@ -96,7 +96,7 @@ impl Argument<'_> for StreamId {
 impl Argument<'_> for Event {
     fn write(&self, buffer: &mut Vec<u8>) {
         match self {
-            Self::Message(Message { stream, first, last, headers, payload }) => {
+            Self::Message(Message { stream, first, last, headers, payload, .. }) => {
                 buffer.put_u8(0);
                 stream.write(buffer);
                 buffer.put_u64(first.0);
@@ -104,7 +104,7 @@ impl Argument<'_> for Event {
                 headers.encode(buffer);
                 payload.write(buffer);
             }
-            Self::Gap(Gap { stream, from, packets, messages }) => {
+            Self::Gap(Gap { stream, from, packets, messages, .. }) => {
                 buffer.put_u8(1);
                 stream.write(buffer);
                 buffer.put_u64(from.0);
@@ -153,6 +153,7 @@ impl Argument<'_> for Event {
         let kind = reader.u8()?;
         Ok(match kind {
             0 => Self::Message(Message {
+                stamp: None,
                 stream: StreamId::read(reader)?,
                 first: Sequence(reader.u64()?),
                 last: Sequence(reader.u64()?),
@@ -160,6 +161,7 @@ impl Argument<'_> for Event {
                 payload: Bytes::read(reader)?,
             }),
             1 => Self::Gap(Gap {
+                is_recoverable: false,
                 stream: StreamId::read(reader)?,
                 from: Sequence(reader.u64()?),
                 packets: reader.u64()?,

@@ -73,6 +73,7 @@ fn replay_recording_entries_round_trip() {
         last: Sequence(2),
         headers: Draft::default().header("price", 12.5).unwrap().headers,
         payload: Bytes::from_static(b"hello"),
+        stamp: None,
     };
     let to = Destinations::Members(alloc::vec![address; 3]);
     let entries = [

@@ -169,12 +169,12 @@ frames! {
         /// A signed signalling message from the embedding application about network paths to a
         /// peer, not yet verified.
         SIGNAL = 60: Signal(SignedSignal<'a>),
-        /// A request to a publisher about its history, or the answer.
-        HISTORY = 61: History(HistoryMessage),
         /// A request for the rows of lost zones.
         LOST_REQUEST = 62: LostRequest(LostRequest),
         /// The last row of a lost zone, or the tombstone that has removed one, not yet verified.
         LOST_ROW = 63: LostRow(UnverifiedRow<'a>),
+        /// A publisher's offer of its history to one subscriber.
+        HISTORY = 64: History(HistoryMessage),
     }
     others {
         /// A fleet query, its acknowledgment, a fragment of its response, or a request for

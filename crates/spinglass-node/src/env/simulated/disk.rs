@@ -33,7 +33,7 @@ impl File {
     }
 }
 
-fn write(content: &mut Vec<u8>, offset: usize, bytes: &[u8]) {
+pub(crate) fn write(content: &mut Vec<u8>, offset: usize, bytes: &[u8]) {
     content.resize(content.len().max(offset + bytes.len()), 0);
     content[offset..offset + bytes.len()].copy_from_slice(bytes);
 }
@@ -56,6 +56,7 @@ pub struct Disk {
     /// Whether the power fails during the next durable operation.
     is_failing: bool,
     is_off: bool,
+    power_failures: u32,
     /// Whether disk operations stall until this flag is cleared.
     pub is_hung: bool,
     /// Whether operations that need more space fail.
@@ -91,6 +92,7 @@ impl Disk {
     pub fn power_off(&mut self) {
         let mut rng = Prng::new(self.seed);
         self.is_off = true;
+        self.power_failures += 1;
         for File { durable, unsynced } in self.files.values_mut() {
             for operation in unsynced.drain(..) {
                 match operation {
@@ -142,6 +144,42 @@ impl Disk {
         let mut content = file.durable.clone();
         apply(&mut content, &file.unsynced);
         Some(content)
+    }
+
+    /// Fills `bytes` from an offset on, as far as the file reaches.
+    pub(crate) fn read_at(&self, path: &Path, offset: usize, bytes: &mut [u8]) {
+        let Some(file) = self.files.get(path) else { return };
+        let mut copy = |start: usize, source: &[u8]| {
+            let (from, until) =
+                (start.max(offset), (start + source.len()).min(offset + bytes.len()));
+            if from < until {
+                bytes[from - offset..until - offset]
+                    .copy_from_slice(&source[from - start..until - start]);
+            }
+        };
+        copy(0, &file.durable);
+        for operation in &file.unsynced {
+            if let Operation::Write(start, source) = operation {
+                copy(*start, source);
+            }
+        }
+    }
+
+    pub(crate) fn list(&self, folder: &Path) -> Vec<(PathBuf, u64)> {
+        let files = self.files.iter().filter(|(path, _)| path.parent() == Some(folder));
+        files.map(|(path, file)| (path.clone(), file.length() as u64)).collect()
+    }
+
+    pub(crate) fn create(&mut self, path: &Path) -> io::Result<()> {
+        if !self.exists(path) {
+            self.check_space()?;
+            self.replace(path, &[]);
+        }
+        Ok(())
+    }
+
+    pub(crate) const fn power_failures(&self) -> u32 {
+        self.power_failures
     }
 
     /// Returns a file's durable bytes mutably, so that a test can corrupt them.

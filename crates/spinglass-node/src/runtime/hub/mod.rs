@@ -186,7 +186,7 @@ impl Hub {
         for Reader { queue, .. } in readers.filter(|it| start == Start::Live || it.start == start) {
             if served.insert(Arc::as_ptr(queue)) {
                 queue.extend_named([Event::Gap(gap)].into_iter(), name.as_ref());
-                self.gaps.insert(gap.stream.topic.plain());
+                self.gaps.extend((!gap.is_recoverable).then_some(gap.stream.topic.plain()));
             }
         }
     }
@@ -285,7 +285,7 @@ impl Hub {
                 self.dropped += topic.hand_over(id, &mut self.deserted);
                 topic.delay = self.delay;
             }
-            if matches!(delivery, Delivery::One(Event::Gap(_))) {
+            if matches!(delivery, Delivery::One(Event::Gap(gap)) if !gap.is_recoverable) {
                 self.gaps.insert(id);
             }
             topic.events.push(delivery);
@@ -367,6 +367,7 @@ impl Hub {
     /// Removes the subscriptions whose handles were dropped, including those on idle topics.
     pub(crate) fn sweep(&mut self) {
         self.own.sweep();
+        self.detach_closed();
         let topics: Vec<TopicId> = match std::mem::take(&mut self.has_lost_patterns) {
             true => self.topics.keys().copied().collect(),
             false => self.named.iter().copied().collect(),

@@ -1,25 +1,25 @@
-//! The subscriptions that need more of the core than its events: those that order topics, begin in
-//! the past, or have a maximum age.
+//! The subscriptions that need more of the core than its events: those that read histories, order
+//! topics, or have a maximum age.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::internal::HistoryEvent;
-use spinglass_core::{Driver, Instant, Now};
+use spinglass_core::{Driver, Gap, Instant, Now, Rating};
 
 use super::Hub;
+use crate::delivery::catch_up::{Check, TRANSIT_TIME};
 use crate::delivery::order::Wait;
-use crate::delivery::past::{Reads, Topics};
-use crate::delivery::subscription::SharedQueue;
-use crate::member_names::{MemberNames, Source};
-use crate::runtime::exchange::Exchange;
+use crate::delivery::past::Topics;
+use crate::delivery::queue::{Link, SharedQueue};
+use crate::history_log::record::Source;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// A message waits this long, and a round trip, for its predecessor before its publisher is asked.
 const REORDER_TIME: Duration = Duration::from_millis(50);
-/// A missing predecessor may be this much older than the last message in order was on arrival.
-const TRANSIT_TIME: Duration = Duration::from_secs(10);
+/// If its publisher has no history, it waits for as long as gossip repairs a packet.
+const REPAIR_TIME: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Default)]
 pub(super) struct Polled {
@@ -27,32 +27,91 @@ pub(super) struct Polled {
     /// The maximum ages that the core knows, by topic or pattern.
     ages: BTreeMap<Arc<str>, Duration>,
     last: Instant,
-    reads: Option<Reads>,
-    member_names: Arc<MemberNames>,
+    link: Option<Arc<Link>>,
+    /// The subscriptions that read histories.
+    reading: Vec<SharedQueue>,
+    /// The core's events about this member's own history.
+    own_events: Vec<HistoryEvent>,
 }
 
 impl Hub {
-    pub(crate) fn with_history(self, reads: Reads, exchange: &Exchange) -> Self {
-        let member_names = Arc::clone(&exchange.member_names);
-        Self { polled: Polled { reads: Some(reads), member_names, ..self.polled }, ..self }
+    pub(crate) fn with_histories(self, link: Link) -> Self {
+        Self { polled: Polled { link: Some(Arc::new(link)), ..self.polled }, ..self }
     }
 
     pub(crate) fn on_history(&mut self, event: HistoryEvent) {
         match event {
             HistoryEvent::Delayed(age) => self.delay = age,
-            HistoryEvent::Named(id, name) => {
-                self.polled.member_names.learn(id, &name, Source::Indirect);
+            HistoryEvent::Offered { publisher, age } => {
+                for queue in &self.polled.reading {
+                    queue.with_catch_up(|catch_up, _| catch_up.on_offer(publisher, age));
+                }
             }
-            HistoryEvent::Offered(id) => self.polled.queues.iter().for_each(|it| it.on_offer(id)),
+            own => self.polled.own_events.push(own),
+        }
+    }
+
+    pub(crate) fn take_own_history_events(&mut self) -> Vec<HistoryEvent> {
+        std::mem::take(&mut self.polled.own_events)
+    }
+
+    /// The gaps that subscribers have got in place of messages of histories.
+    pub(crate) fn take_unrecovered(&mut self) -> Vec<Gap> {
+        let gaps = self.polled.link.as_ref().map(|link| link.take_gaps()).unwrap_or_default();
+        self.gaps.extend(gaps.iter().map(|gap| gap.stream.topic.plain()));
+        gaps
+    }
+
+    /// Precedes the start of a subscription.
+    pub(super) fn attach(&mut self, queue: &SharedQueue) {
+        if self.polled.link.as_ref().is_some_and(|link| queue.attach(link)) {
+            self.polled.reading.push(Arc::clone(queue));
+        }
+    }
+
+    pub(super) fn detach_closed(&mut self) {
+        self.polled.reading.retain(|queue| !queue.is_closed());
+    }
+
+    /// Shows a subscription's catch-up which topics and which share it has now.
+    pub(super) fn update_catch_up(&self, queue: &SharedQueue) {
+        let mut patterns = self
+            .patterns
+            .iter()
+            .filter(|known| known.readers.iter().any(|reader| Arc::ptr_eq(&reader.queue, queue)));
+        let share = match queue.topics() {
+            Some(Topics::One(id)) => self.shares.get(id).copied(),
+            _ => patterns.clone().next().map(|known| known.share),
+        };
+        queue.with_catch_up(|catch_up, _| {
+            catch_up.set_partial(queue.share().or(share).unwrap_or_default() < Rating::PASSIVE);
+            if queue.topics().is_none() {
+                let new =
+                    Topics::Matching(patterns.by_ref().map(|it| it.pattern.clone()).collect());
+                let is_kept = |source: &Source| {
+                    let name = self.names.text(source.topic);
+                    name.is_some_and(|name| new.contains(source.topic, &name))
+                };
+                catch_up.set_topics(new.clone(), is_kept);
+            }
+        });
+    }
+
+    /// Follows a change of a default share.
+    pub(super) fn update_shares(&self) {
+        for queue in self.polled.reading.iter().filter(|queue| queue.share().is_none()) {
+            self.update_catch_up(queue);
         }
     }
 
     /// Follows the start of a subscription.
     pub(super) fn on_subscribed(&mut self, queue: SharedQueue, driver: &mut Driver, now: Now) {
+        self.update_catch_up(&queue);
         if queue.wanted().since.is_some() {
             driver.find_publishers(now, queue.reach());
             if queue.wants_own() {
-                queue.on_offer(driver.node().id());
+                let own = driver.node().id();
+                queue.with_catch_up(|catch_up, _| catch_up.on_offer(own, Some(Duration::MAX)));
             }
         }
         self.polled.queues.extend(queue.needs_polling().then_some(queue));
@@ -68,20 +127,23 @@ impl Hub {
         self.polled.queues.retain(|queue| !queue.is_closed());
         self.limit_ages(driver, now);
         for queue in &self.polled.queues {
-            while let Some((reads, read)) = self.polled.reads.as_ref().zip(queue.next_read()) {
-                // Only a node that stops has no reader.
-                let _ = reads.send((Arc::clone(queue), read));
-            }
             let mut released = 0;
             for Wait { publisher, held_for, stalled_for } in queue.waits() {
                 let round_trip = driver.node().rtt(publisher).map(|rtt| rtt.smoothed());
-                let ages = held_for..stalled_for + TRANSIT_TIME;
-                let age = match queue.wanted().age_max.filter(|most| held_for >= *most) {
-                    None if held_for < REORDER_TIME + round_trip.unwrap_or_default() => continue,
-                    None => driver.confirm_delivery(now, publisher, ages),
-                    most => most,
-                };
-                released += age.map_or(0, |age| queue.release(publisher, age));
+                if held_for < REORDER_TIME + round_trip.unwrap_or_default() {
+                    continue;
+                }
+                // At first, predecessors may be older than the subscription, and their publisher
+                // gone.
+                let is_owed = queue.age().saturating_sub(held_for) > TRANSIT_TIME;
+                let check = Check { age: Some(stalled_for + TRANSIT_TIME), is_owed };
+                let is_checked = queue.with_catch_up(|catch_up, _| {
+                    catch_up.has_history(publisher).then(|| catch_up.check(publisher, check))
+                });
+                if is_checked.flatten().is_none() {
+                    let most = queue.wanted().age_max.unwrap_or(REPAIR_TIME);
+                    released += queue.release(publisher, most.min(REPAIR_TIME));
+                }
             }
             self.dropped += released;
             self.gathered |= released > 0;
@@ -97,7 +159,8 @@ impl Hub {
                     let readers = self.topics.get(id)?.readers.iter().map(|(reader, _)| reader);
                     (self.names.text(*id)?, readers.collect())
                 }
-                Topics::Matching(pattern) => {
+                Topics::Matching(patterns) => {
+                    let pattern = patterns.first()?;
                     let known = self.patterns.iter().find(|known| known.pattern == *pattern)?;
                     (pattern.as_str().into(), known.readers.iter().collect())
                 }

@@ -26,10 +26,12 @@ impl Floors {
         let floor = |stream| self.0.get(stream).map_or(0, |floor| floor.0);
         match event {
             Event::Message(message) if message.last.0 < floor(&message.stream) => None,
-            Event::Gap(Gap { stream, from, packets, .. }) if from.0 < floor(stream) => {
+            Event::Gap(gap @ Gap { stream, from, packets, .. }) if from.0 < floor(stream) => {
                 let (end, from) = (from.0.saturating_add(*packets), from.0.max(floor(stream)));
                 let packets = end.checked_sub(from).filter(|packets| *packets > 0)?;
-                Some(Event::Gap(Gap::new(*stream, Sequence(from), packets)))
+                let mut clipped = Gap::new(*stream, Sequence(from), packets);
+                clipped.is_recoverable = gap.is_recoverable;
+                Some(Event::Gap(clipped))
             }
             _ => Some(event.clone()),
         }

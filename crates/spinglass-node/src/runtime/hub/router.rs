@@ -21,6 +21,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
     pub(crate) fn subscribe(&mut self, topic: TopicId, start: Start, queue: SharedQueue) {
         // Earlier events must not reach the new reader ahead of its replay.
         self.flush();
+        self.host.as_mut().attach(&queue);
         let reader = Reader { queue: Arc::clone(&queue), start, wants_member_events: true };
         if self.driver.subscribe(self.now, topic, Start::Live).is_err() {
             return queue.close();
@@ -51,6 +52,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
     ) {
         self.flush();
         let hub = self.host.as_mut();
+        hub.attach(&queue);
         let reader = Reader { queue: Arc::clone(&queue), start, wants_member_events: true };
         let earliest = hub.start_of(&pattern).filter(|it| *it == Start::Buffered).unwrap_or(start);
         let taken = hub.share_of(&pattern, share, Some(&reader));
@@ -92,6 +94,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         let hub = self.host.as_mut();
         if hub.set_share(topic, share) {
             self.driver.rate(self.now, topic, hub.share(topic));
+            hub.update_shares();
         }
     }
 
@@ -100,6 +103,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         let hub = self.host.as_mut();
         if let Some(start) = hub.start_of(pattern) {
             hub.set_pattern_share(pattern, share);
+            hub.update_shares();
             let taken = hub.share_of(pattern, share, None);
             // The pattern is known already, so there can't be too many.
             let _ = self.driver.subscribe_pattern(self.now, pattern, start, taken);
@@ -123,6 +127,7 @@ impl<H: Host + AsMut<Hub>> Router<'_, H> {
         let is_gone = |it: &Pattern, its: &SharedQueue| it == pattern && Arc::ptr_eq(its, queue);
         self.host.as_mut().own.patterns.retain(|(it, reader)| !is_gone(it, &reader.queue));
         self.remove_pattern_readers(is_gone);
+        self.host.as_mut().update_catch_up(queue);
     }
 
     fn remove_pattern_readers(&mut self, is_gone: impl Fn(&Pattern, &SharedQueue) -> bool) {

@@ -222,7 +222,8 @@ impl Prober {
         self.edges.remove(&node.address());
         self.forwarding.on_tick(alarms, at);
         let stats = node.stats();
-        let losses = stats.repairs_sent + stats.packets_lost + node.limit_stats().packets_resent;
+        let losses =
+            stats.repairs_sent + stats.packets_unrepaired + node.limit_stats().packets_resent;
         self.black_holes.on_tick(&host.traffic, losses, at, out);
         match self.black_holes.alarm() {
             Some(alarm) => alarms.raise(alarm),

@@ -260,17 +260,21 @@ fn a_catch_up_of_more_messages_than_a_queue_holds_loses_none() {
 }
 
 #[test]
-fn a_past_beyond_the_history_begins_with_a_gap() {
+fn a_past_beyond_the_history_has_a_gap() {
     let read =
         async |node: &Node| receive(node, 60, "orders/all", Wanted::live().since(60 * S)).await;
     let mut got = Scenario { history_bytes: 64 << 10, ..CALM }.run((1, REMOTE), read);
-    assert_eq!(std::mem::take(&mut got.losses).len(), 1);
-    got.assert_complete(40 * S..60 * S, MESSAGES, &"after the gap");
+    let lost = u64::from(MESSAGES) - got.numbers.len() as u64;
+    assert_eq!(got.losses.drain(..).map(|it| it.messages).collect::<Vec<_>>(), [Some(lost)]);
+    // The first messages, from before the topic was busy, are kept with those of quiet topics.
+    let kept = got.numbers.iter().zip(0..).take_while(|(got, expected)| *got == expected).count();
+    got.numbers.drain(..kept);
+    got.assert_complete(25 * S..60 * S, MESSAGES, &"after the gap");
 }
 
 #[test]
 fn a_gap_names_its_topic_and_publisher_and_counts_its_messages() {
-    for (history_bytes, machine) in [(256 << 10, 2), (256 << 10, REMOTE)] {
+    for (history_bytes, machine) in [(32 << 10, 2), (32 << 10, REMOTE)] {
         for seed in seeds(0..1) {
             let scenario =
                 Scenario { burst: 7, history_bytes, cut: Some((machine, 30..45)), ..CALM };

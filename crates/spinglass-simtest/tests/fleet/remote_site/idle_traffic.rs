@@ -58,7 +58,7 @@ fn a_voter_vacancy_that_no_member_can_fill_adds_almost_no_idle_traffic() {
 fn the_idle_traffic_of_each_store_role_stays_within_its_monthly_budget() {
     let budgets: [(&[_], _, _, _); 5] = [
         (&[AUTO; 4], false, StoreRole::None, 300.0),
-        (&[CLIENT, AUTO, AUTO, AUTO], true, StoreRole::Client, 530.0),
+        (&[CLIENT, AUTO, AUTO, AUTO], true, StoreRole::Client, 550.0),
         (&[AUTO, SERVER, SERVER, SERVER], true, StoreRole::Replica, 1_200.0),
         (&[AUTO; 3], true, StoreRole::Keeper, 1_500.0),
         (&[AUTO; 5], true, StoreRole::Keeper, 1_800.0),

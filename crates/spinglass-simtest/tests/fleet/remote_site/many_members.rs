@@ -80,6 +80,8 @@ fn replicas_behind_a_full_link_do_not_stall_a_local_quorum() {
                     SEED..4 => ("/central", VotingRole::Server),
                     _ => ("/remote", VotingRole::Auto),
                 };
+                // Two slow syncs at once would stall the quorum too.
+                spinglass::env::simulated::with_disk(|disk| disk.sync_time = Some(5 * MS));
                 let builder = builder(machine).region(region).state_file("/simulated/state");
                 let node = builder.start().await.unwrap();
                 let options = StoreOptions::default().machine(&machine.to_string());

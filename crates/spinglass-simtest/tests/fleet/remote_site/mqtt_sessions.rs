@@ -91,7 +91,8 @@ fn a_broker_behind_a_narrow_link_does_not_delay_session_handover_to_a_near_one()
 #[test]
 fn mqtt_sessions_left_on_a_stopped_broker_migrate_over_a_slow_link_once_it_restarts() {
     const DEVICES: usize = 40;
-    let served = simulation_with(2, 2, &link(200, 256)).block_on(async {
+    let seed = spinglass_testbed::seeds(1..2).start;
+    let served = simulation_with(seed, 2, &link(200, 256)).block_on(async {
         let remote = spawn(REMOTE, async {
             let ((_node, broker), admitted) = (start_broker(REMOTE).await, Rc::new(Cell::new(0)));
             sleep(35 * S - time()).await;

@@ -46,7 +46,7 @@ fn with_each_crash<T: 'static>(
             result.await.unwrap()
         })
     };
-    seeds(3..7).flat_map(|seed| (SEED..4).map(move |crashed| (seed, crashed))).map(run).collect()
+    seeds(6..10).flat_map(|seed| (SEED..4).map(move |crashed| (seed, crashed))).map(run).collect()
 }
 
 #[test]

@@ -10,7 +10,8 @@
 //! ```
 //!
 //! The missed packets are fetched if others may still hold them, and otherwise reported as a gap.
-//! Without a response, as from a dead sender, delivery starts without a gap.
+//! Without a response, as from a dead sender, delivery starts without a gap, and the host is asked
+//! to check the sender's history.
 
 mod send_log;
 
@@ -22,18 +23,17 @@ use core::time::Duration;
 
 pub(in crate::multicast) use self::send_log::SendLog;
 use crate::event::Event;
-use crate::event::Gap;
 use crate::id::{MemberId, Sequence, StreamId, TopicId};
 use crate::interest::pattern::Pattern;
 use crate::interest::share::{Rating, Sieve};
-use crate::multicast::history::ago;
+use crate::multicast::history::{HistoryEvent, ago};
 use crate::multicast::receiving::deliver::emit_gap;
 use crate::multicast::receiving::delivery::Consumer;
 use crate::multicast::repair::patience::round_trip_to;
 use crate::multicast::repair::request_backoff::is_local;
 use crate::multicast::retention::keep::{KEPT_GIVE_UP_ROUNDS, NOTHING, TAIL_ROUNDS};
 use crate::multicast::streams::positions::Position as IdlePosition;
-use crate::multicast::streams::stream::{HOLES_PER_PACKET_MAX, Stream};
+use crate::multicast::streams::stream::Stream;
 use crate::multicast::{Cx, Multicast, PacketHeader};
 use crate::time::Instant;
 use crate::timer::Timer;
@@ -43,7 +43,7 @@ use crate::wire::origin::Peer;
 
 /// On a topic with a history, a subscription begins this long before it is made, which covers
 /// errors in the time that requests take.
-pub(in crate::multicast) const START_MARGIN: Duration = Duration::from_millis(300);
+pub const START_MARGIN: Duration = Duration::from_millis(300);
 /// On other topics, messages published at least this long after a subscription began must be
 /// delivered or reported as lost.
 const OWED_AFTER: Duration = Duration::from_secs(1);
@@ -62,7 +62,7 @@ pub(in crate::multicast) const RESPONSES_PER_ROUND: u16 = 1024;
 /// Maximum number of packets scanned for one that is in a subscriber's sample. A longer range is
 /// assumed to contain one.
 const SCAN_PACKETS_MAX: u64 = 4096;
-/// Without histories, more missed packets than this are reported without an attempt to fetch them.
+/// More missed packets than this are reported without an attempt to fetch them.
 const FETCH_PACKETS_MAX: u64 = 1024;
 
 /// The time and the round in which a subscription began.
@@ -195,17 +195,12 @@ impl Multicast {
     /// The time at which the subscription to a stream begins, if its topic has a history. A
     /// gateway's passive patterns replace each other, so their starts are not its clients'.
     fn exact_start(&self, id: StreamId, cx: &Cx<'_>) -> Option<Instant> {
-        self.history.as_ref().filter(|_| self.is_historic(id.topic, cx))?;
+        self.is_historic(id.topic, cx.members).then_some(())?;
         let (since, text) =
             (self.subscribed_since(id.topic.plain(), cx)?, cx.members.text(id.topic));
         let mut passive = self.patterns().filter(|(_, fraction)| *fraction == Rating::PASSIVE);
         let has_gateway = passive.any(|(pattern, _)| text.is_some_and(|it| pattern.matches(it)));
         (!has_gateway).then(|| ago(since, START_MARGIN))
-    }
-
-    /// Whether any subscription has a maximum age.
-    pub(in crate::multicast) fn limits_ages(&self) -> bool {
-        self.starts.as_ref().is_some_and(|starts| !starts.ages.is_empty())
     }
 
     pub(crate) fn limit_age(&mut self, filter: &str, age: Option<Duration>) {
@@ -240,17 +235,14 @@ impl Multicast {
     /// The starts of the subscriptions that histories serve.
     fn subscription_starts(&self, cx: &Cx<'_>) -> impl Iterator<Item = Instant> {
         self.starts.iter().flat_map(move |starts| {
-            let topics = starts.topics.iter().filter(move |(it, _)| self.is_historic(**it, cx));
+            let topics =
+                starts.topics.iter().filter(move |(it, _)| self.is_historic(**it, cx.members));
             starts.patterns.values().chain(topics.map(|(_, since)| since)).map(|(since, _)| *since)
         })
     }
 
     pub(in crate::multicast) fn has_subscribed(&self, cx: &Cx<'_>) -> bool {
         self.subscription_starts(cx).next().is_some()
-    }
-
-    pub(in crate::multicast) fn first_subscribed(&self, cx: &Cx<'_>) -> Option<Instant> {
-        self.subscription_starts(cx).min()
     }
 
     /// Whether the application has stayed subscribed since the stream went idle at `idle`. If the
@@ -288,11 +280,6 @@ impl Multicast {
         for (id, pending) in self.starts.iter_mut().flat_map(|starts| &mut starts.pending) {
             if !pending.is_due(id.sender, cx) {
                 continue;
-            }
-            // A call to the sender's history knows better whether that still runs.
-            if self.history.as_ref().is_some_and(|history| history.is_calling(id.sender)) {
-                pending.attempts = pending.attempts.min(self.give_up_rounds / 2);
-                pending.next_request = pending.next_request.min(pending.attempts + 1);
             }
             // A response gets as many attempts as a missing packet, so more of them under loss.
             if pending.attempts < self.give_up_rounds {
@@ -343,7 +330,14 @@ impl Multicast {
         let consumer = self.consumer(id.topic);
         // If positions were evicted, owed packets may have been delivered already.
         let has_forgotten = self.idle.as_ref().is_some_and(|idle| idle.has_forgotten);
-        let reads_histories = self.history.is_some() && self.is_historic(id.topic, cx);
+        let reads_histories = self.is_historic(id.topic, cx.members);
+        let is_unanswered = owed == u64::MAX && !point.skipped.is_empty();
+        if reads_histories
+            && is_unanswered
+            && takes_any(&self.sieve(&id, cx), point.skipped.clone())
+        {
+            cx.deliveries.emit_history(HistoryEvent::Offered { publisher: id.sender, age: None });
+        }
         let Some(stream) = self.streams.get_mut(&id) else { return };
         let may_fetch = !has_forgotten || stream.floor > 0;
         let owed = owed.max(point.skipped.start);
@@ -355,7 +349,7 @@ impl Multicast {
         if reads_histories && owed < point.skipped.end {
             stream.take_owed(owed, cx.now, self.round);
         }
-        if may_fetch && can_fetch(stream, owed..point.skipped.end, reads_histories) {
+        if may_fetch && can_fetch(stream, owed..point.skipped.end) {
             // The packets are about to be released. Backdating makes them overdue, so that a far
             // sender is asked at once, and shortens the wait if they are gone.
             let age = KEPT_GIVE_UP_ROUNDS.saturating_sub(self.config.give_up_rounds_min.into());
@@ -368,7 +362,7 @@ impl Multicast {
         if takes_any(&stream.delivered, owed..point.skipped.end) {
             let packets = point.skipped.end - owed;
             stream.begins = false;
-            emit_gap(consumer, Gap::new(id, Sequence(owed), packets), cx);
+            emit_gap(consumer, self.missing(id, owed, packets, cx), cx);
         }
     }
 }
@@ -427,15 +421,13 @@ fn track<K: Ord>(since: &mut BTreeMap<K, Since>, key: K, is_active: bool, now: S
 
 /// Whether the `missed` packets can be left to repair: peers may still buffer them, and each
 /// unrecovered one would be reported as a gap.
-fn can_fetch(stream: &Stream, mut missed: Range<u64>, reads_histories: bool) -> bool {
-    let most = if reads_histories { HOLES_PER_PACKET_MAX } else { FETCH_PACKETS_MAX };
-    // Without histories, nobody holds packets that are older than the ones met here.
+fn can_fetch(stream: &Stream, mut missed: Range<u64>) -> bool {
+    // No member holds packets that are older than the ones met here.
     let is_recent = stream.starts_at(missed.end) && stream.deliver_from != NOTHING;
-    let is_unread = stream.tally.messages_delivered == 0 && stream.suspended.is_none();
     let sieve = stream.sieve();
     let is_thinned = |sequence| sieve.takes(sequence) && !sieve.bears(sequence, stream.load());
-    (1..=most).contains(&missed.end.saturating_sub(missed.start))
-        && (is_recent || reads_histories && is_unread)
+    (1..=FETCH_PACKETS_MAX).contains(&missed.end.saturating_sub(missed.start))
+        && is_recent
         && !(stream.begins && stream.newest.is_truncated())
         && missed.all(|sequence| stream.took(sequence) && !is_thinned(sequence))
 }
