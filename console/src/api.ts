@@ -239,6 +239,8 @@ export function messageStreamUrl(
 ): string {
   const parameters = {
     json: "true",
+    // An open page must not slow down the fleet's publishers.
+    lossy: "true",
     where: where === "" ? undefined : where,
     buffered: buffered ? "true" : undefined,
   };

@@ -123,6 +123,16 @@ impl From<PublishError> for Error {
     }
 }
 
+impl From<spinglass::SyncError> for Error {
+    fn from(error: spinglass::SyncError) -> Self {
+        let kind = match error {
+            spinglass::SyncError::Closed => ErrorKind::Closed,
+            _ => ErrorKind::UnknownOutcome,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
 impl From<TableError> for Error {
     fn from(error: TableError) -> Self {
         let kind = match error {

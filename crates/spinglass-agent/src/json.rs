@@ -1,8 +1,10 @@
 //! Converts values of the table to JSON and back, and messages to JSON.
 
 use std::borrow::Cow;
+use std::fmt;
+use std::time::{Duration, SystemTime};
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 pub use spinglass::internal::to_json;
 use spinglass::{Row, Value};
@@ -37,6 +39,43 @@ pub fn of_json(json: &Json) -> Result<Value, InvalidValue> {
         }
         Json::Object(_) => return Err(InvalidValue),
     })
+}
+
+/// The time at which a message was published, written as in RFC 3339 with milliseconds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(into = "String", try_from = "String")]
+pub struct PublishTime(SystemTime);
+
+impl PublishTime {
+    /// The start of the year 10000, which RFC 3339 cannot write.
+    const END_MS: u64 = 253_402_300_800_000;
+
+    /// `None` if the time is unknown, or its publisher's clock is absurd.
+    #[must_use]
+    pub fn of(message: &spinglass::Message) -> Option<Self> {
+        let unix_ms = message.published_ms().filter(|unix_ms| *unix_ms < Self::END_MS)?;
+        Some(Self(SystemTime::UNIX_EPOCH + Duration::from_millis(unix_ms)))
+    }
+}
+
+impl fmt::Display for PublishTime {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        humantime::format_rfc3339_millis(self.0).fmt(formatter)
+    }
+}
+
+impl From<PublishTime> for String {
+    fn from(time: PublishTime) -> Self {
+        time.to_string()
+    }
+}
+
+impl TryFrom<String> for PublishTime {
+    type Error = humantime::TimestampError;
+
+    fn try_from(text: String) -> Result<Self, Self::Error> {
+        humantime::parse_rfc3339(&text).map(Self)
+    }
 }
 
 /// A message for JSON output: the fields of its metadata, followed by its payload as `text`, or as

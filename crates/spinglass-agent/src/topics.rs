@@ -3,7 +3,8 @@
 use std::sync::{Arc, Weak};
 
 use spinglass::{
-    Draft, Event, Group, Keep, Loss, Node, Pattern, PublishError, StreamId, Subscription, Wanted,
+    Draft, Durability, Event, Group, Keep, Loss, Node, Pattern, PublishError, StreamId,
+    Subscription, Wanted,
 };
 
 use crate::echoes::Echoes;
@@ -27,7 +28,10 @@ impl Agent {
     /// Publishing is denied, or the name is a pattern.
     pub fn publisher(&self, caller: &Caller, topic: &str) -> Result<Publisher> {
         caller.authorize(Permission::Write)?;
-        Ok(Publisher { topic: self.writable_topic(topic)?, echoes: Weak::new() })
+        let topic = self.writable_topic(topic)?;
+        // An earlier client's choice of gaps must not cost this one any messages.
+        topic.set_lossy(false);
+        Ok(Publisher { topic, echoes: Weak::new(), is_lossy: false })
     }
 
     /// Checks that the agent may publish on a topic, for a front end that defers the message.
@@ -82,6 +86,7 @@ impl Agent {
 pub struct Publisher {
     pub(crate) topic: Group,
     echoes: Weak<Echoes>,
+    is_lossy: bool,
 }
 
 impl Publisher {
@@ -101,6 +106,14 @@ impl Publisher {
         if for_all { Self { topic: self.topic.for_all(), ..self } } else { self }
     }
 
+    /// Sets whether the topic's subscribers get gaps where the agent would have to wait for them.
+    /// That holds until the next publisher opens the topic.
+    #[must_use]
+    pub fn lossy(self, is_lossy: bool) -> Self {
+        self.topic.set_lossy(is_lossy);
+        Self { is_lossy, ..self }
+    }
+
     /// Queues a message. Waits while the send queue is full.
     ///
     /// # Errors
@@ -113,18 +126,14 @@ impl Publisher {
         Ok(self.topic.publish(draft).await?)
     }
 
-    /// Waits until the queued messages are sent.
+    /// Waits until the topic's queued messages are sent, and safe in the history. A lossy publisher
+    /// does not wait for the disk.
     ///
     /// # Errors
-    /// The agent is shutting down.
-    pub async fn flush(&self) -> Result<()> {
-        Ok(self.topic.flush().await?)
-    }
-
-    /// The bytes in the agent's send queue.
-    #[must_use]
-    pub fn backlog_bytes(&self) -> usize {
-        self.topic.backlog_bytes()
+    /// The agent is shutting down, or its disk has failed.
+    pub async fn confirm(&self, durability: Durability) -> Result<()> {
+        let durability = if self.is_lossy { Durability::Sent } else { durability };
+        Ok(self.topic.confirm(durability).await?)
     }
 }
 

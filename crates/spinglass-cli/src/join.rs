@@ -157,11 +157,12 @@ pub(crate) struct Join {
     #[arg(long, value_name = "BYTES", value_parser = forms::length)]
     #[arg(help_heading = heading::TUNING)]
     buffer_max: Option<usize>,
-    /// Keep this many bytes of published messages for subscribers that miss them [default: 32M]
+    /// Keep this many bytes of published messages on disk, for subscribers that are behind
+    /// [default: 4G, or a tenth of the free space]
     #[arg(long, value_name = "BYTES", value_parser = forms::length)]
     #[arg(help_heading = heading::TUNING)]
     history_max: Option<usize>,
-    /// Keep a published message for this long at most [default: 15m]
+    /// Keep a published message for this long at most [default: 24h]
     #[arg(long, value_name = "TIME", value_parser = crate::duration::parse)]
     #[arg(help_heading = heading::TUNING)]
     history_age: Option<Duration>,

@@ -29,8 +29,8 @@ pub use spinglass_cli_common::{
 use spinglass_demo::internal as demo;
 
 use commands::{
-    adhoc, ca, doctor, keygen, keys, kv, leave, lock, members, on, ordered, pipe, policy, query,
-    queues, relay, requests, respond, service, status, summary, table, version,
+    adhoc, ca, doctor, keygen, keys, kv, lag, leave, lock, members, on, ordered, pipe, policy,
+    query, queues, relay, requests, respond, service, status, summary, table, version,
 };
 use daemon::settings;
 use error::Code;
@@ -103,6 +103,8 @@ enum Command {
     Adhoc(Box<adhoc::Adhoc>),
     /// List the totally ordered groups, with their leaders and replicas
     Ordered(Client),
+    /// Show this agent's history of messages, and the subscribers that are behind in it
+    Lag(Client),
     /// List the fleet's queue groups, with their workers, backlog and oldest job
     Queues(Client),
     /// Manage the SQL functions that aggregate each zone's rows
@@ -262,6 +264,7 @@ async fn perform(command: &Command, format: Format) -> Result<Verdict> {
         Command::Service(command) => service::service(command, format).await,
         Command::Adhoc(options) => adhoc::adhoc(options, format).await,
         Command::On(options) => on::on(options, format).await,
+        Command::Lag(options) => lag::lag(options, format).await,
         Command::Queues(options) => queues::queues(options, format).await,
         Command::Ordered(options) => ordered::groups(options, format).await,
         Command::Summary(command) => summary::summary(command, format).await,

@@ -53,8 +53,13 @@ async fn serve(agent: &Arc<Node>, store: Option<Store>) -> (SocketAddr, JoinSet<
 
 impl Doors {
     async fn open(queue: usize) -> Self {
+        Self::with_history(queue, 64 << 20).await
+    }
+
+    async fn with_history(queue: usize, history_bytes: usize) -> Self {
         let here: SocketAddr = "127.0.0.1:0".parse().unwrap();
-        let publisher = Node::builder().bind(here).start().await.unwrap();
+        let publisher = Node::builder().bind(here).history_bytes_max(history_bytes);
+        let publisher = publisher.start().await.unwrap();
         let agent = Node::builder().bind(here).seeds([publisher.local_addr()]);
         let agent = Arc::new(agent.subscription_limits(queue, 64 << 20).start().await.unwrap());
         publisher.wait_for_members(2).await.unwrap();
@@ -139,51 +144,70 @@ async fn the_event_stream_reports_a_member_that_joins() {
     assert_eq!(event["member"], later.id().to_string());
 }
 
-/// A WebSocket client that pauses reading must get a notice in place of each series of messages
-/// that it missed.
-#[tokio::test]
-async fn a_slow_web_socket_client_is_notified_of_missed_messages() {
-    const MESSAGES: u32 = 600;
-    let doors = Doors::open(8).await;
-    let mut plain = doors.web_socket("/v1/topics/news/ws", "").await;
-    let mut objects = doors.web_socket("/v1/topics/news/ws?json=true", "").await;
-    let news = doors.publisher.group("news");
-    for number in 0..MESSAGES {
+const LARGE_MESSAGES: u32 = 600;
+
+async fn publish_large_messages(news: &spinglass::Group) {
+    for number in 0..LARGE_MESSAGES {
         let mut message = number.to_string().into_bytes();
         message.resize(16 << 10, b' ');
         news.publish(message).await.unwrap();
     }
-    let number = |text: &str| text.trim().parse::<u32>().unwrap();
-    let missed = |text: &str| number(text.strip_suffix(" messages").unwrap_or("0"));
-    let (mut next, mut reported) = (0, 0);
-    while next < MESSAGES {
-        match plain.next().await.unwrap().unwrap() {
-            Message::Text(text) => {
-                assert_eq!(number(&text), next, "each gap is reported where it occurs");
-                next += 1;
-            }
-            Message::Ping(said) if !said.is_empty() => {
-                let said = String::from_utf8(said.to_vec()).unwrap();
-                let count = missed(said.strip_prefix("missed ").unwrap());
-                (next, reported) = (next + count, reported + count);
-            }
-            _ => (),
-        }
-    }
-    assert!(reported > 0, "it was too slow");
-    let (mut next, mut reported) = (0, 0);
-    while next < MESSAGES {
-        let Message::Text(text) = objects.next().await.unwrap().unwrap() else { continue };
+    news.flush().await.unwrap();
+}
+
+#[tokio::test]
+async fn a_slow_web_socket_client_loses_nothing_and_resumes_after_its_last_id() {
+    let doors = Doors::open(8).await;
+    let mut socket = doors.web_socket("/v1/topics/news/ws?json=true", "").await;
+    publish_large_messages(&doors.publisher.group("news")).await;
+    let mut next = 0;
+    while next < LARGE_MESSAGES {
+        let Message::Text(text) = socket.next().await.unwrap().unwrap() else { continue };
         let object: Value = serde_json::from_str(&text).unwrap();
-        assert_eq!(object["topic"], "news");
-        if let Some(said) = object["missed"].as_str() {
-            (next, reported) = (next + missed(said), reported + missed(said));
-        } else {
-            assert_eq!(number(object["text"].as_str().unwrap()), next);
-            next += 1;
+        assert_eq!(object["text"].as_str().map(str::trim), Some(next.to_string().as_str()));
+        assert!(object["time"].as_str().unwrap().ends_with('Z'));
+        next += 1;
+        if next == LARGE_MESSAGES / 2 {
+            let id = object["id"].as_str().unwrap();
+            socket =
+                doors.web_socket(&format!("/v1/topics/news/ws?json=true&after={id}"), "").await;
         }
     }
-    assert!(reported > 0, "it was too slow");
+}
+
+/// The notice takes the place of the messages that the publisher's history has dropped.
+#[tokio::test]
+async fn a_slow_web_socket_client_of_a_lossy_topic_is_notified_of_missed_messages() {
+    let doors = Doors::with_history(8, 256 << 10).await;
+    let plain = doors.web_socket("/v1/topics/news/ws", "").await;
+    let objects = doors.web_socket("/v1/topics/news/ws?json=true", "").await;
+    let news = doors.publisher.group("news");
+    news.set_lossy(true);
+    publish_large_messages(&news).await;
+    for (mut socket, is_json) in [(plain, false), (objects, true)] {
+        let (mut next, mut notices, mut follows_notice) = (0, 0, false);
+        while next < LARGE_MESSAGES {
+            let text = match socket.next().await.unwrap().unwrap() {
+                Message::Text(text) if is_json => {
+                    let object: Value = serde_json::from_str(&text).unwrap();
+                    assert_eq!(object["topic"], "news");
+                    assert_ne!(object["missed"].is_string(), object["text"].is_string());
+                    object["text"].as_str().map(String::from)
+                }
+                Message::Text(text) => Some(text.to_string()),
+                Message::Ping(said) if said.starts_with(b"missed ") && !is_json => None,
+                _ => continue,
+            };
+            let Some(text) = text else {
+                (notices, follows_notice) = (notices + 1, true);
+                continue;
+            };
+            let number: u32 = text.trim().parse().unwrap();
+            assert_eq!(number > next, follows_notice, "{number} instead of {next}");
+            (next, follows_notice) = (number + 1, false);
+        }
+        assert!(notices > 0, "it was too slow");
+    }
 }
 
 #[tokio::test]

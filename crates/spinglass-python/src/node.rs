@@ -140,7 +140,7 @@ impl Node {
                 // The store logs a failed handover, which a program that ends cannot repair.
                 drop(node.store().leave().await);
             }
-            node.leave(timeout.0).await.map_err(Failure::new::<Timeout>)
+            node.leave_after_readers(timeout.0).await.map_err(Failure::new::<Timeout>)
         }))
     }
 

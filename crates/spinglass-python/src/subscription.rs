@@ -16,7 +16,7 @@ use crate::value::{Fields, Payload};
 
 /// A message as passed to Python: payload, headers, topic, sender, and the number of messages lost
 /// since the previous one.
-type MessageFields = (Payload, Fields, String, String, u64);
+type MessageFields = (Payload, Fields, String, String, u64, Option<f64>);
 
 /// The name of an event's class in `_records.py`, and its fields.
 #[derive(IntoPyObject)]
@@ -72,9 +72,10 @@ impl Reader {
         Ok(match event {
             Event::Message(message) => {
                 let (topic, sender) = self.names(message.stream);
+                let time = message.published_ms().map(|unix_ms| unix_ms as f64 / 1000.0);
                 let (payload, headers) = (Payload(message.payload), Fields(message.headers));
                 let missed = std::mem::take(&mut self.missed);
-                EventFields::Message("Message", (payload, headers, topic, sender, missed))
+                EventFields::Message("Message", (payload, headers, topic, sender, missed, time))
             }
             Event::Gap(gap) => {
                 let loss = self.node.upgrade().and_then(|node| node.loss(&event));

@@ -100,6 +100,10 @@ impl Topic {
         Ok(self.target.runtime.call(async move { Ok(topic.has_subscribers().await) }))
     }
 
+    fn set_lossy(&self, is_lossy: bool) -> Result<()> {
+        self.single().map(|topic| topic.set_lossy(is_lossy))
+    }
+
     fn keep(&self, last: usize) -> Result<()> {
         self.single().map(|topic| topic.keep(Keep::Last(last)))
     }

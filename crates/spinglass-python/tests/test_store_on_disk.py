@@ -120,11 +120,12 @@ def test_the_agent_shows_the_loss_of_a_program() -> None:
         return subprocess.run([PROGRAM, "status"], capture_output=True, text=True).stdout
 
     options = ["--bind", "127.0.0.1:0", "--no-http", "--no-sql", "--no-dns"]
-    with process(PROGRAM, "agent", *options) as agent:
+    with process(PROGRAM, "agent", *options, "--history-max", "1M") as agent:
         agent.line()
-        with spinglass.open(seeds=[]) as node, node.topic("flood").subscribe():
-            lines = ("x" * 100_000 + "\n") * 1_000
-            subprocess.run([PROGRAM, "send", "flood"], input=lines, text=True, check=True)
+        with spinglass.open(seeds=[]) as node, node.topic("flood").subscribe() as flood:
+            lines = ("x" * 100_000 + "\n") * 1_500
+            subprocess.run([PROGRAM, "send", "--lossy", "flood"], input=lines, text=True, check=True)
+            next(message for message in flood if message.missed)
             wait(lambda: "a program on this machine reports" in alarms())
 
 

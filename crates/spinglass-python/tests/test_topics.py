@@ -3,6 +3,7 @@
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import UTC, datetime
+from typing import Any
 
 import pytest
 
@@ -76,18 +77,36 @@ def test_own_messages_can_be_left_out(node: Node, peer: Node) -> None:
         assert others.next(timeout=HANG_LIMIT).text() == "marker"
 
 
-def test_a_slow_reader_learns_how_much_it_missed(node: Node) -> None:
-    topic, sent = node.topic("flood"), 80
-    with topic.subscribe() as slow, topic.subscribe() as detailed, topic.subscribe() as quick:
-        for payload in [bytes(1_000_000)] * sent + [b""]:
+def flood(topic: spinglass.Topic[Any], count: int) -> None:
+    """Publish more than a subscription's queue holds, and then an empty message."""
+    with topic.subscribe() as quick:
+        for payload in [bytes(1_000_000)] * count + [b""]:
             topic.publish(payload)
             quick.next(timeout=HANG_LIMIT)
-        read = 0
-        while (last := slow.next(timeout=HANG_LIMIT)).payload:
-            read += 1
-        assert last.missed == sent - read > 0
-        lagged = next(event for event in detailed.events() if isinstance(event, spinglass.Lagged))
-        assert lagged == spinglass.Lagged("flood", node.id, last.missed, 0)
+
+
+def test_a_slow_reader_loses_nothing(node: Node) -> None:
+    topic, began = node.topic("flood"), time.time()
+    with topic.subscribe() as slow:
+        flood(topic, 80)
+        messages = [slow.next(timeout=HANG_LIMIT) for _ in range(81)]
+    assert [len(it.payload) for it in messages] == [1_000_000] * 80 + [0]
+    assert all(it.missed == 0 and began - 1 < it.time < time.time() + 1 for it in messages)
+
+
+def test_a_slow_reader_of_a_lossy_topic_learns_how_much_it_missed() -> None:
+    with spinglass.open(**isolated(), history_max=4_000_000) as node:
+        topic, sent = node.topic("flood"), 150
+        topic.set_lossy()
+        with topic.subscribe() as slow, topic.subscribe() as detailed:
+            flood(topic, sent)
+            messages = [slow.next(timeout=HANG_LIMIT)]
+            while messages[-1].payload:
+                messages.append(slow.next(timeout=HANG_LIMIT))
+            missed = sum(message.missed for message in messages)
+            assert missed == sent + 1 - len(messages) > 0
+            loss = next(event for event in detailed.events() if isinstance(event, spinglass.Loss))
+            assert (loss.topic, loss.sender, loss.messages) == ("flood", node.id, missed)
 
 
 def test_events_report_members(node: Node) -> None:

@@ -8,6 +8,7 @@ pub(crate) mod item;
 pub(crate) mod keygen;
 pub(crate) mod keys;
 pub(crate) mod kv;
+pub(crate) mod lag;
 pub(crate) mod leave;
 pub(crate) mod lock;
 pub(crate) mod members;

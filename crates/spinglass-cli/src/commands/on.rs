@@ -56,9 +56,9 @@ pub(crate) async fn on(options: &On, format: Format) -> Result<Verdict> {
     let (mut queue, mut running) = (Queue::default(), JoinSet::<Result<String>>::new());
     loop {
         tokio::select! {
-            answer = next(&mut agent) => match answer? {
+            answer = next(&mut agent), if queue.has_room() => match answer? {
                 Some(Answer::Machine(machine)) => own = machine,
-                Some(Answer::Event(event)) => drop(queue.add(as_declared(event, events))),
+                Some(Answer::Event(event)) => queue.add(as_declared(event, events)),
                 Some(Answer::Error(error)) => anyhow::bail!(error),
                 Some(_) => return Err(unexpected()),
                 None => anyhow::bail!(Code::Unavailable.with("the agent has ended")),

@@ -12,7 +12,9 @@ use spinglass::{
     Alarm, DownReason, Event, Gap, Lagged, MemberId, Node, Pattern, Row, RowKind, Subscription,
     Table, TableRow, Value,
 };
+use spinglass_agent::bookmark::{Bookmark, now_ms};
 use spinglass_agent::events;
+use spinglass_agent::json::PublishTime;
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval};
@@ -139,6 +141,17 @@ pub(crate) struct HandlerEvent {
     /// Whether messages of its topic were lost before this one.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(crate) follows_gap: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) time: Option<PublishTime>,
+    /// The position after the message, if its handler resumes after a restart.
+    #[serde(skip)]
+    pub(crate) bookmark: Option<Bookmark>,
+}
+
+impl HandlerEvent {
+    pub(crate) const fn of_machine(kind: EventKind, id: String, machine: Machine) -> Self {
+        Self { kind, id, machine, message: None, follows_gap: false, time: None, bookmark: None }
+    }
 }
 
 /// A live stream of events of the selected kinds.
@@ -163,18 +176,22 @@ pub(crate) struct EventSource {
 
 impl EventSource {
     /// Subscribes to events of the given `kinds`. With `reports_present`, existing machines are
-    /// reported as joining.
+    /// reported as joining. A topic begins at the position that `resume` gives, or else now.
     pub(crate) async fn new(
         node: &Arc<Node>,
         kinds: Vec<EventKind>,
         reports_present: bool,
+        resume: impl Fn(&EventKind) -> Option<Bookmark>,
     ) -> Result<Self> {
         let members = events::subscribe(node);
         let (sender, messages) = mpsc::channel(MESSAGES_MAX);
         let mut topics = JoinSet::new();
         for kind in &kinds.iter().map(EventKind::canonical).collect::<BTreeSet<_>>() {
             if let EventKind::Topic(topic) = kind {
-                let wanted = spinglass::Wanted::live().with_own();
+                let (mut wanted, bookmark) = (spinglass::Wanted::live().with_own(), resume(kind));
+                if let Some(bookmark) = &bookmark {
+                    wanted = bookmark.resume(wanted, now_ms());
+                }
                 let subscription = match node.groups(topic) {
                     Ok(all) if Pattern::has_wildcards(topic) => all.subscribe_to(wanted),
                     _ => node.group(topic).subscribe_to(wanted),
@@ -182,6 +199,7 @@ impl EventSource {
                 topics.spawn(forward_messages(
                     kind.clone(),
                     subscription,
+                    bookmark,
                     sender.clone(),
                     Arc::downgrade(node),
                 ));
@@ -206,14 +224,10 @@ impl EventSource {
         new.refresh().await;
         new.present.extend(new.known.keys());
         if reports_present && new.kinds.contains(&EventKind::MemberJoin) {
-            let joined = |(member, machine): (&MemberId, &Machine)| HandlerEvent {
-                kind: EventKind::MemberJoin,
-                id: format!("member-join {member}"),
-                machine: machine.clone(),
-                message: None,
-                follows_gap: false,
-            };
-            new.first = new.known.iter().map(joined).collect();
+            for (member, machine) in &new.known {
+                let (kind, id) = (EventKind::MemberJoin, format!("member-join {member}"));
+                new.first.push(HandlerEvent::of_machine(kind, id, machine.clone()));
+            }
         }
         Ok(new)
     }
@@ -223,8 +237,9 @@ impl EventSource {
         self.known.get(&self.own).cloned().unwrap_or_default()
     }
 
-    /// The next event; `None` once the node is gone. Cancel-safe.
-    pub(crate) async fn next(&mut self) -> Option<HandlerEvent> {
+    /// The next event, which is a message only if `takes_messages`; `None` once the node is gone.
+    /// Cancel-safe.
+    pub(crate) async fn next(&mut self, takes_messages: bool) -> Option<HandlerEvent> {
         loop {
             if let Some(first) = self.first.pop() {
                 return Some(first);
@@ -233,7 +248,7 @@ impl EventSource {
             let event = tokio::select! {
                 Some(event) = async { self.pending.take() } => *event,
                 event = self.members.next(), if !has_pending => event?,
-                Some(mut message) = self.messages.recv() => {
+                Some(mut message) = self.messages.recv(), if takes_messages => {
                     message.machine = self.own();
                     return Some(message);
                 }
@@ -273,7 +288,7 @@ impl EventSource {
             };
             if self.kinds.contains(&kind) {
                 let id = format!("{kind} {member} {}", incarnation.0);
-                return Some(HandlerEvent { kind, id, machine, message: None, follows_gap: false });
+                return Some(HandlerEvent::of_machine(kind, id, machine));
             }
         }
     }
@@ -298,15 +313,18 @@ impl EventSource {
 async fn forward_messages(
     kind: EventKind,
     mut topic: Subscription,
+    mut bookmark: Option<Bookmark>,
     sender: mpsc::Sender<HandlerEvent>,
     node: Weak<Node>,
 ) {
-    let (mut follows_gap, mut last) = (false, BTreeMap::new());
+    let mut follows_gap = bookmark.as_ref().is_some_and(|it| !it.is_exact(now_ms()));
+    let mut last = BTreeMap::new();
     let is_pattern = matches!(&kind, EventKind::Topic(text) if Pattern::has_wildcards(text));
     while let Some(event) = topic.next().await {
+        let is_new = bookmark.as_mut().is_none_or(|it| it.advance(&event, now_ms()));
         let message = match event {
             Event::Message(message) => message,
-            Event::Gap(Gap { stream, .. }) | Event::Lagged(Lagged { stream, .. }) => {
+            Event::Gap(Gap { stream, .. }) | Event::Lagged(Lagged { stream, .. }) if is_new => {
                 report_loss(&node, &kind, &format!("a gap in the messages of {}", stream.sender));
                 follows_gap = true;
                 continue;
@@ -321,6 +339,9 @@ async fn forward_messages(
         let before = last.get(&stream).filter(|(packet, _)| *packet == first);
         let index: u32 = before.map_or(0, |(_, index)| index + 1);
         last.insert(stream, (first, index));
+        if !is_new {
+            continue;
+        }
         let mut id = format!("{kind} {} {} {}", stream.sender, stream.incarnation.0, first.0);
         id.extend((index > 0).then(|| format!(".{index}")));
         id.extend(is_pattern.then(|| format!(" {}", stream.topic.plain())));
@@ -331,6 +352,8 @@ async fn forward_messages(
             machine: Machine::default(),
             message: Some(Hex::of(&message.payload)),
             follows_gap: std::mem::take(&mut follows_gap),
+            time: PublishTime::of(&message),
+            bookmark: bookmark.clone(),
         };
         if sender.send(event).await.is_err() {
             return;
@@ -339,7 +362,7 @@ async fn forward_messages(
 }
 
 /// Raises the `handler` alarm, since an event handler has missed messages.
-pub(crate) fn report_loss(node: &Weak<Node>, kind: &EventKind, cause: &str) {
+fn report_loss(node: &Weak<Node>, kind: &EventKind, cause: &str) {
     let Some(node) = node.upgrade() else { return };
     let text = format!("a handler of {kind} has lost messages: {cause}");
     let advice = "repeat them if they matter; its next run has SPINGLASS_GAP=1";

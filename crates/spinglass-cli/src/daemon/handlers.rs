@@ -1,13 +1,13 @@
 //! Programs that run when something happens: `[[on]]` in an agent's settings, and `spinglass on`.
 //!
 //! They get Serf's environment and input, so that scripts for Serf run unchanged. Each handler has
-//! a queue of its own, so a slow one delays no other.
+//! a queue of its own, so a slow one delays no other. An agent's handlers resume after its restart.
 
 mod once;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::{ExitStatus, Stdio};
 use std::str::FromStr;
 use std::sync::Arc;
@@ -20,12 +20,13 @@ use spinglass_agent::child::{Child, Cleanup, shell};
 use tokio::process::Command;
 use tokio::task::JoinSet;
 
-use super::events::{EventKind, EventSource, HandlerEvent, Machine, report_loss};
+use super::events::{EventKind, EventSource, HandlerEvent, Machine};
+use super::positions::Positions;
 
 /// Maximum run time of a handler.
 const RUN_WITHIN: Duration = Duration::from_secs(30);
-/// The maximum number of topic messages queued while a handler runs. Beyond it, the oldest is
-/// dropped.
+/// The maximum number of topic messages queued while a handler runs. More wait in their
+/// publishers' histories.
 const MESSAGES_MAX: usize = 1000;
 /// The maximum number of bytes of a failed handler's output that are logged.
 const LOGGED_BYTES_MAX: usize = 4096;
@@ -60,39 +61,72 @@ impl FromStr for Handler {
     }
 }
 
-/// Runs an agent's handlers until the node is gone.
+impl Handler {
+    /// The keys under which its positions are saved, by event. A handler that runs once in the
+    /// fleet has none, since other machines have run it meanwhile.
+    fn position_keys(&self) -> BTreeMap<EventKind, String> {
+        let mut keys = BTreeMap::new();
+        for kind in self.kinds.iter().map(EventKind::canonical) {
+            if matches!(kind, EventKind::Topic(_)) && !self.is_once {
+                let key = format!("{kind}={}", self.command);
+                keys.insert(kind, key);
+            }
+        }
+        keys
+    }
+}
+
+/// Runs an agent's handlers until the node is gone. `positions` names the file in which they note
+/// their last messages.
 pub(super) fn serve(
     handlers: &[Handler],
     node: &Arc<Node>,
-    socket: PathBuf,
+    socket: &Path,
+    positions: Option<PathBuf>,
     tasks: &mut JoinSet<()>,
 ) {
+    let keys: Vec<_> = handlers.iter().flat_map(|it| it.position_keys().into_values()).collect();
+    let positions = positions.map(|path| Arc::new(Positions::open(path, node.disk(), &keys)));
     for handler in handlers {
-        let (handler, node, socket) = (handler.clone(), Arc::clone(node), socket.clone());
-        tasks.spawn(async move {
-            let begun = EventSource::new(&node, handler.kinds.clone(), true).await;
-            let weak_node = Arc::downgrade(&node);
-            drop(node);
-            let Ok(mut source) = begun else { return };
-            let (mut queue, mut running) = (Queue::default(), JoinSet::new());
-            loop {
-                tokio::select! {
-                    event = source.next() => {
-                        let Some(event) = event else { return };
-                        let event = as_declared(event, &handler.kinds);
-                        if let Some(kind) = queue.add(event) {
-                            report_loss(&weak_node, &kind, "it is too slow");
-                        }
-                    }
-                    Some(_) = running.join_next() => (),
-                }
-                if running.is_empty()
-                    && let Some(batch) = queue.take(handler.is_once)
-                {
-                    running.spawn(run_logged(handler.clone(), batch, source.own(), socket.clone()));
-                }
+        let (handler, node) = (handler.clone(), Arc::clone(node));
+        tasks.spawn(serve_one(handler, node, socket.to_owned(), positions.clone()));
+    }
+}
+
+async fn serve_one(
+    handler: Handler,
+    node: Arc<Node>,
+    socket: PathBuf,
+    positions: Option<Arc<Positions>>,
+) {
+    let keys = handler.position_keys();
+    let resume = |kind: &EventKind| positions.as_ref()?.get(keys.get(kind)?);
+    let begun = EventSource::new(&node, handler.kinds.clone(), true, resume).await;
+    drop(node);
+    let Ok(mut source) = begun else { return };
+    let (mut queue, mut running) = (Queue::default(), JoinSet::new());
+    loop {
+        tokio::select! {
+            event = source.next(queue.has_room()) => {
+                let Some(event) = event else { return };
+                queue.add(as_declared(event, &handler.kinds));
             }
-        });
+            Some(_) = running.join_next() => (),
+        }
+        if running.is_empty()
+            && let Some(batch) = queue.take(handler.is_once)
+        {
+            let key = batch.first().and_then(|it| keys.get(&it.kind.canonical())).cloned();
+            let bookmark = batch.first().and_then(|it| it.bookmark.clone());
+            let run = run_logged(handler.clone(), batch, source.own(), socket.clone());
+            let positions = positions.clone();
+            running.spawn(async move {
+                run.await;
+                if let (Some(positions), Some(key), Some(bookmark)) = (positions, key, bookmark) {
+                    positions.set(key, &bookmark).await;
+                }
+            });
+        }
     }
 }
 
@@ -122,26 +156,26 @@ pub(crate) struct Queue {
 }
 
 impl Queue {
-    /// Queues `event`. If the queue overflows, drops the oldest message and returns its event kind.
-    pub(crate) fn add(&mut self, event: HandlerEvent) -> Option<EventKind> {
-        if event.message.is_none() {
+    /// Whether another message may be read.
+    pub(crate) fn has_room(&self) -> bool {
+        self.messages.len() < MESSAGES_MAX
+    }
+
+    pub(crate) fn add(&mut self, event: HandlerEvent) {
+        if event.message.is_some() {
+            self.messages.push_back(event);
+        } else {
             self.machines.insert(event.machine.name.clone(), event);
-            return None;
         }
-        self.messages.push_back(event);
-        let dropped = (self.messages.len() > MESSAGES_MAX).then(|| self.messages.pop_front())??;
-        let next = self.messages.iter_mut().find(|next| next.kind == dropped.kind);
-        next.into_iter().for_each(|next| next.follows_gap = true);
-        Some(dropped.kind)
     }
 
     /// Dequeues the batch for the handler's next run: one message, or all membership events of one
     /// kind (only one if `is_single`).
     pub(crate) fn take(&mut self, is_single: bool) -> Option<Vec<HandlerEvent>> {
-        if let Some(message) = self.messages.pop_front() {
-            return Some(vec![message]);
-        }
-        let kind = self.machines.values().next()?.kind.clone();
+        // Messages may never end, while events of machines are few.
+        let Some(kind) = self.machines.values().next().map(|it| it.kind.clone()) else {
+            return Some(vec![self.messages.pop_front()?]);
+        };
         if is_single {
             return self.machines.pop_first().map(|(_, event)| vec![event]);
         }
@@ -154,7 +188,8 @@ impl Queue {
 
 impl Drop for Queue {
     fn drop(&mut self) {
-        if let Some(HandlerEvent { kind, .. }) = self.messages.front() {
+        // A message with a bookmark comes again after the restart.
+        if let Some(HandlerEvent { kind, bookmark: None, .. }) = self.messages.front() {
             tracing::warn!(
                 "a handler of {kind} ends with {} unhandled messages",
                 self.messages.len()
@@ -193,6 +228,9 @@ fn spawn(
     if let EventKind::Topic(topic) | EventKind::User(topic) = &first.kind {
         command.env("SPINGLASS_TOPIC", topic).env("SERF_USER_EVENT", topic);
         command.env("SPINGLASS_GAP", if first.follows_gap { "1" } else { "0" });
+        if let Some(time) = first.time {
+            command.env("SPINGLASS_TIME", time.to_string());
+        }
         command.env("SERF_USER_LTIME", next_logical_time().to_string());
     }
     let mut input = match &first.message {
@@ -257,7 +295,7 @@ mod tests {
         let attributes = [("role", "web"), ("rack", "7")];
         let attributes = attributes.map(|(name, value)| (name.to_owned(), value.to_owned())).into();
         let machine = Machine { name: name.into(), address: "10.0.0.4".into(), attributes };
-        HandlerEvent { kind, id: name.into(), machine, message: None, follows_gap: false }
+        HandlerEvent::of_machine(kind, name.into(), machine)
     }
 
     #[test]
@@ -288,11 +326,15 @@ mod tests {
     }
 
     #[test]
-    fn handler_queue_overflow_flags_the_next_message_to_show_that_some_were_dropped() {
+    fn a_full_handler_queue_drops_nothing_and_still_passes_events_of_machines() {
         let (mut queue, topic) = (Queue::default(), EventKind::Topic("deploy".into()));
         let message = Some(crate::socket::protocol::Hex::of(b"v2"));
-        let message = HandlerEvent { message, ..event(topic.clone(), "a") };
-        assert!((0..=MESSAGES_MAX).filter_map(|_| queue.add(message.clone())).eq([topic]));
-        assert_eq!([(); 2].map(|()| queue.take(false).unwrap()[0].follows_gap), [true, false]);
+        let message = HandlerEvent { message, ..event(topic, "a") };
+        while queue.has_room() {
+            queue.add(message.clone());
+        }
+        queue.add(event(EventKind::MemberFailed, "b"));
+        assert_eq!(queue.take(false).unwrap()[0].kind, EventKind::MemberFailed);
+        assert_eq!(std::iter::from_fn(|| queue.take(false)).count(), MESSAGES_MAX);
     }
 }

@@ -12,6 +12,7 @@ mod mqtt;
 mod mqtt_options;
 pub(crate) mod notify;
 pub(crate) mod options;
+mod positions;
 pub(crate) mod reachability;
 mod reload;
 mod service_options;
@@ -297,7 +298,8 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     let mqtt = OptionFuture::from(mqtt.map(|mqtt| mqtt.serve(agent.clone()))).await;
     restore_services(&registry).await;
     options.service_options.serve(dns_sockets, &node, &agent, &registry, &counts, &mut tasks);
-    handlers::serve(&options.on, &node, socket.path().to_owned(), &mut tasks);
+    let positions = join.state_sibling(".handlers");
+    handlers::serve(&options.on, &node, socket.path(), positions, &mut tasks);
     if options.reloads() {
         let reload = Reload::new(options, agent.clone(), shared_keys, mqtt_endpoint)?;
         tasks.spawn(reload.on_hang_up());

@@ -12,7 +12,7 @@ use serde_json::{Map, Value as Json};
 use spinglass::internal::member_names;
 use spinglass::{Event, Node, Offence, StreamId};
 use spinglass_agent::escape::{plain, plain_lines};
-use spinglass_agent::json::{MessageJson, row_to_json};
+use spinglass_agent::json::{MessageJson, PublishTime, row_to_json};
 
 /// The format in which received message payloads are printed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -123,6 +123,8 @@ pub(crate) enum DeliveryKind {
         first: u64,
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         for_all: bool,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        time: Option<PublishTime>,
         bytes: usize,
         #[serde(default, skip_serializing_if = "Map::is_empty")]
         headers: Map<String, Json>,
@@ -188,6 +190,7 @@ impl Delivery {
                     from: names.of(&message.stream).1.clone(),
                     first: message.first.0,
                     for_all: message.stream.topic.is_for_all(),
+                    time: PublishTime::of(message),
                     bytes: payload.len(),
                     headers: row_to_json(&message.headers),
                 }
@@ -244,12 +247,12 @@ impl Delivery {
         }
     }
 
-    /// Whether this event and `previous` are messages with the same sender, incarnation, topic and
-    /// headers, which allows a compact encoding.
+    /// Whether this event and `previous` are messages with the same sender, incarnation, topic,
+    /// time and headers, which allows a compact encoding.
     pub(super) fn continues(&self, previous: &Self) -> bool {
         let [own, other] = [self, previous].map(|it| match &it.what {
-            DeliveryKind::Message { topic, from, for_all, headers, .. } => {
-                Some((it.incarnation, for_all, topic, from, headers))
+            DeliveryKind::Message { topic, from, for_all, time, headers, .. } => {
+                Some((it.incarnation, for_all, time, topic, from, headers))
             }
             _ => None,
         });
@@ -275,10 +278,10 @@ impl Delivery {
     pub(crate) fn as_text(&self, form: Form, out: &mut impl Write) -> io::Result<()> {
         let notice = match &self.what {
             DeliveryKind::Message { .. } => return form.write(&self.payload, out),
-            DeliveryKind::Gap { topic, from, packets, messages, name, .. } => {
-                let (count, unit) = messages.map_or((*packets, "packets"), |it| (it, "messages"));
+            DeliveryKind::Gap { topic, from, messages, name, .. } => {
+                let count = messages.map_or("an unknown number of".into(), |it| it.to_string());
                 let (name, topic) = (name_or_id(name.as_deref(), from), plain(topic));
-                format!("gap: {count} {unit} of {name} are lost on {topic}")
+                format!("gap: {count} messages of {name} are lost on {topic}")
             }
             DeliveryKind::Lagged { topic, from, messages, name } => {
                 let (name, topic) = (name_or_id(name.as_deref(), from), plain(topic));
@@ -324,6 +327,7 @@ mod tests {
                 from: "b".into(),
                 first: 3,
                 for_all: false,
+                time: None,
                 bytes: payload.len(),
                 headers: Map::new(),
             };

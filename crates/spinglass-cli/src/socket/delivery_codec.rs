@@ -5,7 +5,7 @@
 //!  continuation   '+' | first packet u64 | length u32 | bytes
 //! ```
 //!
-//! A continuation is a message with the stream and the headers of the message before it. An agent
+//! A continuation is a message with the stream, time and headers of the message before it. An agent
 //! sends those only to a client that has asked for them.
 
 use anyhow::{Result, bail, ensure};
@@ -116,7 +116,8 @@ mod tests {
             };
             return Delivery { what, incarnation, payload: Bytes::new() };
         }
-        let what = DeliveryKind::Message { topic, from, first, for_all, bytes, headers };
+        let what =
+            DeliveryKind::Message { topic, from, first, for_all, time: None, bytes, headers };
         Delivery { what, incarnation, payload }
     }
 

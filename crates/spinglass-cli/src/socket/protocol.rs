@@ -122,6 +122,8 @@ pub(crate) enum Request {
     Write { ordered: String },
     /// List the totally ordered groups of which the agent is a member.
     Groups,
+    /// Describe the history of messages, and its readers.
+    Lag,
     /// List the fleet's queue groups.
     Queues,
     /// Query or change service registrations, load-balancing policies or partitions.
@@ -424,6 +426,7 @@ pub(crate) enum Answer {
     Survivors(SurvivorsInfo),
     Groups(Vec<GroupInfo>),
     Queues(spinglass_agent::internal::QueueList),
+    Lag(spinglass_agent::lag::LagInfo),
     Services(Vec<ServiceInfo>),
     Instances(Vec<InstanceInfo>),
     Policies(Vec<PolicyInfo>),

@@ -210,6 +210,7 @@ pages! {
     commands_of_the_mqtt_guide_succeed: "guides/mqtt.md",
     commands_of_the_key_rotation_guide_succeed: "guides/key-rotation.md",
     commands_of_the_operations_guide_succeed: "guides/operations.md",
+    commands_of_the_delivery_concept_page_succeed: "concepts/delivery.md",
     commands_of_the_store_concept_page_succeed: "concepts/store.md",
     commands_of_the_partitions_guide_succeed: "guides/partitions.md",
     commands_of_the_placement_guide_succeed: "guides/placement.md",

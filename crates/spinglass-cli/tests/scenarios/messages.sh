@@ -78,13 +78,13 @@ test_a_once_handler_runs_after_the_program_was_replaced() {
 test_a_handler_learns_of_a_gap() {
     # shellcheck disable=SC2016
     agent a --on 'topic:t=echo $(cat) $SPINGLASS_GAP >>got'
-    agent b --seeds 127.0.0.1
+    agent b --seeds 127.0.0.1 --history-max 4096
     echo first | at b send t
     eventually prints 'first 0' cat got
     nft 'add table inet t; add chain inet t i { type filter hook input priority 0; };
         add rule inet t i meta l4proto udp meta length > 5000 drop'
-    head -c 9000 /dev/zero | at b send t
-    echo last | at b send t
+    head -c 9000 /dev/zero | at b send --lossy t
+    echo last | at b send --lossy t
     eventually matches 'last 1' cat got
     matches 'topic:t has lost messages' alarms
 }

@@ -138,6 +138,21 @@ impl FromRequestParts<Api> for Admitted {
     }
 }
 
+/// An extractor that succeeds if the client has the token, or its account may use the agent.
+#[derive(Debug)]
+pub(super) struct Identified;
+
+impl FromRequestParts<Api> for Identified {
+    type Rejection = Problem;
+
+    async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
+        if account_of(parts).await == Account::Other {
+            Token::of(&parts.headers, api).require()?;
+        }
+        Ok(Self)
+    }
+}
+
 /// An extractor that succeeds if the request carries the agent's token.
 #[derive(Debug)]
 pub(super) struct HasToken;

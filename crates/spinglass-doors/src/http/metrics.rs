@@ -12,7 +12,7 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::registry::Registry;
 use spinglass::internal::QueueGroup;
-use spinglass::{Alarm, Catalogue, LimitStats, Reject, Stats};
+use spinglass::{Alarm, Catalogue, HistoryStatus, LimitStats, Reject, Stats};
 use spinglass_agent::Agent;
 use spinglass_agent::ordered::GroupInfo;
 use spinglass_agent::types::PathInfo;
@@ -188,6 +188,7 @@ const GROUP_GAUGES: [GroupGauge; 5] = [
 pub(super) struct Seen<'a> {
     pub(super) stats: &'a Stats,
     pub(super) limits: &'a LimitStats,
+    pub(super) history: &'a HistoryStatus,
     pub(super) members: usize,
     pub(super) paths: &'a [PathInfo],
     pub(super) alarms: &'a [Alarm],
@@ -200,8 +201,9 @@ pub(super) struct Seen<'a> {
 
 /// Renders the agent's metrics in the `OpenMetrics` text format.
 pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
-    let Seen { stats, limits, members, paths, alarms, groups, queues, services, dns, agent } =
-        *seen;
+    let Seen {
+        stats, limits, members, paths, alarms, groups, queues, services, dns, agent, ..
+    } = *seen;
     let mut registry = Registry::with_prefix("spinglass");
     for (name, help, value) in COUNTERS {
         let counter: Counter = Counter::default();
@@ -280,6 +282,7 @@ pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
     register_queues(&mut registry, queues);
     super::store_metrics::register(&mut registry, agent);
     register_limits(&mut registry, limits);
+    register_lag(&mut registry, seen.history);
     register_paths(&mut registry, paths);
     let mut text = String::new();
     encode(&mut text, &registry)?;
@@ -313,13 +316,35 @@ fn register_paths(registry: &mut Registry, paths: &[PathInfo]) {
     }
 }
 
+fn register_lag(registry: &mut Registry, history: &HistoryStatus) {
+    let bytes_behind = history.readers.iter().map(|reader| reader.bytes).max();
+    let age_behind = history.readers.iter().map(|reader| reader.age).max();
+    for (name, help, value) in [
+        ("history_max_bytes", "Size that the history may reach", history.bytes_max),
+        ("history_age_seconds", "Age of its oldest message", whole_seconds(history.age)),
+        ("history_undelivered_bytes", "Published while cut off", history.undelivered_bytes),
+        ("history_blocked", "1 while publishers wait", history.blocker.is_some().into()),
+        ("history_readers", "Subscriptions that are behind", history.readers.len() as u64),
+        ("history_lag_bytes", "The most that one lacks", bytes_behind.unwrap_or(0)),
+        ("history_lag_seconds", "The longest that one is behind", whole_seconds(age_behind)),
+    ] {
+        let gauge: Gauge = Gauge::default();
+        gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
+        registry.register(name, help, gauge);
+    }
+}
+
+fn whole_seconds(age: Option<std::time::Duration>) -> u64 {
+    age.unwrap_or_default().as_secs()
+}
+
 fn register_limits(registry: &mut Registry, limits: &LimitStats) {
     for (name, help, value) in [
         ("streams", "Streams that are tracked in full", limits.streams),
         ("streams_active", "Streams that each round visits", limits.active_streams),
         ("stream_positions", "Idle streams whose position is remembered", limits.positions),
         ("topic_names", "Topics whose names are known", limits.topic_names),
-        ("history_bytes", "Memory that this agent's history takes", limits.history_bytes),
+        ("history_bytes", "Size of this agent's history of messages", limits.history_bytes),
     ] {
         let gauge: Gauge = Gauge::default();
         gauge.set(i64::try_from(value).unwrap_or(i64::MAX));
@@ -335,8 +360,12 @@ fn register_limits(registry: &mut Registry, limits: &LimitStats) {
         ("packets_dropped", "Packets that did not fit a network path", limits.packets_dropped),
         ("packets_resent", "Packets sent again over a congested path", limits.packets_resent),
         ("history_packets_sent", "Packets sent from the history", limits.history_packets_sent),
-        ("history_calls", "Questions to publishers about missed packets", limits.history_calls),
-        ("history_abandoned", "Catch-ups given up as too slow", limits.history_abandoned),
+        ("history_calls", "Reads of publishers' histories", limits.history_calls),
+        (
+            "history_abandoned",
+            "Catch-ups that ended in a gap, unanswered",
+            limits.history_abandoned,
+        ),
     ] {
         let counter: Counter = Counter::default();
         counter.inc_by(value);
@@ -495,6 +524,7 @@ mod tests {
             paths: &[serde_json::from_value(path).unwrap()],
             stats,
             limits: &LimitStats::default(),
+            history: &HistoryStatus::default(),
             members,
             alarms,
             groups,

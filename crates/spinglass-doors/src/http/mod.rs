@@ -14,7 +14,6 @@
 mod adhoc;
 mod auth;
 mod bans;
-mod bookmark;
 mod csv;
 mod discovery;
 pub mod experiment;

@@ -111,6 +111,7 @@ pub(super) async fn metrics(
     let seen = Seen {
         stats: &stats,
         limits: &node.limit_stats().await,
+        history: &node.history().await,
         members: node.member_count(),
         paths: &api.agent.paths(Duration::ZERO).await?,
         alarms: &alarms,

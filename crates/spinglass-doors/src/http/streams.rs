@@ -1,7 +1,7 @@
 //! Live updates by server-sent events. `web_socket` offers a topic's messages by WebSocket.
 //!
-//! A slow client delays no other: events that do not fit into its subscription's queue are reported
-//! as missed. At most [`STREAMS_MAX`] streams are open at a time, so that other requests find
+//! A slow client delays no other: it reads from the publishers' histories at its own pace.
+//! At most [`STREAMS_MAX`] streams are open at a time, so that other requests find
 //! connections.
 
 use std::sync::Arc;
@@ -15,13 +15,14 @@ use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 use spinglass::{Event, Filter, Subscription, Table, Wanted};
+use spinglass_agent::bookmark::{Bookmark, now_ms};
 use spinglass_agent::events::{self, MemberEvent};
 use spinglass_agent::history::EventStream;
-use spinglass_agent::json::{MessageJson, row_to_json};
+use spinglass_agent::json::{MessageJson, PublishTime, row_to_json};
 use spinglass_agent::topics::Subscriber;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::bookmark::{Bookmark, now_ms};
+use super::auth::Identified;
 use super::items::parse_duration;
 use super::sse::{self, SseEvent};
 use super::{Api, Problem};
@@ -95,6 +96,11 @@ pub(super) struct SubscribeOptions {
     /// Send each message as an object that also has its topic, sender and headers.
     #[serde(default)]
     pub(super) json: bool,
+    /// The id of the last event that the client has, for clients that cannot set `Last-Event-ID`.
+    after: Option<String>,
+    /// Accept gaps, and never make a publisher wait.
+    #[serde(default)]
+    lossy: bool,
 }
 
 impl SubscribeOptions {
@@ -102,7 +108,7 @@ impl SubscribeOptions {
         self.since.as_deref().map(parse_duration).transpose()
     }
 
-    pub(super) fn wanted(&self) -> Result<Wanted, Problem> {
+    fn wanted(&self) -> Result<Wanted, Problem> {
         let mut wanted = if self.buffered { Wanted::buffered() } else { Wanted::live() };
         wanted = self.since()?.into_iter().fold(wanted, Wanted::since);
         let age_max = self.max_age.as_deref().map(parse_duration).transpose()?;
@@ -113,10 +119,58 @@ impl SubscribeOptions {
     }
 }
 
-/// A client's stream of a topic or a pattern.
-struct TopicStream {
-    subscription: Subscriber,
+/// A client's subscription to a topic or a pattern, and its position there.
+pub(super) struct TopicReader {
+    pub(super) subscription: Subscriber,
     bookmark: Bookmark,
+    /// Whether the client has asked to resume at a position that cannot be found exactly.
+    pub(super) is_inexact: bool,
+}
+
+impl TopicReader {
+    /// Subscribes after the event `last_id`, or else as the options say.
+    pub(super) fn begin(
+        api: &Api,
+        topic: &str,
+        options: &SubscribeOptions,
+        last_id: Option<&str>,
+        client: Option<Identified>,
+    ) -> Result<Self, Problem> {
+        let now = now_ms();
+        let last_id = last_id.into_iter().chain(options.after.as_deref()).find(|id| !id.is_empty());
+        let resumed = last_id.and_then(Bookmark::parse);
+        let is_inexact = last_id.is_some() && !resumed.as_ref().is_some_and(|it| it.is_exact(now));
+        let mut wanted = options.wanted()?;
+        if let Some(bookmark) = &resumed {
+            wanted = bookmark.resume(wanted, now);
+        }
+        if options.lossy || client.is_none() {
+            wanted = wanted.without_lease();
+        }
+        let reach = u64::try_from(options.since()?.unwrap_or_default().as_millis()).unwrap_or(now);
+        let bookmark = resumed.unwrap_or_else(|| Bookmark::new(now.saturating_sub(reach)));
+        Ok(Self { subscription: api.agent.subscribe(topic, wanted)?, bookmark, is_inexact })
+    }
+
+    /// The next event that the client lacks, or `None` once the node is gone. Cancel-safe.
+    pub(super) async fn next(&mut self) -> Option<Event> {
+        loop {
+            let event = self.subscription.next().await?;
+            if self.bookmark.advance(&event, now_ms()) {
+                return Some(event);
+            }
+        }
+    }
+
+    /// The id of the last event, after which the client can resume.
+    pub(super) fn id(&self) -> String {
+        self.bookmark.to_string()
+    }
+}
+
+/// A stream of a topic's server-sent events.
+struct TopicStream {
+    reader: TopicReader,
     is_json: bool,
     _permit: OwnedSemaphorePermit,
 }
@@ -125,49 +179,39 @@ struct TopicStream {
 /// last event on.
 pub(super) async fn topic(
     State(api): State<Api>,
+    client: Result<Identified, Problem>,
     headers: HeaderMap,
     topic: Result<Path<String>, PathRejection>,
     options: Result<Query<SubscribeOptions>, QueryRejection>,
 ) -> Result<Response, Problem> {
-    let (Path(topic), Query(options), now) = (topic?, options?, now_ms());
-    let last_id = headers.get("last-event-id").filter(|id| !id.is_empty());
-    let resumed = last_id.and_then(|id| Bookmark::parse(id.to_str().ok()?));
-    let is_inexact = last_id.is_some() && !resumed.as_ref().is_some_and(|it| it.is_exact(now));
-    let wanted = resumed.iter().fold(options.wanted()?, |wanted, it| it.resume(wanted, now));
-    let reach = u64::try_from(options.since()?.unwrap_or_default().as_millis()).unwrap_or(now);
-    let bookmark = resumed.unwrap_or_else(|| Bookmark::new(now.saturating_sub(reach)));
+    let (Path(topic), Query(options)) = (topic?, options?);
+    let last_id = headers.get("last-event-id").map(|id| String::from_utf8_lossy(id.as_bytes()));
+    let reader = TopicReader::begin(&api, &topic, &options, last_id.as_deref(), client.ok())?;
     let first = [
-        is_inexact.then(|| SseEvent::of_kind("missed", "some messages")),
+        reader.is_inexact.then(|| SseEvent::of_kind("missed", &Missed::unknown().amount)),
         // A client that is cut off before its first message continues from here.
-        Some(SseEvent::empty().with_id(&bookmark.to_string())),
+        Some(SseEvent::empty().with_id(&reader.id())),
     ];
-    let state = TopicStream {
-        subscription: api.agent.subscribe(&topic, wanted)?,
-        bookmark,
-        is_json: options.json,
-        _permit: stream_permit(&api.streams)?,
-    };
+    let state =
+        TopicStream { reader, is_json: options.json, _permit: stream_permit(&api.streams)? };
     let frames = stream::unfold(state, async |mut state| {
-        let event = state.subscription.next().await?;
+        let event = state.reader.next().await?;
         Some((stream::iter(state.frames(&event).into_iter().flatten()), state))
     });
     Ok(sse::answer(stream::iter(first.into_iter().flatten()).chain(frames.flatten())))
 }
 
 impl TopicStream {
-    fn frames(&mut self, event: &Event) -> [Option<SseEvent>; 2] {
-        if !self.bookmark.advance(event, now_ms()) {
-            return [None, None];
-        }
-        let id = self.bookmark.to_string();
+    fn frames(&self, event: &Event) -> [Option<SseEvent>; 2] {
+        let (id, subscription) = (self.reader.id(), &self.reader.subscription);
         let Event::Message(message) = event else {
-            let Some(Missed { amount, details }) = Missed::of(event, &self.subscription) else {
+            let Some(Missed { amount, details }) = Missed::of(event, subscription) else {
                 return [None, None];
             };
             let loss = self.is_json.then(|| SseEvent::of_kind("loss", &details.to_string()));
             return [Some(SseEvent::of_kind("missed", &amount).with_id(&id)), loss];
         };
-        let topic = self.is_json.then(|| self.subscription.topic_of(&message.stream)).flatten();
+        let topic = self.is_json.then(|| subscription.topic_of(&message.stream)).flatten();
         let frame = match std::str::from_utf8(&message.payload) {
             _ if self.is_json => SseEvent::message(&as_json(message, topic.as_deref()).to_string()),
             // A carriage return would end the line in a stream of events.
@@ -184,6 +228,7 @@ pub(super) fn as_json(message: &spinglass::Message, topic: Option<&str>) -> Json
     let metadata = json!({
         "topic": topic,
         "from": message.stream.sender.to_string(),
+        "time": PublishTime::of(message),
         "for_all": message.stream.topic.is_for_all(),
         "headers": row_to_json(&message.headers),
     });
@@ -200,6 +245,11 @@ pub(super) struct Missed {
 }
 
 impl Missed {
+    /// A loss of which nothing is known.
+    pub(super) fn unknown() -> Self {
+        Self { amount: "some messages".into(), details: json!({}) }
+    }
+
     /// Describes a gap or a lag that was just read. `None` for other events.
     pub(super) fn of(event: &Event, subscription: &Subscriber) -> Option<Self> {
         let loss = subscription.loss(event)?;

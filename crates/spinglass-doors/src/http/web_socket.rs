@@ -35,8 +35,8 @@ use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Bytes, Message, Utf8Bytes};
 
-use super::auth::Authenticated;
-use super::streams::{Missed, SubscribeOptions, as_json, stream_permit};
+use super::auth::{Authenticated, Identified};
+use super::streams::{Missed, SubscribeOptions, TopicReader, as_json, stream_permit};
 use super::{Api, Problem};
 
 /// The most bytes in a message that a client publishes.
@@ -65,6 +65,7 @@ const TIMEOUTS: Timeouts =
 pub(super) async fn web_socket(
     State(api): State<Api>,
     client: Result<Authenticated, Problem>,
+    identified: Result<Identified, Problem>,
     topic: Result<Path<String>, PathRejection>,
     options: Result<Query<SubscribeOptions>, QueryRejection>,
     mut request: Request,
@@ -75,11 +76,11 @@ pub(super) async fn web_socket(
     })?;
     let (Path(topic), Query(options)) = (topic?, options?);
     topics::check_name(&topic)?;
-    let mut subscription = api.agent.subscribe(&topic, options.wanted()?)?;
+    let mut reader = TopicReader::begin(&api, &topic, &options, None, identified.ok())?;
     let mut publisher =
         client.and_then(|Authenticated(caller)| Ok(api.agent.publisher(&caller, &topic)?));
     if let Ok(publisher) = &mut publisher {
-        subscription.suppress_echo(publisher);
+        reader.subscription.suppress_echo(publisher);
     }
     let permit = stream_permit(&api.streams)?;
     let form = if options.json { Form::Json(topic) } else { Form::Plain };
@@ -91,10 +92,15 @@ pub(super) async fn web_socket(
             .max_frame_size(Some(MESSAGE_BYTES_MAX));
         let io = TokioIo::new(upgraded);
         let socket = WebSocketStream::from_raw_socket(io, Role::Server, Some(config)).await;
-        let events = stream::unfold(subscription, async |mut subscription| {
-            let event = subscription.next().await?;
-            Some(((Missed::of(&event, &subscription), event), subscription))
+        let first = reader.is_inexact.then(|| Update::Missed(Missed::unknown()));
+        let events = stream::unfold(reader, async |mut reader| {
+            let update = match reader.next().await? {
+                Event::Message(message) => Some(Update::Message { message, id: reader.id() }),
+                event => Missed::of(&event, &reader.subscription).map(Update::Missed),
+            };
+            Some((stream::iter(update), reader))
         });
+        let events = stream::iter(first).chain(events.flatten());
         let shared = Shared::new(TIMEOUTS);
         serve_connection(socket, (events.boxed(), form), publisher, &shared).await;
         drop(permit);
@@ -108,8 +114,15 @@ pub(super) async fn web_socket(
     Ok((StatusCode::SWITCHING_PROTOCOLS, headers).into_response())
 }
 
-/// An event, with the loss that it reports.
-type Update = (Option<Missed>, Event);
+/// The content of a frame for the client.
+enum Update {
+    /// The client can resume after `id`.
+    Message {
+        message: spinglass::Message,
+        id: String,
+    },
+    Missed(Missed),
+}
 
 /// The format in which a topic's messages are sent to a WebSocket client.
 #[derive(Debug)]
@@ -122,26 +135,31 @@ enum Form {
 }
 
 impl Form {
-    fn encode(&self, (missed, event): &Update) -> Option<Message> {
-        let Event::Message(message) = event else {
-            let Missed { amount: missed, details } = missed.as_ref()?;
-            return Some(match self {
-                Self::Plain => Message::Ping(Bytes::from(format!("missed {missed}"))),
-                // The object has the fields that all messages have, for programs that rely on them.
-                Self::Json(topic) => Message::text(
-                    json!({
-                        "topic": topic, "from": "", "for_all": false, "headers": {},
-                        "missed": missed, "loss": details,
-                    })
-                    .to_string(),
-                ),
-            });
-        };
-        Some(match (self, std::str::from_utf8(&message.payload)) {
-            (Self::Json(topic), _) => Message::text(as_json(message, Some(topic)).to_string()),
-            (Self::Plain, Ok(text)) => Message::text(text),
-            (Self::Plain, Err(_)) => Message::binary(message.payload.clone()),
-        })
+    fn encode(&self, update: Update) -> Message {
+        match (self, update) {
+            (Self::Plain, Update::Missed(missed)) => {
+                Message::Ping(Bytes::from(format!("missed {}", missed.amount)))
+            }
+            // The object has the fields that all messages have, for programs that rely on them.
+            (Self::Json(topic), Update::Missed(Missed { amount, details })) => Message::text(
+                json!({
+                    "topic": topic, "from": "", "for_all": false, "headers": {},
+                    "missed": amount, "loss": details,
+                })
+                .to_string(),
+            ),
+            (Self::Json(topic), Update::Message { message, id }) => {
+                let mut object = as_json(&message, Some(topic));
+                object["id"] = id.into();
+                Message::text(object.to_string())
+            }
+            (Self::Plain, Update::Message { message, .. }) => {
+                match std::str::from_utf8(&message.payload) {
+                    Ok(text) => Message::text(text),
+                    Err(_) => Message::binary(message.payload),
+                }
+            }
+        }
     }
 }
 
@@ -208,18 +226,16 @@ where
     loop {
         let frame = tokio::select! {
             event = events.next() => match event {
-                Some(event) => form.encode(&event),
+                Some(event) => form.encode(event),
                 None => return Some(Closing(CloseCode::Away, "the agent leaves".into())),
             },
-            _ = pings.tick() => Some(Message::Ping(Bytes::new())),
+            _ = pings.tick() => Message::Ping(Bytes::new()),
         };
         // Frames that wait share a write. The sink writes by itself when its buffer is full.
         let has_more = events.as_mut().peek().now_or_never().flatten().is_some();
         let write = async {
-            if let Some(frame) = frame {
-                shared.unanswered_bytes.fetch_add(frame.len(), Ordering::Relaxed);
-                sink.feed(frame).await?;
-            }
+            shared.unanswered_bytes.fetch_add(frame.len(), Ordering::Relaxed);
+            sink.feed(frame).await?;
             if has_more { Ok(()) } else { sink.flush().await }
         };
         match timeout(shared.timeouts.silence_max, write).await {

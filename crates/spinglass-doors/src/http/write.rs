@@ -10,7 +10,7 @@ use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode};
 use serde::Deserialize;
 use serde_json::{Map, Value as Json_};
-use spinglass::{Draft, Keep, NewFunction};
+use spinglass::{Draft, Durability, Keep, NewFunction};
 use spinglass_agent::json::of_json;
 
 use super::auth::Authenticated;
@@ -81,6 +81,8 @@ pub(super) struct PublishOptions {
     keep: Option<usize>,
     #[serde(default)]
     for_all: bool,
+    #[serde(default)]
+    lossy: bool,
 }
 
 /// Builds a message from the request body, taking its headers from the JSON object in the
@@ -108,9 +110,11 @@ pub(super) async fn publish(
     given: HeaderMap,
     message: Result<Bytes, BytesRejection>,
 ) -> Result<StatusCode, Problem> {
-    let (Path(topic), Query(PublishOptions { keep, for_all })) = (topic?, published?);
+    let (Path(topic), Query(PublishOptions { keep, for_all, lossy })) = (topic?, published?);
     let draft = draft(message?, &given)?;
     let publisher = api.agent.publisher(&caller, &topic)?;
-    publisher.keep(keep.map(Keep::Last)).for_all(for_all).publish(draft).await?;
+    let publisher = publisher.keep(keep.map(Keep::Last)).for_all(for_all).lossy(lossy);
+    publisher.publish(draft).await?;
+    publisher.confirm(Durability::Written).await?;
     Ok(StatusCode::ACCEPTED)
 }

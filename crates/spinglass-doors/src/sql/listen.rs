@@ -12,7 +12,7 @@ use super::error::PgError;
 /// Maximum number of topics that a session listens to.
 pub(super) const TOPICS_MAX: usize = 64;
 /// Maximum number of notifications that wait for a client. More wait in the subscription's own
-/// queue, which drops what does not fit, and reports it.
+/// queue, and then in their publishers' histories.
 pub(super) const WAITING_MAX: usize = 256;
 
 /// An asynchronous notification for a client that has run `LISTEN`.

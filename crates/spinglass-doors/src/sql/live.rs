@@ -10,6 +10,7 @@
 //! | `topics` | each topic it has met, and what has passed on it |
 //! | `summaries` | each summary function in force on its path |
 //! | `events` | each recent event about a member |
+//! | `message_history`, `lag` | the agent's history, and each subscription that is behind in it |
 //! | `kv`, `locks`, `ordered` | see `fleet_tables` |
 //!
 //! Rows of the live table have no schema, but SQL tables have one: the columns are all attributes
@@ -17,6 +18,7 @@
 //! attribute has a column of its own for it: see `engine`.
 
 pub(super) mod items;
+mod lag;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
@@ -73,6 +75,8 @@ pub(super) enum Source {
     Topics,
     Summaries,
     Events,
+    MessageHistory,
+    Lag,
     FleetTable(FleetTable),
 }
 
@@ -331,6 +335,15 @@ impl Live {
                 let rows = topics.into_iter().map(topic_row).collect();
                 Ok(Found { rows, ..Found::default() })
             }
+            Source::MessageHistory => {
+                let history = self.wait(self.agent.lag()).map_err(|error| error.to_string())?;
+                Ok(Found { rows: vec![lag::history_row(history)], ..Found::default() })
+            }
+            Source::Lag => {
+                let history = self.wait(self.agent.lag()).map_err(|error| error.to_string())?;
+                let rows = history.readers.into_iter().map(lag::reader_row).collect();
+                Ok(Found { rows, ..Found::default() })
+            }
             Source::Summaries => {
                 let rows = self.wait(summaries(&self.agent)).map_err(|error| error.to_string())?;
                 Ok(Found { rows, ..Found::default() })
@@ -439,6 +452,8 @@ impl Known {
                 let counts = TOPIC_COUNTS.into_iter().map(|(name, _)| (name, Holds::Int));
                 fixed.into_iter().chain(counts).map(|(name, holds)| (name.into(), holds)).collect()
             }),
+            shape("message_history", Source::MessageHistory, lag::history_columns()),
+            shape("lag", Source::Lag, lag::reader_columns()),
             shape("summaries", Source::Summaries, {
                 let mut columns = texts(&["zone", "name", "since", "sql"]);
                 columns.push(("steps_per_row".into(), Holds::Int));

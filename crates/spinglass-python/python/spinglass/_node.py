@@ -24,8 +24,6 @@ from ._topic import Topic, warn_if_nats_subject
 File: TypeAlias = str | os.PathLike[str]
 
 _FLUSH_SECONDS = 5.0
-# The store's handover takes up to 20 seconds before the flush.
-_CLOSE_SECONDS = 30.0
 
 
 class Node(Resource[M]):
@@ -119,7 +117,8 @@ class Node(Resource[M]):
         self._context.is_closed = True
         leaving = self._native.leave(_FLUSH_SECONDS)
         try:
-            await mode.wait(leaving, _CLOSE_SECONDS)
+            # This lasts for as long as subscribers that are behind keep reading.
+            await mode.wait(leaving)
         finally:
             _open_nodes.discard(self)
             self._native.stop()

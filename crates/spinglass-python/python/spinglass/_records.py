@@ -1,7 +1,7 @@
 """The plain data that operations return. Fields are in the order of the native module's tuples."""
 
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Any, Literal, TypeAlias, TypeVar
 
 from ._errors import Error
@@ -25,7 +25,8 @@ class Message(Decodable):
     """A published message. `sender` is a node's id.
 
     `missed` counts the messages lost, from any sender, since the subscription's previous message.
-    A `Loss` of unknown size counts as its packets.
+    A `Loss` of unknown size counts as its packets. `time` is when it was published, in seconds since
+    1970 by its sender's clock.
     """
 
     payload: bytes
@@ -33,6 +34,7 @@ class Message(Decodable):
     topic: str
     sender: str
     missed: int
+    time: float | None = field(default=None, compare=False)
 
 
 @dataclass

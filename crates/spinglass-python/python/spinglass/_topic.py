@@ -58,6 +58,10 @@ class Topic(Handle[M]):
         """Return whether another node is known to subscribe."""
         return await self._wait(self._native.has_subscribers())
 
+    def set_lossy(self, lossy: bool = True) -> None:
+        """Give subscribers gaps where this node would have to wait for them or for its disk."""
+        self._native.set_lossy(lossy)
+
     def keep(self, last: int) -> None:
         """From now on, retain this node's last messages for `subscribe(replay=True)`."""
         if last < 0:

@@ -44,6 +44,8 @@ const WAITING_BYTES_MAX: usize = 512 << 20;
 pub async fn run(setup: &Setup, builder: Builder, orders: &mut Orders) -> Result<()> {
     let node = start(setup, builder).await?;
     let group = node.group(TOPIC);
+    // In the paper's experiments, a perturbed member never slows the sender down.
+    group.set_lossy(!setup.usual);
     if let Some(share) = setup.ratings.get(setup.index % setup.ratings.len().max(1)) {
         group.set_share(Rating::new(*share)?);
     }

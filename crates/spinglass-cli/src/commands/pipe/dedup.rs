@@ -134,7 +134,8 @@ mod tests {
     fn message(from: &str, first: u64) -> Delivery {
         let (topic, from) = ("news".into(), from.into());
         let (for_all, bytes, headers) = (false, 0, Map::new());
-        let what = DeliveryKind::Message { topic, from, first, for_all, bytes, headers };
+        let what =
+            DeliveryKind::Message { topic, from, first, for_all, time: None, bytes, headers };
         Delivery { what, incarnation: 1, payload: Bytes::new() }
     }
 

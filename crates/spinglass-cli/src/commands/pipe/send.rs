@@ -55,6 +55,9 @@ pub(crate) struct Send {
     /// Deliver to every subscriber, even those that sample the topic with `recv --rating`
     #[arg(long, help_heading = heading::DELIVERY)]
     for_all: bool,
+    /// Never wait for slow subscribers or the disk; they get gaps once the history is full
+    #[arg(long, conflicts_with = "ordered", help_heading = heading::DELIVERY)]
+    lossy: bool,
     /// Add this header to each message, for `recv --where`; the value is a boolean, a number or
     /// text; may be repeated
     #[arg(long, value_name = "NAME=VALUE", value_parser = assignment)]
@@ -209,6 +212,7 @@ impl Send {
         Publication::new(&self.topic, self.for_all, headers, keep)
             .with_confirmations()
             .with_outcomes(self.wait)
+            .with_lossy(self.lossy)
     }
 }
 
@@ -376,6 +380,7 @@ impl Sending<'_> {
         let named = node.group(topic);
         let group = if *for_all { named.for_all() } else { named };
         group.may_publish().with_context(|| format!("cannot send to {topic:?}"))?;
+        group.set_lossy(self.options.lossy);
         group.keep(keep_latest.map_or(Keep::Last(*keep), Keep::Latest));
         let (since, patience) = (Instant::now(), Duration::from_secs(*patience));
         // The only member that it has met may leave again.
@@ -428,7 +433,7 @@ impl Sending<'_> {
         if self.options.wait {
             self.jobs.add_difference(Jobs::default(), group.wait_for_jobs().await?.into());
         }
-        node.close_within(CLOSE_TIMEOUT).await?;
+        node.leave_after_readers(CLOSE_TIMEOUT).await?;
         let remedy = match seeks_agent {
             true => "no agent runs on this machine, and no other member was found: start the agent",
             false => "no other member has answered: check the seeds, the key and the network",

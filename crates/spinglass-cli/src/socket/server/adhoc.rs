@@ -117,6 +117,7 @@ fn delivery(event: Event) -> Delivery {
                 from,
                 first: sequence.into(),
                 for_all,
+                time: None,
                 bytes: payload.len(),
                 headers,
             };

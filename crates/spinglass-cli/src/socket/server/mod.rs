@@ -258,7 +258,7 @@ async fn serve(
             return alarm.map_or(After::Nothing, |alarm| After::Alarm(alarm, Box::new(stream)));
         }
         if let Ok(Request::Events { kinds }) = request {
-            return match (streams.permit(), EventSource::new(node, kinds, false).await) {
+            return match (streams.permit(), EventSource::new(node, kinds, false, |_| None).await) {
                 (Some(permit), Ok(source)) => After::Events(source, permit, Box::new(stream)),
                 _ => After::Nothing,
             };
@@ -293,7 +293,7 @@ async fn send_events(mut source: EventSource, mut client: BufReader<UnixStream>)
     loop {
         reply(&mut client, &Answer::Machine(source.own())).await?;
         let event = tokio::select! {
-            event = source.next() => event,
+            event = source.next(true) => event,
             _ = client.read_u8() => None,
         };
         let Some(event) = event else { return Ok(()) };
@@ -380,6 +380,7 @@ async fn answer(
         Request::Place => Answer::Place(streams.agent_info(node, datagram).await?),
         Request::Store(request) => store::answer(agent, request).await?,
         Request::WriteItems { writes } => items::write(agent, writes).await?,
+        Request::Lag => Answer::Lag(agent.lag().await?),
         Request::Queues => Answer::Queues(spinglass_agent::internal::queues(agent).await?),
         Request::Groups => Answer::Groups(agent.ordered_groups()?),
         Request::Services(request) => service::answer(agent, request).await?,

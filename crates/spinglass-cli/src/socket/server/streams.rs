@@ -10,8 +10,8 @@
 //!
 //! [`delivery_codec`] has a shorter form for consecutive messages of one stream.
 //!
-//! A slow reader gets `lagged` events for what it missed, like any subscriber; a writer that is
-//! faster than the agent's pace waits.
+//! A slow reader falls behind in the publishers' histories, like any subscriber; a writer that is
+//! faster than the agent waits.
 
 use std::pin::pin;
 use std::sync::Arc;
@@ -21,7 +21,7 @@ use anyhow::{Context as _, Result, ensure};
 use bytes::Bytes;
 use futures_util::future::{Fuse, FusedFuture as _, FutureExt as _, maybe_done};
 use serde::{Deserialize, Serialize};
-use spinglass::{Draft, Group, Keep, MESSAGE_BYTES_MAX, Node, Row};
+use spinglass::{Draft, Durability, Group, Keep, MESSAGE_BYTES_MAX, Node, Row};
 use spinglass_agent::internal::with_own_jobs;
 use spinglass_agent::topics::Publisher;
 use spinglass_agent::{Agent, Caller, Error, ErrorKind};
@@ -42,9 +42,8 @@ use crate::socket::protocol::{AgentInfo, Answer, Hex, Request};
 pub(crate) const STREAMS_MAX: usize = 128;
 /// Maximum number of messages that the agent accepts before it acknowledges them.
 pub(crate) const UNACKNOWLEDGED_MAX: u64 = 64;
-/// How long a finished publish stream waits for the agent's send backlog to shrink before it stops
-/// waiting for the flush.
-const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
+/// How often a stream that waits for its jobs checks that its client is still there.
+const PROBE_INTERVAL: Duration = Duration::from_secs(5);
 /// How long a stopping agent may take from closing its node to its exit.
 const EXIT_TIMEOUT: Duration = Duration::from_secs(30);
 /// The buffer size in bytes for reading or writing a message stream on the agent's socket, enough
@@ -71,6 +70,9 @@ pub(crate) struct Publication {
     /// Whether the client wants the outcomes of its jobs after [`Answer::Done`].
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     waits: bool,
+    /// Whether subscribers get gaps where the agent would have to wait for them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    lossy: bool,
 }
 
 /// Selects which of a topic's messages are retained for later subscribers.
@@ -98,7 +100,15 @@ impl Publication {
         let mut row = Vec::new();
         headers.encode(&mut row);
         let headers = (!headers.is_empty()).then(|| Hex::of(&row));
-        Self { topic: topic.into(), for_all, headers, keep, confirms: false, waits: false }
+        Self {
+            topic: topic.into(),
+            for_all,
+            headers,
+            keep,
+            confirms: false,
+            waits: false,
+            lossy: false,
+        }
     }
 
     /// Asks the agent to confirm which messages it has sent to the network.
@@ -111,6 +121,10 @@ impl Publication {
         Self { waits, ..self }
     }
 
+    pub(crate) fn with_lossy(self, lossy: bool) -> Self {
+        Self { lossy, ..self }
+    }
+
     /// Validates the headers and creates a publisher for the topic. Returns the publisher and the
     /// headers to attach to each message.
     fn begin(&self, agent: &Agent) -> Result<(Publisher, Row)> {
@@ -120,7 +134,7 @@ impl Publication {
             headers = Row::decode(&mut bytes.as_slice()).ok().context("invalid headers")?;
         }
         Draft { headers: headers.clone(), payload: Bytes::new() }.check()?;
-        let publisher = agent.publisher(&Caller::owner(), &self.topic)?;
+        let publisher = agent.publisher(&Caller::owner(), &self.topic)?.lossy(self.lossy);
         Ok((publisher.keep(self.keep.map(Keep::from)).for_all(self.for_all), headers))
     }
 }
@@ -224,7 +238,7 @@ async fn send_outcomes(connection: &mut BufReader<UnixStream>, topic: &Group) ->
     let mut outcomes = pin!(topic.wait_for_jobs());
     loop {
         reply(connection, &Answer::Begun).await?;
-        if let Ok(counts) = tokio::time::timeout(FLUSH_TIMEOUT, &mut outcomes).await {
+        if let Ok(counts) = tokio::time::timeout(PROBE_INTERVAL, &mut outcomes).await {
             return reply(connection, &Answer::Jobs(counts?.into())).await;
         }
     }
@@ -274,7 +288,9 @@ pub(crate) async fn accept_messages<F: Future<Output = Result<()>>>(
 ) -> Result<()> {
     let mut connection = BufReader::with_capacity(BATCH_BYTES, connection);
     let (mut taken, mut acknowledged) = (0_u64, 0);
-    let flush = |count| async move { flushing?.flush().await.ok().map(|()| count) }.fuse();
+    let flush = |count| {
+        async move { flushing?.confirm(Durability::Written).await.ok().map(|()| count) }.fuse()
+    };
     let (mut pending, mut requested) = (pin!(Fuse::terminated()), 0);
     if flushing.is_some() {
         reply(connection.get_mut(), &Answer::Flushed(0)).await?;
@@ -335,8 +351,8 @@ async fn read_message(input: &mut BufReader<impl AsyncRead + Unpin>) -> Result<O
     Ok(Some(payload.into()))
 }
 
-/// Publishes the messages from `connection` through `publisher`, then waits until they are sent or
-/// the backlog stops shrinking.
+/// Publishes the messages from `connection` through `publisher`, then waits until they are sent
+/// and synced.
 async fn publish(
     connection: &mut BufReader<UnixStream>,
     publisher: &Publisher,
@@ -348,21 +364,12 @@ async fn publish(
         Ok(publisher.publish(draft(payload)).await?)
     })
     .await?;
-    let mut backlog = publisher.backlog_bytes();
-    loop {
-        match tokio::time::timeout(FLUSH_TIMEOUT, publisher.flush()).await {
-            Ok(Err(closed)) if confirms => {
-                // The agent stops with unsent messages. Its exit makes the client report them.
-                tokio::time::sleep(EXIT_TIMEOUT).await;
-                return Err(closed.into());
-            }
-            Ok(_) => return Ok(()),
-            Err(_) if publisher.backlog_bytes() < backlog => backlog = publisher.backlog_bytes(),
-            // Others publish faster than the agent's pace, so the flush may never end. The node
-            // sends the messages all the same.
-            Err(_) => return Ok(()),
-        }
+    let confirmed = publisher.confirm(Durability::Synced).await;
+    if confirms && confirmed.as_ref().is_err_and(|error| error.kind() == ErrorKind::Closed) {
+        // The agent stops with unsent messages. Its exit makes the client report them.
+        tokio::time::sleep(EXIT_TIMEOUT).await;
     }
+    Ok(confirmed?)
 }
 
 #[cfg(test)]

@@ -192,7 +192,9 @@ impl Session {
                 Change::Listen(_) => {}
                 Change::Unlisten(topic) => self.unlisten(topic.as_deref()),
                 Change::Notify { topic, payload } => {
-                    agent.publisher(&self.caller, &topic)?.publish(payload).await?;
+                    let publisher = agent.publisher(&self.caller, &topic)?;
+                    publisher.publish(payload).await?;
+                    publisher.confirm(spinglass::Durability::Written).await?;
                 }
             }
         }

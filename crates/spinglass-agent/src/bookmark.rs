@@ -1,10 +1,10 @@
-//! The id of a topic's server-sent event, from which a stream resumes at any agent.
+//! The position from which a stream of a topic, or a handler, resumes at any agent.
 //!
 //! It names a time, and the last message of each stream since then. If those are too many, the time
 //! advances past the oldest, whose older siblings may still be missing: the id is then inexact.
 
 use std::fmt;
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::Duration;
 
 use spinglass::internal::{StreamPosition, stream_key};
 use spinglass::{Event, Wanted};
@@ -12,7 +12,7 @@ use spinglass::{Event, Wanted};
 /// Maximum number of streams in an id, which then has about 800 characters.
 const STREAMS_MAX: usize = 24;
 /// The default age of a history, in milliseconds. Nothing older is missed by forgetting it.
-const HISTORY_MS: u64 = 15 * 60 * 1000;
+const HISTORY_MS: u64 = 24 * 60 * 60 * 1000;
 /// The difference between two agents' clocks up to which an id is accepted.
 const CLOCK_ERROR_MS: u64 = 10_000;
 /// A history is read from a little earlier than asked, so the time passes a forgotten stream's last
@@ -21,8 +21,9 @@ const MARGIN_MS: u64 = 250;
 const EXACT: &str = "t";
 const INEXACT: &str = "u";
 
+/// A reader's position in a topic or a pattern.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct Bookmark {
+pub struct Bookmark {
     /// Messages published before this time are not wanted. Times are Unix milliseconds.
     since: u64,
     is_exact: bool,
@@ -42,16 +43,22 @@ struct Mark {
     at: u64,
 }
 
-pub(super) fn now_ms() -> u64 {
-    SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |it| it.as_millis() as u64)
+/// The time in Unix milliseconds.
+#[must_use]
+pub fn now_ms() -> u64 {
+    spinglass::env::unix_time().as_millis() as u64
 }
 
 impl Bookmark {
-    pub(super) const fn new(since: u64) -> Self {
+    /// The position before all messages that were published from `since` on.
+    #[must_use]
+    pub const fn new(since: u64) -> Self {
         Self { since, is_exact: true, marks: Vec::new(), repeats: Vec::new() }
     }
 
-    pub(super) fn parse(id: &str) -> Option<Self> {
+    /// Reads the text that a bookmark displays as.
+    #[must_use]
+    pub fn parse(id: &str) -> Option<Self> {
         let number = |text: &str| u64::from_str_radix(text, 16).ok();
         let mut parts = id.split('.');
         let (kind, since) = (parts.next()?, number(parts.next()?)?);
@@ -68,18 +75,20 @@ impl Bookmark {
     }
 
     /// Whether nothing is missed by resuming here. An id from the future is no agent's.
-    pub(super) const fn is_exact(&self, now: u64) -> bool {
+    #[must_use]
+    pub const fn is_exact(&self, now: u64) -> bool {
         self.is_exact && self.since <= now.saturating_add(CLOCK_ERROR_MS)
     }
 
     /// Makes a subscription begin here.
-    pub(super) fn resume(&self, wanted: Wanted, now: u64) -> Wanted {
+    #[must_use]
+    pub fn resume(&self, wanted: Wanted, now: u64) -> Wanted {
         let positions = self.marks.iter().map(|mark| (mark.key, mark.position)).collect();
         wanted.since(Duration::from_millis(now.saturating_sub(self.since))).after(positions)
     }
 
     /// Moves past an event. Returns whether the client lacks it.
-    pub(super) fn advance(&mut self, event: &Event, now: u64) -> bool {
+    pub fn advance(&mut self, event: &Event, now: u64) -> bool {
         let (stream, first, last, count) = match event {
             Event::Message(message) => (&message.stream, message.first.0, message.last.0, 1_u64),
             Event::Gap(gap) => {
