@@ -106,13 +106,15 @@ scenarios! {
         a_flag_overrides_the_images_environment
         the_remote_api_needs_the_token_for_every_request
     }
-    messages ["curl", "nft"] {
+    messages ["curl", "nft", "psql"] {
         each_reader_gets_the_latest_value_of_each_key
         a_short_lived_sender_reaches_a_new_reader_after_many_departures
         send_works_without_an_agent_only_where_none_has_run
         handlers_get_each_message_in_their_format
         a_once_handler_runs_after_the_program_was_replaced
         a_handler_learns_of_a_gap
+        a_handler_resumes_after_a_restart
+        lag_shows_a_paused_reader_which_loses_nothing
         a_new_agent_reports_all_machines_as_joining
         a_busy_send_continues_after_a_clean_restart
         a_busy_send_reports_what_a_crashed_agent_may_have_lost

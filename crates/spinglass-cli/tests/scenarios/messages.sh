@@ -89,6 +89,37 @@ test_a_handler_learns_of_a_gap() {
     matches 'topic:t has lost messages' alarms
 }
 
+test_a_handler_resumes_after_a_restart() {
+    # shellcheck disable=SC2016
+    handler() { agent b --seeds 127.0.0.1 --data-dir b --on 'topic:t=echo $(cat) >>got'; }
+    agent a
+    handler
+    fleet_has 2
+    send t first
+    eventually prints first cat got
+    eventually grep -q '"t\.[0-9a-f]*\.' b/state.handlers
+    stop b
+    send t second
+    handler
+    send t third
+    eventually prints 'first second third' xargs -a got
+}
+
+test_lag_shows_a_paused_reader_which_loses_nothing() {
+    pair
+    job reader spinglass recv --socket b.sock --json --count 101 t
+    eventually matches '"topic":"t"' curl -sS "http://127.0.0.1:${http[b]}/v1/topics"
+    send t first
+    eventually matches '"time":"20.*Z"' cat reader.log
+    signal reader STOP
+    for _ in $(seq 100); do printf '%01000000d\n' 0; done | send t
+    eventually matches '^ *b +t +[0-9]+ ' spinglass lag
+    matches '^b$' psql -h 127.0.0.1 -p 7754 -Atc 'SELECT name FROM lag'
+    signal reader CONT
+    finish reader
+    prints 101 grep -c '"event":"message"' reader.log
+}
+
 test_a_new_agent_reports_all_machines_as_joining() {
     agent a
     for name in b c d; do agent $name --seeds 127.0.0.1; done
