@@ -124,7 +124,8 @@ def test_the_agent_shows_the_loss_of_a_program() -> None:
         agent.line()
         with spinglass.open(seeds=[]) as node, node.topic("flood").subscribe() as flood:
             lines = ("x" * 100_000 + "\n") * 1_500
-            subprocess.run([PROGRAM, "send", "--lossy", "flood"], input=lines, text=True, check=True)
+            send = [PROGRAM, "send", "--lossy", "flood"]
+            subprocess.run(send, input=lines, text=True, check=True)
             next(message for message in flood if message.missed)
             wait(lambda: "a program on this machine reports" in alarms())
 

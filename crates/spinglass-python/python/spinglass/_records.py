@@ -25,8 +25,8 @@ class Message(Decodable):
     """A published message. `sender` is a node's id.
 
     `missed` counts the messages lost, from any sender, since the subscription's previous message.
-    A `Loss` of unknown size counts as its packets. `time` is when it was published, in seconds since
-    1970 by its sender's clock.
+    A `Loss` of unknown size counts as its packets. `time` is when it was published, in seconds
+    since 1970 by its sender's clock.
     """
 
     payload: bytes
