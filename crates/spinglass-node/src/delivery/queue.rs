@@ -207,7 +207,9 @@ impl Queue {
                 let _ = link.reads.send(Read { queue, publisher, activity });
             }
         }
-        reader.into_iter().for_each(Waker::wake);
+        if let Some(reader) = reader {
+            reader.wake();
+        }
         Some(result)
     }
 
@@ -385,7 +387,9 @@ impl Queue {
         let reader = state.reader.take();
         drop(state);
         self.changed.notify_waiters();
-        reader.into_iter().for_each(Waker::wake);
+        if let Some(reader) = reader {
+            reader.wake();
+        }
     }
 
     /// Closes the queue, and frees its events.
@@ -448,7 +452,11 @@ impl Stages<'_> {
             && gap.is_recoverable
         {
             is_bounded = self.is_lossless;
-            link.get().filter(|_| wanted.has(event)).into_iter().for_each(|it| it.0.report(*gap));
+            if let Some(link) = link.get()
+                && wanted.has(event)
+            {
+                link.0.report(*gap);
+            }
         }
         let (events, bytes) =
             (limits.events.saturating_mul(times), limits.bytes.saturating_mul(times));

@@ -248,7 +248,9 @@ impl History {
                 report_damage(end, &mut bodies);
             }
             end = body.end + 1;
-            bodies.extend((content[body.clone()] != [SETTLED]).then(|| content.slice(body)));
+            if content[body.clone()] != [SETTLED] {
+                bodies.push(content.slice(body));
+            }
         }
         if end < content.len() {
             report_damage(end, &mut bodies);

@@ -190,7 +190,9 @@ impl Writer<'_> {
             for (first, end) in ends {
                 log.segments.entry(first).and_modify(|segment| segment.on_written(end));
             }
-            free.into_iter().for_each(|free| log.set_free_bytes(free));
+            if let Some(free) = free {
+                log.set_free_bytes(free);
+            }
             // Records that were appended meanwhile get a time of their own.
             (schedule.written, schedule.write_at) = (appends, None);
             schedule.sync_at.get_or_insert_with(|| now + nanos(SYNC_DELAY));

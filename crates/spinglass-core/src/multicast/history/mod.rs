@@ -339,7 +339,9 @@ impl Multicast {
     }
 
     pub(super) fn on_member_left(&mut self, member: MemberId) {
-        self.history.iter_mut().for_each(|history| history.note_closed(member));
+        if let Some(history) = &mut self.history {
+            history.note_closed(member);
+        }
     }
 
     /// Whether a member has left in an orderly way, or has said that it is about to.

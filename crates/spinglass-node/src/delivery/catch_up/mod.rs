@@ -409,7 +409,9 @@ impl CatchUp {
         let mut emit = |delivery| out(Named { delivery, name: name.clone() }, age);
         match delivery {
             Delivery::One(Event::Gap(gap)) => {
-                position.lose(gap, None).into_iter().for_each(|it| emit(Event::Gap(it).into()));
+                if let Some(lost) = position.lose(gap, None) {
+                    emit(Event::Gap(lost).into());
+                }
             }
             messages => position.pass(messages, position.read_until, &mut emit),
         }

@@ -246,7 +246,9 @@ impl CatchUp {
         let position = self.position_mut(&stream, run.first, Passed::Read(index));
         if !is_continuous {
             let lost = position.lose(gap(stream, position.resume, run.first), run.stamp.number());
-            lost.into_iter().for_each(|gap| emit(Event::Gap(gap).into()));
+            if let Some(gap) = lost {
+                emit(Event::Gap(gap).into());
+            }
         }
         let OpenMessage { mut assembler, index: began, .. } = continued.unwrap_or_default();
         // A client's position stays in force for all messages that start in its packet.
@@ -304,7 +306,9 @@ impl CatchUp {
         pass.open.remove(&source);
         let position = self.position_mut(&stream, span.packets.start, Passed::Read(span.last));
         let lost = position.lose(lost, span.messages.as_ref().map(|numbers| numbers.end));
-        lost.into_iter().for_each(|gap| emit(Event::Gap(gap).into()));
+        if let Some(gap) = lost {
+            emit(Event::Gap(gap).into());
+        }
         position.read_until = position.read_until.max(span.packets.end);
         Ok(())
     }

@@ -186,7 +186,9 @@ impl Hub {
         for Reader { queue, .. } in readers.filter(|it| start == Start::Live || it.start == start) {
             if served.insert(Arc::as_ptr(queue)) {
                 queue.extend_named([Event::Gap(gap)].into_iter(), name.as_ref());
-                self.gaps.extend((!gap.is_recoverable).then_some(gap.stream.topic.plain()));
+                if !gap.is_recoverable {
+                    self.gaps.insert(gap.stream.topic.plain());
+                }
             }
         }
     }
