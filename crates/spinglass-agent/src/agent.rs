@@ -1,14 +1,15 @@
 //! The handle that all front ends share.
 
 use std::fmt;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 
 use spinglass::{Node, Store};
 
 use crate::attributes::UserAttributes;
 use crate::bans::GuardSlot;
-use crate::guard_items::GuardItems;
 use crate::history::Recorder;
+use crate::retained::Retained;
 use crate::services::Registry;
 use crate::{Error, ErrorKind, Result};
 use spinglass_mqtt::Broker;
@@ -27,7 +28,8 @@ pub struct Agent {
     history: Recorder,
     pub(crate) user_attributes: UserAttributes,
     pub(crate) guard: GuardSlot,
-    pub(crate) guard_items: Option<Arc<GuardItems>>,
+    pub(crate) guard_file: Option<Arc<Path>>,
+    pub(crate) retained: Option<Arc<Retained>>,
 }
 
 impl fmt::Debug for Agent {
@@ -49,7 +51,28 @@ impl Agent {
             history,
             user_attributes,
             guard,
-            guard_items: None,
+            guard_file: None,
+            retained: None,
+        }
+    }
+
+    /// Restores the items and retained messages that the agent has published, and keeps new ones,
+    /// in files beside the node's `state`.
+    #[must_use]
+    pub async fn with_files(self, node: &Arc<Node>, state: &Path) -> Self {
+        let beside = |suffix| -> PathBuf { spinglass::env::fs::beside(state, suffix) };
+        if let Err(error) = node.items().keep_in(beside(".items")).await {
+            tracing::error!(%error, "cannot publish the saved items");
+        }
+        let retained = Arc::new(Retained::restore(node, beside(".retained")));
+        Self { guard_file: Some(beside(".guard").into()), retained: Some(retained), ..self }
+    }
+
+    /// Waits until the retained messages are saved, before the agent stops.
+    pub async fn save_retained(&self) {
+        if let Some(retained) = &self.retained {
+            // An alarm has reported the failure.
+            let _ = retained.confirm().await;
         }
     }
 

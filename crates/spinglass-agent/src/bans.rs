@@ -8,7 +8,6 @@ use std::time::UNIX_EPOCH;
 
 use serde::{Deserialize, Serialize};
 
-use crate::guard_items::GuardItems;
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 
 /// The topic on which login guards publish failed logins, under keys of the form `RULE ADDRESS
@@ -114,17 +113,10 @@ impl Drop for GuardHandle {
 }
 
 impl Agent {
-    /// Saves the items that this agent puts on the guard's topics.
-    #[must_use]
-    pub fn with_guard_items(mut self, guard_items: Option<Arc<GuardItems>>) -> Self {
-        self.guard_items = guard_items;
-        self
-    }
-
-    /// The file with this agent's bans, pardons and evidence; `None` if it runs in memory.
+    /// The path after which the guard names its own files; `None` if the agent runs in memory.
     #[must_use]
     pub fn guard_file(&self) -> Option<&Path> {
-        self.guard_items.as_deref().map(GuardItems::path)
+        self.guard_file.as_deref()
     }
 
     /// Lists the active address bans of this machine's guard process, sorted by rule and address.

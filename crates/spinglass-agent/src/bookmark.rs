@@ -11,6 +11,8 @@ use spinglass::{Event, Wanted};
 
 /// Maximum number of streams in an id, which then has about 800 characters.
 const STREAMS_MAX: usize = 24;
+/// The same for a bookmark in a file. Each queued event of a handler has a copy.
+const SAVED_STREAMS_MAX: usize = 1024;
 /// The default age of a history, in milliseconds. Nothing older is missed by forgetting it.
 const HISTORY_MS: u64 = 24 * 60 * 60 * 1000;
 /// The difference between two agents' clocks up to which an id is accepted.
@@ -29,6 +31,7 @@ pub struct Bookmark {
     is_exact: bool,
     /// The most recent stream is last.
     marks: Vec<Mark>,
+    marks_max: usize,
     /// The messages that come again after a resumption: stream, packet and number.
     repeats: Vec<(u64, u64, u64)>,
 }
@@ -53,12 +56,28 @@ impl Bookmark {
     /// The position before all messages that were published from `since` on.
     #[must_use]
     pub const fn new(since: u64) -> Self {
-        Self { since, is_exact: true, marks: Vec::new(), repeats: Vec::new() }
+        Self {
+            since,
+            is_exact: true,
+            marks: Vec::new(),
+            marks_max: STREAMS_MAX,
+            repeats: Vec::new(),
+        }
     }
 
     /// Reads the text that a bookmark displays as.
     #[must_use]
     pub fn parse(id: &str) -> Option<Self> {
+        Self::parse_within(id, STREAMS_MAX)
+    }
+
+    /// Reads a bookmark that is kept in a file, and so has room for more streams than an id.
+    #[must_use]
+    pub fn parse_saved(text: &str) -> Option<Self> {
+        Self::parse_within(text, SAVED_STREAMS_MAX)
+    }
+
+    fn parse_within(id: &str, marks_max: usize) -> Option<Self> {
         let number = |text: &str| u64::from_str_radix(text, 16).ok();
         let mut parts = id.split('.');
         let (kind, since) = (parts.next()?, number(parts.next()?)?);
@@ -68,10 +87,10 @@ impl Bookmark {
             let position = StreamPosition { first, last: first.checked_add(span)? };
             Some(Mark { key, position, count, at: since.checked_add(after)? })
         };
-        let marks: Vec<Mark> = parts.take(STREAMS_MAX + 1).map(mark).collect::<Option<_>>()?;
-        let is_valid = [EXACT, INEXACT].contains(&kind) && marks.len() <= STREAMS_MAX;
+        let marks: Vec<Mark> = parts.take(marks_max + 1).map(mark).collect::<Option<_>>()?;
+        let is_valid = [EXACT, INEXACT].contains(&kind) && marks.len() <= marks_max;
         let repeats = marks.iter().map(|it| (it.key, it.position.first, it.count)).collect();
-        is_valid.then_some(Self { since, is_exact: kind == EXACT, marks, repeats })
+        is_valid.then_some(Self { since, is_exact: kind == EXACT, marks, marks_max, repeats })
     }
 
     /// Whether nothing is missed by resuming here. An id from the future is no agent's.
@@ -110,7 +129,7 @@ impl Bookmark {
             self.marks.remove(index);
         }
         self.marks.push(mark);
-        if self.marks.len() > STREAMS_MAX {
+        if self.marks.len() > self.marks_max {
             let after = self.marks.remove(0).at.saturating_add(MARGIN_MS).min(now);
             (self.since, self.is_exact) = (self.since.max(after), false);
         }
@@ -155,6 +174,15 @@ mod tests {
         let mut resumed = Bookmark::parse(&bookmark.to_string()).unwrap();
         let is_new = [7, 7, 7, 8].map(|packet| resumed.advance(&message(1, packet), 3000));
         assert_eq!(is_new, [false, false, true, true]);
+    }
+
+    #[test]
+    fn a_saved_bookmark_stays_exact_with_hundreds_of_streams() {
+        let mut bookmark = Bookmark::parse_saved(&Bookmark::new(1000).to_string()).unwrap();
+        for topic in 0..=u8::MAX {
+            bookmark.advance(&message(topic, 0), 2000);
+        }
+        assert!(Bookmark::parse_saved(&bookmark.to_string()).unwrap().is_exact(2000));
     }
 
     #[test]

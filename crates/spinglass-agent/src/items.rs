@@ -9,10 +9,10 @@ use spinglass::items::{
 };
 use spinglass::{Draft, Filter, Name, Row};
 
-use crate::guard_items::GuardItems;
+use crate::attributes::unsaved;
 use crate::json::{of_json, row_to_json};
 use crate::types::ValueInfo;
-use crate::{Agent, Caller, Error, Permission, Result};
+use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 
 /// How long an item query waits by default to fetch a topic that the agent does not replicate yet.
 pub const QUERY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -43,24 +43,35 @@ pub enum ItemWrite {
 }
 
 impl Agent {
-    /// Applies a put or a delete. Returns `false` for the deletion of an item that does not exist.
+    /// Applies puts and deletes in order, and saves them together. A refused write does not stop
+    /// the others. Its result is `false` for the deletion of an item that does not exist.
     #[doc(hidden)]
-    pub async fn write_item(&self, caller: &Caller, write: ItemWrite) -> Result<bool> {
-        match write {
-            ItemWrite::Put { topic, key, json, ttl_ms } => {
-                let (value, _) = parse_object(json.as_bytes())?;
-                self.put_item(caller, &topic, &key, value, Duration::from_millis(ttl_ms)).await?;
-                Ok(true)
+    pub async fn write_items(
+        &self,
+        caller: &Caller,
+        writes: Vec<ItemWrite>,
+    ) -> Result<Vec<Result<bool>>> {
+        caller.authorize(Permission::Write)?;
+        let (items, mut results) = (self.items()?, Vec::new());
+        for write in writes {
+            match apply(&items, write).await {
+                Err(error) if error.kind() == ErrorKind::Closed => return Err(error),
+                result => results.push(result),
             }
-            ItemWrite::Delete { topic, key } => self.delete_item(caller, &topic, &key).await,
         }
+        if let Err(reason) = items.confirm().await {
+            for result in results.iter_mut().filter(|result| result.is_ok()) {
+                *result = Err(unsaved(reason.clone()));
+            }
+        }
+        Ok(results)
     }
 
     /// Creates or replaces this agent's item (a replicated record that expires after `ttl`) under
     /// `topic` and `key`.
     ///
     /// # Errors
-    /// It is denied, an argument is invalid, or a limit is reached.
+    /// It is denied, an argument is invalid, a limit is reached, or the disk has failed.
     pub async fn put_item(
         &self,
         caller: &Caller,
@@ -70,10 +81,9 @@ impl Agent {
         ttl: Duration,
     ) -> Result<()> {
         caller.authorize(Permission::Write)?;
-        match &self.guard_items {
-            Some(saved) if GuardItems::covers(topic) => saved.put(topic, key, value, ttl).await,
-            _ => Ok(self.items()?.put(topic, key, value, ttl).await?),
-        }
+        let items = self.items()?;
+        items.put(topic, key, value, ttl).await?;
+        items.confirm().await.map_err(unsaved)
     }
 
     /// Deletes the item that this agent has published under `topic` and `key`. Returns whether the
@@ -83,10 +93,10 @@ impl Agent {
     /// As [`put_item`](Self::put_item).
     pub async fn delete_item(&self, caller: &Caller, topic: &str, key: &str) -> Result<bool> {
         caller.authorize(Permission::Write)?;
-        match &self.guard_items {
-            Some(saved) if GuardItems::covers(topic) => saved.delete(topic, key).await,
-            _ => Ok(self.items()?.delete(topic, key).await?),
-        }
+        let items = self.items()?;
+        let was_held = items.delete(topic, key).await?;
+        items.confirm().await.map_err(unsaved)?;
+        Ok(was_held)
     }
 
     /// Returns the replicated items on `topics` that match `condition`. If a topic must first be
@@ -126,6 +136,17 @@ impl Agent {
 
     fn items(&self) -> Result<Items> {
         Ok(self.node()?.items())
+    }
+}
+
+async fn apply(items: &Items, write: ItemWrite) -> Result<bool> {
+    match write {
+        ItemWrite::Put { topic, key, json, ttl_ms } => {
+            let (value, _) = parse_object(json.as_bytes())?;
+            items.put(&topic, &key, value, Duration::from_millis(ttl_ms)).await?;
+            Ok(true)
+        }
+        ItemWrite::Delete { topic, key } => Ok(items.delete(&topic, &key).await?),
     }
 }
 

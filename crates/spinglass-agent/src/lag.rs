@@ -40,7 +40,7 @@ pub struct ReaderInfo {
     pub bytes: u64,
     /// The age of the next message that it fetches.
     pub seconds: f64,
-    /// `reading`, `paused` or `unleased`.
+    /// `reading`, `paused` or `unleased`; `queued` for messages in its queue at this agent.
     pub state: String,
 }
 

@@ -19,7 +19,6 @@ mod echoes;
 mod error;
 pub mod escape;
 pub mod events;
-pub mod guard_items;
 pub mod history;
 #[doc(hidden)]
 pub mod internal;
@@ -30,6 +29,7 @@ pub mod lag;
 pub mod machines;
 pub mod ordered;
 pub mod requests;
+mod retained;
 pub mod services;
 pub mod status;
 pub mod table;

@@ -7,7 +7,9 @@ use spinglass::{
     Subscription, Wanted,
 };
 
+use crate::attributes::unsaved;
 use crate::echoes::Echoes;
+use crate::retained::Retained;
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 
 /// Checks that `topic` names a single topic, and has no wildcards.
@@ -31,7 +33,8 @@ impl Agent {
         let topic = self.writable_topic(topic)?;
         // An earlier client's choice of gaps must not cost this one any messages.
         topic.set_lossy(false);
-        Ok(Publisher { topic, echoes: Weak::new(), is_lossy: false })
+        let retained = self.retained.clone();
+        Ok(Publisher { topic, retained, echoes: Weak::new(), is_lossy: false })
     }
 
     /// Checks that the agent may publish on a topic, for a front end that defers the message.
@@ -85,6 +88,7 @@ impl Agent {
 #[derive(Debug)]
 pub struct Publisher {
     pub(crate) topic: Group,
+    retained: Option<Arc<Retained>>,
     echoes: Weak<Echoes>,
     is_lossy: bool,
 }
@@ -95,6 +99,9 @@ impl Publisher {
     pub fn keep(self, keep: Option<Keep>) -> Self {
         if let Some(keep) = keep {
             self.topic.keep(keep);
+            if let Some(retained) = &self.retained {
+                retained.set(self.topic.name(), keep);
+            }
         }
         self
     }
@@ -123,7 +130,10 @@ impl Publisher {
         if let Some(echoes) = self.echoes.upgrade() {
             echoes.expect(&draft.payload, &self.topic).await;
         }
-        Ok(self.topic.publish(draft).await?)
+        match &self.retained {
+            Some(retained) => Ok(retained.publish(&self.topic, draft).await?),
+            None => Ok(self.topic.publish(draft).await?),
+        }
     }
 
     /// Waits until the topic's queued messages are sent, and safe in the history. A lossy publisher
@@ -133,7 +143,14 @@ impl Publisher {
     /// The agent is shutting down, or its disk has failed.
     pub async fn confirm(&self, durability: Durability) -> Result<()> {
         let durability = if self.is_lossy { Durability::Sent } else { durability };
-        Ok(self.topic.confirm(durability).await?)
+        self.topic.confirm(durability).await?;
+        if let Some(retained) = &self.retained
+            && durability != Durability::Sent
+            && retained.covers(self.topic.name())
+        {
+            retained.confirm().await.map_err(unsaved)?;
+        }
+        Ok(())
     }
 }
 
@@ -164,6 +181,12 @@ impl Subscriber {
     pub async fn next_batch(&mut self, events: &mut Vec<Event>) -> bool {
         events.clear();
         self.subscription.next_batch(events).await > 0
+    }
+
+    #[doc(hidden)]
+    #[must_use]
+    pub fn read_progress(&self) -> spinglass::internal::ReadProgress {
+        self.subscription.read_progress()
     }
 
     /// The name of the topic that an event's stream belongs to, if the agent knows it.

@@ -17,9 +17,10 @@ const ACCEPT_BACKOFF: Duration = Duration::from_secs(1);
 const KEEPALIVE_IDLE: Duration = Duration::from_secs(60);
 const KEEPALIVE_INTERVAL: Duration = Duration::from_secs(15);
 const KEEPALIVE_PROBES: u32 = 4;
-/// The longest time that sent data may stay unacknowledged, in milliseconds.
-#[cfg(target_os = "linux")]
-const USER_TIMEOUT_MS: u32 = 120_000;
+/// The most bytes that wait unsent for a client, in the system and again in a stream's own buffer.
+/// A subscription counts as paused while its client works through those, and the system would
+/// allow megabytes. Bytes in flight are not limited, so a fast client loses no speed.
+pub(crate) const UNSENT_BYTES_MAX: usize = 16 << 10;
 
 /// Accepts TCP clients, and runs `serve_connection` for each. Dropping the returned future also
 /// closes all connections.
@@ -42,6 +43,12 @@ pub(crate) async fn accept<F>(
         if let Err(error) = keep_alive(&stream) {
             tracing::debug!(%error, "can't set TCP keepalive for a client");
         }
+        #[cfg(target_os = "linux")]
+        if let Err(error) =
+            socket2::SockRef::from(&stream).set_tcp_notsent_lowat(UNSENT_BYTES_MAX as u32)
+        {
+            tracing::debug!(%error, "can't limit the unsent bytes for a client");
+        }
         let conversation = serve_connection(stream);
         connections.spawn(async move {
             conversation.await;
@@ -50,13 +57,12 @@ pub(crate) async fn accept<F>(
     }
 }
 
-/// Makes the system end the connection when the client's machine is gone.
+/// Makes the system end the connection when the client's machine is gone. With unacknowledged data
+/// that takes about 15 minutes: a shorter `TCP_USER_TIMEOUT` would also end a slow reader's.
 pub(crate) fn keep_alive(stream: &TcpStream) -> io::Result<()> {
     sockopt::set_tcp_keepidle(stream, KEEPALIVE_IDLE)?;
     sockopt::set_tcp_keepintvl(stream, KEEPALIVE_INTERVAL)?;
     sockopt::set_tcp_keepcnt(stream, KEEPALIVE_PROBES)?;
-    #[cfg(target_os = "linux")]
-    sockopt::set_tcp_user_timeout(stream, USER_TIMEOUT_MS)?;
     Ok(sockopt::set_socket_keepalive(stream, true)?)
 }
 
@@ -67,7 +73,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn accepted_connections_have_tcp_keepalive_enabled() {
+    async fn accepted_connections_have_tcp_keepalive_and_few_unsent_bytes() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let (sender, mut accepted) = mpsc::unbounded_channel();
@@ -81,6 +87,8 @@ mod tests {
         assert_eq!(sockopt::tcp_keepidle(&stream).unwrap(), KEEPALIVE_IDLE);
         assert_eq!(sockopt::tcp_keepintvl(&stream).unwrap(), KEEPALIVE_INTERVAL);
         assert_eq!(sockopt::tcp_keepcnt(&stream).unwrap(), KEEPALIVE_PROBES);
+        #[cfg(target_os = "linux")]
+        assert_eq!(socket2::SockRef::from(&stream).tcp_notsent_lowat().unwrap(), 16 << 10);
         server.abort();
     }
 }

@@ -175,6 +175,20 @@ async fn a_slow_web_socket_client_loses_nothing_and_resumes_after_its_last_id() 
     }
 }
 
+#[tokio::test]
+async fn a_web_socket_resumes_from_its_handshake_if_it_has_had_no_message() {
+    let doors = Doors::open(8).await;
+    let stream = TcpStream::connect(doors.at).await.unwrap();
+    let url = format!("ws://{}/v1/topics/news/ws", doors.at);
+    let (socket, handshake) = client_async(url, stream).await.unwrap();
+    drop(socket);
+    doors.publisher.group("news").publish("meanwhile").await.unwrap();
+    doors.publisher.group("news").flush().await.unwrap();
+    let id = handshake.headers()["last-event-id"].to_str().unwrap();
+    let mut socket = doors.web_socket(&format!("/v1/topics/news/ws?after={id}"), "").await;
+    assert_eq!(socket.next().await.unwrap().unwrap(), Message::text("meanwhile"));
+}
+
 /// The notice takes the place of the messages that the publisher's history has dropped.
 #[tokio::test]
 async fn a_slow_web_socket_client_of_a_lossy_topic_is_notified_of_missed_messages() {

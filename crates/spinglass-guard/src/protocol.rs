@@ -46,7 +46,7 @@ pub struct GuardAck {
     pub own: Reporter,
     /// The fleet's corrected time minus this machine's system time.
     pub clock_offset_ms: i64,
-    /// The absolute path of the agent's `state.guard`; `None` if the agent runs in memory.
+    /// The absolute path after which the guard names its files; `None` if the agent runs in memory.
     pub guard_file: Option<PathBuf>,
 }
 

@@ -271,7 +271,7 @@ pub enum SyncError {
     #[error("the node has stopped before the messages were saved")]
     Closed,
     /// The disk has failed or hangs. The messages were sent, and their saving is still tried.
-    #[error("the messages were sent, but a crash may lose them: {0}")]
+    #[error("the messages were sent, but a crash or a restart may lose them: {0}")]
     Disk(String),
 }
 

@@ -21,6 +21,7 @@ pub use spinglass_node::account::{
 };
 pub use spinglass_node::agent_mark::AgentMark;
 pub use spinglass_node::delivery::past::{StreamPosition, stream_key};
+pub use spinglass_node::delivery::subscription::ReadProgress;
 pub use spinglass_node::delivery::topics::id_of as topic_id;
 pub use spinglass_node::member_names::MemberNames;
 pub use spinglass_node::runtime::state_lock::is_held as is_state_in_use;

@@ -35,7 +35,9 @@ fn describe(history: &LagInfo) -> String {
         Some(_) => "publishers wait for the disk\n",
     };
     if history.readers.is_empty() {
-        return text + "no subscriber is known to be behind\n";
+        return text
+            + "no subscriber is known to be behind; one with less than 64 MiB to read shows only \
+               at its own agent\n";
     }
     let mut rows = Vec::new();
     for reader in &history.readers {

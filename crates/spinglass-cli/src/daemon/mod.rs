@@ -32,7 +32,6 @@ use serde::Serialize;
 use spinglass::{Node, StartError, Store, Table, Value};
 use spinglass_agent::Agent;
 use spinglass_agent::events::{keep_logging_with_names, subscribe};
-use spinglass_agent::guard_items::GuardItems;
 use spinglass_agent::services::{Registry, RegistryError};
 use spinglass_doors::dns::Counts;
 use spinglass_doors::{http, sql, traces};
@@ -263,12 +262,10 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     let agent = agent.with_store(store.clone()).with_registry(registry.clone()).with_broker(broker);
     // Before any item is published: items carry the host name, by which guards know each other.
     options.spawn_reporters(&node, &agent, &mut tasks).await;
-    let mut guard_items = None;
-    if let Some(file) = join.state_sibling(".guard") {
-        let restored = guard_items.insert(GuardItems::restore(&node, file).await);
-        tasks.spawn(Arc::clone(restored).keep_saved());
-    }
-    let agent = agent.with_guard_items(guard_items.clone());
+    let agent = match join.state_sibling("") {
+        Some(state) => agent.with_files(&node, &state).await,
+        None => agent,
+    };
     tasks.spawn(agent.clone().record_history());
     if let Some(file) = join.state_sibling(".failed") {
         tasks.spawn(spinglass_agent::internal::persist_failures(agent.clone(), file));
@@ -314,8 +311,8 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     }
     join.log_directory();
     tasks.spawn(notify_ready(store.clone(), agent.broker().cloned()));
-    let server = Server::new(Arc::clone(&node), agent, listener, datagram);
-    Ok((server, shutdown::Parts { node, store, registry, mqtt, guard_items, tasks }))
+    let server = Server::new(Arc::clone(&node), agent.clone(), listener, datagram);
+    Ok((server, shutdown::Parts { node, store, registry, mqtt, agent, tasks }))
 }
 
 fn print_started(started: &Started, format: Format) {

@@ -50,7 +50,7 @@ impl Positions {
 
     pub(super) fn get(&self, key: &str) -> Option<Bookmark> {
         let content = self.content.lock().unwrap_or_else(PoisonError::into_inner);
-        Bookmark::parse(content.bookmarks.get(key)?)
+        Bookmark::parse_saved(content.bookmarks.get(key)?)
     }
 
     /// Moves a handler's position, and waits until that is saved.

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use spinglass::{Node, Store};
-use spinglass_agent::guard_items::GuardItems;
+use spinglass_agent::Agent;
 use spinglass_agent::services::Registry;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
@@ -26,7 +26,7 @@ pub(super) struct Parts {
     pub(super) store: Store,
     pub(super) registry: Registry,
     pub(super) mqtt: Option<super::mqtt::Running>,
-    pub(super) guard_items: Option<Arc<GuardItems>>,
+    pub(super) agent: Agent,
     /// The agent's background tasks, such as event handlers and API servers, which are aborted at
     /// shutdown.
     pub(super) tasks: JoinSet<()>,
@@ -42,9 +42,7 @@ impl Parts {
             mqtt.stop().await;
         }
         self.tasks.shutdown().await;
-        if let Some(guard_items) = &self.guard_items {
-            guard_items.flush().await;
-        }
+        self.agent.save_retained().await;
         let limit = if was_signalled { SERVICES_TIMEOUT } else { Duration::MAX };
         if timeout(limit.saturating_sub(start.elapsed()), self.registry.close()).await.is_err() {
             tracing::warn!("services did not step down in time: leaving the store anyway");

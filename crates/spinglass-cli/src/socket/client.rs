@@ -5,6 +5,7 @@ use super::protocol::Envelope;
 use super::requests::Jobs;
 use std::collections::VecDeque;
 use std::io::{self, Cursor, ErrorKind};
+use std::os::fd::AsFd as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -23,6 +24,7 @@ use tokio::net::unix::{OwnedReadHalf, OwnedWriteHalf};
 use super::delivery::Delivery;
 use super::delivery_codec::{Decoder, LINE_BYTES_MAX};
 use super::endpoint::{Socket, unexpected};
+use super::progress::Progress;
 use super::protocol::{AgentInfo, Answer, Request};
 use super::server::streams::{BATCH_BYTES, Publication};
 use super::subscription::SubscribeOptions;
@@ -46,6 +48,13 @@ pub(crate) enum Connected<T> {
 
 /// An open connection to an agent, and the socket path at which it was found.
 type Connection = (BufReader<UnixStream>, AgentSocket);
+
+/// A stream that an agent has accepted.
+struct Accepted {
+    stream: BufReader<UnixStream>,
+    socket: AgentSocket,
+    awaits_progress: bool,
+}
 
 impl Client {
     /// The sockets at which this user's agent may listen: the one that was given, or else the
@@ -110,7 +119,7 @@ impl Client {
 
     /// Connects to the agent, sends a subscribe or publish request, and waits until the agent
     /// accepts the stream.
-    async fn begin(&self, request: &Request) -> Result<Connected<Connection>> {
+    async fn begin(&self, request: &Request) -> Result<Connected<Accepted>> {
         let Some((mut stream, socket)) = self.connect().await? else {
             return Ok(Connected::NoAgent);
         };
@@ -119,7 +128,10 @@ impl Client {
         match begun.map_err(|_| {
             Code::Unavailable.with(format!("the agent at {} does not answer", path.display()))
         })? {
-            Ok(Answer::Begun) => Ok(Connected::Agent((stream, socket))),
+            Ok(answer @ (Answer::Begun | Answer::AwaitsProgress)) => {
+                let awaits_progress = matches!(answer, Answer::AwaitsProgress);
+                Ok(Connected::Agent(Accepted { stream, socket, awaits_progress }))
+            }
             Ok(Answer::Error(error)) => bail!(error),
             Ok(Answer::Failure(failure)) => bail!(failure),
             Ok(_) => Err(unexpected()),
@@ -139,13 +151,14 @@ impl Client {
         let is_plain = choice.since.is_none() && choice.max_age.is_none();
         let request = if is_plain { Request::Subscribe } else { Request::SubscribeFrom };
         Ok(match self.begin(&request(choice.clone())).await? {
-            Connected::Agent((stream, socket)) => {
+            Connected::Agent(Accepted { stream, socket, awaits_progress }) => {
                 let (input, decoder) = (BytesMut::new(), Some(Decoder::default()));
                 Connected::Agent(Subscription {
                     stream,
                     input,
                     decoder,
                     path: socket.path().into(),
+                    awaits_progress,
                 })
             }
             Connected::NoAgent => Connected::NoAgent,
@@ -158,7 +171,7 @@ impl Client {
     /// As [`subscribe`](Self::subscribe).
     pub(crate) async fn publish(&self, publication: &Publication) -> Result<Connected<Publisher>> {
         Ok(match self.begin(&Request::Publish(publication.clone())).await? {
-            Connected::Agent((stream, _)) => Connected::Agent(Publisher::new(stream)),
+            Connected::Agent(accepted) => Connected::Agent(Publisher::new(accepted.stream)),
             Connected::NoAgent => Connected::NoAgent,
         })
     }
@@ -197,11 +210,22 @@ pub(crate) struct Subscription {
     /// The event decoder; `None` after invalid input.
     decoder: Option<Decoder>,
     path: PathBuf,
+    awaits_progress: bool,
 }
 
 impl Subscription {
     pub(crate) fn path(&self) -> &Path {
         &self.path
+    }
+
+    /// # Errors
+    /// The process has no file descriptor left.
+    pub(crate) fn progress(&self) -> io::Result<Progress> {
+        if !self.awaits_progress {
+            return Ok(Progress::Unwanted);
+        }
+        let socket = self.stream.get_ref().as_fd().try_clone_to_owned()?.into();
+        Ok(Progress::Agent { socket, reported: None })
     }
 
     /// The next event, or `None` if the agent is gone. Cancel-safe.

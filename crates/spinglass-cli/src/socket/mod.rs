@@ -7,6 +7,7 @@ pub(crate) mod endpoint;
 mod hex;
 pub(crate) mod items;
 pub(crate) mod ordered_client;
+pub(crate) mod progress;
 pub(crate) mod protocol;
 pub(crate) mod reconnect;
 pub(crate) mod requests;

@@ -484,6 +484,8 @@ pub(crate) enum Answer {
     Ordered(OrderedEventInfo),
     /// The agent has accepted a streaming request; the stream's data follows.
     Begun,
+    /// Like `Begun`, for a subscriber that has offered to report its [progress](super::progress).
+    AwaitsProgress,
     /// The number of the stream's messages that the agent has accepted.
     Taken(u64),
     /// The number of the stream's messages that the agent has sent, for a client that asked for

@@ -12,6 +12,7 @@ use spinglass_agent::Agent;
 use tokio::sync::mpsc;
 
 use super::delivery::{Delivery, StreamNames};
+use super::progress::Progress;
 
 /// The maximum number of batches of subscription events queued for one client.
 const BATCHES_MAX: usize = 4;
@@ -40,6 +41,9 @@ pub(crate) struct SubscribeOptions {
     /// of consecutive messages of one stream.
     #[serde(default)]
     pub(crate) continuations: bool,
+    /// Whether the client offers to report its [progress](super::progress).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) reports_progress: bool,
     /// The age of the oldest message wanted from the publishers' histories.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) since: Option<Duration>,
@@ -48,6 +52,13 @@ pub(crate) struct SubscribeOptions {
     /// The first packet wanted of each stream that the client has read, by the stream's key.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) resume: Vec<(u64, u64)>,
+}
+
+/// The subscriptions of one command.
+#[derive(Debug)]
+pub(crate) struct Deliveries {
+    pub(crate) batches: mpsc::Receiver<Vec<Delivery>>,
+    pub(crate) progress: Progress,
 }
 
 impl SubscribeOptions {
@@ -81,15 +92,17 @@ impl SubscribeOptions {
 
     /// Subscribes to all topics and patterns until the returned receiver is dropped. Each message
     /// and membership event is delivered once, even if several subscriptions match.
-    pub(crate) fn subscribe(&self, agent: &Agent) -> Result<mpsc::Receiver<Vec<Delivery>>> {
+    pub(crate) fn subscribe(&self, agent: &Agent) -> Result<Deliveries> {
         self.check()?;
         let (sender, batches) = mpsc::channel(BATCHES_MAX);
         let (patterns, names): (BTreeSet<String>, BTreeSet<String>) =
             self.topics.iter().cloned().partition(|topic| Pattern::has_wildcards(topic));
         let mut subscribed = Subscribed { names: Arc::new(names.clone()), patterns: Vec::new() };
+        let mut progress = Vec::new();
         for (index, topic) in names.iter().chain(&patterns).enumerate() {
             let mut others = Subscribed::default();
             let mut subscriber = agent.subscribe(topic, self.wanted()?)?;
+            progress.push(subscriber.read_progress());
             if Pattern::has_wildcards(topic) {
                 others = subscribed.clone();
                 subscribed.patterns.push(Pattern::new(topic)?);
@@ -117,7 +130,7 @@ impl SubscribeOptions {
                 }
             });
         }
-        Ok(batches)
+        Ok(Deliveries { batches, progress: Progress::Own(progress) })
     }
 }
 

@@ -1,6 +1,7 @@
 """The guard through restarts and reloads. Usage, as root: recovery.py PROGRAM [CASE...]"""
 
 import json
+import re
 import sys
 from pathlib import Path
 
@@ -120,7 +121,7 @@ def bans_and_pardons_outlive_the_whole_fleet(operator: Machine, other: Machine) 
     wait_for_all([other], pardoned, refused=False)
     given = orders(operator, pardoned)
     wait(lambda: pardoned in Path(f"{other.name}.state.guard.pardons").read_text())
-    wait(lambda: saved_failures(other, detected), 10)
+    wait(lambda: has_saved_failures(other, detected))
     kill_agent(operator)
     assert not operator.ask(f"guard pardon {pardoned_offline}")["published"]
     cut_power(operator, other)
@@ -137,10 +138,11 @@ def bans_and_pardons_outlive_the_whole_fleet(operator: Machine, other: Machine) 
     assert orders(other, pardoned) == given
 
 
-def saved_failures(machine: Machine, client: str) -> int:
-    items = json.loads(Path(f"{machine.name}.state.guard").read_text())["items"]
-    own = [it for it in items if f" {client} " in it["key"]]
-    return sum(len(it["payload"]["failures_ms"]) for it in own)
+def has_saved_failures(machine: Machine, client: str) -> bool:
+    saved = Path(f"{machine.name}.state.items").read_bytes()
+    record = re.escape(f" {client} ".encode()) + rb'[^{]*(\{"failures_ms":[^}]*\})'
+    payloads = [json.loads(payload) for payload in re.findall(record, saved)]
+    return any(len(payload["failures_ms"]) == 10 for payload in payloads)
 
 
 def paths_in_settings_start_at_their_file(machine: Machine, _: Machine) -> None:
@@ -176,7 +178,7 @@ def an_isolated_restart_keeps_evidence(other: Machine, machine: Machine) -> None
     kill_guard(machine)
     kill_agent(machine)
     # Without its file, only the other machine has the earlier failures.
-    Path(f"{machine.name}.state.guard").unlink(missing_ok=True)
+    Path(f"{machine.name}.state.items").unlink(missing_ok=True)
     run(f"ip link set {machine.name} nomaster")
     machine.start_agent(new_key=False)
     machine.start_guard()

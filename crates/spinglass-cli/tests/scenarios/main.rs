@@ -114,7 +114,14 @@ scenarios! {
         a_once_handler_runs_after_the_program_was_replaced
         a_handler_learns_of_a_gap
         a_handler_resumes_after_a_restart
+        retained_messages_and_items_outlive_a_crash
+        messages_that_a_full_disk_refused_are_a_gap_after_a_restart
+        an_unreadable_history_fails_sends_until_it_is_repaired
         lag_shows_a_paused_reader_which_loses_nothing
+        sql_shows_the_size_and_age_of_the_history
+        an_alarm_names_a_reader_that_is_half_the_history_behind
+        an_alarm_reports_that_the_positions_of_handlers_cannot_be_saved
+        clients_that_read_a_little_count_as_reading
         a_new_agent_reports_all_machines_as_joining
         a_busy_send_continues_after_a_clean_restart
         a_busy_send_reports_what_a_crashed_agent_may_have_lost

@@ -105,6 +105,48 @@ test_a_handler_resumes_after_a_restart() {
     eventually prints 'first second third' xargs -a got
 }
 
+test_retained_messages_and_items_outlive_a_crash() {
+    agent a --data-dir a
+    printf '%s\n' colour=red size=9 colour=blue | spinglass send --keep-latest = settings
+    printf '{"id": %s}\n' 7 8 | spinglass item put --key id --ttl 1d incidents
+    spinglass item delete incidents 7
+    stop a KILL
+    # A reader that comes at once would otherwise get the messages from there.
+    rm -r a/state.history
+    agent a --data-dir a
+    prints "$(printf '%s\n' size=9 colour=blue)" spinglass recv --buffered --count 2 settings
+    spinglass item list --json incidents >items.log
+    matches '"key":"8"' cat items.log
+    if grep '"key":"7"' items.log; then false; fi
+}
+
+test_messages_that_a_full_disk_refused_are_a_gap_after_a_restart() {
+    mkdir a
+    mount -t tmpfs -o size=8m tmpfs a
+    agent a --data-dir a
+    send t first
+    cat /dev/zero >a/filler || true
+    if printf '%0100000d\n' 0 | spinglass send t; then false; fi
+    stop a
+    rm a/filler
+    agent a --data-dir a
+    job reader spinglass recv --since 1h t
+    eventually matches 'gap: an unknown number' cat reader.log
+}
+
+test_an_unreadable_history_fails_sends_until_it_is_repaired() {
+    mkdir a
+    touch a/state.history
+    agent a --data-dir a
+    eventually matches history_unreadable alarms
+    if echo first | spinglass send t; then false; fi
+    rm a/state.history
+    eventually send t second
+    stop a KILL
+    agent a --data-dir a
+    prints first spinglass recv --since 1h --count 1 t
+}
+
 test_lag_shows_a_paused_reader_which_loses_nothing() {
     pair
     job reader spinglass recv --socket b.sock --json --count 101 t
@@ -115,9 +157,77 @@ test_lag_shows_a_paused_reader_which_loses_nothing() {
     for _ in $(seq 100); do printf '%01000000d\n' 0; done | send t
     eventually matches '^ *b +t +[0-9]+ ' spinglass lag
     matches '^b$' psql -h 127.0.0.1 -p 7754 -Atc 'SELECT name FROM lag'
+    matches '"name":"b","topics":"t"' curl -sS http://127.0.0.1:7780/v1/lag
     signal reader CONT
     finish reader
     prints 101 grep -c '"event":"message"' reader.log
+}
+
+query() { psql -h 127.0.0.1 -p 7754 -Atc "$1"; }
+# send_lines COUNT BYTES TOPIC
+send_lines() { for _ in $(seq "$1"); do printf "%0$2d\n" 0; done | send "$3"; }
+# has_state TOPICS STATE: of the subscription that is behind in the history of `a`.
+has_state() { prints "$2" query "SELECT state FROM lag WHERE topics = '$1'"; }
+
+test_sql_shows_the_size_and_age_of_the_history() {
+    agent a --data-dir a --history-age 2h
+    send_lines 3 1000000 t
+    prints 't|7200|0|' query \
+        'SELECT durable, seconds_max, undelivered_bytes, waits_for FROM message_history'
+    prints 't|t|t' query 'SELECT bytes BETWEEN 3000000 AND 4000000, bytes_max > bytes,
+        seconds >= 0 AND seconds < seconds_max FROM message_history'
+}
+
+test_an_alarm_names_a_reader_that_is_half_the_history_behind() {
+    agent a --history-max 128M
+    agent b --seeds 127.0.0.1
+    job reader spinglass recv --socket b.sock t
+    eventually sh -c 'spinglass send t probe && grep -q probe reader.log'
+    signal reader STOP
+    send_lines 150 1000000 t
+    eventually matches '"history_lag".*a subscriber of \\"t\\" at b is behind' alarms
+    stop reader KILL
+    eventually fails matches history_lag alarms
+}
+
+test_an_alarm_reports_that_the_positions_of_handlers_cannot_be_saved() {
+    # shellcheck disable=SC2016
+    agent a --data-dir a --on 'topic:t=echo $(cat) >>got'
+    eventually test -s a/state.handlers
+    # A mount point cannot be replaced.
+    mount --bind a/state.handlers a/state.handlers
+    send t first
+    eventually matches '"handlers_file"' alarms
+    send t second
+    eventually prints 'first second' xargs -a got
+    umount a/state.handlers
+    eventually fails matches handlers_file alarms
+}
+
+# The patterns tell the readers apart. Each reads far less than the buffers on its way could hold.
+test_clients_that_read_a_little_count_as_reading() {
+    pair
+    mkfifo output turns
+    exec 3<>output 4<>turns 5<>"/dev/tcp/127.0.0.1/${http[b]}" 6<>"/dev/tcp/127.0.0.1/${http[b]}"
+    job recv sh -c 'spinglass recv --socket b.sock t/u >output'
+    job on spinglass on --socket b.sock topic:t/+ -- sh -c 'touch begun; read -r _ <turns'
+    printf 'GET /v1/topics/%%2B%%2Fu HTTP/1.0\r\nHost: localhost\r\n\r\n' >&5
+    printf 'GET /v1/topics/t%%2F%%23?lossy=true HTTP/1.0\r\nHost: localhost\r\n\r\n' >&6
+    head -c 1 <&5 >/dev/null
+    head -c 1 <&6 >/dev/null
+    eventually sh -c 'spinglass send t/u probe && test -e begun'
+    eventually sh -c 'spinglass send t/u probe && timeout 1 head -c 1 output'
+    send_lines 8000 1000 t/u
+    send_lines 100 1000000 t/u
+    for topics in t/u t/+ +/u; do eventually has_state "$topics" paused; done
+    eventually has_state 't/#' unleased
+    head -c 24000 <&3 >/dev/null
+    eventually has_state t/u reading
+    seq 16 >&4
+    eventually has_state t/+ reading
+    # The client's own receive buffer holds 128 KiB.
+    head -c 400000 <&5 >/dev/null
+    eventually has_state +/u reading
 }
 
 test_a_new_agent_reports_all_machines_as_joining() {

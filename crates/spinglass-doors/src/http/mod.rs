@@ -180,6 +180,7 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, mut options: Optio
         .route("/v1/items", get(items::list).put(items::put).delete(items::delete))
         .route("/v1/items/status", get(items::status))
         .route("/v1/queues", get(read::queues))
+        .route("/v1/lag", get(read::lag))
         .route("/v1/bans", get(bans::list))
         .route("/v1/mqtt/clients", get(mqtt::clients))
         .route("/v1/store", get(store_browse::status))

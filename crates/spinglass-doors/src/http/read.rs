@@ -13,6 +13,7 @@ use serde_json::Value;
 use spinglass::Time;
 use spinglass_agent::history::{ChartsInfo, FailedMachineInfo, HistoryInfo};
 use spinglass_agent::internal::{self, QueueList, Verdict};
+use spinglass_agent::lag::LagInfo;
 use spinglass_agent::table::QueryInfo;
 use spinglass_agent::types::{
     AlarmInfo, Explained, MemberInfo, PathInfo, SummaryInfo, TopicInfo, ZoneInfo,
@@ -93,6 +94,10 @@ pub(super) async fn readiness(State(api): State<Api>) -> Result<Json<Health>, Pr
 
 pub(super) async fn queues(State(api): State<Api>) -> Result<Json<QueueList>, Problem> {
     Ok(Json(internal::queues(&api.agent).await?))
+}
+
+pub(super) async fn lag(State(api): State<Api>) -> Result<Json<LagInfo>, Problem> {
+    Ok(Json(api.agent.lag().await?))
 }
 
 pub(super) async fn status(State(api): State<Api>) -> Result<Json<Verdict>, Problem> {

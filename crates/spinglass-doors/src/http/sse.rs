@@ -13,6 +13,8 @@ use futures_util::stream::{self, Stream};
 use futures_util::{FutureExt as _, StreamExt as _};
 use tokio::time::timeout;
 
+use crate::listener::UNSENT_BYTES_MAX;
+
 /// The time without an event after which a comment is sent. It keeps proxies from closing the
 /// connection as dead: nginx waits 60 s.
 const COMMENT_AFTER: Duration = Duration::from_secs(15);
@@ -20,7 +22,7 @@ const COMMENT: &[u8] = b":\n\n";
 
 /// The size, in bytes, at which a response chunk is sent without batching further server-sent
 /// events into it.
-const CHUNK_BYTES: usize = 64 << 10;
+const CHUNK_BYTES: usize = UNSENT_BYTES_MAX;
 
 /// An encoded server-sent event.
 #[derive(Debug)]
@@ -93,10 +95,10 @@ mod tests {
     #[tokio::test]
     async fn ready_server_sent_events_are_batched_into_chunks_of_bounded_size() {
         let text = "x".repeat(1024 - "data: \n\n".len());
-        let events = stream::repeat_with(move || SseEvent::message(&text)).take(100);
+        let events = stream::repeat_with(move || SseEvent::message(&text)).take(25);
         let body = answer(events.chain(stream::pending())).into_body().into_data_stream();
         let sizes: Vec<usize> = body.take(2).map(|chunk| chunk.unwrap().len()).collect().await;
-        assert_eq!(sizes, [64 << 10, 36 << 10]);
+        assert_eq!(sizes, [16 << 10, 9 << 10]);
     }
 
     #[test]

@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, Request, State};
-use axum::http::{StatusCode, header};
+use axum::http::{HeaderName, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
 use futures_util::stream::{self, BoxStream, SplitSink, SplitStream};
 use futures_util::{FutureExt as _, SinkExt as _, StreamExt as _};
@@ -38,6 +38,7 @@ use tokio_tungstenite::tungstenite::{Bytes, Message, Utf8Bytes};
 use super::auth::{Authenticated, Identified};
 use super::streams::{Missed, SubscribeOptions, TopicReader, as_json, stream_permit};
 use super::{Api, Problem};
+use crate::listener::UNSENT_BYTES_MAX;
 
 /// The most bytes in a message that a client publishes.
 const MESSAGE_BYTES_MAX: usize = 1 << 20;
@@ -84,10 +85,13 @@ pub(super) async fn web_socket(
     }
     let permit = stream_permit(&api.streams)?;
     let form = if options.json { Form::Json(topic) } else { Form::Plain };
+    // For a client that loses the connection before its first message.
+    let start = reader.id();
     let upgrade = hyper::upgrade::on(&mut request);
     let task = async move {
         let Ok(upgraded) = upgrade.await else { return };
         let config = WebSocketConfig::default()
+            .write_buffer_size(UNSENT_BYTES_MAX)
             .max_message_size(Some(MESSAGE_BYTES_MAX))
             .max_frame_size(Some(MESSAGE_BYTES_MAX));
         let io = TokioIo::new(upgraded);
@@ -110,6 +114,7 @@ pub(super) async fn web_socket(
         (header::CONNECTION, "Upgrade".to_owned()),
         (header::UPGRADE, "websocket".to_owned()),
         (header::SEC_WEBSOCKET_ACCEPT, derive_accept_key(key.as_bytes())),
+        (HeaderName::from_static("last-event-id"), start),
     ];
     Ok((StatusCode::SWITCHING_PROTOCOLS, headers).into_response())
 }

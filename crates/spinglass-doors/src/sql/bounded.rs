@@ -105,6 +105,8 @@ pub(super) struct Bounded<S> {
     messages: Messages,
     /// The time limit of a write that makes no progress.
     stuck: Option<Pin<Box<Sleep>>>,
+    /// Whether writes have that limit.
+    has_timeout: bool,
 }
 
 impl<S> Bounded<S> {
@@ -115,7 +117,11 @@ impl<S> Bounded<S> {
     pub(super) fn new(inner: S, read: &[u8]) -> io::Result<Self> {
         let mut messages = Messages::default();
         messages.admit(read)?;
-        Ok(Self { inner, messages, stuck: None })
+        Ok(Self { inner, messages, stuck: None, has_timeout: true })
+    }
+
+    pub(super) const fn set_write_timeout(&mut self, has_timeout: bool) {
+        self.has_timeout = has_timeout;
     }
 
     /// Applies the write timeout to `poll`: starts the timer if the write is pending, and clears it
@@ -125,7 +131,7 @@ impl<S> Bounded<S> {
         cx: &mut Context<'_>,
         poll: Poll<io::Result<T>>,
     ) -> Poll<io::Result<T>> {
-        if poll.is_ready() {
+        if poll.is_ready() || !self.has_timeout {
             self.stuck = None;
             return poll;
         }
@@ -177,6 +183,9 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Bounded<S> {
 
 #[cfg(test)]
 mod tests {
+    use futures_util::FutureExt as _;
+    use tokio::io::AsyncWriteExt as _;
+
     use super::*;
 
     fn message(kind: u8, body: &[u8]) -> Vec<u8> {
@@ -198,6 +207,17 @@ mod tests {
             }
         }
         Ok(all)
+    }
+
+    #[tokio::test]
+    async fn a_blocked_write_starts_the_timeout_only_if_that_is_on() {
+        let (ours, _theirs) = tokio::io::duplex(1);
+        let mut socket = Bounded::new(ours, &[]).unwrap();
+        for has_timeout in [false, true] {
+            socket.set_write_timeout(has_timeout);
+            assert!(socket.write_all(b"ab").now_or_never().is_none());
+            assert_eq!(socket.stuck.is_some(), has_timeout);
+        }
     }
 
     #[test]

@@ -223,7 +223,11 @@ impl Conversation {
                     .into()
             }
         };
-        self.socket.send(message).await
+        // A slow listener holds no rows in memory: its backlog is in the publishers' histories.
+        self.socket.get_mut().set_write_timeout(false);
+        let sent = self.socket.send(message).await;
+        self.socket.get_mut().set_write_timeout(true);
+        sent
     }
 }
 

@@ -74,6 +74,15 @@ impl Buffer {
         self.events.len() + self.batched - self.superseded.len()
     }
 
+    pub(super) const fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    /// The time of publishing of the first message that has one, in Unix milliseconds.
+    pub(super) fn oldest_ms(&self) -> Option<u64> {
+        self.events.iter().find_map(|entry| Some(entry.item.delivery.stamp()?.unix_ms()))
+    }
+
     pub(super) fn is_full(&self, limits: Limits) -> bool {
         self.len() >= limits.events.max(1) || self.bytes >= limits.bytes.max(1)
     }

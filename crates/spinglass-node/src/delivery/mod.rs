@@ -12,5 +12,6 @@ pub mod options;
 pub(crate) mod order;
 pub mod past;
 pub(crate) mod queue;
+pub mod repeats;
 pub mod subscription;
 pub mod topics;

@@ -12,12 +12,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::time::Duration;
 
-use spinglass_core::table::Row;
 use spinglass_core::{
     Draft, HEADERS_BYTES_MAX, Incarnation, MemberId, Node as CoreNode, Pattern, TopicId,
 };
 
-use crate::delivery::counter_header::{count_of, with_count};
+use crate::delivery::counter_header::{take_count, with_count};
 use crate::delivery::event::Event;
 use crate::delivery::item::{Delivery, Named, Usage};
 use crate::delivery::subscription::Limits;
@@ -43,10 +42,7 @@ fn level_of(text: &str) -> u64 {
 /// Removes a message's number from its headers, and returns it.
 pub(crate) fn take_number(delivery: &mut Delivery) -> Option<u64> {
     let Delivery::One(Event::Message(message)) = delivery else { return None };
-    let number = count_of(message, HEADER)?;
-    let others = message.headers.iter().filter(|(name, _)| name.as_str() != HEADER);
-    message.headers = others.map(|(name, value)| (name.clone(), value.clone())).collect::<Row>();
-    Some(number)
+    take_count(message, HEADER)
 }
 
 /// A publisher's counts.

@@ -20,6 +20,7 @@ use crate::delivery::names::Name;
 use crate::delivery::options::{Recovery, Wanted};
 use crate::delivery::order::{Sequencer, Wait, take_number, takes_whole_levels};
 use crate::delivery::past::Topics;
+use crate::delivery::repeats::Repeats;
 use crate::env::Instant;
 
 /// A subscription gets no message that is known to be this much older than itself.
@@ -30,6 +31,16 @@ const TAKE_BYTES: usize = 64 << 10;
 const HIDDEN_MAX: usize = 1 << 18;
 /// The most gaps that wait to be counted.
 const GAPS_MAX: usize = 4096;
+/// A subscriber whose next message is younger keeps up.
+const BACKLOG_AGE: Duration = Duration::from_secs(1);
+
+/// The messages that wait in a subscription's queue.
+#[derive(Debug)]
+pub(crate) struct Backlog {
+    pub(crate) topics: String,
+    pub(crate) bytes: u64,
+    pub(crate) age: Duration,
+}
 
 /// The limits of a subscriber's queue.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -112,6 +123,7 @@ struct State {
     filters: Vec<MessageFilter>,
     /// The numbers of the messages that they have matched, until those reach the buffer.
     hidden: BTreeSet<(StreamId, u64)>,
+    repeats: Repeats,
     reader: Option<Waker>,
     closed: bool,
 }
@@ -122,6 +134,7 @@ pub(crate) struct Stages<'a> {
     sequencer: Option<&'a mut Sequencer>,
     buffer: &'a mut Buffer,
     hidden: &'a mut BTreeSet<(StreamId, u64)>,
+    repeats: &'a mut Repeats,
     /// Whether a catch-up keeps recorded messages within the buffer's limits.
     is_lossless: bool,
     dropped: u64,
@@ -189,12 +202,14 @@ impl Queue {
         act: impl FnOnce(Option<&mut CatchUp>, &mut Stages<'_>) -> T,
     ) -> Option<(T, u64)> {
         let mut state = self.lock();
-        let State { catch_up, sequencer, buffer, hidden, closed: false, .. } = &mut *state else {
+        let State { catch_up, sequencer, buffer, hidden, repeats, closed: false, .. } = &mut *state
+        else {
             return None;
         };
         let is_lossless = catch_up.as_ref().is_some_and(|it| !it.is_partial());
         let sequencer = sequencer.as_deref_mut();
-        let mut stages = Stages { queue: self, sequencer, buffer, hidden, is_lossless, dropped: 0 };
+        let mut stages =
+            Stages { queue: self, sequencer, buffer, hidden, repeats, is_lossless, dropped: 0 };
         let result = (act(catch_up.as_deref_mut(), &mut stages), stages.dropped);
         let unread = catch_up.as_mut().map(|it| it.take_unread()).unwrap_or_default();
         let reader = state.reader.take();
@@ -267,6 +282,19 @@ impl Queue {
     pub(crate) fn has_room(&self) -> Option<bool> {
         let state = self.lock();
         (!state.closed).then(|| !state.buffer.is_full(self.limits))
+    }
+
+    /// Describes the messages that are ready for the subscriber, if the oldest shows a delay.
+    pub(crate) fn backlog(&self, now_ms: u64) -> Option<Backlog> {
+        let State { catch_up, buffer, .. } = &*self.lock();
+        let age = Duration::from_millis(now_ms.saturating_sub(buffer.oldest_ms()?));
+        let topics = match catch_up.as_ref()?.topics() {
+            Topics::One(_) => self.name.as_ref()?.text().to_string(),
+            Topics::Matching(patterns) => {
+                patterns.iter().map(Pattern::as_str).collect::<Vec<_>>().join(" ")
+            }
+        };
+        (age >= BACKLOG_AGE).then(|| Backlog { topics, bytes: buffer.bytes() as u64, age })
     }
 
     /// Waits until the buffer has room. Returns `None` if the queue is closed.
@@ -445,8 +473,11 @@ impl Stages<'_> {
     }
 
     /// Puts an event into the buffer. Events that were held back may fill it `times` over.
-    fn admit(&mut self, item: Named, times: usize) {
+    fn admit(&mut self, mut item: Named, times: usize) {
         let Queue { limits, wanted, link, .. } = self.queue;
+        if !self.repeats.admit(&mut item.delivery, wanted) {
+            return;
+        }
         let mut is_bounded = self.is_lossless && item.delivery.is_recorded();
         if let Delivery::One(event @ Event::Gap(gap)) = &item.delivery
             && gap.is_recoverable

@@ -27,7 +27,24 @@ pub struct Subscription {
     names: Vec<Name>,
 }
 
+/// Lets a program that passes events on show that their last reader makes progress, while its own
+/// buffers are too full to take more from the subscription.
+#[derive(Debug)]
+pub struct ReadProgress(SharedQueue);
+
+impl ReadProgress {
+    /// Counts like the taking of an event.
+    pub fn note(&self) {
+        self.0.note_progress();
+    }
+}
+
 impl Subscription {
+    #[doc(hidden)]
+    pub fn read_progress(&self) -> ReadProgress {
+        ReadProgress(SharedQueue::clone(&self.queue))
+    }
+
     /// Hides from this subscription the member's own messages that match `filter`. The filter runs
     /// on the node's event loop, once for each message sent, so it must not block.
     #[doc(hidden)]

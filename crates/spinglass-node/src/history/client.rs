@@ -196,7 +196,8 @@ impl Reader<'_> {
                 Ok(false) => idle_looks = 0,
                 Err(Stop::Rewind) => {
                     reach = reach.saturating_mul(REWIND_FACTOR);
-                    let from = current.read.start.saturating_sub(nanos(reach)).max(floor);
+                    let from = current.read.start.saturating_sub(nanos(reach));
+                    let from = from.max(current.rewind_limit(floor));
                     current = Pass::new(self.publisher, from..from, floor);
                     current.reports_forgotten = reports_forgotten;
                 }

@@ -37,6 +37,10 @@ pub(super) struct Folder {
 pub(super) struct Found {
     pub(super) segments: Vec<Segment>,
     pub(super) evicted: Evicted,
+    /// The first reason why a part could not be read.
+    pub(super) error: Option<io::Error>,
+    /// Whether the last process ended while its writes failed.
+    pub(super) has_unwritten: bool,
 }
 
 impl Folder {
@@ -53,6 +57,11 @@ impl Folder {
         self.path.join(format!("{}.evicted", self.owner))
     }
 
+    /// An empty file that exists while writes fail. A full disk still takes that.
+    pub(super) fn unwritten_path(&self) -> PathBuf {
+        self.path.join(format!("{}.unwritten", self.owner))
+    }
+
     pub(super) fn new_segment(&self, first: Index, lane: Lane) -> Segment {
         let name = match lane {
             Lane::Lossy => "lossy".into(),
@@ -63,22 +72,36 @@ impl Folder {
         Segment::new(lane, SegmentFile::Named(path), &self.boot)
     }
 
-    pub(super) fn recover(&self) -> io::Result<Found> {
-        let evicted = fs::read(&self.evicted_path())?.unwrap_or_default();
-        let mut found = Found { segments: Vec::new(), evicted: Evicted::parse(&evicted.into()) };
-        for (path, length) in shared_file::list(&self.path)? {
-            let name = path.file_name().unwrap_or_default().to_string_lossy();
-            let Some((owner, lane)) = parse_name(&name) else { continue };
-            let segment = match owner == self.owner {
-                true => self.open_segment(&path, lane, length, &mut found.evicted)?,
-                false => None,
-            };
-            match segment {
-                Some(segment) => found.segments.push(segment),
-                None => shared_file::discard(&path)?,
+    /// Reads all that can be read. The other files stay, for the next start.
+    pub(super) fn recover(&self) -> Found {
+        let mut found = Found::default();
+        match fs::read(&self.evicted_path()) {
+            Ok(bytes) => found.evicted = Evicted::parse(&bytes.unwrap_or_default().into()),
+            Err(error) => found.error = Some(error),
+        }
+        let files = shared_file::list(&self.path).unwrap_or_else(|error| {
+            found.error = Some(error);
+            Vec::new()
+        });
+        for (path, length) in files {
+            found.has_unwritten |= path == self.unwritten_path();
+            if let Err(error) = self.recover_file(&path, length, &mut found) {
+                found.error.get_or_insert(error);
             }
         }
-        Ok(found)
+        found
+    }
+
+    fn recover_file(&self, path: &Path, length: u64, found: &mut Found) -> io::Result<()> {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        let Some((owner, lane)) = parse_name(&name) else { return Ok(()) };
+        if owner == self.owner
+            && let Some(segment) = self.open_segment(path, lane, length, &mut found.evicted)?
+        {
+            found.segments.push(segment);
+            return Ok(());
+        }
+        shared_file::discard(path)
     }
 
     /// Returns `None` if the file has no record.

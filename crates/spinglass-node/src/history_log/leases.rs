@@ -26,6 +26,8 @@ pub enum ReaderState {
     Paused,
     /// It has asked for gaps instead, or may hold nobody back.
     Unleased,
+    /// These messages wait in its queue at this member, and need no history.
+    Queued,
 }
 
 impl fmt::Display for ReaderState {
@@ -34,6 +36,7 @@ impl fmt::Display for ReaderState {
             Self::Reading => "reading",
             Self::Paused => "paused",
             Self::Unleased => "unleased",
+            Self::Queued => "queued",
         })
     }
 }
@@ -107,7 +110,7 @@ impl Leases {
         self.0.values().any(|entry| match entry.lease.state {
             ReaderState::Reading => true,
             ReaderState::Paused => now.saturating_sub(entry.began) < nanos(GRACE),
-            ReaderState::Unleased => false,
+            ReaderState::Unleased | ReaderState::Queued => false,
         })
     }
 }

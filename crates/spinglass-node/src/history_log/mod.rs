@@ -37,7 +37,7 @@ use self::record::Index;
 pub use self::status::{HistoryStatus, ReaderLag};
 pub use self::summary::Wants;
 use self::writer::{Progress, Schedule};
-use crate::env::{self, Instant};
+use crate::env::{self, Instant, shared_file};
 
 const BYTES: u64 = 4 << 30;
 /// The default age of a history.
@@ -123,18 +123,30 @@ impl History {
         Self::new(limits, None, Found::default())
     }
 
-    /// Opens a member's history in a folder, which its first message creates. It blocks.
-    pub fn open(limits: Limits, path: PathBuf, member: MemberId) -> io::Result<Self> {
+    /// Opens a member's history in a folder, which its first message creates. If a part cannot be
+    /// read, this also returns the reason, and readers of the past get a gap. It blocks.
+    pub fn open(limits: Limits, path: PathBuf, member: MemberId) -> (Self, Option<io::Error>) {
         let folder = Folder::new(path, member);
-        let found = folder.recover()?;
-        Ok(Self::new(limits, Some(folder), found))
+        let mut found = folder.recover();
+        let error = found.error.take();
+        if error.is_some() || found.has_unwritten {
+            found.evicted.forget(nanos(env::unix_time()));
+        }
+        // Without segments there may be no folder, and the first write looks at the disk.
+        let free = (!found.segments.is_empty()).then(|| shared_file::free_bytes(folder.path()));
+        let history = Self::new(limits, Some(folder), found);
+        if let Some(Ok(free)) = free {
+            history.lock().log.set_free_bytes(free);
+        }
+        (history, error)
     }
 
     fn new(limits: Limits, folder: Option<Folder>, found: Found) -> Self {
+        let schedule = Schedule::new(found.has_unwritten);
         let log = Log::new(limits, folder.clone(), found);
         let first_index = nanos(env::unix_time()).max(log.last() + 1);
         let history = Self {
-            state: Mutex::new(State { log, schedule: Schedule::default() }),
+            state: Mutex::new(State { log, schedule }),
             limits,
             folder,
             first_index,

@@ -33,7 +33,8 @@ pub struct HistoryStatus {
     pub undelivered_bytes: u64,
     /// Why publishers wait, if they do.
     pub blocker: Option<Blocker>,
-    /// The subscriptions that are reading from it, the slowest first.
+    /// The subscriptions that are reading from it, and this member's own ones whose queues have
+    /// old messages. The slowest is first.
     pub readers: Vec<ReaderLag>,
 }
 

@@ -6,12 +6,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use super::folder::Folder;
 use super::log::Log;
 use super::record::Index;
 use super::segment::CHUNK_BYTES;
 use super::status::Alarmer;
 use super::{Durability, History, State, nanos};
 use crate::alarms::{Alarm, Alarms};
+use crate::env::shared_file::SharedFile;
 use crate::env::{self, Instant, fs, shared_file, sleep, timeout};
 use crate::storage::advice_for;
 
@@ -67,9 +69,15 @@ pub(super) struct Schedule {
     sync_at: Option<Index>,
     /// The revision of the evicted records that is saved.
     saved_revision: u64,
+    /// Whether the file that marks failing writes may exist.
+    is_marked: bool,
 }
 
 impl Schedule {
+    pub(super) fn new(is_marked: bool) -> Self {
+        Self { is_marked, ..Self::default() }
+    }
+
     pub(super) const fn on_append(&mut self, needs_sync: bool) {
         self.appends += 1;
         if needs_sync {
@@ -184,6 +192,9 @@ impl Writer<'_> {
         };
         let done = self.attempt(Step::Write, work).await;
         let is_done = done.is_some();
+        if !is_done {
+            self.mark_failure().await;
+        }
         // After a failure, this only schedules the next attempt.
         self.history.change(|State { log, schedule }, now| {
             let Some((ends, free)) = done else { return };
@@ -204,6 +215,24 @@ impl Writer<'_> {
         is_done
     }
 
+    /// Leaves a trace of the records in memory, so that a restart reports their loss as a gap.
+    async fn mark_failure(&self) {
+        let Some(path) = self.history.folder.as_ref().map(Folder::unwritten_path) else { return };
+        self.history.lock().schedule.is_marked = true;
+        // The alarm of the failed write covers this too.
+        let _ = env::blocking(move || SharedFile::create(&path).map(drop)).await;
+    }
+
+    /// Removes that trace once all is written and synced, also the gap of an earlier process.
+    async fn unmark(&self, folder: &Folder) {
+        let is_healed = self.history.progress.borrow().error().is_none();
+        if is_healed && std::mem::take(&mut self.history.lock().schedule.is_marked) {
+            let path = folder.unwritten_path();
+            // If it stays, the next start reports a gap too many.
+            let _ = env::blocking(move || shared_file::discard(&path)).await;
+        }
+    }
+
     async fn keep_syncing(&self) {
         let Some(folder) = &self.history.folder else { return };
         let due = |it: &Schedule| {
@@ -212,7 +241,9 @@ impl Writer<'_> {
         };
         loop {
             self.wait(&self.history.has_syncs, due).await;
-            if !self.sync(&folder.evicted_path()).await {
+            if self.sync(&folder.evicted_path()).await {
+                self.unmark(folder).await;
+            } else {
                 sleep(RETRY_DELAY).await;
                 self.history.lock().schedule.sync_at = Some(0);
             }

@@ -67,6 +67,12 @@ impl TopicHandle {
         Self { dispatch: Some(dispatch), ..self }
     }
 
+    /// Returns a handle whose messages go to subscribers only.
+    #[must_use]
+    pub fn without_dispatch(&self) -> Self {
+        Self { dispatch: None, ..self.clone() }
+    }
+
     /// Returns a handle to the topic `name` on the same node.
     pub fn named(&self, name: &str) -> Self {
         Self::new(Arc::clone(&self.shared), name)

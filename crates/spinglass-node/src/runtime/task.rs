@@ -25,8 +25,10 @@ use tokio::sync::{oneshot, watch};
 
 use crate::alarms::losses;
 use crate::delivery::order::Numbering;
+use crate::delivery::queue::Backlog;
 use crate::env::{self, Scoped, Sleep, timeout};
 use crate::history_log::History;
+use crate::history_log::{ReaderLag, ReaderState};
 use crate::net::relay;
 use crate::net::reply_ports::ReplySockets;
 use crate::net::socket::BatchedSocket;
@@ -849,6 +851,13 @@ impl Task {
     /// Returns read-only access to the member's sockets and routes.
     pub(crate) const fn host(&self) -> &RuntimeHost {
         &self.host
+    }
+
+    /// This member's subscriptions whose queues have old messages.
+    pub fn queued_readers(&self, now_ms: u64) -> Vec<ReaderLag> {
+        let (member, state) = (self.driver.node().id(), ReaderState::Queued);
+        let lag = |Backlog { topics, bytes, age }| ReaderLag { member, topics, bytes, age, state };
+        self.host.hub.backlogs(now_ms).into_iter().map(lag).collect()
     }
 
     /// Returns a snapshot of the protocol, runtime and relay counters.

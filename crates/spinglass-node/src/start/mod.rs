@@ -359,18 +359,17 @@ impl Settings {
             return History::temporary(self.history);
         };
         let folder = env::fs::beside(state, ".history");
-        History::open(self.history, folder.clone(), id).unwrap_or_else(|error| {
+        let (history, error) = History::open(self.history, folder.clone(), id);
+        if let Some(error) = error {
             let says = format!(
-                "the history in {} can't be read, so new messages do not outlive this run: {error}",
+                "a part of the history in {} can't be read, so subscribers that lack earlier \
+                 messages get a gap: {error}",
                 folder.display()
             );
-            alarms.raise(Alarm::new(
-                "history_unreadable",
-                says,
-                "repair or remove it, and restart",
-            ));
-            History::temporary(self.history)
-        })
+            let advice = "check the disk, and the permissions of the folder and its files";
+            alarms.raise(Alarm::new("history_unreadable", says, advice).loss());
+        }
+        history
     }
 
     /// Names the fleet by the place of its key where there is one, since keys are rotated.

@@ -9,6 +9,7 @@ use spinglass_core::{Denied, Draft, Keep, Rating, Start, TopicId};
 
 use crate::rpc::Dispatcher;
 use spinglass_node::delivery::options::Wanted;
+use spinglass_node::delivery::repeats::mark_repeat;
 use spinglass_node::delivery::subscription::Subscription;
 use spinglass_node::error::SyncError;
 use spinglass_node::error::{Closed, PublishError, TryPublishError};
@@ -258,6 +259,14 @@ impl Group {
     #[must_use]
     pub fn ordered(&self, founders: Founders) -> OrderedBuilder {
         self.registry.builder(&self.topic, founders)
+    }
+}
+
+impl Group {
+    /// Publishes a retained message of an earlier run again. It is no job for a queue group.
+    #[doc(hidden)]
+    pub async fn repeat(&self, message: Draft, unix_ms: u64) -> Result<(), PublishError> {
+        self.topic.without_dispatch().publish(mark_repeat(message, unix_ms)).await
     }
 }
 

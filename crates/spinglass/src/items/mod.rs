@@ -28,6 +28,7 @@ mod item;
 mod message;
 mod record;
 mod replica;
+mod saved;
 mod service;
 #[cfg(test)]
 mod simulation;
@@ -35,7 +36,8 @@ mod space;
 mod watch;
 
 use std::fmt;
-use std::sync::Arc;
+use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use spinglass_core::table::Filter;
@@ -102,6 +104,8 @@ pub struct Items {
     is_ephemeral: bool,
     space: ItemSpace,
     service: Arc<OnceCell<Arc<Service>>>,
+    /// The file that keeps this member's items over a restart.
+    file: Arc<OnceLock<PathBuf>>,
 }
 
 impl Items {
@@ -116,13 +120,32 @@ impl Items {
             is_ephemeral,
             space: ItemSpace::APPLICATION,
             service: Arc::default(),
+            file: Arc::default(),
         }
     }
 
     /// Returns a handle to a new, separate item index with the topic prefix and limits of `space`,
     /// for a gateway.
     pub(crate) fn in_space(&self, space: ItemSpace) -> Self {
-        Self { space, service: Arc::default(), ..self.clone() }
+        Self { space, service: Arc::default(), file: Arc::default(), ..self.clone() }
+    }
+
+    /// Restores this member's items from a file, and saves them there. Call it before all else.
+    #[doc(hidden)]
+    pub async fn keep_in(&self, path: PathBuf) -> Result<(), ItemError> {
+        if env::fs::exists(self.file.get_or_init(|| path)) {
+            self.service().await?;
+        }
+        Ok(())
+    }
+
+    /// Waits until the writes so far are synced to that file. The error is a text for the operator.
+    #[doc(hidden)]
+    pub async fn confirm(&self) -> Result<(), String> {
+        match self.service.get() {
+            Some(service) => service.confirm().await,
+            None => Ok(()),
+        }
     }
 
     fn parse(&self, topics: &str) -> Result<Pattern, ItemError> {
@@ -135,7 +158,8 @@ impl Items {
     async fn service(&self) -> Result<&Arc<Service>, ItemError> {
         // A caller's loop of writes must let the sending task run.
         tokio::task::consume_budget().await;
-        let start = || Service::start(&self.shared, &self.status, self.is_ephemeral, self.space);
+        let Self { shared, status, is_ephemeral, space, file, .. } = self;
+        let start = || Service::start(shared, status, *is_ephemeral, *space, file.get());
         self.service.get_or_try_init(start).await
     }
 

@@ -1,7 +1,8 @@
 //! The tasks that connect a replica to its node: they receive, send and keep time.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::path::PathBuf;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -14,7 +15,7 @@ use super::item::Change;
 use super::message::{Credentials, Message, Request, encode_answer, split_answer};
 use super::replica::{Local, Now, REQUESTED_BYTES_MAX, Replica, SourceId, TICK_MS};
 use super::space::ItemSpace;
-use super::{FOLLOWS_MAX, ItemError, ItemStats, access};
+use super::{FOLLOWS_MAX, ItemError, ItemStats, access, follow, saved};
 use crate::{Alarm, Event, Groups, Subscription};
 use spinglass_node::connection::{self, CallError, Incoming, Listener, Priority};
 use spinglass_node::delivery::topics::id_of;
@@ -23,6 +24,7 @@ use spinglass_node::member_names::display_name;
 use spinglass_node::pubsub::topic::TopicHandle;
 use spinglass_node::runtime::status::NodeStatus;
 use spinglass_node::shared::Shared;
+use spinglass_node::storage::{Disk, SavedLog};
 
 /// The number of item changes buffered for a watch. A watch that lags further catches up by diffing
 /// a snapshot.
@@ -62,6 +64,8 @@ pub(super) struct Service {
     pub(super) changes: broadcast::Sender<Change>,
     /// Wakes the task that sends the item replica's outgoing messages.
     has_output: Notify,
+    /// The log of this member's records, if they outlive a restart.
+    log: OnceLock<SavedLog>,
 }
 
 impl Service {
@@ -70,6 +74,7 @@ impl Service {
         status: &watch::Receiver<NodeStatus>,
         is_ephemeral: bool,
         space: ItemSpace,
+        file: Option<&PathBuf>,
     ) -> Result<Arc<Self>, ItemError> {
         let key = shared.signer.public_key();
         let author = shared.act(move |driver, now| {
@@ -91,9 +96,51 @@ impl Service {
             state: Mutex::new(State { replica, follows, is_sending: false, is_closed: false }),
             changes: broadcast::Sender::new(CHANGES_MAX),
             has_output: Notify::new(),
+            log: OnceLock::new(),
         });
+        if let Some(file) = file {
+            service.restore(file.clone())?;
+        }
         env::spawn(Arc::clone(&service).run());
         Ok(service)
+    }
+
+    /// Takes back the records in a file, and saves new ones there.
+    fn restore(self: &Arc<Self>, path: PathBuf) -> Result<(), ItemError> {
+        let service = Arc::downgrade(self);
+        let snapshot = Box::new(move || {
+            let service = service.upgrade()?;
+            let state = service.lock();
+            Some(state.replica.own_records().map(|(id, it)| saved::encode(id, it)).collect())
+        });
+        let disk = Disk::new(&self.shared.alarms);
+        let (log, sources) = saved::open(disk, path, &self.space.limits, snapshot);
+        let has_records = !sources.is_empty();
+        self.with(|state, now| {
+            for source in sources {
+                let topic = Arc::clone(&source.id.0);
+                let restored = follow::parse(&topic)
+                    .and_then(|pattern| self.follow(state, &pattern, now))
+                    .and_then(|_| state.replica.restore(source, now));
+                if let Err(error) = restored {
+                    tracing::warn!(%error, ?topic, "the saved items of a topic are not restored");
+                }
+            }
+        })?;
+        // The file may have been set aside, or have the records of an earlier key.
+        if has_records {
+            log.rewrite();
+        }
+        self.log.get_or_init(|| log);
+        Ok(())
+    }
+
+    /// Waits until this member's writes are synced, if it saves them.
+    pub(super) async fn confirm(&self) -> Result<(), String> {
+        match self.log.get() {
+            Some(log) => log.confirm().await,
+            None => Ok(()),
+        }
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
@@ -114,6 +161,11 @@ impl Service {
         for change in state.replica.take_changes() {
             // There may be no watch.
             let _ = self.changes.send(change);
+        }
+        for (id, record) in state.replica.take_signed() {
+            if let Some(log) = self.log.get() {
+                log.append(&saved::encode(&id, &record));
+            }
         }
         Ok(result)
     }
@@ -172,6 +224,8 @@ impl Service {
     }
 
     pub(super) async fn flush(&self) {
+        // An alarm has reported the failure.
+        let _ = self.confirm().await;
         while self.with(|state, _| state.is_sending || state.replica.has_updates()) == Ok(true) {
             env::sleep(Duration::from_millis(5)).await;
         }

@@ -285,7 +285,12 @@ impl Node {
     /// Returns the size and age of this member's history, and the subscriptions that are behind it.
     pub async fn history(&self) -> HistoryStatus {
         let absence = self.shared().act(|driver, now| driver.node().absence(now.monotonic)).await;
-        self.shared().history.status(absence.flatten())
+        let mut status = self.shared().history.status(absence.flatten());
+        let now_ms = self.running.status.borrow().wall().as_millis() as u64;
+        let queued = self.shared().inspect_task(move |task| task.queued_readers(now_ms)).await;
+        status.readers.extend(queued.unwrap_or_default());
+        status.readers.sort_by_key(|reader| std::cmp::Reverse(reader.bytes));
+        status
     }
 
     /// Returns the RTT, loss and rate of the paths to sibling regions, and to the zones that hold

@@ -19,8 +19,9 @@ use super::dedup::{Dedup, Positions};
 use crate::join::{Join, check_region_conflict};
 use crate::socket::client::{Client, Connected, Subscription};
 use crate::socket::delivery::Delivery;
+use crate::socket::progress::Progress;
 use crate::socket::reconnect::{Outage, RECONNECT_INTERVAL};
-use crate::socket::subscription::SubscribeOptions;
+use crate::socket::subscription::{Deliveries, SubscribeOptions};
 
 /// How long the command's embedded node keeps receiving after an agent has started. Senders switch
 /// to the agent after half of this time.
@@ -62,6 +63,7 @@ pub(super) struct Feed<'a> {
 struct Source {
     batches: Receiver<Vec<Delivery>>,
     positions: Positions,
+    progress: Progress,
 }
 
 /// The node that `recv` runs in its own process when it uses no agent, with that node's events.
@@ -75,12 +77,14 @@ struct Own {
 }
 
 impl Source {
-    fn new(batches: Receiver<Vec<Delivery>>) -> Self {
-        Self { batches, positions: Positions::default() }
+    fn new(deliveries: Deliveries) -> Self {
+        let Deliveries { batches, progress } = deliveries;
+        Self { batches, positions: Positions::default(), progress }
     }
 
     /// Reads an agent's events, in a task that ends when the receiver is dropped.
-    fn of_agent(mut subscription: Subscription) -> Self {
+    fn of_agent(mut subscription: Subscription) -> Result<Self> {
+        let progress = subscription.progress()?;
         let (sender, batches) = mpsc::channel(BATCHES_MAX);
         tokio::spawn(async move {
             let read = async {
@@ -98,7 +102,7 @@ impl Source {
                 () = sender.closed() => (),
             }
         });
-        Self::new(batches)
+        Ok(Self::new(Deliveries { batches, progress }))
     }
 }
 
@@ -183,6 +187,16 @@ impl<'a> Feed<'a> {
         }
     }
 
+    /// Reports to the publishers that the command's output is being read.
+    pub(super) fn report_progress(&mut self) {
+        if let Some(own) = &mut self.own {
+            own.source.progress.report();
+        }
+        if let Some(agent) = &mut self.agent {
+            agent.progress.report();
+        }
+    }
+
     /// Shuts down the feed's embedded node, if it has one.
     pub(super) async fn close(mut self) {
         self.end_own().await;
@@ -214,7 +228,7 @@ impl<'a> Feed<'a> {
             own.until = Some(Instant::now() + OVERLAP);
             own.checks_at = None;
         }
-        self.agent = Some(Source::of_agent(subscription));
+        self.agent = Some(Source::of_agent(subscription)?);
         Ok(())
     }
 

@@ -19,6 +19,7 @@ use crate::join::Join;
 use crate::output::{Format, Verdict, unwritten};
 use crate::socket::client::Client;
 use crate::socket::delivery::Form;
+use crate::socket::progress::{Reporting, WRITE_BYTES};
 use crate::socket::requests::Offer;
 use crate::socket::subscription::SubscribeOptions;
 
@@ -121,9 +122,6 @@ impl Recv {
     }
 }
 
-/// The size of the buffer for standard output, equal to a pipe's capacity.
-const WRITE_BYTES: usize = 64 << 10;
-
 fn time(text: &str) -> Result<Duration> {
     spinglass_agent::duration::parse(text).context("give a time, such as 500ms, 2s or 5m")
 }
@@ -156,6 +154,7 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
         latest: options.latest,
         rating: options.rating.to_string(),
         continuations: true,
+        reports_progress: true,
         since: options.since,
         max_age: options.max_age,
         resume: Vec::new(),
@@ -164,7 +163,8 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
     let mut left = options.count.unwrap_or(u64::MAX);
     while left > 0 {
         let batch = feed.next().await?;
-        let mut out = io::BufWriter::with_capacity(WRITE_BYTES, io::stdout().lock());
+        let out = Reporting { out: io::stdout().lock(), report: || feed.report_progress() };
+        let mut out = io::BufWriter::with_capacity(WRITE_BYTES, out);
         for delivery in batch {
             if left == 0 {
                 break;

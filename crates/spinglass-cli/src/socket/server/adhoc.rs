@@ -14,7 +14,9 @@ use tokio::time::{sleep, timeout};
 
 use super::streams::{STREAMS_MAX, accept_messages, reply, send_deliveries};
 use crate::socket::delivery::{Delivery, DeliveryKind};
+use crate::socket::progress::Progress;
 use crate::socket::protocol::{Answer, Request};
+use crate::socket::subscription::Deliveries;
 
 const REQUEST_BYTES_MAX: u64 = 4096;
 const REQUEST_WITHIN: Duration = Duration::from_secs(5);
@@ -56,8 +58,9 @@ async fn serve(
         }
         Ok(())
     };
+    let deliveries = Deliveries { batches, progress: Progress::Own(Vec::new()) };
     tokio::select! {
-        sent = send_deliveries(connection.into_inner(), batches, false) => sent,
+        sent = send_deliveries(connection.into_inner(), deliveries, false) => sent,
         read = read => read,
     }
 }

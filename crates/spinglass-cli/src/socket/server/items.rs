@@ -16,14 +16,9 @@ use crate::socket::protocol::Answer;
 type Client = BufReader<UnixStream>;
 
 pub(super) async fn write(agent: &Agent, writes: Vec<ItemWrite>) -> Result<Answer> {
-    let mut results = Vec::new();
-    for write in writes {
-        match agent.write_item(&Caller::owner(), write).await {
-            Err(error) if error.kind() == ErrorKind::Closed => return Err(error.into()),
-            result => results.push(result.map_err(|error| Failure::of(&error.into()))),
-        }
-    }
-    Ok(Answer::ItemsWritten(results))
+    let results = agent.write_items(&Caller::owner(), writes).await?.into_iter();
+    let results = results.map(|result| result.map_err(|error| Failure::of(&error.into())));
+    Ok(Answer::ItemsWritten(results.collect()))
 }
 
 /// Answers an item query: sends each matching item to `client` as `Entered`, followed by `Synced`.

@@ -287,9 +287,15 @@ async fn serve(
     }
 }
 
+/// The size of the socket's send buffer for `spinglass on`.
+const EVENTS_BUFFER_BYTES: usize = 8 << 10;
+
 /// Streams handler events from `source` to `client`, each preceded by the local machine's
 /// description, until either ends.
 async fn send_events(mut source: EventSource, mut client: BufReader<UnixStream>) -> Result<()> {
+    // A blocked write goes on only when most of the buffer is read. With the default size, a slow
+    // program would look paused to publishers for that long.
+    rustix::net::sockopt::set_socket_send_buffer_size(client.get_ref(), EVENTS_BUFFER_BYTES)?;
     loop {
         reply(&mut client, &Answer::Machine(source.own())).await?;
         let event = tokio::select! {

@@ -8,7 +8,8 @@
 //!       ◀── the message's bytes ───────────                ◀── {"taken": count} ───────────
 //! ```
 //!
-//! [`delivery_codec`] has a shorter form for consecutive messages of one stream.
+//! [`delivery_codec`] has a shorter form for consecutive messages of one stream. A subscriber that
+//! gets `"awaits_progress"` in place of `"begun"` reports its [progress](crate::socket::progress).
 //!
 //! A slow reader falls behind in the publishers' histories, like any subscriber; a writer that is
 //! faster than the agent waits.
@@ -29,6 +30,7 @@ use tokio::io::{
     AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter,
 };
 use tokio::net::UnixStream;
+use tokio::net::unix::OwnedWriteHalf;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 use crate::error::Code;
@@ -36,6 +38,7 @@ use crate::socket::delivery::Delivery;
 use crate::socket::delivery_codec;
 use crate::socket::endpoint::{unexpected, write_line};
 use crate::socket::protocol::{AgentInfo, Answer, Hex, Request};
+use crate::socket::subscription::Deliveries;
 
 /// The maximum number of long-lived client streams on the agent's socket, well above what users and
 /// scripts normally keep open.
@@ -153,7 +156,7 @@ pub(crate) struct Stream {
 #[derive(Debug)]
 enum Kind {
     /// A stream that sends a subscription's events to the client.
-    Subscribed { batches: mpsc::Receiver<Vec<Delivery>>, continuations: bool },
+    Subscribed { deliveries: Deliveries, continuations: bool, reports_progress: bool },
     /// A stream that publishes the client's messages, attaching `headers` to each.
     Published { publisher: Publisher, headers: Row, confirms: bool, jobs: Option<Group> },
 }
@@ -173,7 +176,8 @@ impl Streams {
         })?;
         let kind = match request {
             Request::Subscribe(options) | Request::SubscribeFrom(options) => Kind::Subscribed {
-                batches: options.subscribe(agent)?,
+                deliveries: options.subscribe(agent)?,
+                reports_progress: options.reports_progress,
                 continuations: options.continuations,
             },
             Request::Publish(options) => {
@@ -214,12 +218,14 @@ impl Stream {
     /// Sends subscription events to the client, or publishes its messages, until it disconnects or
     /// the node stops.
     pub(crate) async fn run(self, mut connection: BufReader<UnixStream>) -> Result<()> {
-        reply(&mut connection, &Answer::Begun).await?;
         match self.kind {
-            Kind::Subscribed { batches, continuations } => {
-                send_deliveries(connection.into_inner(), batches, continuations).await
+            Kind::Subscribed { deliveries, continuations, reports_progress } => {
+                let begun = if reports_progress { Answer::AwaitsProgress } else { Answer::Begun };
+                reply(&mut connection, &begun).await?;
+                send_deliveries(connection.into_inner(), deliveries, continuations).await
             }
             Kind::Published { publisher, headers, confirms, jobs } => {
+                reply(&mut connection, &Answer::Begun).await?;
                 let ended = publish(&mut connection, &publisher, &headers, confirms).await;
                 let refused = |error| Answer::Error(format!("{error:#}"));
                 let jobs = jobs.filter(|_| ended.is_ok());
@@ -252,19 +258,30 @@ pub(crate) async fn reply(connection: &mut BufReader<UnixStream>, answer: &Answe
 /// client disconnects.
 pub(crate) async fn send_deliveries(
     connection: UnixStream,
+    deliveries: Deliveries,
+    continuations: bool,
+) -> Result<()> {
+    let Deliveries { batches, mut progress } = deliveries;
+    let (mut client, out) = connection.into_split();
+    // Reports matter most while a write is blocked.
+    let read_reports = async {
+        while client.read_u8().await.is_ok() {
+            progress.report();
+        }
+    };
+    tokio::select! {
+        written = write_batches(out, batches, continuations) => written,
+        () = read_reports => Ok(()),
+    }
+}
+
+async fn write_batches(
+    out: OwnedWriteHalf,
     mut batches: mpsc::Receiver<Vec<Delivery>>,
     continuations: bool,
 ) -> Result<()> {
-    let (mut client, out) = connection.into_split();
     let mut out = BufWriter::with_capacity(BATCH_BYTES, out);
-    let mut nothing = [0];
-    loop {
-        let batch = tokio::select! {
-            batch = batches.recv() => batch,
-            // The client sends nothing more, so this read ends only with the connection.
-            _ = client.read(&mut nothing) => None,
-        };
-        let Some(batch) = batch else { return Ok(out.flush().await?) };
+    while let Some(batch) = batches.recv().await {
         let (mut head, mut previous) = (Vec::new(), None);
         for delivery in &batch {
             head.clear();
@@ -277,6 +294,7 @@ pub(crate) async fn send_deliveries(
             out.flush().await?;
         }
     }
+    Ok(out.flush().await?)
 }
 
 /// Reads a client's messages, passes each to `publish`, and acknowledges them. With `flushing`,

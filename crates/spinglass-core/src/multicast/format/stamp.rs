@@ -1,8 +1,9 @@
 //! The time and the number of a message, which travel in the hidden header `&t`.
 //!
-//! A publisher stamps the first message of each millisecond, and each that finds its queue empty.
-//! The following messages share that time and continue the count, so a fast stream keeps its
-//! batches. A reader knows neither from a lost or skipped packet up to the next stamp.
+//! A publisher stamps the first message of each millisecond, each that finds its queue empty, and
+//! each that it retains. The following messages share that time and continue the count, so a fast
+//! stream keeps its batches. A reader knows neither from a lost or skipped packet up to the next
+//! stamp.
 
 use alloc::vec::Vec;
 

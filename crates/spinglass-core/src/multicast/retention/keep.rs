@@ -169,6 +169,10 @@ impl Keeper {
         }
     }
 
+    pub(in crate::multicast) fn retains(&self) -> bool {
+        self.keep != Keep::Last(0)
+    }
+
     /// Records the key of a message queued behind `before` others, if the latest message per key is
     /// retained.
     pub(in crate::multicast) fn push(&mut self, payload: &[u8], before: usize) {

@@ -154,7 +154,7 @@ impl Sender {
 
     pub(in crate::multicast) fn stamp(&mut self, draft: &mut Draft, ms: u64, kind: HistoryKind) {
         if let Some(stamper) = &mut self.stamper {
-            stamper.on_publish(draft, ms, kind);
+            stamper.on_publish(draft, ms, kind, self.keeper.retains());
         }
     }
 

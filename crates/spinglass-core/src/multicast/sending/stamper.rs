@@ -26,8 +26,16 @@ impl Stamper {
     }
 
     /// Counts a message that is being queued, and stamps it if a reader could not infer its stamp.
-    pub(super) fn on_publish(&mut self, draft: &mut Draft, unix_ms: u64, history: HistoryKind) {
-        let is_inferred = self.started < self.queued
+    /// The reader of retained messages may begin at any of them.
+    pub(super) fn on_publish(
+        &mut self,
+        draft: &mut Draft,
+        unix_ms: u64,
+        history: HistoryKind,
+        is_retained: bool,
+    ) {
+        let is_inferred = !is_retained
+            && self.started < self.queued
             && self.stamps.back().is_some_and(|(_, last)| last.unix_ms() == unix_ms)
             && !Stamp::is_imitated_in(draft);
         if !is_inferred {

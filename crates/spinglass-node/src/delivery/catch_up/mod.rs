@@ -116,6 +116,8 @@ struct Behind {
     /// Whether live events are held back. They go on if a mere check gets no answer.
     is_holding: bool,
     is_owed: bool,
+    /// Whether it checks the past, or a period of known trouble.
+    is_suspect: bool,
     /// Whether it is a gap of unknown size if the history cannot be read.
     is_failure_a_gap: bool,
     /// Counts the live events, each of which also notifies `activity`.
@@ -249,6 +251,8 @@ impl CatchUp {
         let from = self.now().before(age.unwrap_or(Duration::MAX));
         let behind = self.fall_behind(id);
         behind.is_owed |= is_owed;
+        behind.is_holding |= is_owed;
+        behind.is_suspect |= age.is_some();
         behind.activity.notify_one();
         self.publishers.entry(id).or_default().add_unchecked(from, age.is_some());
     }
@@ -265,6 +269,7 @@ impl CatchUp {
                 held: VecDeque::new(),
                 is_holding: true,
                 is_owed: false,
+                is_suspect: false,
                 is_failure_a_gap: false,
                 arrivals: 0,
                 activity,
@@ -285,6 +290,10 @@ impl CatchUp {
         let (id, now) = (stream.sender, self.moment(arrival.now));
         let published = now.before(arrival.age);
         self.meet(&stream, &item.delivery, now);
+        if self.would_skip_unchecked(&stream, &item.delivery) {
+            let behind = self.fall_behind(id);
+            (behind.is_owed, behind.is_suspect, behind.is_holding) = (true, true, true);
+        }
         let is_missing = self.reveals_missing(&stream, &item.delivery);
         let is_holding = self.holds(&stream, &item.delivery);
         let publisher = self.publishers.entry(id).or_default();
@@ -328,7 +337,8 @@ impl CatchUp {
             }),
         };
         if has_restarted && publisher.history == Some(HistoryKind::Restored) && !self.is_partial {
-            self.check(id, Check { age: None, is_owed: false });
+            // Its last messages before the restart could not follow this one.
+            self.check(id, Check { age: None, is_owed: true });
         }
     }
 
@@ -343,6 +353,18 @@ impl CatchUp {
         let is_next = expected.is_some() && expected == delivery.first_number();
         let is_mere_check = behind.held.is_empty() && behind.missing.is_empty();
         !(is_next && is_mere_check && matches!(self.topics, Topics::One(_)))
+    }
+
+    /// Whether a stream would begin or resume with this event, although its earlier messages may
+    /// lie in a period that is yet to be checked. They could not follow it.
+    fn would_skip_unchecked(&self, stream: &StreamId, delivery: &Delivery) -> bool {
+        let Some(publisher) = self.publishers.get(&stream.sender) else { return false };
+        let is_suspect = publisher.behind.as_ref().is_some_and(|behind| behind.is_suspect)
+            || publisher.unchecked.is_some_and(|(_, is_known)| is_known);
+        is_suspect
+            && delivery.is_recorded()
+            && delivery.first_number().is_some_and(|number| number > 0)
+            && publisher.streams.get(&source_of(stream)).is_none_or(|it| it.is_resumed)
     }
 
     /// Whether a live event shows that messages are missing which a history may have.
@@ -374,7 +396,7 @@ impl CatchUp {
         if publisher.streams.get(&source).is_some_and(|it| it.resume >= packets.end) {
             return;
         }
-        behind.is_owed |= publisher.history.is_some();
+        behind.is_owed = true;
         if behind.missing.len() >= MISSING_MAX && !behind.missing.contains_key(&source) {
             behind.is_failure_a_gap = true;
             let from = from.min(behind.since.before(TRANSIT_TIME));
@@ -405,6 +427,10 @@ impl CatchUp {
     fn pass_live(&mut self, item: Named, passed: Passed, age: Duration, out: Out<'_>) {
         let Named { delivery, name } = item;
         let (Some(stream), Some(packets)) = (delivery.stream(), delivery.extent()) else { return };
+        let is_owed = matches!(delivery, Delivery::One(Event::Gap(gap)) if gap.is_recoverable);
+        if !is_owed && self.is_superseded(&stream) {
+            return;
+        }
         let position = self.position_mut(&stream, packets.start, passed);
         let mut emit = |delivery| out(Named { delivery, name: name.clone() }, age);
         match delivery {
@@ -419,6 +445,16 @@ impl CatchUp {
             position.passed = passed;
         }
         self.forget_oldest();
+    }
+
+    /// Whether a stream appears only after its sender's later incarnation has begun on the topic.
+    /// The core delivers such a one only for its retained messages, which are outdated by then.
+    fn is_superseded(&self, stream: &StreamId) -> bool {
+        let Some(publisher) = self.publishers.get(&stream.sender) else { return false };
+        let is_later = |source: &&Source| source.incarnation > stream.incarnation;
+        let mut later = publisher.streams.keys().rev().take_while(is_later);
+        !publisher.streams.contains_key(&source_of(stream))
+            && later.any(|source| source.topic == stream.topic)
     }
 
     /// A stream's position, which begins at `packet` if there is none.

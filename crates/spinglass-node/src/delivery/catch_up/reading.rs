@@ -1,6 +1,6 @@
 //! The side of a catch-up that takes records from a publisher's history.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -8,12 +8,16 @@ use spinglass_core::multicast::{Assembled, Assembler, HistoryKind, Run};
 use spinglass_core::{Incarnation, MemberId, StreamId};
 
 use super::position::{Passed, Position, gap};
-use super::{CatchUp, Missing, Out, TRANSIT_TIME, source_of, stream_of};
+use super::{CatchUp, Missing, Out, Publisher, TRANSIT_TIME, source_of, stream_of};
 use crate::delivery::event::Event;
 use crate::delivery::item::{Delivery, Named};
 use crate::delivery::names::Name;
 use crate::delivery::past::stream_key;
 use crate::history_log::record::{Index, Record, Source, Span};
+
+/// A new subscription can get a live message from this many nanoseconds before its start. It is
+/// then owed the rest of that stream.
+const EARLY_NANOS: Index = 20_000_000_000;
 
 /// The part of a history that a subscription needs.
 #[derive(Debug, Clone, Copy)]
@@ -35,6 +39,15 @@ pub(crate) struct Waiting {
     pub(crate) is_durable: bool,
     /// The count of the publisher's live events.
     pub(crate) arrivals: u64,
+}
+
+/// How far a stream lacked messages at some time.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Lack {
+    source: Source,
+    /// The packet after them, and the number of the next message if that is known.
+    until: u64,
+    number: Option<u64>,
 }
 
 /// One reading of a history in its order.
@@ -68,6 +81,11 @@ impl Pass {
     pub(crate) fn new(publisher: MemberId, read: Range<Index>, floor: Index) -> Self {
         let (is_final, open) = (read.start <= floor, BTreeMap::new());
         Self { publisher, read, is_final, reports_forgotten: false, stale_until: 0, open }
+    }
+
+    /// The lowest index from which this pass is repeated after a [`Rewind`].
+    pub(crate) const fn rewind_limit(&self, floor: Index) -> Index {
+        if self.is_final { floor.saturating_sub(EARLY_NANOS) } else { floor }
     }
 }
 
@@ -155,9 +173,15 @@ impl CatchUp {
         positions
     }
 
-    /// The streams that lack messages, each with the packet up to which it does.
-    pub(crate) fn missing(&mut self, id: MemberId) -> Vec<(Source, u64)> {
-        self.fall_behind(id).missing.iter().map(|(source, it)| (*source, it.until)).collect()
+    /// The streams that lack messages.
+    pub(crate) fn missing(&mut self, id: MemberId) -> Vec<Lack> {
+        let mut lacks = Vec::new();
+        for (source, Missing { until, dropped, .. }) in &self.fall_behind(id).missing {
+            let last = dropped.filter(|(gap, _)| gap.from.0 + gap.packets == *until);
+            let number = last.and_then(|(_, number)| number);
+            lacks.push(Lack { source: *source, until: *until, number });
+        }
+        lacks
     }
 
     /// Makes a pass read its partly read messages to their ends, which may not come live.
@@ -234,13 +258,16 @@ impl CatchUp {
     ) -> Result<(), Rewind> {
         let (source, end) = (source_of(&stream), run.end());
         let continued = pass.open.remove(&source).filter(|it| it.next_packet == run.first);
-        let is_continuous = match self.position_of(&stream) {
+        let (known, floor) = (self.position_of(&stream), self.floor_of(stream.sender));
+        let is_continuous = match known {
             Some(position) if end <= position.resume => return Ok(()),
             Some(position) => continued.is_some() || position.meets(run),
-            None if index < self.floor_of(stream.sender) => return Ok(()),
+            None if index < floor => return Ok(()),
             None => run.first == 0 || pass.is_final,
         };
-        if !is_continuous && !pass.is_final {
+        let may_be_early = known.is_some_and(|it| matches!(it.passed, Passed::Live(_)))
+            && (pass.rewind_limit(floor) + 1..=floor).contains(&pass.read.start);
+        if !is_continuous && (!pass.is_final || may_be_early) {
             return Err(Rewind);
         }
         let position = self.position_mut(&stream, run.first, Passed::Read(index));
@@ -324,11 +351,11 @@ impl CatchUp {
     pub(crate) fn settle(
         &mut self,
         pass: &mut Pass,
-        missing: Vec<(Source, u64)>,
+        missing: Vec<Lack>,
         running: Incarnation,
         out: Out<'_>,
     ) -> Result<(), Rewind> {
-        for (source, until) in missing {
+        for Lack { source, until, number } in missing {
             let stream = stream_of(pass.publisher, source);
             let (position, is_running) = (self.position_of(&stream), source.incarnation == running);
             let behind = self.fall_behind(pass.publisher);
@@ -348,7 +375,7 @@ impl CatchUp {
                 missing.dropped.map_or_else(|| until.saturating_sub(1), |(gap, _)| gap.from.0);
             let next = self.first_held(&stream).filter(|(packet, _)| *packet == until);
             let position = self.position_mut(&stream, first, Passed::Read(pass.read.end));
-            let number = next.and_then(|(_, number)| number);
+            let number = next.and_then(|(_, number)| number).or(number);
             let lost = position.lose(gap(stream, position.resume, until), number);
             if let Some(gap) = lost.filter(|_| is_owed) {
                 out(Named { delivery: Event::Gap(gap).into(), name: missing.name }, Duration::ZERO);
@@ -378,8 +405,9 @@ impl CatchUp {
 
     /// Lets a publisher's live events go on while its history is still tried, if none is missing.
     pub(crate) fn stop_holding(&mut self, id: MemberId, out: Out<'_>) -> bool {
+        let joins_midway = self.joins_midway(id);
         let behind = self.fall_behind(id);
-        let may_stop = behind.missing.is_empty() && !behind.is_failure_a_gap;
+        let may_stop = behind.missing.is_empty() && !behind.is_failure_a_gap && !joins_midway;
         if may_stop {
             behind.is_holding = false;
             self.release(id, out);
@@ -387,11 +415,30 @@ impl CatchUp {
         may_stop
     }
 
+    /// Whether the subscription would begin in the middle of a stream with an event that it holds
+    /// back. No later check could bring the messages before that.
+    fn joins_midway(&self, id: MemberId) -> bool {
+        let Some(Publisher { behind: Some(behind), streams, .. }) = self.publishers.get(&id) else {
+            return false;
+        };
+        let mut met = BTreeSet::new();
+        for (Named { delivery, .. }, _) in &behind.held {
+            let Some(source) = delivery.stream().as_ref().map(source_of) else { continue };
+            let is_first = !streams.contains_key(&source) && met.insert(source);
+            if is_first && delivery.first_number().is_some_and(|number| number > 0) {
+                return true;
+            }
+        }
+        false
+    }
+
     /// Ends a catch-up whose publisher does not answer. `unchecked` is the age of the period that
     /// it was to check, which a later catch-up does.
     pub(crate) fn give_up(&mut self, id: MemberId, unchecked: Option<Duration>, out: Out<'_>) {
         let behind = self.fall_behind(id);
         let missing = std::mem::take(&mut behind.missing);
+        // A publisher that was waited for in vain is not waited for again at each new stream.
+        let stays_suspect = behind.is_suspect && !behind.is_owed;
         if behind.is_failure_a_gap && missing.is_empty() {
             self.report_unknown(id, out);
         }
@@ -413,7 +460,7 @@ impl CatchUp {
         }
         if let Some(age) = unchecked {
             let from = self.now().before(age);
-            self.publishers.entry(id).or_default().add_unchecked(from, false);
+            self.publishers.entry(id).or_default().add_unchecked(from, stays_suspect);
         }
         self.go_live(id, out);
     }

@@ -12,7 +12,7 @@ use super::Hub;
 use crate::delivery::catch_up::{Check, TRANSIT_TIME};
 use crate::delivery::order::Wait;
 use crate::delivery::past::Topics;
-use crate::delivery::queue::{Link, SharedQueue};
+use crate::delivery::queue::{Backlog, Link, SharedQueue};
 use crate::history_log::record::Source;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -60,6 +60,10 @@ impl Hub {
         let gaps = self.polled.link.as_ref().map(|link| link.take_gaps()).unwrap_or_default();
         self.gaps.extend(gaps.iter().map(|gap| gap.stream.topic.plain()));
         gaps
+    }
+
+    pub(crate) fn backlogs(&self, now_ms: u64) -> Vec<Backlog> {
+        self.polled.reading.iter().filter_map(|queue| queue.backlog(now_ms)).collect()
     }
 
     /// Precedes the start of a subscription.

@@ -200,6 +200,8 @@ pub(super) struct Replica {
     last_seen_at: BTreeMap<MemberId, u64>,
     rng: Prng,
     changes: Vec<Change>,
+    /// The records that this member has signed since its host last took them.
+    signed: Vec<(SourceId, Arc<Record>)>,
 }
 
 impl Replica {
@@ -226,6 +228,7 @@ impl Replica {
             last_seen_at: BTreeMap::new(),
             rng,
             changes: Vec::new(),
+            signed: Vec::new(),
         }
     }
 
@@ -236,6 +239,17 @@ impl Replica {
     /// The changes of items since the last call.
     pub(super) fn take_changes(&mut self) -> Vec<Change> {
         std::mem::take(&mut self.changes)
+    }
+
+    /// The records that this member has signed since the last call.
+    pub(super) fn take_signed(&mut self) -> Vec<(SourceId, Arc<Record>)> {
+        std::mem::take(&mut self.signed)
+    }
+
+    /// All records of this member, including tombstones and checkpoints.
+    pub(super) fn own_records(&self) -> impl Iterator<Item = (&SourceId, &Arc<Record>)> {
+        let own = self.sources.iter().filter(|((_, publisher), _)| *publisher == self.id());
+        own.flat_map(|(id, source)| source.records.all().map(move |record| (id, record)))
     }
 
     /// The live items of the topics that `wants` accepts.

@@ -5,8 +5,10 @@ use std::sync::Arc;
 use spinglass_core::Draft;
 use spinglass_core::table::Row;
 
+use super::records::Records;
 use super::{Limits, Now, Replica, Source, SourceId};
 use crate::items::record::{Header, Record};
+use crate::items::saved::SavedSource;
 use crate::items::{ItemError, TTL_MAX};
 
 /// How long a restarted publisher postpones compaction, to learn of its earlier records from other
@@ -74,6 +76,38 @@ impl Replica {
         Ok(was_live)
     }
 
+    /// Takes back the records of an earlier run. If that had another key, the live ones are signed
+    /// anew, with their dates.
+    pub(in crate::items) fn restore(
+        &mut self,
+        saved: SavedSource,
+        now: Now,
+    ) -> Result<(), ItemError> {
+        let mut records = Records::default();
+        records.set_clock(now.wall_ms, &mut |_, _| ());
+        for record in saved.records {
+            if records.is_new(&record) {
+                records.merge(record, &mut |_, _| ());
+            }
+        }
+        let id = self.open(&saved.id.0, now)?;
+        if id == saved.id {
+            for record in records.all() {
+                if self.sources[&id].records.is_new(record) {
+                    self.merge_own(&id, Arc::clone(record));
+                }
+            }
+            return Ok(());
+        }
+        for old in records.live_records() {
+            let Header { written_ms, expires_ms, .. } = old.header;
+            let (fields, then) = (old.fields(), Now { wall_ms: written_ms, ..now });
+            let record = self.sign(&id, &old.key, (&fields, old.payload()), expires_ms, then)?;
+            self.commit(&id, record);
+        }
+        Ok(())
+    }
+
     /// Creates this member's record set for `topic` if needed, expires its items, and compacts it
     /// if it holds too many dead records.
     fn open(&mut self, topic: &str, now: Now) -> Result<SourceId, ItemError> {
@@ -125,14 +159,22 @@ impl Replica {
     }
 
     fn commit(&mut self, id: &SourceId, record: Record) {
-        let Some(source) = self.sources.get_mut(id) else { return };
-        if source.updates.is_empty() {
+        if self.sources.get(id).is_some_and(|source| source.updates.is_empty()) {
             self.updated.push_back(id.clone());
         }
         self.version = record.header.version;
-        let (record, cost_before) = (Arc::new(record), source.records.cost());
-        source.merge(&id.0, Arc::clone(&record), &mut self.changes);
-        source.updates.push(&record);
+        let record = Arc::new(record);
+        self.merge_own(id, Arc::clone(&record));
+        if let Some(source) = self.sources.get_mut(id) {
+            source.updates.push(&record);
+        }
+        self.signed.push((id.clone(), record));
+    }
+
+    fn merge_own(&mut self, id: &SourceId, record: Arc<Record>) {
+        let Some(source) = self.sources.get_mut(id) else { return };
+        let cost_before = source.records.cost();
+        source.merge(&id.0, record, &mut self.changes);
         self.bytes = self.bytes + source.records.cost() - cost_before;
     }
 }

@@ -11,7 +11,8 @@
 //!
 //! The missed packets are fetched if others may still hold them, and otherwise reported as a gap.
 //! Without a response, as from a dead sender, delivery starts without a gap, and the host is asked
-//! to check the sender's history.
+//! to check the sender's history. It is also asked after a late response, since a request that was
+//! delayed names too late a time.
 
 mod send_log;
 
@@ -108,6 +109,8 @@ struct Pending {
     next_request: u32,
     /// When this member last attempted to get the stream's start position from its sender.
     requested: Instant,
+    /// After this time, a response may be to a request that took longer than its age allows for.
+    trusted_until: Instant,
 }
 
 impl Multicast {
@@ -160,6 +163,8 @@ impl Multicast {
         else {
             return self.finish_start(id, &point, u64::MAX, cx);
         };
+        let round_trip = round_trip_to(id.sender, cx);
+        let allowed = if may_be_early { round_trip } else { round_trip / 2 };
         let pending = Pending {
             point,
             owed_since,
@@ -167,6 +172,7 @@ impl Multicast {
             attempts: 0,
             next_request: 0,
             requested: cx.now,
+            trusted_until: cx.now + allowed + START_MARGIN,
         };
         let starts = self.starts.get_or_insert_default();
         starts.pending.entry(id).or_insert(pending).request(id, cx);
@@ -312,12 +318,21 @@ impl Multicast {
 
     pub(in crate::multicast) fn resolve_start(&mut self, id: StreamId, owed: u64, cx: &mut Cx<'_>) {
         if let Some(pending) = self.starts.as_mut().and_then(|it| it.pending.remove(&id)) {
-            if let Some(stream) = self.streams.get_mut(&id).filter(|_| pending.may_be_early) {
+            // A replay that has begun meanwhile asks for the earlier packets.
+            if let Some(stream) = self.streams.get_mut(&id)
+                && pending.may_be_early
+                && !stream.is_replayed
+            {
                 let quiet = self.config.round * stream.newest.quiet_rounds(self.round);
                 let is_early = quiet > cx.now.since(pending.owed_since);
                 let estimate = if is_early { stream.high() } else { 0 };
                 let first = if owed == u64::MAX { estimate } else { owed };
                 stream.deliver_from = stream.deliver_from.max(first);
+            }
+            let leaves_out = owed != u64::MAX && owed > pending.point.skipped.start;
+            if leaves_out && cx.now > pending.trusted_until && self.exact_start(id, cx).is_some() {
+                let offer = HistoryEvent::Offered { publisher: id.sender, age: None };
+                cx.deliveries.emit_history(offer);
             }
             self.finish_start(id, &pending.point, owed, cx);
             self.deliver(id, cx);
