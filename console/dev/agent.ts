@@ -8,6 +8,7 @@ import type {
   ExplainResponse,
   Instance,
   ExperimentSettings,
+  Lag,
   Member,
   OrderedGroup,
   Series,
@@ -40,6 +41,16 @@ const QUEUES = [
   { group: "mailers", topic: "jobs/mail", workers: 2, backlog: 0, oldest: null },
   { group: "resizers", topic: "jobs/images", workers: 0, backlog: 17, oldest: 120 },
 ];
+const LAG: Lag = {
+  durable: true,
+  bytes: 310 * 2 ** 20,
+  bytes_max: 4 * 2 ** 30,
+  seconds: 5 * 3600,
+  seconds_max: 24 * 3600,
+  undelivered_bytes: 0,
+  waits_for: null,
+  readers: [],
+};
 
 /**
  * A response or an event stream. `open` starts the stream and returns a function that closes it.
@@ -232,6 +243,8 @@ export class SimulatedAgent {
         return json(ITEM_STATUS);
       case "GET /v1/mqtt/clients":
         return json(listMqttClients(query.get("prefix") ?? ""));
+      case "GET /v1/lag":
+        return json(LAG);
       case "GET /v1/queues":
         return json({ complete: true, queues: QUEUES });
       case "GET /v1/bans":

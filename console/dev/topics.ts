@@ -106,7 +106,7 @@ export class Topics {
       stats.packets_received++;
       stats.bytes_received += size + 80;
     }
-    const envelope: Message = { topic, for_all: false, ...message };
+    const envelope: Message = { topic, time: new Date().toISOString(), for_all: false, ...message };
     this.retained.set(topic, [...(this.retained.get(topic) ?? []), envelope].slice(-RETAINED_MAX));
     this.listeners.get(topic)?.forEach((listener) => listener(envelope));
   }

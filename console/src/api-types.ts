@@ -250,6 +250,8 @@ export interface Topic {
 export interface Message {
   topic: string | null;
   from: string;
+  /** When it was published, by its sender's clock, if that is known. */
+  time?: string | null;
   for_all: boolean;
   headers: Attributes;
   text?: string;
@@ -377,6 +379,34 @@ export interface Queue {
 export interface QueueList {
   complete: boolean;
   queues: Queue[];
+}
+
+/** A subscription that reads from the agent's history of messages. */
+export interface LagReader {
+  /** The id of its member. */
+  id: string;
+  name: string | null;
+  topics: string;
+  /** What it has yet to fetch. */
+  bytes: number;
+  /** The age of the next message that it fetches. */
+  seconds: number;
+  state: "reading" | "paused" | "unleased" | "queued";
+}
+
+/** The agent's history of messages. */
+export interface Lag {
+  durable: boolean;
+  bytes: number;
+  bytes_max: number;
+  /** The age of the oldest message. */
+  seconds: number | null;
+  seconds_max: number;
+  /** What was published since the agent lost touch with its region. */
+  undelivered_bytes: number;
+  waits_for: "reader" | "young" | "disk" | null;
+  /** The slowest first. */
+  readers: LagReader[];
 }
 
 export interface Verdict {

@@ -18,6 +18,7 @@ import type {
   Json,
   KeyPage,
   ExperimentSettings,
+  Lag,
   Lock,
   Member,
   MqttClientList,
@@ -183,6 +184,7 @@ export const api = {
   bans: (filter: { prefix: string; limit: number }, signal?: AbortSignal) =>
     request<BanList>(`v1/bans${queryString(filter)}`, { signal }),
   queues: (signal?: AbortSignal) => request<QueueList>("v1/queues", { signal }),
+  lag: (signal?: AbortSignal) => request<Lag>("v1/lag", { signal }),
   mqttClients: (filter: { prefix: string; limit: number }, signal?: AbortSignal) =>
     request<MqttClientList>(`v1/mqtt/clients${queryString(filter)}`, { signal }),
 

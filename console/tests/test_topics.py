@@ -2,6 +2,7 @@
 
 import json
 import re
+from datetime import datetime
 
 from console import PHONE, ConsoleTest, expect
 
@@ -21,6 +22,43 @@ class Topics(ConsoleTest):
         rows = self.open("#/topics").get_by_role("table", name="Queue groups").get_by_role("row")
         expect(rows.nth(1).get_by_role("cell")).to_contain_text(["mailers", "jobs/mail", "2", "0 jobs", "–"])
         expect(rows.nth(2).get_by_role("cell")).to_contain_text(["resizers", "jobs/images", "0", "17 jobs", "2"])
+
+    def test_the_history_shows_its_size_and_age(self) -> None:
+        history = self.open("#/topics").locator(".lag")
+        expect(history).to_contain_text("310.0 MiB of 4.0 GiB. The oldest message is 5 h old.")
+        expect(history).to_contain_text("No subscriber is known to be behind.")
+        expect(history).not_to_contain_text(re.compile("Cut off|Publishers wait|restart"))
+
+    def test_the_history_shows_who_is_behind_and_what_is_not_delivered(self) -> None:
+        reader = {"id": "f" * 32, "name": None, "topics": "logs", "bytes": 2048, "seconds": 3.5, "state": "unleased"}
+        slowest = {**reader, "name": "<b>db</b>", "topics": "<i>a</i>", "bytes": 3 << 30, "seconds": 130,
+                   "state": "paused"}
+        lag = {"durable": False, "bytes": 4 << 30, "bytes_max": 4 << 30, "seconds": 200, "seconds_max": 86400,
+               "undelivered_bytes": 5 << 20, "waits_for": "disk", "readers": [slowest, reader, reader]}
+        page = self.open_with("#/topics", {"lag": lag})
+        rows = page.get_by_role("table", name="Subscribers that are behind").get_by_role("row")
+        expect(rows).to_have_count(4)
+        expect(rows.nth(1).get_by_role("cell")).to_have_text(["<b>db</b>", "<i>a</i>", "3.0 GiB", "2 min", "paused"])
+        expect(rows.nth(2).get_by_role("cell")).to_have_text(["ffffffff", "logs", "2.0 KiB", "3 s", "accepts gaps"])
+        for text in ["a restart loses them", "5.0 MiB are not yet delivered", "Publishers wait for the disk"]:
+            expect(page.locator(".lag")).to_contain_text(text)
+        self.assert_accessible(page)
+        page.set_viewport_size(PHONE)
+        self.assert_fits(page)
+
+    def test_a_message_shows_its_time_of_publishing(self) -> None:
+        page = self.open()
+        message = {"topic": "old", "from": "0" * 32, "for_all": False, "headers": {}}
+        published = datetime(2020, 3, 4, 5, 6, 7).astimezone()
+        messages = [{**message, "text": "dated", "time": published.isoformat()},
+                    {**message, "text": "timeless", "time": None}]
+        page.route("**/v1/topics/old?*", lambda route: route.fulfill(
+            content_type="text/event-stream", body="".join(f"data: {json.dumps(it)}\n\n" for it in messages)))
+        page.goto(f"{self.site}#/topics/old")
+        lines = page.get_by_role("log").get_by_role("listitem")
+        expect(lines.filter(has_text="dated").first.locator("time")).to_have_text("4 Mar 05:06:07")
+        timeless = lines.filter(has_text="timeless").first.locator("time")
+        expect(timeless).to_have_attribute("title", re.compile("^Received"))
 
     def test_messages_are_filtered_by_headers(self) -> None:
         page = self.open("#/topics/metrics%2Fload")

@@ -16,6 +16,7 @@ import { useKey } from "../keyboard";
 import { setParameters, navigate, pageUrl, type Route } from "../router";
 import { formatCount, formatPercent, pluralise } from "../units";
 import { TopicDetail } from "./topics/detail";
+import { HistoryLag } from "./topics/lag";
 import { Publish } from "./topics/publish";
 import { Queues } from "./topics/queues";
 import { RateTracker, spanOf } from "./topics/rates";
@@ -177,6 +178,7 @@ function View({
           </p>
         )}
         <Queues />
+        <HistoryLag />
       </div>
       {name === undefined ? (
         <Panel title="Publish" class="one">

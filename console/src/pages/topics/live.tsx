@@ -1,7 +1,7 @@
 // The messages of a topic, the newest first, and who publishes them.
 
 import { displayName } from "../../fleet/names";
-import { exactTimeFormat } from "../../formats";
+import { dayFormat, exactTimeFormat } from "../../formats";
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
 import { EmptyState } from "../../components/empty-state";
@@ -168,16 +168,35 @@ function Entry({
   );
 }
 
+/** The time of publishing, or of receipt if that is unknown. */
+function Timestamp({
+  publishedAt,
+  receivedAt,
+}: {
+  publishedAt: Date | undefined;
+  receivedAt: Date;
+}): VNode {
+  const shown = publishedAt ?? receivedAt;
+  const received = formatDateTime(receivedAt);
+  const title = publishedAt
+    ? `Published ${formatDateTime(publishedAt)}, received ${received}`
+    : `Received ${received}`;
+  // A retained message may be days old.
+  const isSameDay = shown.toDateString() === receivedAt.toDateString();
+  return (
+    <time dateTime={shown.toISOString()} title={title}>
+      {!isSameDay && `${dayFormat().format(shown)} `}
+      {exactTimeFormat().format(shown)}
+    </time>
+  );
+}
+
 function renderLine(
   { at, message, notice }: Line,
   isPattern: boolean,
   publisher: KnownMember | undefined,
 ): VNode {
-  const timestamp = (
-    <time dateTime={at.toISOString()} title={`Received ${formatDateTime(at)}`}>
-      {exactTimeFormat().format(at)}
-    </time>
-  );
+  const timestamp = <Timestamp publishedAt={message?.publishedAt} receivedAt={at} />;
   if (!message)
     return (
       <li class="missing">

@@ -16,11 +16,13 @@ const RETRY_MS = 2000;
 
 export interface Line {
   id: number;
+  /** When the page received it. */
   at: Date;
   /** Absent if the line reports missed messages. */
   message?: {
     from: string;
     topic: string | null;
+    publishedAt: Date | undefined;
     text: string;
     /** Whether the text is the beginning of the message's bytes in hex. */
     isHex: boolean;
@@ -32,12 +34,13 @@ export interface Line {
   notice?: string;
 }
 
-function lineOf({ from, topic, text, hex = "", headers }: Message): Omit<Line, "id" | "at"> {
+function lineOf({ from, topic, time, text, hex = "", headers }: Message): Omit<Line, "id" | "at"> {
   const payload = text ?? hex;
   return {
     message: {
       from,
       topic,
+      publishedAt: typeof time === "string" ? new Date(time) : undefined,
       headers,
       text: payload.slice(0, TEXT_MAX),
       isHex: text === undefined,
