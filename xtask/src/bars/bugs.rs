@@ -36,6 +36,11 @@ const STORE: &str = "store_";
 const STORE_SEEDS: [&str; 5] =
     ["test", "--package", "spinglass-store", "--lib", "store::simulation::"];
 
+/// The name prefix of the patches that the simulation of whole agents must find.
+const FLEET: &str = "fleet_";
+/// The cargo arguments that run that simulation, with the seeds of CI.
+const FLEETS: [&str; 3] = ["test", "--package", "spinglass-simtest"];
+
 /// Builds the code with each deliberate protocol bug in turn, and returns whether the tests catch
 /// all of them.
 pub(super) fn run(bar: &str) -> Result<bool> {
@@ -59,12 +64,19 @@ pub(super) fn run(bar: &str) -> Result<bool> {
 /// Builds the code with each deliberate store bug in turn, and returns whether the store's
 /// simulation catches each within 1,000 seeds.
 pub(super) fn run_store(bar: &str) -> Result<bool> {
+    run_prefixed(bar, STORE, &STORE_SEEDS, "seeds=1000")
+}
+
+/// Returns whether the simulation of whole agents catches each of its bugs, as CI runs it.
+pub(super) fn run_fleet(bar: &str) -> Result<bool> {
+    run_prefixed(bar, FLEET, &FLEETS, "seeds=ci")
+}
+
+fn run_prefixed(bar: &str, prefix: &str, tests: &[&str], context: &str) -> Result<bool> {
     let mut good = true;
-    for Bug { name, .. } in Bug::all()?.into_iter().filter(|bug| bug.name.starts_with(STORE)) {
-        let measured =
-            if passes(&STORE_SEEDS, &Tree::with_bug(&name)?)? { "missed" } else { "caught" };
-        let line =
-            Line::yes_or_no(format!("{bar}.{name}"), measured, "caught", "seeds=1000".to_owned());
+    for Bug { name, .. } in Bug::all()?.into_iter().filter(|bug| bug.name.starts_with(prefix)) {
+        let measured = if passes(tests, &Tree::with_bug(&name)?)? { "missed" } else { "caught" };
+        let line = Line::yes_or_no(format!("{bar}.{name}"), measured, "caught", context.to_owned());
         println!("{line}");
         good &= line.passes;
     }
@@ -131,10 +143,8 @@ mod tests {
         assert!(names.len() >= BUGS_MIN);
         for Bug { name, .. } in Bug::all().unwrap() {
             let is_threat = THREATS.iter().any(|threat| threat.bug == name);
-            assert!(
-                is_threat || name.starts_with(STORE) || names.contains(&name) || name == UNSIGNED,
-                "{name}"
-            );
+            let has_bar = name.starts_with(STORE) || name.starts_with(FLEET);
+            assert!(is_threat || has_bar || names.contains(&name) || name == UNSIGNED, "{name}");
         }
     }
 }

@@ -12,17 +12,11 @@ pub(crate) enum Promise {
     MessageOrder,
     /// Missing messages between two delivered ones are reported as a gap.
     LossReported,
-    /// Messages lost before a subscriber's first delivery are reported as a gap, provided that
-    /// their sender is reachable.
-    FirstLossReported,
-    /// With little loss and a load within capacity, there is no gap.
+    /// A subscriber that keeps reading gets no gap and misses no message, unless the publisher
+    /// ended before the message was safe, or its history was exceeded during an absence.
     NoGap,
-    /// With a load within capacity, no outage costs a message of a publisher that runs on.
-    History,
     /// A light topic has no gap and little delay beside a stream that exceeds the link.
     LightTopic,
-    /// A sender slows down if most of its subscribers are behind a full link.
-    Backpressure,
     /// The messages of a program that has closed without an error arrive.
     ShortLivedSender,
     /// The store is linearizable, which includes that no acknowledged write is lost.
@@ -113,6 +107,7 @@ impl Promise {
             Self::NoPanic
                 | Self::MessageOrder
                 | Self::LossReported
+                | Self::NoGap
                 | Self::Linearizable
                 | Self::CompareAndSet
                 | Self::WatchOrder

@@ -18,6 +18,9 @@ use crate::plan::{Plan, TINY_LIMIT};
 use crate::{dice, log};
 
 const GOOD_BYE_TIMEOUT: Duration = Duration::from_secs(4);
+/// Limits of a subscription's queue that the few messages of a run can exceed.
+const SHORT_QUEUE_EVENTS: usize = 64;
+const SHORT_QUEUE_BYTES: usize = 256 << 10;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kind {
@@ -47,6 +50,8 @@ pub(crate) struct Member {
     /// When the member's test clients started. A hung disk can delay that until long after its
     /// process started.
     pub(crate) started_at: Cell<Duration>,
+    /// When the member's process ended, if it has.
+    pub(crate) ended_at: Cell<Option<Duration>>,
     /// The end of the member's last pause, which is in the future during a pause.
     pub(crate) paused_until: Cell<Duration>,
     /// The last time at which the member's health status was seen to be other than ok.
@@ -75,6 +80,7 @@ impl Member {
             process: Process::start(machine, dice::seconds(1.0, 1e6), rate),
             state: watch::Sender::new(State::Starting),
             started_at: Cell::new(time()),
+            ended_at: Cell::default(),
             paused_until: Cell::default(),
             unwell_at: Cell::default(),
             link_alarm_at: Cell::default(),
@@ -172,6 +178,7 @@ impl Member {
         agent = agent.with_store(store.clone()).with_registry(registry.clone());
         agent = agent.with_broker(broker.clone());
         if let Some(registry) = &registry {
+            agent = agent.with_files(&node, &file("state")).await;
             self.spawn(agent.clone().record_history());
             registry.restore().await.map_err(|error| error.to_string())?;
         }
@@ -197,7 +204,10 @@ impl Member {
             .seeds(seeds.map(|machine| std::net::SocketAddr::from(address_of(machine))))
             .bind((ip_of(self.machine), 0).into());
         if plan.tiny.history {
-            builder = builder.history_bytes_max(TINY_LIMIT << 10);
+            builder = builder.history_bytes_max(plan.tiny_history_bytes());
+        }
+        if plan.features.topics.is_some_and(|load| load.slow_readers) {
+            builder = builder.subscription_limits(SHORT_QUEUE_EVENTS, SHORT_QUEUE_BYTES);
         }
         if plan.tiny.names {
             builder = builder.topic_names_max(TINY_LIMIT);
@@ -233,6 +243,7 @@ impl Member {
         self.state.send_if_modified(|state| {
             *state < State::Closed && std::mem::replace(state, State::Ended) != State::Ended
         });
+        self.ended_at.set(self.ended_at.get().or_else(|| Some(time())));
         self.process.kill();
         self.process.enter(|| drop(self.agent.take()));
     }

@@ -43,6 +43,25 @@ fn confirmed_messages_of_an_outage_outlive_crashes_and_power_failures() {
 }
 
 #[test]
+fn the_last_messages_before_a_crash_precede_later_ones_although_calls_fail_at_first() {
+    Setup::new(3, 3).run(async |fleet| {
+        fleet.subscribe([1]).await;
+        fleet.talk(&[0], S).await;
+        fleet.cut_off(&[0]);
+        fleet.burst(0, 5).await;
+        fleet.confirm(0, Durability::Written).await.unwrap();
+        fleet.kill(0);
+        fleet.links.borrow_mut().blocked.extend([(1, 0), (1, 2)]);
+        fleet.heal();
+        fleet.start(0).await;
+        fleet.talk(&[0], 8 * S).await;
+        fleet.links.borrow_mut().blocked.clear();
+        fleet.complete(&[1]).await;
+        assert!(fleet.inboxes[&1].numbers.borrow().is_sorted());
+    });
+}
+
+#[test]
 fn a_power_failure_before_the_sync_loses_no_written_message_without_a_gap() {
     let lossy_runs = std::rc::Rc::new(std::cell::Cell::new(0));
     for seed in sweep(0..12, 0..500) {

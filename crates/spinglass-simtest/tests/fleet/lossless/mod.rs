@@ -3,12 +3,14 @@
 mod bounds;
 mod crashes;
 mod outages;
+mod restarts;
 mod slow_readers;
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::rc::Rc;
+use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass::env::simulated::disk::Disk;
@@ -176,7 +178,7 @@ impl Inbox {
 struct Fleet {
     setup: Setup,
     links: Rc<RefCell<Links>>,
-    running: BTreeMap<usize, (Process, Rc<Node>)>,
+    running: BTreeMap<usize, (Process, Arc<Node>)>,
     inboxes: BTreeMap<usize, Rc<Inbox>>,
     /// The publisher of each message so far.
     sent: Vec<usize>,
@@ -195,7 +197,7 @@ impl Fleet {
     async fn start(&mut self, machine: usize) {
         let process = Process::start(machine, Duration::ZERO, 1.0);
         let node = within(process, self.setup.builder(machine).start()).await.unwrap().unwrap();
-        self.running.insert(machine, (process, Rc::new(node)));
+        self.running.insert(machine, (process, Arc::new(node)));
     }
 
     fn kill(&mut self, machine: usize) {

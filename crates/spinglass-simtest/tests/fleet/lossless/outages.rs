@@ -132,6 +132,19 @@ fn a_publisher_that_hears_nobody_is_waited_for_although_some_of_its_packets_arri
 }
 
 #[test]
+fn a_subscription_that_begins_in_the_past_waits_for_a_publisher_that_it_cannot_call_yet() {
+    Setup::new(3, 3).run(async |fleet| {
+        fleet.subscribe([1]).await;
+        fleet.talk(&[0], 3 * S).await;
+        fleet.links.borrow_mut().blocked.extend([(1, 0), (1, 2)]);
+        fleet.begin_reading(1, Wanted::live().since(60 * S));
+        fleet.talk(&[0], 20 * S).await;
+        fleet.links.borrow_mut().blocked.clear();
+        fleet.complete(&[1]).await;
+    });
+}
+
+#[test]
 fn the_link_of_a_returning_site_carries_the_missed_messages_at_most_twice() {
     for topics in [Topics::One, Topics::Fresh] {
         Setup { topics, message_bytes: 1000, ..Setup::new(23, 20) }.run(async move |fleet| {
@@ -265,4 +278,25 @@ fn a_subscription_that_goes_back_inside_a_large_message_gets_whole_messages() {
             assert!(fleet.missing(2).last() < Some(&first), "{:?}", fleet.missing(2));
         });
     }
+}
+
+/// The subscriber asks for the packets of "so long ago", and its question is slower than it thinks.
+#[test]
+fn a_new_subscription_gets_its_first_messages_when_the_path_suddenly_grows_longer() {
+    Setup::new(2, 1).run(async |fleet| {
+        fleet.links.borrow_mut().delay = STEP;
+        // With another subscription, its region has already heard of the publisher's history.
+        let _other = fleet.on(1, async |node| node.topic("other").subscribe()).await;
+        fleet.talk(&[0], 30 * S).await;
+        let first = fleet.sent.len() as u32;
+        fleet.links.borrow_mut().delay = Duration::from_millis(550);
+        fleet.begin_reading(1, Wanted::live());
+        fleet.talk(&[0], 3 * S).await;
+        fleet.links.borrow_mut().delay = STEP;
+        fleet.talk(&[0], 10 * S).await;
+        sleep(20 * S).await;
+        let missing = fleet.missing(1);
+        assert!(missing.last() < Some(&first), "{:?} from {first}", missing.last());
+        assert_eq!(fleet.gaps(1), []);
+    });
 }

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use spinglass::Wanted;
 use spinglass::env::simulated::time;
 use spinglass::env::sleep;
+use spinglass::{ReaderState, Wanted};
 use spinglass_testbed::sweep;
 
 use super::{Fleet, NarrowLink, S, STEP, Setup};
@@ -37,6 +37,21 @@ fn nobody_waits_for_a_slow_reader_while_the_history_has_room() {
         let readers = fleet.on(0, async |node| node.history().await.readers).await;
         assert!(readers.len() == 1 && readers[0].bytes > 5_000_000, "{readers:?}");
         fleet.complete(&[2]).await;
+    });
+}
+
+#[test]
+fn a_backlog_that_fits_into_the_queue_shows_at_the_readers_member() {
+    SETUP.run(async |fleet| {
+        fleet.subscribe([1, 2]).await;
+        fleet.inboxes[&2].work.set(S);
+        fleet.burst(0, 200).await;
+        sleep(10 * S).await;
+        let readers = async |node: &spinglass::Node| node.history().await.readers;
+        assert_eq!(fleet.on(1, readers).await, []);
+        let [reader] = &fleet.on(2, readers).await[..] else { panic!("not one reader") };
+        assert_eq!((reader.topics.as_str(), reader.state), ("orders", ReaderState::Queued));
+        assert!(reader.bytes > 0 && reader.age >= 9 * S, "{reader:?}");
     });
 }
 
@@ -114,11 +129,7 @@ fn a_reader_that_may_not_hold_the_publisher_back_gets_gaps_that_count_its_loss()
             let missing = fleet.missing(2).len() as u64;
             let (gaps, what) = (fleet.gaps(2), format!("{excuse:?} lacks {missing}"));
             assert!(missing > 0 && !gaps.is_empty(), "{what}");
-            match gaps.iter().copied().sum::<Option<u64>>() {
-                Some(counted) => assert_eq!(counted, missing, "{what}"),
-                // The history has dropped messages between their listing and their reading.
-                None => assert!(matches!(excuse, Excuse::WithoutLease | Excuse::LossyTopic)),
-            }
+            assert_eq!(gaps.into_iter().sum::<Option<u64>>(), Some(missing), "{what}");
         });
     }
 }
@@ -136,4 +147,20 @@ fn a_subscriber_behind_a_link_that_is_too_slow_loses_nothing_and_delays_no_other
         assert!(fleet.complete(&[1, 2, 3]).await < S);
         fleet.complete(&[4]).await;
     });
+}
+
+/// Each page takes a round trip and a turn of the disk, and so does each word of the lease.
+#[test]
+fn a_slow_subscriber_loses_nothing_over_a_long_path_from_a_slow_disk_with_a_small_history() {
+    for region in [1, 3] {
+        Setup { region, history_bytes: 1 << 20, ..SETUP }.run(async |fleet| {
+            fleet.links.borrow_mut().delay = Duration::from_millis(350);
+            fleet.with_disk(0, |disk| disk.delay = S);
+            fleet.subscribe([1, 2]).await;
+            fleet.inboxes[&2].work.set(2 * WORK);
+            fleet.burst(0, 5_000).await;
+            fleet.complete(&[1, 2]).await;
+            assert!(fleet.catch_ups(2).await > 0);
+        });
+    }
 }

@@ -11,6 +11,7 @@ use crate::dice::{self, chance, count, scaled, seconds, sometimes};
 use crate::gateway::Gateway;
 
 const CAPACITY_MAX: f64 = 100_000.0 * KBIT;
+const UTILIZATION_MAX: f64 = 4.0;
 const MESSAGE_BYTES_MAX: usize = 1 << 20;
 /// Larger messages would fill a lone client's link for seconds, whatever their mean rate.
 const LONE_CLIENT_MESSAGE_BYTES_MAX: usize = 4 << 10;
@@ -110,7 +111,21 @@ impl Plan {
             }
         }
         plan.draw_gateway();
+        plan.draw_speeds(narrowest);
         plan
+    }
+
+    /// Lets publishers outrun links or readers, and then often their histories.
+    fn draw_speeds(&mut self, capacity: f64) {
+        let Some(load) = &mut self.features.topics else { return };
+        load.slow_readers = chance(0.4);
+        load.full_speed = self.layout != Layout::LoneClient && chance(0.3);
+        if load.full_speed {
+            load.rate = capacity * UTILIZATION_MAX;
+        }
+        if (load.slow_readers || load.full_speed) && chance(0.4) {
+            self.tiny.history = true;
+        }
     }
 
     /// Puts the sites but the first behind routers, if that one has a machine to spare.
@@ -210,7 +225,7 @@ impl TopicLoad {
         let is_lone = plan.layout == Layout::LoneClient;
         let utilization_max = match is_lone {
             true => (LONE_CLIENT_UTILIZATION_MAX - plan.utilization()) / plan.copies() * 0.99,
-            false => 4.0,
+            false => UTILIZATION_MAX,
         };
         Self {
             topics: count(1, 200),
@@ -219,6 +234,8 @@ impl TopicLoad {
             bytes: count(1, message_bytes_max(is_lone)),
             subscribers: 0.5,
             transient_subscriptions: sometimes(0.2, || count(1, 100)),
+            full_speed: false,
+            slow_readers: false,
         }
     }
 }

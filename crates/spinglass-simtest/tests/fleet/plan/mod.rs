@@ -19,6 +19,9 @@ pub(crate) const SHORT_LIVED_MAX: usize = 30;
 pub(crate) const RETAINED_MESSAGES: usize = 3;
 /// The number of messages in a burst of MQTT, and their size.
 pub(crate) const MQTT_BURST: (usize, usize) = (300, 16 << 10);
+/// The deliveries and delivered bytes at which publishing stops early, to keep a run short.
+const DELIVERIES_MAX: usize = 6_000;
+const DELIVERED_BYTES_MAX: usize = 12 << 20;
 /// An upper bound on a small message's overhead on the wire, in bytes: headers, signature proof and
 /// encryption.
 const OVERHEAD_BYTES: f64 = 300.0;
@@ -158,6 +161,17 @@ pub(crate) struct TopicLoad {
     pub(crate) subscribers: f64,
     /// The number of brief subscriptions to other topics that each agent opens and closes.
     pub(crate) transient_subscriptions: usize,
+    /// Whether agents publish as fast as their messages are taken. `rate` then only shows the
+    /// other workloads that the links are full.
+    pub(crate) full_speed: bool,
+    /// Whether subscriptions have short queues, and half of their programs read slowly.
+    pub(crate) slow_readers: bool,
+}
+
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct Volume {
+    pub(crate) messages: usize,
+    pub(crate) bytes: usize,
 }
 
 impl Plan {
@@ -287,15 +301,35 @@ impl Plan {
     }
 
     /// Whether the run is undisturbed, and its load is at most half the link capacity. Then no
-    /// message may be lost and no call refused.
+    /// call may be refused.
     pub(crate) fn is_calm(&self) -> bool {
         self.is_undisturbed() && self.utilization() <= 0.5
     }
 
-    /// Whether subscribers can keep up, so that they must get all that histories hold.
-    pub(crate) fn keeps_up(&self) -> bool {
-        let is_limited = self.overflows() || self.tiny.streams || self.tiny.history;
-        self.is_in_range() && self.utilization() <= 0.5 && !is_limited
+    /// Whether a subscriber may be absent for longer than a history reaches, or be refused by a
+    /// region whose limit on rows was lowered.
+    pub(crate) fn permits_gaps(&self) -> bool {
+        let Faults { cold_start, crashes, restarts, pauses, partitions, .. } = self.faults;
+        let absences = [cold_start, crashes, restarts, pauses, partitions, self.faults.new_ports];
+        self.tiny.history && (absences.contains(&true) || !self.is_in_range()) || self.overflows()
+    }
+
+    /// Whether a fault may keep a written message from being synced in time.
+    pub(crate) const fn delays_syncs(&self) -> bool {
+        self.faults.hung_disks || self.faults.full_disks || self.faults.pauses
+    }
+
+    /// The most messages that agents publish on the topics of the load, and their most bytes.
+    pub(crate) fn budget(&self) -> Volume {
+        let size = self.features.topics.map_or(1, |load| load.bytes);
+        let bytes = DELIVERED_BYTES_MAX.min(DELIVERIES_MAX * size) / self.members();
+        Volume { messages: DELIVERIES_MAX / self.members(), bytes }
+    }
+
+    /// The size of a small history. A full one admits its size every 5 s, so a smaller one would
+    /// keep its publisher waiting for longer than a run lasts.
+    pub(crate) fn tiny_history_bytes(&self) -> usize {
+        (self.budget().bytes / 8).max(TINY_LIMIT << 10)
     }
 
     /// The time in which each operation must succeed once faults and load have ended. A member that
@@ -357,9 +391,8 @@ impl fmt::Display for Plan {
         self.faults.target.iter().try_for_each(|duty| write!(formatter, " target={duty:?}"))?;
         retained.iter().try_for_each(|bytes| write!(formatter, " retained={bytes}"))?;
         large_value.iter().try_for_each(|bytes| write!(formatter, " large_value={bytes}"))?;
-        let Some(TopicLoad { topics, publishers, rate, bytes, .. }) = self.features.topics else {
-            return Ok(());
-        };
+        let Some(load) = self.features.topics else { return Ok(()) };
+        let TopicLoad { topics, publishers, rate, bytes, .. } = load;
         write!(formatter, " topics={topics} publishers={publishers} rate={rate:.0} bytes={bytes}")
     }
 }

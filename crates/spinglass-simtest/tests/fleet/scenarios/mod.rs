@@ -4,6 +4,7 @@
 //! subject.
 
 mod duties;
+mod histories;
 mod outside_the_range;
 mod transport;
 
@@ -59,6 +60,8 @@ const fn topics(topics: usize, publishers: usize, kbit: f64, bytes: usize) -> Op
         bytes,
         subscribers: 1.0,
         transient_subscriptions: 0,
+        full_speed: false,
+        slow_readers: false,
     })
 }
 

@@ -6,8 +6,8 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use spinglass::items::{Item, ItemEvent};
-use spinglass_agent::Caller;
 use spinglass_agent::items::QUERY_TIMEOUT;
+use spinglass_agent::{Caller, Error, ErrorKind};
 
 use super::{Failure, Probe, Workload};
 use crate::dice::{self, chance, seconds};
@@ -39,18 +39,22 @@ impl Items {
         while self.world.pause_in_load(seconds(0.2, 10.0)).await {
             let key = format!("{}/{}", member.name(), dice::index(keys));
             let version = self.version.replace(self.version.get() + 1);
-            let written = if chance(0.2) {
-                agent.delete_item(&caller, TOPIC, &key).await.map(|_| None)
-            } else {
+            let version = (!chance(0.2)).then_some(version);
+            let written = if let Some(version) = version {
                 let mut payload = version.to_le_bytes().to_vec();
                 payload.resize(dice::count(8, 1000), 0);
-                agent
-                    .put_item(&caller, TOPIC, &key, payload.into(), TTL)
-                    .await
-                    .map(|()| Some(version))
+                agent.put_item(&caller, TOPIC, &key, payload.into(), TTL).await
+            } else {
+                agent.delete_item(&caller, TOPIC, &key).await.map(drop)
             };
-            match written {
-                Ok(version) => drop(self.latest.borrow_mut().insert((member.number, key), version)),
+            // The change is then made, and only its saving waits for the disk.
+            let faults = self.world.plan.faults;
+            let is_unsaved = |error: &Error| {
+                error.kind() == ErrorKind::UnknownOutcome
+                    && (faults.hung_disks || faults.full_disks)
+            };
+            match written.or_else(|error| if is_unsaved(&error) { Ok(()) } else { Err(error) }) {
+                Ok(()) => drop(self.latest.borrow_mut().insert((member.number, key), version)),
                 Err(error) => {
                     self.world.report(Promise::CallsSucceed, format!("{member} writes: {error}"));
                 }

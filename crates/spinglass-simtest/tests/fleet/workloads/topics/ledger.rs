@@ -1,6 +1,7 @@
 //! Records what was published, and follows each subscriber through each stream.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
 use spinglass::env::simulated::time;
@@ -25,22 +26,22 @@ struct Cursor {
 
 /// How a delivered message relates to those before it.
 pub(super) enum Arrival {
-    /// The delivered message is the next in sequence, or the messages skipped before it were
-    /// reported as a gap.
-    InOrder,
-    /// The subscriber's first message is not the stream's first, and no gap was reported. Holds the
-    /// publish time of the preceding message.
-    First(Duration),
-    /// This many messages before the delivered one are missing, and no gap was reported.
-    Skipped(usize),
+    /// It follows these missing messages, which are usually none.
+    After { missing: Range<usize>, has_gap: bool },
     /// The message is a repeat, out of order, or was never published.
     Unexpected,
 }
 
+struct Published {
+    bytes: usize,
+    at: Duration,
+    /// From this time on, a power failure may not lose it.
+    safe_at: Duration,
+}
+
 #[derive(Default)]
 pub(super) struct Ledger {
-    /// The size of each message, and when it was published.
-    published: BTreeMap<Stream, Vec<(usize, Duration)>>,
+    published: BTreeMap<Stream, Vec<Published>>,
     /// The read positions, by subscriber and stream.
     cursors: BTreeMap<(usize, Stream), Cursor>,
 }
@@ -59,7 +60,17 @@ impl Ledger {
     }
 
     pub(super) fn on_publish(&mut self, stream: Stream, bytes: usize) {
-        self.published.entry(stream).or_default().push((bytes, time()));
+        let message = Published { bytes, at: time(), safe_at: Duration::MAX };
+        self.published.entry(stream).or_default().push(message);
+    }
+
+    /// Notes that all of a publisher's messages from before `asked_at` are safe from `safe_at` on.
+    pub(super) fn on_confirm(&mut self, publisher: usize, asked_at: Duration, safe_at: Duration) {
+        for (_, messages) in self.published.iter_mut().filter(|it| it.0.publisher == publisher) {
+            for message in messages.iter_mut().take_while(|it| it.at < asked_at) {
+                message.safe_at = message.safe_at.min(safe_at);
+            }
+        }
     }
 
     pub(super) fn on_gap(&mut self, subscriber: usize, stream: Stream) {
@@ -71,7 +82,7 @@ impl Ledger {
         let cursor = self.cursors.entry((subscriber, stream)).or_default();
         let is_it = |number: &usize| {
             let head = &number.to_le_bytes()[..got.len().min(size_of::<usize>())];
-            published[*number].0 == got.len()
+            published[*number].bytes == got.len()
                 && got.starts_with(head)
                 && payload(*number, got.len()) == got
         };
@@ -84,21 +95,27 @@ impl Ledger {
             is_open && got.len() < 3 && (number + 1..published.len()).any(|it| is_it(&it));
         let Cursor { next, has_gap, is_uncertain: was_uncertain } =
             std::mem::replace(cursor, Cursor { next: number + 1, has_gap: false, is_uncertain });
-        match number - next {
-            skipped if skipped == 0 || has_gap || was_uncertain && skipped % 256 == 0 => {
-                Arrival::InOrder
-            }
-            _ if next == 0 => Arrival::First(published[number - 1].1),
-            skipped => Arrival::Skipped(skipped),
-        }
+        let is_next = was_uncertain && (number - next).is_multiple_of(256);
+        Arrival::After { missing: if is_next { number..number } else { next..number }, has_gap }
     }
 
     pub(super) fn streams(&self) -> impl Iterator<Item = Stream> {
         self.published.keys().copied()
     }
 
-    pub(super) fn published_at(&self, stream: Stream, number: usize) -> Option<Duration> {
-        self.published.get(&stream)?.get(number).map(|(_, at)| *at)
+    /// The number of a stream's messages that were published up to a time.
+    pub(super) fn length_at(&self, stream: Stream, time: Duration) -> usize {
+        self.published.get(&stream).map_or(0, |all| all.partition_point(|it| it.at <= time))
+    }
+
+    /// The number of a stream's messages that were safe before a time.
+    pub(super) fn safe_length_at(&self, stream: Stream, time: Duration) -> usize {
+        self.published.get(&stream).map_or(0, |all| all.partition_point(|it| it.safe_at < time))
+    }
+
+    /// Whether a subscriber may be further in a stream than its position says.
+    pub(super) fn is_uncertain(&self, subscriber: usize, stream: Stream) -> bool {
+        self.cursors.get(&(subscriber, stream)).is_some_and(|it| it.is_uncertain)
     }
 
     pub(super) fn length(&self, stream: Stream) -> usize {

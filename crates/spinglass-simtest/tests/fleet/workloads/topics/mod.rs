@@ -4,11 +4,14 @@ mod ledger;
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
 
 use spinglass::env::simulated::time;
-use spinglass::{Event, Gap, Incarnation, Lagged, MemberId, StreamId, TopicId, Wanted, env};
+use spinglass::{
+    Durability, Event, Gap, Incarnation, Lagged, MemberId, StreamId, TopicId, Wanted, env,
+};
 use spinglass_agent::Caller;
 use spinglass_agent::topics::Publisher;
 
@@ -18,13 +21,11 @@ use crate::dice::{self, chance, seconds};
 use crate::findings::Promise;
 use crate::fleet::Fleet;
 use crate::member::{Kind, Member, State};
-use crate::plan::TopicLoad;
+use crate::plan::{TopicLoad, Volume};
 use crate::world::{Phase, World};
 
-/// The number of deliveries at which publishing stops early, to keep the simulation short.
-/// Delivered bytes have a similar limit.
-const DELIVERIES_MAX: usize = 6_000;
-const DELIVERED_BYTES_MAX: usize = 12 << 20;
+/// The longest time that a slow reader takes for a message. Much longer, and it counts as paused.
+const WORK_MAX: Duration = Duration::from_secs(2);
 /// The interval at which an extra message is published on streams that a subscriber lags on, since
 /// only a later message is guaranteed to reveal a gap.
 const NUDGE_INTERVAL: Duration = Duration::from_secs(3);
@@ -35,7 +36,7 @@ pub(super) struct Topics {
     load: TopicLoad,
     ledger: RefCell<Ledger>,
     topics: RefCell<BTreeMap<TopicId, usize>>,
-    /// Maps each publisher's member id and initial incarnation to its number in the simulation.
+    /// Maps each member's id and initial incarnation to its number in the simulation.
     senders: RefCell<BTreeMap<(MemberId, Incarnation), usize>>,
     /// The topics of each subscriber.
     subscriptions: RefCell<BTreeMap<usize, BTreeSet<usize>>>,
@@ -43,31 +44,18 @@ pub(super) struct Topics {
     busy: RefCell<BTreeSet<usize>>,
     /// The number of messages in each stream when its publisher finished the load phase.
     lengths: RefCell<BTreeMap<Stream, usize>>,
-    /// The number and total bytes of the messages published so far in the load phase.
-    spent: Cell<(usize, usize)>,
-    /// The first loss of each publisher's messages. It breaks a promise if the publisher runs on.
-    losses: RefCell<BTreeMap<usize, String>>,
+    /// The messages published so far in the load phase.
+    spent: Cell<Volume>,
 }
 
 fn name(topic: usize) -> String {
     format!("t/{topic}")
 }
 
-/// Checks that some member raises the resource limit alarm `kind` after a gap that no fault or
-/// overload explains.
-async fn expect_alarm(world: Rc<World>, member: Rc<Member>, kind: &'static str) {
-    env::sleep(Duration::from_secs(2)).await;
-    let is_limited = |it: &Rc<Member>| it.has_alarm(kind);
-    if world.plan.is_calm() && !world.running().iter().any(is_limited) {
-        world.report(Promise::NoGap, format!("{member} gets a gap, and no alarm shows a limit"));
-    }
-}
-
 impl Topics {
     pub(super) fn new(world: Rc<World>, load: TopicLoad) -> Self {
-        let (ledger, topics, senders, subscriptions, busy, lengths, spent, losses) =
-            Default::default();
-        Self { world, load, ledger, topics, senders, subscriptions, busy, lengths, spent, losses }
+        let (ledger, topics, senders, subscriptions, busy, lengths, spent) = Default::default();
+        Self { world, load, ledger, topics, senders, subscriptions, busy, lengths, spent }
     }
 
     async fn publish(self: Rc<Self>, member: Rc<Member>) -> Option<()> {
@@ -76,7 +64,6 @@ impl Topics {
             node.wait_for_members(2).await.ok()?;
             node.wait_until_synchronized().await.ok()?;
         }
-        self.senders.borrow_mut().insert((node.id(), node.incarnation()), member.number);
         drop(node);
         let mut publishers = BTreeMap::new();
         self.publish_load(&member, &mut publishers).await;
@@ -93,9 +80,12 @@ impl Topics {
         while env::timeout(NUDGE_INTERVAL, self.world.until(Phase::Idle)).await.is_none() {
             let subscribers = self.world.running();
             let is_open = |it: &&Stream| {
-                let last = |it| self.lengths.borrow()[it] - 1;
-                let needs_nudge =
-                    |member| self.awaits(member, **it) && !self.is_owed(member, **it, last(*it));
+                let last = self.lengths.borrow()[*it] - 1;
+                let needs_nudge = |member: &Member| {
+                    let is_uncertain = self.ledger.borrow().is_uncertain(member.number, **it);
+                    self.awaits(member, **it)
+                        && (is_uncertain || !self.owed(member, **it).contains(&last))
+                };
                 subscribers.iter().any(|member| needs_nudge(member))
             };
             for stream in own.iter().filter(is_open).take(NUDGES_MAX) {
@@ -110,25 +100,26 @@ impl Topics {
         member: &Member,
         publishers: &mut BTreeMap<usize, Publisher>,
     ) -> Option<()> {
-        let (world, TopicLoad { topics, rate, bytes, .. }) = (&self.world, self.load);
-        let (rate, members) = (rate / self.load.publishers as f64, world.plan.members());
+        let (world, TopicLoad { topics, rate, bytes, full_speed, .. }) = (&self.world, self.load);
+        let (rate, budget) = (rate / self.load.publishers as f64, world.plan.budget());
         let limit = if member.is_agent() { usize::MAX } else { dice::count(1, 10) };
-        let delay = if member.is_agent() { seconds(0.01, 2.0) } else { Duration::ZERO };
+        // At full speed the load is over at once, so it begins at any time, to meet the faults.
+        let latest = if full_speed { world.plan.duration.as_secs_f64() / 2.0 } else { 2.0 };
+        let delay = if member.is_agent() { seconds(0.01, latest) } else { Duration::ZERO };
         world.pause_in_load(delay).await.then_some(())?;
         let mut due = time();
         for _ in 0..limit {
             let bytes = if chance(0.7) { bytes } else { dice::count(1, bytes) };
-            let (messages, spent) = self.spent.get();
-            let has_budget =
-                messages * members < DELIVERIES_MAX && spent * members < DELIVERED_BYTES_MAX;
+            let spent = self.spent.get();
+            let has_budget = spent.messages < budget.messages && spent.bytes < budget.bytes;
             (world.phase() == Phase::Load && (has_budget || !member.is_agent() && bytes < 1 << 16))
                 .then_some(())?;
-            self.spent.set((messages + 1, spent + bytes));
+            self.spent.set(Volume { messages: spent.messages + 1, bytes: spent.bytes + bytes });
             world.add_backlog(TopicLoad::cost(bytes) as usize);
             let stream = Stream { publisher: member.number, topic: dice::index(topics) };
             self.send(member, publishers, stream, bytes).await?;
             due += Duration::from_secs_f64(TopicLoad::cost(bytes) / rate);
-            if let Some(wait) = due.checked_sub(time()) {
+            if !full_speed && let Some(wait) = due.checked_sub(time()) {
                 world.pause_in_load(wait).await;
             }
         }
@@ -154,31 +145,46 @@ impl Topics {
         Some(())
     }
 
+    /// Asks now and then for an agent's messages to be written or synced.
+    async fn confirm(self: Rc<Self>, member: Rc<Member>) -> Option<()> {
+        let plan = &self.world.plan;
+        while self.world.pause_in_load(seconds(0.2, 10.0)).await {
+            let (topic, asked_at) = (member.node().topic(&name(0)), time());
+            let (durability, sync_time) = if plan.delays_syncs() || chance(0.5) {
+                (Durability::Synced, Duration::ZERO)
+            } else {
+                // A sync may be under way already, and the next one may wait for a write.
+                (Durability::Written, Duration::from_secs(1) + plan.disk_sync * 3)
+            };
+            topic.flush().await.ok()?;
+            if topic.confirm(durability).await.is_ok() {
+                self.ledger.borrow_mut().on_confirm(member.number, asked_at, time() + sync_time);
+            }
+        }
+        Some(())
+    }
+
     async fn subscribe(self: Rc<Self>, member: Rc<Member>, filter: String) -> Option<()> {
         let mut subscriber = member.agent().subscribe(&filter, Wanted::live()).ok()?;
+        let work = dice::sometimes(if self.load.slow_readers { 0.5 } else { 0.0 }, || {
+            let budget = self.world.plan.budget();
+            let messages = budget.messages.min(budget.bytes.div_ceil(self.load.bytes));
+            (seconds(5.0, 40.0) / messages as u32).min(WORK_MAX)
+        });
         loop {
             match subscriber.next().await? {
                 _ if self.world.phase() == Phase::Idle => (),
                 Event::Message(it) => {
                     self.on_message(&member, self.stream_of(it.stream), &it.payload);
-                }
-                // A pattern gets a gap for any topic whose name stays unknown.
-                Event::Gap(Gap { stream, .. })
-                    if !self.topics.borrow().contains_key(&stream.topic) =>
-                {
-                    self.on_foreign_gap(&member);
+                    if !work.is_zero() {
+                        env::sleep(work).await;
+                    }
                 }
                 Event::Gap(Gap { stream, .. }) | Event::Lagged(Lagged { stream, .. }) => {
-                    self.on_gap(&member, self.stream_of(stream));
+                    self.on_gap(&member, stream);
                 }
                 _ => (),
             }
-        }
-    }
-
-    fn on_foreign_gap(&self, member: &Member) {
-        if self.world.plan.is_calm() {
-            self.world.report(Promise::NoGap, format!("{member} gets a gap on another topic"));
         }
     }
 
@@ -204,74 +210,79 @@ impl Topics {
         format!("{} of {}", name(stream.topic), self.world.member(stream.publisher))
     }
 
-    /// Whether the history must bring a message to a subscriber, if its publisher runs on.
-    fn is_owed(&self, member: &Member, stream: Stream, number: usize) -> bool {
-        let (plan, published_at) =
-            (&self.world.plan, self.ledger.borrow().published_at(stream, number));
-        plan.keeps_up()
-            && member.kind != Kind::ShortLived
-            && published_at >= Some(member.started_at.get() + subscription_delay(plan))
+    /// Whether an agent's history holds all that it has published. Otherwise its power has failed,
+    /// or it has stopped on a broken disk.
+    fn is_whole(&self, publisher: &Member) -> bool {
+        let faults = self.world.plan.faults;
+        match publisher.state() {
+            State::Starting | State::Running => true,
+            // A program's history ends with it.
+            _ if !publisher.is_agent() => false,
+            State::Stopping => true,
+            State::Closed => !faults.full_disks && !faults.hung_disks,
+            State::Ended => false,
+        }
     }
 
-    fn on_loss(&self, member: &Member, stream: Stream, number: usize) {
-        if self.is_owed(member, stream, number) {
-            let (what, at) = (self.describe(stream), time());
-            let detail = format!("{member} has lost message {number} on {what} at {at:.1?}");
-            self.losses.borrow_mut().entry(stream.publisher).or_insert(detail);
+    /// The messages of a stream that a subscriber must get.
+    fn owed(&self, member: &Member, stream: Stream) -> Range<usize> {
+        let (plan, ledger) = (&self.world.plan, self.ledger.borrow());
+        if plan.permits_gaps() {
+            return 0..0;
         }
+        let publisher = self.world.member(stream.publisher);
+        let end = if self.is_whole(&publisher) {
+            ledger.length(stream)
+        } else {
+            ledger.safe_length_at(stream, publisher.ended_at.get().unwrap_or_else(time))
+        };
+        // A small history cannot wait for a subscriber of which it does not know yet.
+        let delay = if plan.tiny.history { subscription_delay(plan) } else { Duration::ZERO };
+        ledger.length_at(stream, member.started_at.get() + delay)..end
     }
 
     fn on_message(&self, member: &Member, stream: Stream, payload: &[u8]) {
-        let (world, plan) = (&self.world, &self.world.plan);
-        let (before, _) = self.ledger.borrow().position(member.number, stream);
         let arrival = self.ledger.borrow_mut().on_message(member.number, stream, payload);
-        let (after, _) = self.ledger.borrow().position(member.number, stream);
-        if after > before + 1 {
-            self.on_loss(member, stream, after - 2);
-        }
-        let (promise, problem) = match arrival {
-            Arrival::InOrder => return,
-            Arrival::First(published_at) => {
-                let publisher = world.member(stream.publisher);
-                let is_owed = published_at >= member.started_at.get() + subscription_delay(plan);
-                // The manual promises a gap only if the sender answers a question.
-                let answers = plan.is_undisturbed()
-                    || world.phase() == Phase::Recovery && plan.highest_loss() == 0.0;
-                if !is_owed || !answers || !publisher.is_running() {
-                    return;
-                }
-                (Promise::FirstLossReported, "misses the first messages".into())
-            }
-            Arrival::Skipped(count) => (Promise::LossReported, format!("misses {count} messages")),
-            Arrival::Unexpected => (Promise::MessageOrder, "gets an unexpected message".into()),
+        let report = |promise, problem: &str| {
+            self.world.report(promise, format!("{member} {problem} on {}", self.describe(stream)));
         };
-        world.report(promise, format!("{member} {problem} on {}", self.describe(stream)));
-    }
-
-    fn on_gap(&self, member: &Member, stream: Stream) {
-        self.ledger.borrow_mut().on_gap(member.number, stream);
-        let (next, _) = self.ledger.borrow().position(member.number, stream);
-        self.on_loss(member, stream, next);
-        let (world, publisher) = (&self.world, self.world.member(stream.publisher));
-        if member.kind == Kind::ShortLived || !publisher.is_agent() || !world.plan.is_undisturbed()
-        {
+        let Arrival::After { missing, has_gap } = arrival else {
+            return report(Promise::MessageOrder, "gets an unexpected message");
+        };
+        if missing.is_empty() {
             return;
         }
-        if world.plan.tiny.streams {
-            let own = world.member(member.number);
-            return member.spawn(expect_alarm(Rc::clone(world), own, "streams_full"));
+        let owed = self.owed(member, stream);
+        if missing.start.max(owed.start) < missing.end.min(owed.end) {
+            report(Promise::NoGap, &format!("misses {missing:?} of {owed:?}"));
         }
-        let site_of = |number: usize| world.plan.site_of(world.member(number).machine);
-        let subscriptions = self.subscriptions.borrow();
-        let others = subscriptions
-            .iter()
-            .filter(|(it, topics)| **it != publisher.number && topics.contains(&stream.topic));
-        let beside = others.clone().filter(|(it, _)| site_of(**it) == site_of(member.number));
-        let detail = format!("{member} gets a gap on {}", self.describe(stream));
-        if world.plan.is_calm() {
-            world.report(Promise::NoGap, detail);
-        } else if beside.count() * 2 > others.count() {
-            world.report(Promise::Backpressure, detail);
+        if missing.start > 0 && !has_gap {
+            report(Promise::LossReported, &format!("misses {missing:?}"));
+        }
+    }
+
+    /// A gap that names no incarnation or no topic of the load stands for any of its sender's.
+    fn on_gap(&self, member: &Member, id: StreamId) {
+        let senders = self.senders.borrow();
+        let last = if id.incarnation.0 == 0 { Incarnation(u64::MAX) } else { id.incarnation };
+        let runs = senders.range((id.sender, Incarnation(0))..=(id.sender, last)).rev();
+        let count = if id.incarnation.0 == 0 { usize::MAX } else { 1 };
+        let publishers: Vec<usize> = runs.take(count).map(|(_, number)| *number).collect();
+        let topic = self.topics.borrow().get(&id.topic).copied();
+        let streams: Vec<Stream> = self.ledger.borrow().streams().collect();
+        for stream in streams {
+            if publishers.contains(&stream.publisher) && topic.is_none_or(|it| it == stream.topic) {
+                self.ledger.borrow_mut().on_gap(member.number, stream);
+            }
+        }
+        let plan = &self.world.plan;
+        let is_unknown = plan.tiny.history && member.kind == Kind::ShortLived;
+        let publishers: Vec<_> = publishers.into_iter().map(|it| self.world.member(it)).collect();
+        if !plan.permits_gaps() && !is_unknown && publishers.iter().all(|it| self.is_whole(it)) {
+            let topic = topic.map_or_else(|| "another topic".into(), name);
+            let publisher = publishers.first().map(ToString::to_string).unwrap_or_default();
+            let detail = format!("{member} gets a gap on {topic} of {publisher}");
+            self.world.report(Promise::NoGap, detail);
         }
     }
 
@@ -290,8 +301,14 @@ impl Topics {
     fn check_stream(&self, member: &Member, stream: Stream) -> Result<(), Failure> {
         let (publisher, ledger) = (self.world.member(stream.publisher), self.ledger.borrow());
         let (position, has_gap) = ledger.position(member.number, stream);
+        let owed = self.owed(member, stream);
         let promise = match publisher.state() {
             State::Running if self.awaits(member, stream) => Promise::Delivery,
+            State::Closed | State::Ended
+                if self.is_subscribed(member, stream) && position.max(owed.start) < owed.end =>
+            {
+                Promise::Delivery
+            }
             State::Closed if self.world.plan.is_calm() && self.is_subscribed(member, stream) => {
                 if position == ledger.length(stream) || has_gap {
                     return Ok(());
@@ -314,6 +331,8 @@ impl Workload for Topics {
         let spawn = |client: Task<Option<()>>| member.spawn(async move { _ = client.await });
         let subscribe =
             |filter| spawn(Box::pin(Rc::clone(&self).subscribe(Rc::clone(member), filter)));
+        let node = member.node();
+        self.senders.borrow_mut().insert((node.id(), node.incarnation()), member.number);
         let mut topics = BTreeSet::new();
         if chance(self.load.subscribers) {
             topics.extend(0..self.load.topics);
@@ -332,7 +351,10 @@ impl Workload for Topics {
         let rank = (0..plan.machines).filter(|it| place(*it) < place(member.machine)).count();
         if member.kind == Kind::ShortLived || member.is_agent() && rank < self.load.publishers {
             self.busy.borrow_mut().insert(member.number);
-            spawn(Box::pin(self.publish(Rc::clone(member))));
+            spawn(Box::pin(Rc::clone(&self).publish(Rc::clone(member))));
+            if member.is_agent() {
+                spawn(Box::pin(self.confirm(Rc::clone(member))));
+            }
         }
     }
 
@@ -351,11 +373,6 @@ impl Workload for Topics {
     }
 
     fn finish(self: Rc<Self>, _fleet: Rc<Fleet>) -> Task<()> {
-        for (publisher, detail) in self.losses.take() {
-            if self.world.member(publisher).is_running() {
-                self.world.report(Promise::History, detail);
-            }
-        }
         drop((self.ledger.take(), self.lengths.take()));
         Box::pin(async {})
     }
