@@ -18,6 +18,7 @@ pub(super) fn named(name: &str) -> Result<Verdict> {
     Ok(match name {
         "bugs" => |bar, _| bugs::run(bar),
         "store-bugs" => |bar, _| bugs::run_store(bar),
+        "fleet-bugs" => |bar, _| bugs::run_fleet(bar),
         "threats" => threats,
         "clients" => sql_clients,
         "module" => module,

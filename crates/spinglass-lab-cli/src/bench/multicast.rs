@@ -32,6 +32,8 @@ struct Row {
     messages_per_second: f64,
     /// Whether all members kept up at this rate. `None` if only the latency was measured.
     sustained: Option<bool>,
+    /// Whether a member missed a message. Such a run has no rate.
+    failed: bool,
     /// The delivery latencies and queueing delays measured at the rate `messages_per_second`.
     times: Times,
     cpu_us_per_delivery: f64,
@@ -72,7 +74,7 @@ pub(super) async fn run(options: &Options, format: Format) -> Result<Verdict> {
         }
     }
     format.print(&rows, |rows| as_table(rows))?;
-    Ok(Verdict::Good)
+    Ok(if rows.iter().any(|row| row.failed) { Verdict::Bad } else { Verdict::Good })
 }
 
 async fn measure_row(
@@ -128,7 +130,8 @@ async fn measure_row(
         certified: options.certified,
         ordered: options.ordered,
         sender,
-        messages_per_second: best.map_or(0.0, Measured::rate),
+        messages_per_second: best.filter(|it| it.is_whole()).map_or(0.0, Measured::rate),
+        failed: best.is_some_and(|it| !it.is_whole()),
         sustained: best.map(Measured::is_sustained),
         times: best.map(Measured::times).unwrap_or_default(),
         cpu_us_per_delivery: best.map_or(0.0, Measured::processor_us_per_delivery),
@@ -145,6 +148,7 @@ async fn measure_row(
 
 fn describe(row: &Row) -> String {
     let doubt = match row.sustained {
+        _ if row.failed => " (FAILED: a member missed messages)",
         Some(false) => " (not sustained: is the machine busy?)",
         _ => "",
     };

@@ -10,12 +10,12 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use serde::Serialize;
 
-use super::{Contender, Opponents, System};
+use super::{Contender, DRAIN_TIME, Opponents, System};
 use crate::measure::{self, Load, Measured};
 use crate::member::protocol::Tally;
 use crate::output::{Format, Verdict, table};
 use crate::processes::Processes;
-use crate::search::{BIN, REST_TIME, SETTLE_TIME};
+use crate::search::{BIN, REST_TIME};
 use crate::sleepers::Sleepers;
 use crate::statistics::median;
 use crate::testbed::{Network, Testbed};
@@ -118,7 +118,13 @@ async fn one(
     for _ in 0..PAIRS {
         for (share, rates) in [(0.0, &mut calm), (ASLEEP, &mut asleep)] {
             let measured = step(processes, Load::eager(seconds, size), sleepers, share).await?;
-            rates.push(measured.rate_of(healthy(&measured, sleepers)));
+            let healthy = healthy(&measured, sleepers);
+            let is_whole = |it: &Tally| it.messages == measured.load.count && it.gaps == 0;
+            ensure!(
+                !group.system.ours || healthy.iter().all(is_whole),
+                "the run has failed: a healthy member missed messages"
+            );
+            rates.push(measured.rate_of(healthy));
         }
     }
     let (calm_per_second, asleep_per_second) = (median(calm), median(asleep));
@@ -169,7 +175,7 @@ async fn step(
     let watched: Vec<usize> = (1..awake).collect();
     let stop =
         |processes: &Processes| Sleepers::start(processes.pids().split_off(awake), asleep, SEED);
-    let measured = measure::run_while(processes, load, BIN, SETTLE_TIME, &watched, stop).await?;
+    let measured = measure::run_while(processes, load, BIN, DRAIN_TIME, &watched, stop).await?;
     tokio::time::sleep(if asleep > 0.0 { CATCH_UP_TIME } else { REST_TIME }).await;
     Ok(measured)
 }

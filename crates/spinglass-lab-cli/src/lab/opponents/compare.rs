@@ -15,7 +15,8 @@ pub(super) struct Medians {
     pub(super) members: usize,
     pub(super) sender: Sender,
     /// The median throughput over repeated runs, in messages per second. A run in which the group
-    /// did not keep up counts as 0, except in the full-speed (`eager`) benchmark.
+    /// did not keep up counts as 0, except in the full-speed (`eager`) benchmark. It is 0
+    /// if any run has failed.
     pub(super) messages_per_second: f64,
     /// The median number of messages delivered per second, including runs in which the group did
     /// not keep up with the sender.
@@ -75,7 +76,7 @@ pub(super) fn medians(what: What, runs: &[Run]) -> Vec<Medians> {
             system,
             members,
             sender,
-            messages_per_second: of(&counted),
+            messages_per_second: if runs.iter().any(|run| run.failed) { 0.0 } else { of(&counted) },
             delivered_per_second: of(&|run| run.messages_per_second),
             least_over_median: ratio(least(&counted), of(&counted)),
             delivered_share: least(&|run| run.delivered_share),
@@ -146,6 +147,7 @@ mod tests {
             sender,
             messages_per_second: rate,
             sustained,
+            failed: false,
             cpu_us_per_delivery: rate / 100.0,
             busiest_cpu_us_per_message: 0.0,
             busiest_bytes_per_message: None,
@@ -170,6 +172,13 @@ mod tests {
         assert!((steady.medians.least_over_median - 2.0 / 3.0).abs() < 1e-9);
         assert_eq!((eager.medians.messages_per_second, eager.rate_over_best), (0.0, Some(0.0)));
         assert_eq!(steady.p50_over_best, None, "rates differ");
+    }
+
+    #[test]
+    fn a_median_does_not_hide_a_run_that_missed_a_message() {
+        let good = || run("ours", Sender::Eager, 300.0, true);
+        let runs = [good(), Run { failed: true, ..good() }, good()];
+        assert_eq!(compare(What::Eager, &runs)[0].medians.messages_per_second, 0.0);
     }
 
     #[test]

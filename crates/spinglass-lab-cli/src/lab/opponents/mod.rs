@@ -45,8 +45,9 @@ Examples:
   spinglass lab opponents asleep --against ./zenoh-member
   spinglass lab opponents rate --runs 10
 
-Except in eager, a rate counts only if every member has every message within 0.25 s of its
-publication. A member of another system is a program that reads commands from its standard input:
+A run in which one of our members misses a message has failed: it has no rate, and the exit code is
+1. Except in eager, a rate counts only if every message arrives within 0.25 s of its publication.
+A member of another system is a program that reads commands from its standard input:
 docs/lab/add-a-system.md.")]
 pub(crate) struct Opponents {
     /// The measurement
@@ -132,6 +133,9 @@ struct Run {
     messages_per_second: f64,
     /// Whether the sender and all receivers kept up with the message rate of this benchmark run.
     sustained: bool,
+    /// Whether one of our members missed a message. Such a run has no rate. Another system's run
+    /// counts with the messages that it has delivered.
+    failed: bool,
     cpu_us_per_delivery: f64,
     busiest_cpu_us_per_message: f64,
     /// Bytes on the busiest member's link. Measured only in the `eager` benchmark, on a bridge.
@@ -204,7 +208,7 @@ async fn all(options: &Opponents, format: Format, runs: &mut Vec<Run>) -> Result
             }
         }
     }
-    Ok(Verdict::Good)
+    Ok(if runs.iter().any(|run| run.failed) { Verdict::Bad } else { Verdict::Good })
 }
 
 impl Opponents {
@@ -252,12 +256,14 @@ async fn one(
     let (processes, system, members) = (&mut group.processes, &group.system, testbed.members());
     let (size, seconds) = (options.size(), options.seconds());
     format.say(&format!("{}: {members} members, {size} B messages", system.name));
+    let has_failed = |measured: &Measured| system.ours && !measured.is_whole();
     let result = |sender, measured: &Measured| Run {
         system: system.clone(),
         members,
         sender,
-        messages_per_second: measured.rate(),
+        messages_per_second: if has_failed(measured) { 0.0 } else { measured.rate() },
         sustained: measured.is_sustained(),
+        failed: has_failed(measured),
         cpu_us_per_delivery: measured.processor_us_per_delivery(),
         busiest_cpu_us_per_message: measured.busiest_us_per_message(),
         busiest_bytes_per_message: None,

@@ -8,6 +8,10 @@ use crate::output::table;
 /// Formats a progress line with the rate, CPU cost and latency of a finished run.
 pub(super) fn describe(run: &Run) -> String {
     let Times { p50_ms, p99_ms, queued_p50_ms, held_ms, .. } = run.times;
+    if run.failed {
+        let percent = run.delivered_share * 100.0;
+        return format!("  {:?} sender: FAILED, a member got {percent:.3} %", run.sender);
+    }
     format!(
         "  {:?} sender, {}: {:.0} messages/s{}, {:.2} us/delivery, p50 {p50_ms:.1} ms, p99 \
          {p99_ms:.1} ms (waiting for the pace {queued_p50_ms:.1} ms, publishing held back up to \
