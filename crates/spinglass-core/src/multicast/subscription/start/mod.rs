@@ -163,8 +163,11 @@ impl Multicast {
         else {
             return self.finish_start(id, &point, u64::MAX, cx);
         };
-        let round_trip = round_trip_to(id.sender, cx);
-        let allowed = if may_be_early { round_trip } else { round_trip / 2 };
+        // Only the least time that a response takes is surely no delay of the request. An estimate
+        // from other paths may be far longer.
+        let measured = cx.members.address_of(id.sender).and_then(|address| cx.paths.rtt(address));
+        let way_back = measured.map_or(Duration::ZERO, |rtt| rtt.min() / 2);
+        let transit = if may_be_early { round_trip_to(id.sender, cx) / 2 } else { Duration::ZERO };
         let pending = Pending {
             point,
             owed_since,
@@ -172,7 +175,7 @@ impl Multicast {
             attempts: 0,
             next_request: 0,
             requested: cx.now,
-            trusted_until: cx.now + allowed + START_MARGIN,
+            trusted_until: cx.now + transit + way_back + START_MARGIN,
         };
         let starts = self.starts.get_or_insert_default();
         starts.pending.entry(id).or_insert(pending).request(id, cx);
