@@ -22,7 +22,9 @@ impl Disk {
         Self(Arc::clone(alarms))
     }
 
-    pub(super) fn alarms(&self) -> &Alarms {
+    /// The alarms of the member whose disk this is.
+    #[must_use]
+    pub fn alarms(&self) -> &Alarms {
         &self.0
     }
 

@@ -162,3 +162,20 @@ fn an_item_that_a_full_disk_refuses_is_an_error_and_is_saved_later() {
         assert_eq!(fleet.items(0).await.len(), 3);
     });
 }
+
+#[test]
+fn retained_messages_that_exceed_the_bound_of_their_file_raise_an_alarm() {
+    Setup::new(1, 1).run(async |fleet| {
+        let agent = fleet.agent().await;
+        for topic in 0..64 {
+            assert!(!fleet.has_alarm(0, "retained_full").await, "at topic {topic}");
+            let agent = agent.clone();
+            let send = async move |_: &_| {
+                let publisher = agent.publisher(&Caller::owner(), &topic.to_string()).unwrap();
+                publisher.keep(Some(Keep::Last(1))).publish(vec![0; 1 << 20]).await.unwrap();
+            };
+            fleet.on(0, send).await;
+        }
+        assert!(fleet.has_alarm(0, "retained_full").await);
+    });
+}
