@@ -41,8 +41,6 @@ pub struct Bookmark {
 struct Mark {
     key: u64,
     position: StreamPosition,
-    /// How many of the messages that start in its packet the client has.
-    count: u64,
     at: u64,
 }
 
@@ -84,12 +82,13 @@ impl Bookmark {
         let mark = |part: &str| {
             let numbers: Vec<u64> = part.split('-').take(6).map(number).collect::<Option<_>>()?;
             let [key, first, span, count, after] = numbers[..] else { return None };
-            let position = StreamPosition { first, last: first.checked_add(span)? };
-            Some(Mark { key, position, count, at: since.checked_add(after)? })
+            let position = StreamPosition { first, last: first.checked_add(span)?, count };
+            Some(Mark { key, position, at: since.checked_add(after)? })
         };
         let marks: Vec<Mark> = parts.take(marks_max + 1).map(mark).collect::<Option<_>>()?;
         let is_valid = [EXACT, INEXACT].contains(&kind) && marks.len() <= marks_max;
-        let repeats = marks.iter().map(|it| (it.key, it.position.first, it.count)).collect();
+        let repeat = |it: &Mark| (it.key, it.position.first, it.position.count);
+        let repeats = marks.iter().map(repeat).collect();
         is_valid.then_some(Self { since, is_exact: kind == EXACT, marks, marks_max, repeats })
     }
 
@@ -116,16 +115,16 @@ impl Bookmark {
             }
             _ => return true,
         };
-        let (key, position) = (stream_key(stream), StreamPosition { first, last });
+        let (key, position) = (stream_key(stream), StreamPosition { first, last, count });
         let is_repeat = |it: &&mut (u64, u64, u64)| (it.0, it.1) == (key, first) && it.2 > 0;
         if let Some((.., left)) = self.repeats.iter_mut().find(is_repeat) {
             *left -= 1;
             return false;
         }
-        let mut mark = Mark { key, position, count, at: now };
+        let mut mark = Mark { key, position, at: now };
         if let Some((index, known)) = self.marks.iter().enumerate().find(|(_, it)| it.key == key) {
-            let before = if known.position.first == first { known.count } else { 0 };
-            mark.count = count.saturating_add(before);
+            let before = if known.position.first == first { known.position.count } else { 0 };
+            mark.position.count = count.saturating_add(before);
             self.marks.remove(index);
         }
         self.marks.push(mark);
@@ -141,8 +140,9 @@ impl Bookmark {
 impl fmt::Display for Bookmark {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}.{:x}", if self.is_exact { EXACT } else { INEXACT }, self.since)?;
-        self.marks.iter().try_for_each(|Mark { key, position, count, at, .. }| {
-            let (first, span) = (position.first, position.last - position.first);
+        self.marks.iter().try_for_each(|Mark { key, position, at }| {
+            let StreamPosition { first, last, count } = position;
+            let span = last - first;
             let after = at.saturating_sub(self.since);
             write!(formatter, ".{key:x}-{first:x}-{span:x}-{count:x}-{after:x}")
         })

@@ -97,6 +97,7 @@ pub mod internal {
     pub use crate::multicast::repair::gossip::as_heartbeat;
     pub use crate::multicast::subscription::start::START_MARGIN;
     pub use crate::node::Source;
+    pub use crate::node::history::Audience;
     pub use crate::node::saved::{directives_revision, restore_directives, save_directives};
     pub use crate::node::saved_functions::{functions_revision, restore_functions, save_functions};
     pub use crate::security::key_proof::KeyProof;

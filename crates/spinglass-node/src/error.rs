@@ -256,7 +256,7 @@ pub struct Closed;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error(
     "{bytes} bytes were still waiting to be sent: allow more time for the receivers' pace, or \
-     check for paused subscribers, and the workers of queue groups"
+     check for subscribers that are paused or out of reach, and the workers of queue groups"
 )]
 pub struct Unsent {
     /// Bytes of messages that were not sent.

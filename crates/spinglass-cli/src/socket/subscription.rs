@@ -49,9 +49,18 @@ pub(crate) struct SubscribeOptions {
     pub(crate) since: Option<Duration>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) max_age: Option<Duration>,
-    /// The first packet wanted of each stream that the client has read, by the stream's key.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub(crate) resume: Vec<(u64, u64)>,
+    /// How far the client has read each stream, if it continues an earlier subscription.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) positions: Option<Vec<ResumePoint>>,
+}
+
+/// The last message that a client has of a stream.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct ResumePoint {
+    pub(crate) key: u64,
+    /// The packet in which it starts, and its number among the messages that start there.
+    pub(crate) packet: u64,
+    pub(crate) count: u64,
 }
 
 /// The subscriptions of one command.
@@ -78,8 +87,12 @@ impl SubscribeOptions {
         let mut wanted = wanted.share(self.rating.parse::<Rating>()?);
         wanted = self.since.into_iter().fold(wanted, Wanted::since);
         wanted = self.max_age.into_iter().fold(wanted, Wanted::max_age);
-        let position = |&(key, first): &(u64, u64)| (key, StreamPosition { first, last: first });
-        wanted = wanted.after(self.resume.iter().map(position).collect());
+        if let Some(points) = &self.positions {
+            let position = |&ResumePoint { key, packet, count }| {
+                (key, StreamPosition { first: packet, last: packet, count })
+            };
+            wanted = wanted.after(points.iter().map(position).collect());
+        }
         if let Some(condition) = &self.only {
             wanted = wanted.only(Filter::parse(condition)?);
         }

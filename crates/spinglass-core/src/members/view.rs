@@ -607,17 +607,27 @@ impl Members {
     /// Whether any other member subscribes to at least part of a topic, according to the membership
     /// table.
     pub(crate) fn is_taken_by_others(&self, topic: TopicId, table: &Table) -> bool {
+        self.is_taken_by(topic, table, |_| true)
+    }
+
+    /// The same, but of this region's agents only those count whose key `counts` accepts.
+    pub(crate) fn is_taken_by(
+        &self,
+        topic: TopicId,
+        table: &Table,
+        counts: impl Fn(RowKey) -> bool,
+    ) -> bool {
         let newer = self.view.is_older_than(table).then(|| View::of(table));
         let view = newer.as_ref().unwrap_or(&self.view);
         let matching = self.text(topic).map_or(Matching::Any, |text| Matching::of(text));
         let takes = |said| interest::share_in(said, topic, &matching).rating > Rating::NONE;
-        let mut near = view.agents().enumerate();
+        let mut near = view.keys().zip(view.agents()).enumerate();
         let tables = view.zones.iter();
         let mut far = tables.flat_map(|table| {
             let others = table.children.iter().enumerate();
             others.filter(|(child, _)| Some(*child) != table.own).map(|(_, row)| row)
         });
-        near.any(|(position, (_, said))| position != view.own && takes(said))
+        near.any(|(position, (key, (_, said)))| position != view.own && takes(said) && counts(key))
             || far.any(|row| takes(interest::said(row.attributes()).map(AsRef::as_ref)))
     }
 

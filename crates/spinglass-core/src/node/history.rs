@@ -10,6 +10,17 @@ use crate::multicast::history::{Contact, HistoryMessage, Sibling};
 use crate::multicast::{Cx, HistoryKind, Multicast, SendProgress};
 use crate::time::{Instant, Now};
 
+/// The other members that subscribe to a topic, as the failure detector sees them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Audience {
+    /// The table shows no subscriber.
+    None,
+    /// No subscriber answers.
+    Silent,
+    /// At least one subscriber seems to be within reach.
+    Answering,
+}
+
 impl Node {
     /// Hands the host the packets that this node publishes from now on, for a history that holds
     /// them for `age`, unless `bytes` is 0. The node also shows the host when to read other
@@ -59,6 +70,23 @@ impl Node {
         self.multicast.absent_since(now).map(|since| now.since(since))
     }
 
+    /// Whether any subscriber of a topic is within reach.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn audience(&self, topic: TopicId) -> Audience {
+        let silent = self.silent();
+        if !self.members.is_taken_by(topic, &self.table, |_| true) {
+            Audience::None
+        } else if !self.is_isolated()
+            && self.detector.contact() != Contact::Lost
+            && self.members.is_taken_by(topic, &self.table, |key| !silent.contains(&key))
+        {
+            Audience::Answering
+        } else {
+            Audience::Silent
+        }
+    }
+
     /// The age of the oldest message that waits to be sent, and may still overtake no other.
     #[doc(hidden)]
     #[must_use]
@@ -88,6 +116,7 @@ impl Node {
     }
 
     pub(super) fn on_history_round(&mut self, round: u32, now: Instant) {
+        self.multicast.set_isolated(self.is_isolated());
         // Notices have no stamps, so they need no date.
         let now = Now { monotonic: now, wall_ms: 0 };
         let (contact, read) = (self.detector.contact(), self.multicast.reads_histories());

@@ -106,7 +106,7 @@ mod equivocation;
 mod forgery_limiter;
 mod getters;
 mod handshake;
-mod history;
+pub(crate) mod history;
 mod incarnations;
 mod jumbo;
 mod member_records;

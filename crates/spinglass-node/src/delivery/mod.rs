@@ -14,4 +14,5 @@ pub mod past;
 pub(crate) mod queue;
 pub mod repeats;
 pub mod subscription;
+pub(crate) mod temporary;
 pub mod topics;

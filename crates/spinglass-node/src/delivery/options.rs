@@ -46,8 +46,9 @@ pub struct Wanted {
     pub(crate) fraction: Option<Rating>,
     pub(crate) since: Option<Duration>,
     pub(crate) age_max: Option<Duration>,
-    /// The positions at which streams resume, by their keys, the most recent last.
-    pub(crate) positions: Vec<(u64, StreamPosition)>,
+    /// The positions at which streams resume, by their keys, the most recent last. `None` unless
+    /// a client continues an earlier subscription.
+    pub(crate) positions: Option<Vec<(u64, StreamPosition)>>,
     pub(crate) recovery: Recovery,
     filter: Option<Filter>,
     key_of: Option<KeyOf>,
@@ -98,7 +99,7 @@ impl Wanted {
     #[doc(hidden)]
     #[must_use]
     pub fn after(self, positions: Vec<(u64, StreamPosition)>) -> Self {
-        Self { positions, ..self }
+        Self { positions: Some(positions), ..self }
     }
 
     /// Prefers a gap to messages that an outage or a backlog has delayed by more than `age`. They

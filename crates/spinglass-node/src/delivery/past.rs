@@ -12,6 +12,18 @@ pub struct StreamPosition {
     pub first: u64,
     /// The packet in which it ends.
     pub last: u64,
+    /// How many of the messages that start in that packet the client has. After a gap it is 0.
+    pub count: u64,
+}
+
+impl StreamPosition {
+    /// Whether a client at this position has got the message at `other`, or a gap in its place.
+    pub(crate) fn has_reached(self, other: Self) -> bool {
+        if self.count == 0 {
+            return self.last >= other.last;
+        }
+        (self.first, self.count) >= (other.first, other.count)
+    }
 }
 
 /// A short name for a stream, the same at all members.

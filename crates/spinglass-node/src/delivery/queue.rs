@@ -186,7 +186,8 @@ impl Queue {
         let Wanted { since, positions, .. } = &self.wanted;
         let topics = self.topics.clone().unwrap_or(Topics::Matching(Vec::new()));
         let reach = since.unwrap_or(START_MARGIN).saturating_add(self.began.elapsed());
-        let catch_up = CatchUp::new(topics, self.limits, reach, since.map(|_| &positions[..]));
+        let resumed = since.map(|_| positions.as_deref().unwrap_or_default());
+        let catch_up = CatchUp::new(topics, self.limits, reach, resumed);
         self.lock().catch_up = Some(Box::new(catch_up));
         true
     }

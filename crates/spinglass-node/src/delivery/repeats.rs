@@ -48,7 +48,7 @@ impl Repeats {
     pub(crate) fn admit(&mut self, delivery: &mut Delivery, wanted: &Wanted) -> bool {
         let is_repeat = unmark(delivery);
         // A client that resumes has had the retained messages.
-        if wanted.start != Start::Buffered || !wanted.positions.is_empty() {
+        if wanted.start != Start::Buffered || !wanted.positions.as_ref().is_none_or(Vec::is_empty) {
             return !is_repeat;
         }
         let (Some(stream), Some(stamp)) = (delivery.stream(), delivery.stamp()) else {

@@ -452,7 +452,7 @@ impl Reader<'_> {
             let waiting = self.change(|it, _| it.waiting(id))?.ok_or(Abandoned)?;
             let has_closed =
                 shared.inspect(move |node| node.has_closed(id)).await.ok_or(Abandoned)?;
-            if has_closed && !(waiting.is_durable && waiting.is_owed)
+            if (has_closed || waiting.has_closed) && !(waiting.is_durable && waiting.is_owed)
                 || !waiting.is_owed && attempt >= ATTEMPTS_UNOWED
                 || began.elapsed() >= longest
                 || one_way >= ONE_WAY_TIME

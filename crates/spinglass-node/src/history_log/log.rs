@@ -140,6 +140,10 @@ impl Log {
         };
     }
 
+    pub(super) fn is_lossy(&self, topic: TopicId) -> bool {
+        self.lossy.contains(&topic.plain())
+    }
+
     fn lane_of(&self, topic: TopicId) -> Lane {
         let topic = topic.plain();
         if self.lossy.contains(&topic) {

@@ -17,6 +17,7 @@ mod status;
 mod summary;
 pub(crate) mod writer;
 
+use std::collections::BTreeSet;
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -264,6 +265,23 @@ impl History {
         let log = &self.lock().log;
         let leased = log.leases.iter().filter(|(_, lease)| lease.state != ReaderState::Unleased);
         leased.map(|(_, lease)| log.bytes_from(lease.cursor, &*lease.wants)).max().unwrap_or(0)
+    }
+
+    /// Up to `limit` topics with messages from `from` on, whose publisher has not chosen gaps.
+    pub(crate) fn lossless_topics(&self, from: Index, limit: usize) -> BTreeSet<TopicId> {
+        let (log, mut topics) = (&self.lock().log, BTreeSet::new());
+        let summaries = log.segments.values().map(|segment| segment.summary());
+        for (source, span) in summaries.filter(|it| it.last() >= from).flat_map(|it| it.streams()) {
+            if span.last >= from && topics.len() < limit && !log.is_lossy(source.topic) {
+                topics.insert(source.topic.plain());
+            }
+        }
+        topics
+    }
+
+    /// About how many bytes a topic has from an index on.
+    pub(crate) fn bytes_of(&self, topic: TopicId, from: Index) -> u64 {
+        self.lock().log.bytes_from(from, |other, _| other.plain() == topic)
     }
 
     /// Waits until all that was sent so far is safe. A temporary history promises nothing.

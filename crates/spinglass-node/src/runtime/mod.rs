@@ -22,3 +22,4 @@ pub(crate) mod state_file;
 pub mod state_lock;
 pub mod status;
 pub mod task;
+mod unreached;

@@ -50,6 +50,7 @@ use crate::runtime::parked::Parked;
 use crate::runtime::probing::Prober;
 use crate::runtime::state_file::StateFile;
 use crate::runtime::status::NodeStatus;
+use crate::runtime::unreached::Unreached;
 use crate::security::{self, Renewal, Rules};
 use crate::stats::{RuntimeStats, Stats};
 
@@ -117,6 +118,7 @@ pub struct Task {
     rules_changes: u32,
     /// The reply channels of callers that wait for remote table queries, by query id.
     asking: BTreeMap<QuestionId, oneshot::Sender<Result<Answer, AskError>>>,
+    unreached: Unreached,
     closing: Option<Closing>,
 }
 
@@ -200,6 +202,7 @@ impl Task {
             asking: BTreeMap::new(),
             has_refused: false,
             rules_changes: 0,
+            unreached: Unreached::default(),
             closing: None,
         };
         (task, watched)
@@ -265,8 +268,10 @@ impl Task {
             let alarms = Arc::clone(&self.exchange.alarms);
             let state = state_file.finish(self.node().incarnation(), self.node().acquaintances());
             let history = Arc::clone(&self.history);
+            self.save_temporary_streams();
+            let streams = std::mem::take(self.host.hub.temporary_streams());
             let last = async {
-                tokio::join!(state, history.finish());
+                tokio::join!(state, history.finish(), streams.finish());
                 if let Some(file) = directives {
                     file.finish().await;
                 }
@@ -403,6 +408,8 @@ impl Task {
             if now.monotonic.since(self.swept) >= SWEEP_EVERY {
                 self.swept = now.monotonic;
                 self.host.hub.sweep();
+                self.save_temporary_streams();
+                self.unreached.update(self.driver.node(), &self.history, now.monotonic);
             }
         }
         let RuntimeHost { replies, by_relay, .. } = &mut self.host;
@@ -432,6 +439,11 @@ impl Task {
             file.on_turn(self.driver.node());
         }
         self.publish_progress(now)
+    }
+
+    fn save_temporary_streams(&mut self) {
+        let node = self.driver.node();
+        self.host.hub.temporary_streams().save(|publisher| node.has_closed(publisher));
     }
 
     fn receive(&mut self, ready: Ready, now: Now) {
@@ -706,6 +718,9 @@ impl Task {
             }
         }
         self.host.hub.take_met();
+        if self.host.hub.take_removal() {
+            self.unreached.on_removal();
+        }
         let (has_events, dropped) = self.router(now).dispatch();
         self.owes_yield |= has_events;
         self.update_history(now);
@@ -798,13 +813,16 @@ impl Task {
             return Turn::Again;
         };
         let may_wait = serves_readers && (closing.awaits_readers || now_at < closing.deadline);
-        if may_wait && self.history.is_being_read() {
+        self.unreached.update(node, &self.history, now_at);
+        let may_return = now_at < closing.deadline && self.unreached.is_awaited(now_at);
+        if may_return || may_wait && self.history.is_being_read() {
             linger.prolong(node, now_at);
         }
         if !linger.is_over(node, closing.deadline, now_at) {
             return Turn::Again;
         }
         let unread = if self.history.is_durable() { 0 } else { self.history.unread_bytes() };
+        let unread = unread.max(self.unreached.bytes(&self.history));
         closing.unsent = unsent + node.queued_bytes(now_at) + unread as usize;
         self.stop(now);
         Turn::Stop

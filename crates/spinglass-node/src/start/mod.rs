@@ -26,6 +26,7 @@ use crate::defaults::{DATAGRAM_BYTES_LOOPBACK, DATAGRAM_BYTES_PATH, MULTICAST_GR
 use crate::delivery::causes::Causes;
 use crate::delivery::names::Names;
 use crate::delivery::queue::{Limits, Link};
+use crate::delivery::temporary::TemporaryStreams;
 use crate::env::{self, Scoped};
 use crate::error::{SeedError, StartError};
 use crate::history;
@@ -57,7 +58,7 @@ use crate::runtime::task::Task;
 use crate::security::{CredentialFiles, Loaded, Rulebook, SecurityError};
 use crate::shared::Shared;
 use crate::shared::seeds::Seeds;
-use crate::storage::loss_file;
+use crate::storage::{Disk, loss_file};
 use spinglass_core::MemberId;
 
 /// The length of a time slot in which members may announce themselves by IP multicast. About one
@@ -301,7 +302,9 @@ impl Settings {
         agent_alarm.into_iter().for_each(|alarm| shared.alarms.raise(alarm));
         let mut host = RuntimeHost::new(own, multicast, self.replies(address));
         let (reads, wanted_reads) = tokio::sync::mpsc::unbounded_channel();
-        host.hub = Hub::new(exchange.names.clone()).with_histories(Link::new(reads));
+        let open = |state: &Path| TemporaryStreams::open(state, Disk::new(&shared.alarms));
+        let temporary = self.state.as_deref().map(open).unwrap_or_default();
+        host.hub = Hub::new(exchange.names.clone()).with_histories(Link::new(reads), temporary);
         let (alarms, publishers) = (Arc::clone(&shared.alarms), Arc::clone(&exchange));
         let wake_publishers = move || publishers.inbox.wake_publishers();
         let mut background = vec![
@@ -333,8 +336,7 @@ impl Settings {
             )));
         }
         if let Some(state) = self.state.as_deref().filter(|_| self.is_key_unsaved) {
-            let (key, disk) =
-                (Arc::clone(&shared.signer), crate::storage::Disk::new(&shared.alarms));
+            let (key, disk) = (Arc::clone(&shared.signer), Disk::new(&shared.alarms));
             background.push(Scoped::spawn(key_file::save(state.into(), key, disk)));
         }
         if let Some(key) = self.user_key.take() {

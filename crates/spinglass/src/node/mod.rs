@@ -355,8 +355,8 @@ impl Node {
     ///
     /// # Errors
     /// Not everything could be sent within five seconds, perhaps only to subscribers behind a slow
-    /// link; or a paused subscriber lacks messages, and no state file keeps the history. The node
-    /// has stopped all the same.
+    /// link. Or no state file keeps the history, and a paused subscriber lacks messages, or none of
+    /// a topic's subscribers answers. The node has stopped all the same.
     pub async fn close(self) -> Result<(), Unsent> {
         self.leave_after_readers(CLOSE_DEADLINE).await
     }

@@ -11,6 +11,7 @@ use spinglass::internal::{stream_key, topic_id};
 use spinglass::{Incarnation, MemberId, StreamId};
 
 use crate::socket::delivery::{Delivery, DeliveryKind, SharedText};
+use crate::socket::subscription::ResumePoint;
 
 /// The maximum number of sender streams tracked for deduplication. At the limit, the eighth that
 /// was read longest ago is evicted.
@@ -107,20 +108,19 @@ impl Dedup {
         self.passed.forgotten
     }
 
-    /// Each stream's key and the packet at which it resumes, the most recent stream last.
-    pub(super) fn resume_points(&self) -> Vec<(u64, u64)> {
-        let point = |((topic, for_all, from, incarnation), ((packet, _), changed)): (
-            &Stream,
-            &(Position, Instant),
-        )| {
+    /// The position in each stream, the most recent stream last.
+    pub(super) fn resume_points(&self) -> Vec<ResumePoint> {
+        let mut points = Vec::new();
+        for (stream, ((packet, count), changed)) in &self.passed.streams {
+            let (topic, for_all, from, incarnation) = stream;
             let topic = if *for_all { topic_id(topic).for_all() } else { topic_id(topic) };
-            let sender = MemberId(const_hex::decode_to_array(from.as_bytes()).ok()?);
-            let stream = StreamId { topic, sender, incarnation: Incarnation(*incarnation) };
-            Some((*changed, stream_key(&stream), *packet))
-        };
-        let mut points: Vec<_> = self.passed.streams.iter().filter_map(point).collect();
-        points.sort_unstable();
-        points.into_iter().map(|(_, key, packet)| (key, packet)).collect()
+            let Ok(sender) = const_hex::decode_to_array(from.as_bytes()) else { continue };
+            let (sender, incarnation) = (MemberId(sender), Incarnation(*incarnation));
+            let key = stream_key(&StreamId { topic, sender, incarnation });
+            points.push((*changed, ResumePoint { key, packet: *packet, count: *count }));
+        }
+        points.sort_by_key(|(changed, _)| *changed);
+        points.into_iter().map(|(_, point)| point).collect()
     }
 }
 

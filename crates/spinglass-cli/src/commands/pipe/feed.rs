@@ -208,7 +208,9 @@ impl<'a> Feed<'a> {
         if self.resumes || options.since.is_some() {
             let since = self.began.elapsed().saturating_add(options.since.unwrap_or_default());
             options.since = Some(self.dedup.forgotten().map_or(since, |at| at.elapsed()));
-            options.resume = self.dedup.resume_points();
+        }
+        if self.resumes || self.own.is_some() && options.since.is_some() {
+            options.positions = Some(self.dedup.resume_points());
         }
         options
     }

@@ -157,7 +157,7 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
         reports_progress: true,
         since: options.since,
         max_age: options.max_age,
-        resume: Vec::new(),
+        positions: None,
     };
     let mut feed = Feed::begin(choice, &options.join, &options.client).await?;
     let mut left = options.count.unwrap_or(u64::MAX);

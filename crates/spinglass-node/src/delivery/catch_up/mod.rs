@@ -27,6 +27,7 @@ use crate::delivery::item::{Delivery, Named, Usage};
 use crate::delivery::names::Name;
 use crate::delivery::past::{StreamPosition, Topics, stream_key};
 use crate::delivery::subscription::Limits;
+use crate::delivery::temporary::StreamEnd;
 use crate::env::Instant;
 use crate::history_log::record::{Index, Source};
 
@@ -112,6 +113,8 @@ struct Publisher {
 struct Behind {
     since: Moment,
     missing: BTreeMap<Source, Missing>,
+    /// The ends of streams that an earlier subscription had in its queue, with their topics.
+    ends: Vec<(StreamEnd, Name)>,
     held: VecDeque<(Named, Moment)>,
     /// Whether live events are held back. They go on if a mere check gets no answer.
     is_holding: bool,
@@ -242,6 +245,20 @@ impl CatchUp {
         }
     }
 
+    /// Makes a resumed subscription reach a stream's end, or report a gap. A stream for which the
+    /// client has no position is owed if its last message is from `since_ms` or later.
+    pub(crate) fn expect(&mut self, end: StreamEnd, name: Name, since_ms: u64) {
+        let is_owed = match self.resumed.get(&stream_key(&end.stream)) {
+            Some(client) => !client.has_reached(end.position),
+            None => end.unix_ms >= since_ms,
+        };
+        if is_owed && !self.is_partial {
+            let id = end.stream.sender;
+            self.read_past(id, true, false);
+            self.fall_behind(id).ends.push((end, name));
+        }
+    }
+
     fn read_past(&mut self, id: MemberId, is_owed: bool, is_failure_a_gap: bool) {
         self.check(id, Check { age: Some(Duration::MAX), is_owed });
         self.fall_behind(id).is_failure_a_gap |= is_failure_a_gap;
@@ -266,6 +283,7 @@ impl CatchUp {
             Box::new(Behind {
                 since,
                 missing: BTreeMap::new(),
+                ends: Vec::new(),
                 held: VecDeque::new(),
                 is_holding: true,
                 is_owed: false,

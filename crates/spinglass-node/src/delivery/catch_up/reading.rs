@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use spinglass_core::multicast::{Assembled, Assembler, HistoryKind, Run};
-use spinglass_core::{Incarnation, MemberId, StreamId};
+use spinglass_core::{Gap, Incarnation, MemberId, StreamId};
 
 use super::position::{Passed, Position, gap};
 use super::{CatchUp, Missing, Out, Publisher, TRANSIT_TIME, source_of, stream_of};
@@ -13,6 +13,7 @@ use crate::delivery::event::Event;
 use crate::delivery::item::{Delivery, Named};
 use crate::delivery::names::Name;
 use crate::delivery::past::stream_key;
+use crate::delivery::temporary::StreamEnd;
 use crate::history_log::record::{Index, Record, Source, Span};
 
 /// A new subscription can get a live message from this many nanoseconds before its start. It is
@@ -37,6 +38,8 @@ pub(crate) struct Need {
 pub(crate) struct Waiting {
     pub(crate) is_owed: bool,
     pub(crate) is_durable: bool,
+    /// Whether it had closed before this subscription began.
+    pub(crate) has_closed: bool,
     /// The count of the publisher's live events.
     pub(crate) arrivals: u64,
 }
@@ -117,7 +120,8 @@ impl CatchUp {
         let publisher = self.publishers.get(&id)?;
         let (behind, is_durable) =
             (publisher.behind.as_ref()?, publisher.history.is_some_and(HistoryKind::is_durable));
-        Some(Waiting { is_owed: behind.is_owed, is_durable, arrivals: behind.arrivals })
+        let has_closed = behind.ends.iter().any(|(end, _)| end.has_closed);
+        Some(Waiting { is_owed: behind.is_owed, is_durable, has_closed, arrivals: behind.arrivals })
     }
 
     /// Notes that a publisher's history has pages for this subscription.
@@ -437,9 +441,10 @@ impl CatchUp {
     pub(crate) fn give_up(&mut self, id: MemberId, unchecked: Option<Duration>, out: Out<'_>) {
         let behind = self.fall_behind(id);
         let missing = std::mem::take(&mut behind.missing);
+        let ends = std::mem::take(&mut behind.ends);
         // A publisher that was waited for in vain is not waited for again at each new stream.
         let stays_suspect = behind.is_suspect && !behind.is_owed;
-        if behind.is_failure_a_gap && missing.is_empty() {
+        if behind.is_failure_a_gap && missing.is_empty() && ends.is_empty() {
             self.report_unknown(id, out);
         }
         for (source, Missing { until, dropped, name }) in missing {
@@ -458,11 +463,27 @@ impl CatchUp {
                 out(Named { delivery: Event::Gap(gap).into(), name }, Duration::ZERO);
             }
         }
+        for (end, name) in ends {
+            if let Some(gap) = self.gap_before(&end) {
+                out(Named { delivery: Event::Gap(gap).into(), name: Some(name) }, Duration::ZERO);
+            }
+        }
         if let Some(age) = unchecked {
             let from = self.now().before(age);
             self.publishers.entry(id).or_default().add_unchecked(from, stays_suspect);
         }
         self.go_live(id, out);
+    }
+
+    /// The gap for what was not passed on of a stream that has come to this end.
+    fn gap_before(&mut self, end: &StreamEnd) -> Option<Gap> {
+        let (position, last) = (self.position_of(&end.stream), end.position.last);
+        if position.is_some_and(|it| !it.is_resumed && it.next > last) {
+            return None;
+        }
+        // A client may have a part of the last packet, and knows a new event by a later packet.
+        let first = position.map_or(0, |it| it.resume.min(last));
+        Some(gap(end.stream, first, last.saturating_add(2)))
     }
 
     /// The packet and the number of a stream's first message that is held back.

@@ -13,7 +13,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::{
-    Event as CoreEvent, Gap, MessageBatch, Pattern, Rating, Sequence, Start, StreamId, TopicId,
+    DownReason, Event as CoreEvent, Gap, MessageBatch, Pattern, Rating, Sequence, Start, StreamId,
+    TopicId,
 };
 
 use self::echo::Echo;
@@ -24,6 +25,7 @@ use crate::delivery::event::Event;
 use crate::delivery::item::Delivery;
 use crate::delivery::names::{Name, Names};
 use crate::delivery::subscription::SharedQueue;
+use crate::delivery::temporary::TemporaryStreams;
 
 /// All subscriptions, by topic.
 #[derive(Debug, Default)]
@@ -62,6 +64,9 @@ pub(crate) struct Hub {
     /// The age of the messages that the core is delivering, if they were delayed.
     delay: Duration,
     polled: Polled,
+    temporary: TemporaryStreams,
+    /// Whether a member was removed since the last [`take_removal`](Self::take_removal).
+    has_removal: bool,
 }
 
 /// All subscriptions that use the same wildcard pattern.
@@ -193,6 +198,10 @@ impl Hub {
         }
     }
 
+    pub(crate) fn take_removal(&mut self) -> bool {
+        std::mem::take(&mut self.has_removal)
+    }
+
     pub(crate) fn take_gaps(&mut self) -> BTreeSet<TopicId> {
         std::mem::take(&mut self.gaps)
     }
@@ -290,6 +299,7 @@ impl Hub {
             if matches!(delivery, Delivery::One(Event::Gap(gap)) if !gap.is_recoverable) {
                 self.gaps.insert(id);
             }
+            self.temporary.note(&delivery, &self.names);
             topic.events.push(delivery);
             self.pending.extend((!std::mem::replace(&mut topic.is_pending, true)).then_some(id));
         }
@@ -297,6 +307,8 @@ impl Hub {
 
     /// Delivers a membership event once to each subscription, after the events already buffered.
     fn broadcast(&mut self, event: CoreEvent) {
+        self.has_removal |=
+            matches!(event, CoreEvent::MemberDown { reason: DownReason::Silent, .. });
         for id in &self.pending {
             let topic = self.topics.get_mut(id);
             self.dropped += topic.map_or(0, |topic| topic.hand_over(*id, &mut self.deserted));

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::internal::HistoryEvent;
+use spinglass_core::rules::Action;
 use spinglass_core::{Driver, Gap, Instant, Now, Rating};
 
 use super::Hub;
@@ -13,6 +14,7 @@ use crate::delivery::catch_up::{Check, TRANSIT_TIME};
 use crate::delivery::order::Wait;
 use crate::delivery::past::Topics;
 use crate::delivery::queue::{Backlog, Link, SharedQueue};
+use crate::delivery::temporary::TemporaryStreams;
 use crate::history_log::record::Source;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -35,8 +37,12 @@ pub(super) struct Polled {
 }
 
 impl Hub {
-    pub(crate) fn with_histories(self, link: Link) -> Self {
-        Self { polled: Polled { link: Some(Arc::new(link)), ..self.polled }, ..self }
+    pub(crate) fn with_histories(self, link: Link, temporary: TemporaryStreams) -> Self {
+        Self { polled: Polled { link: Some(Arc::new(link)), ..self.polled }, temporary, ..self }
+    }
+
+    pub(crate) const fn temporary_streams(&mut self) -> &mut TemporaryStreams {
+        &mut self.temporary
     }
 
     pub(crate) fn on_history(&mut self, event: HistoryEvent) {
@@ -118,8 +124,28 @@ impl Hub {
                 queue.with_catch_up(|catch_up, _| catch_up.on_offer(own, Some(Duration::MAX)));
             }
         }
-        self.polled.queues.extend(queue.needs_polling().then_some(queue));
+        if queue.wanted().positions.is_some() {
+            self.expect_temporary(&queue, driver, now);
+        }
+        if queue.needs_polling() {
+            self.polled.queues.push(queue);
+        }
         self.limit_ages(driver, now);
+    }
+
+    /// Shows a resumed subscription the streams whose publishers may have ended since.
+    fn expect_temporary(&mut self, queue: &SharedQueue, driver: &Driver, now: Now) {
+        let Some(topics) = queue.topics() else { return };
+        let node = driver.node();
+        self.temporary.save(|publisher| node.has_closed(publisher));
+        let reach_ms = u64::try_from(queue.reach().as_millis()).unwrap_or(u64::MAX);
+        let since_ms = node.date(now).wall_ms.saturating_sub(reach_ms);
+        for end in self.temporary.matching(|end| topics.contains(end.stream.topic, &end.topic)) {
+            if node.allows(node.id(), &Action::Subscribe(&end.topic)) != Some(false) {
+                let name = self.names.known(end.stream.topic.plain(), &end.topic);
+                queue.with_catch_up(|catch_up, _| catch_up.expect(end, name, since_ms));
+            }
+        }
     }
 
     pub(super) fn is_poll_due(&self, now: Now) -> bool {

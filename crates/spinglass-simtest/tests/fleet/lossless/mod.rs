@@ -5,6 +5,7 @@ mod crashes;
 mod outages;
 mod restarts;
 mod slow_readers;
+mod temporary;
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -46,6 +47,8 @@ struct Setup {
     history_bytes: usize,
     history_age: Duration,
     is_durable: bool,
+    /// A machine that has no state file although the others do.
+    temporary: Option<usize>,
     /// The size of a subscription's queue.
     queue_bytes: usize,
 }
@@ -61,6 +64,7 @@ impl Setup {
             history_bytes: 64 << 20,
             history_age: Duration::from_secs(900),
             is_durable: true,
+            temporary: None,
             queue_bytes: 64 << 20,
         }
     }
@@ -77,7 +81,8 @@ impl Setup {
             .subscription_limits(1 << 17, self.queue_bytes)
             .seeds([address(0), address(1)])
             .bind(address(machine));
-        if self.is_durable { builder.state_file("/simulated/state") } else { builder }
+        let has_state = self.is_durable && self.temporary != Some(machine);
+        if has_state { builder.state_file("/simulated/state") } else { builder }
     }
 
     fn run(self, test: impl AsyncFnOnce(&mut Fleet) + 'static) {

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use spinglass::Wanted;
+use spinglass::env::simulated::time;
 use spinglass::env::sleep;
 use spinglass_testbed::sweep;
 
@@ -299,4 +300,21 @@ fn a_new_subscription_gets_its_first_messages_when_the_path_suddenly_grows_longe
         assert!(missing.last() < Some(&first), "{:?} from {first}", missing.last());
         assert_eq!(fleet.gaps(1), []);
     });
+}
+
+#[test]
+fn a_publisher_that_reaches_nobody_is_not_slowed_by_the_silence() {
+    for setup in [Setup::new(2, 2), Setup::new(4, 4), Setup::new(4, 1)] {
+        Setup { message_bytes: 10_000, ..setup }.run(async move |fleet| {
+            fleet.subscribe(1..setup.machines).await;
+            fleet.burst(0, 100).await;
+            fleet.cut_off(&[0]);
+            let began = time();
+            fleet.burst(0, 2000).await;
+            let took = time() - began;
+            assert!(took < 15 * S, "{took:?}");
+            fleet.heal();
+            fleet.complete(&Vec::from_iter(1..setup.machines)).await;
+        });
+    }
 }

@@ -43,7 +43,7 @@ use crate::config::Dissemination;
 use crate::id::MemberId;
 use crate::interest::share::PacketKey;
 use crate::members::sampling::Feeder;
-use crate::multicast::{BACKLOG_BURST_BYTES, BURST_PACKETS_MAX, Cx, Multicast};
+use crate::multicast::{BACKLOG_BURST_BYTES, BURST_PACKETS_MAX, Cx, HistoryKind, Multicast};
 use crate::rng::Prng;
 use crate::time::Instant;
 use crate::timer::Timer;
@@ -100,6 +100,8 @@ pub(crate) struct Pace {
     /// Whether flow control is off, so that the configured send rate applies regardless of
     /// receivers.
     is_fixed: bool,
+    /// Whether this member keeps a history, and has received nothing for a long time.
+    is_isolated: bool,
     /// The sender-side rate control state, present only while this member publishes.
     finder: Option<Box<Finder>>,
 }
@@ -261,7 +263,14 @@ impl Multicast {
         }
     }
 
+    /// Lets a member that reaches nobody publish into its history as fast as a lone one.
+    pub(crate) fn set_isolated(&mut self, is_isolated: bool) {
+        self.pace.is_isolated = is_isolated && self.history_kind() != HistoryKind::None;
+    }
+
     fn set_rate(&mut self, rate: u64, now: Instant) {
+        // The finder keeps its low rate, which applies again as soon as any member answers.
+        let rate = if self.pace.is_isolated { self.config.unguided_rate() } else { rate };
         let in_part = |parts: u64| usize::try_from(rate / parts).unwrap_or(usize::MAX);
         let burst = in_part(BURSTS_PER_SECOND).max(BURST_BYTES_MIN);
         let burst = burst.min(self.config.send_burst_bytes);
