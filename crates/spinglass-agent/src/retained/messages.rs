@@ -9,7 +9,7 @@ use spinglass::{Draft, Keep, Row};
 /// More than the network retains of a stream, so a reader still gets its gap after a restart.
 const STREAM_BYTES_MAX: usize = 8 << 20;
 /// The part of the default buffers that quiet streams may fill.
-pub(super) const BYTES_MAX: usize = 64 << 20;
+const BYTES_MAX: usize = 64 << 20;
 /// The memory that a message needs besides its record.
 const OVERHEAD_BYTES: usize = 64;
 const LAST: u8 = 0;
@@ -147,13 +147,11 @@ impl Messages {
         self.streams.contains_key(stream)
     }
 
-    /// Adds a message with its record, unless it or a later one was added before. Returns a stream
-    /// that was dropped to make room, if any.
-    pub(super) fn insert(&mut self, message: &Message, record: Bytes) -> Option<StreamName> {
+    /// Adds a message with its record, unless it or a later one was added before.
+    pub(super) fn insert(&mut self, message: &Message, record: Bytes) {
         if message.number <= self.last_number {
-            return None;
+            return;
         }
-        let mut dropped = None;
         self.last_number = message.number;
         let mut stream = self.take(&message.stream).unwrap_or_default();
         stream.insert(message, record);
@@ -161,14 +159,12 @@ impl Messages {
             && let Some((_, quietest)) = self.by_activity.pop_first()
         {
             self.take(&quietest);
-            dropped = Some(quietest);
         }
         if let Some(number) = stream.last_number() {
             self.bytes += stream.bytes;
             self.by_activity.insert(number, message.stream.clone());
             self.streams.insert(message.stream.clone(), stream);
         }
-        dropped
     }
 
     fn take(&mut self, name: &StreamName) -> Option<Stream> {

@@ -11,10 +11,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::UNIX_EPOCH;
 
 use spinglass::items::Items;
-use spinglass::storage::{Disk, SavedFile, SavedLog};
-use spinglass::{Alarm, Draft, Group, Keep, Node, PublishError, env};
+use spinglass::storage::{SavedFile, SavedLog};
+use spinglass::{Draft, Group, Keep, Node, PublishError, env};
 
-use self::messages::{BYTES_MAX, Message, Messages, StreamName};
+use self::messages::{Message, Messages, StreamName};
 
 const FIRST_LINE: &[u8] = b"spinglass retained 1\n";
 
@@ -23,7 +23,6 @@ pub(crate) struct Retained {
     topics: Mutex<BTreeMap<Arc<str>, Topic>>,
     messages: Arc<Mutex<Messages>>,
     log: SavedLog,
-    disk: Disk,
     /// Has the node's corrected clock.
     clock: Items,
 }
@@ -61,8 +60,7 @@ impl Retained {
         }
         let saved = lock(&messages).records();
         let saved: Vec<Message> = saved.iter().filter_map(Message::decode).collect();
-        let (disk, clock) = (node.disk(), node.items());
-        let this = Self { topics: Mutex::default(), messages, log, disk, clock };
+        let this = Self { topics: Mutex::default(), messages, log, clock: node.items() };
         for message in &saved {
             this.set(&message.stream.topic, message.keep);
         }
@@ -104,9 +102,7 @@ impl Retained {
         let message = Message { number, unix_ms, stream, keep, draft };
         let record = message.encode();
         self.log.append(&record);
-        if let Some(dropped) = messages.insert(&message, record) {
-            self.disk.alarms().raise(full_alarm(&dropped.topic));
-        }
+        messages.insert(&message, record);
         Ok(())
     }
 
@@ -118,16 +114,6 @@ impl Retained {
     pub(crate) async fn confirm(&self) -> Result<(), String> {
         self.log.confirm().await
     }
-}
-
-fn full_alarm(topic: &str) -> Alarm {
-    let says = format!(
-        "the retained messages of this agent exceed {} MiB, so those of its quietest topics, such \
-         as {topic:?}, do not outlive a restart",
-        BYTES_MAX >> 20
-    );
-    let advice = "retain fewer with --keep, or publish some topics through another agent";
-    Alarm::new("retained_full", says, advice).loss()
 }
 
 async fn repeat_all(node: &Weak<Node>, messages: Vec<Message>) {

@@ -168,7 +168,6 @@ fn retained_messages_that_exceed_the_bound_of_their_file_raise_an_alarm() {
     Setup::new(1, 1).run(async |fleet| {
         let agent = fleet.agent().await;
         for topic in 0..64 {
-            assert!(!fleet.has_alarm(0, "retained_full").await, "at topic {topic}");
             let agent = agent.clone();
             let send = async move |_: &_| {
                 let publisher = agent.publisher(&Caller::owner(), &topic.to_string()).unwrap();
