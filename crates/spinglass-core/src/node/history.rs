@@ -74,12 +74,12 @@ impl Node {
     #[doc(hidden)]
     #[must_use]
     pub fn audience(&self, topic: TopicId) -> Audience {
-        let silent = self.silent();
+        let doubted = self.doubted();
         if !self.members.is_taken_by(topic, &self.table, |_| true) {
             Audience::None
         } else if !self.is_isolated()
             && self.detector.contact() != Contact::Lost
-            && self.members.is_taken_by(topic, &self.table, |key| !silent.contains(&key))
+            && self.members.is_taken_by(topic, &self.table, |key| !doubted.contains(&key))
         {
             Audience::Answering
         } else {
