@@ -20,7 +20,7 @@ impl NodeHandle {
         TopicHandle::new(Arc::clone(&self.0), name)
     }
 
-    pub fn shared(&self) -> &Shared {
+    pub const fn shared(&self) -> &Arc<Shared> {
         &self.0
     }
 }

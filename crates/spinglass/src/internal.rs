@@ -122,3 +122,9 @@ pub async fn own_queue_groups(node: &Node) -> Vec<QueueGroup> {
 pub async fn queue_groups(node: &Node) -> Result<QueueOverview, TableError> {
     overview::queue_groups(node.requests(), &node.table()).await
 }
+
+/// Whether the node's published messages outlive its process.
+#[must_use]
+pub fn has_durable_history(node: &Node) -> bool {
+    node.shared().history.is_durable()
+}

@@ -112,6 +112,11 @@ pub use spinglass_core::{
     Sequence, Start, StreamId, TooLarge, TopicId,
 };
 pub use spinglass_crypto::{GroupKeys, KeyError, SigningKey};
+pub use spinglass_journal::{
+    Acknowledger, CursorStatus, HolderState, HolderStatus, Journal, JournalError, JournalEvent,
+    JournalExport, JournalGap, JournalImport, JournalLimits, JournalMessage, JournalReader,
+    JournalStart, JournalStatus, Journals, Receipt, Receipted,
+};
 pub use spinglass_node::alarms::Alarm;
 pub use spinglass_node::defaults::{
     DATAGRAM_BYTES_LOOPBACK, DATAGRAM_BYTES_PATH, MULTICAST_GROUP, PORT,

@@ -13,6 +13,8 @@ use crate::rng::{FNV_BASIS, fnv1a, mix};
 
 /// The maximum number of wildcard subscriptions per member.
 pub const PATTERNS_MAX: usize = 64;
+/// Patterns like `orders/#` have a limit of their own, since a journal's leader needs one each.
+pub(crate) const LEVEL_PATTERNS_MAX: usize = 2048;
 /// The maximum number of `/`-separated levels in a topic pattern.
 const LEVELS_MAX: usize = 8;
 /// Maximum bytes of a pattern, and of a topic that patterns can match.
@@ -61,7 +63,7 @@ impl fmt::Display for PatternError {
             Self::TooManyLevels => "a pattern has at most 8 levels: end it with a # sooner",
             Self::PartOfLevel => "+ and # stand for whole levels, as in grid/+/hz and grid/#",
             Self::NotLast => "# stands for all levels that are left, so it is the last",
-            Self::TooMany => "this member already has 64 patterns, the most that it may have",
+            Self::TooMany => "this member already has 64 patterns, or 2,048 of whole first levels",
         })
     }
 }
@@ -95,6 +97,11 @@ impl Pattern {
     #[must_use]
     pub fn has_wildcards(text: &str) -> bool {
         text.split(SEPARATOR).any(|level| level == ANY || level == REST)
+    }
+
+    /// Whether it matches all topics of one first level, and no others.
+    pub(crate) fn is_whole_level(&self) -> bool {
+        self.0.split_once(SEPARATOR).is_some_and(|(level, rest)| level != ANY && rest == REST)
     }
 
     /// The pattern's text.

@@ -33,7 +33,7 @@ pub use self::wire::reencode;
 
 /// The maximum size of a remote call's request: the largest message, plus room for the calling
 /// layer's headers.
-const REQUEST_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 1024;
+const REQUEST_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 4096;
 /// Either end closes a connection when its retransmissions have gone unacknowledged for this long.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 /// A client forgets a connection that has been idle for this long, and a server somewhat later.

@@ -1,7 +1,10 @@
 //! Headers that carry a counter, such as a sequence number.
 
-use spinglass_core::table::Value;
+use spinglass_core::table::{Row, Value};
 use spinglass_core::{Draft, Message};
+
+/// The header by which a publisher asks a journal for a receipt. Other subscribers do not see it.
+pub const JOURNAL_HEADER: &str = "&j";
 
 /// Reads the header `name` as a non-negative integer; `None` if it is missing or invalid.
 pub fn count_of(message: &Message, name: &str) -> Option<u64> {
@@ -11,9 +14,16 @@ pub fn count_of(message: &Message, name: &str) -> Option<u64> {
 /// Removes the integer header `name` from a message, and returns its value.
 pub(crate) fn take_count(message: &mut Message, name: &str) -> Option<u64> {
     let count = count_of(message, name)?;
-    let others = message.headers.iter().filter(|(other, _)| other.as_str() != name);
-    message.headers = others.map(|(name, value)| (name.clone(), value.clone())).collect();
+    take(&mut message.headers, name);
     Some(count)
+}
+
+/// Removes a header, and returns its value.
+pub fn take(headers: &mut Row, name: &str) -> Option<Value> {
+    let value = headers.get(name)?.clone();
+    let others = headers.iter().filter(|(other, _)| other.as_str() != name);
+    *headers = others.map(|(name, value)| (name.clone(), value.clone())).collect();
+    Some(value)
 }
 
 /// Adds the integer header `name` with the value `count`. `name` must be a valid header name.

@@ -50,6 +50,7 @@ pub struct Wanted {
     /// a client continues an earlier subscription.
     pub(crate) positions: Option<Vec<(u64, StreamPosition)>>,
     pub(crate) recovery: Recovery,
+    pub(crate) keeps_journal_header: bool,
     filter: Option<Filter>,
     key_of: Option<KeyOf>,
 }
@@ -88,6 +89,13 @@ impl Wanted {
     #[must_use]
     pub fn without_history(self) -> Self {
         Self { recovery: Recovery::None, ..self }
+    }
+
+    /// Leaves the header that is meant for a journal on each message.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_journal_header(self) -> Self {
+        Self { keeps_journal_header: true, ..self }
     }
 
     /// Whether publishers wait for this subscription. They do not if its options ask for loss.

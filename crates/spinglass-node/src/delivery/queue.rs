@@ -14,6 +14,7 @@ use tokio::sync::{Notify, mpsc};
 
 use crate::delivery::buffer::Buffer;
 use crate::delivery::catch_up::{Arrival, CatchUp, Out};
+use crate::delivery::counter_header::{self, JOURNAL_HEADER};
 use crate::delivery::event::Event;
 use crate::delivery::item::{Delivery, Named};
 use crate::delivery::names::Name;
@@ -462,6 +463,11 @@ impl Stages<'_> {
         if is_stale && item.delivery.messages() > 0 {
             self.dropped += self.buffer.skip(item, &self.queue.wanted);
             return;
+        }
+        if let Delivery::One(Event::Message(message)) = &mut item.delivery
+            && !self.queue.wanted.keeps_journal_header
+        {
+            counter_header::take(&mut message.headers, JOURNAL_HEADER);
         }
         let number = take_number(&mut item.delivery);
         match self.sequencer.take() {

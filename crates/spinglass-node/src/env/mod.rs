@@ -18,7 +18,7 @@ pub(crate) use if_simulated;
 pub mod crypto;
 pub mod fs;
 mod locked_file;
-pub(crate) mod shared_file;
+pub mod shared_file;
 #[cfg(any(test, feature = "simulation"))]
 pub mod simulated;
 mod task;

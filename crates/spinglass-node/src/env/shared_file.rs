@@ -14,7 +14,7 @@ use super::{
 
 /// An open file whose writes are durable only after [`sync`](Self::sync).
 #[derive(Debug)]
-pub(crate) struct SharedFile(Kind);
+pub struct SharedFile(Kind);
 
 #[derive(Debug)]
 enum Kind {
@@ -27,7 +27,7 @@ enum Kind {
 
 impl SharedFile {
     /// Opens a file, or creates it and its folder for their owner alone.
-    pub(crate) fn create(path: &Path) -> io::Result<Self> {
+    pub fn create(path: &Path) -> io::Result<Self> {
         if_simulated!(
             with_disk(|disk| disk.create(path)).map(|()| Self(Kind::Simulated(path.into())))
         );
@@ -52,7 +52,7 @@ impl SharedFile {
     }
 
     /// Opens an existing file for reading and syncing.
-    pub(crate) fn open(path: &Path) -> io::Result<Self> {
+    pub fn open(path: &Path) -> io::Result<Self> {
         if_simulated!(match super::fs::exists(path) {
             true => Ok(Self(Kind::Simulated(path.into()))),
             false => Err(ErrorKind::NotFound.into()),
@@ -66,7 +66,7 @@ impl SharedFile {
         Ok(Self(Kind::Real(tempfile::tempfile()?)))
     }
 
-    pub(crate) fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
+    pub fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()> {
         match &self.0 {
             Kind::Real(file) => file.write_all_at(bytes, offset),
             #[cfg(any(test, feature = "simulation"))]
@@ -81,7 +81,7 @@ impl SharedFile {
     }
 
     /// Reads `length` bytes. Those beyond the file's end are zero, as if it had a hole there.
-    pub(crate) fn read_at(&self, offset: u64, length: usize) -> io::Result<Vec<u8>> {
+    pub fn read_at(&self, offset: u64, length: usize) -> io::Result<Vec<u8>> {
         let mut bytes = vec![0; length];
         match &self.0 {
             Kind::Real(file) => match file.read_exact_at(&mut bytes, offset) {
@@ -99,7 +99,7 @@ impl SharedFile {
         Ok(bytes)
     }
 
-    pub(crate) fn set_len(&self, length: u64) -> io::Result<()> {
+    pub fn set_len(&self, length: u64) -> io::Result<()> {
         match &self.0 {
             Kind::Real(file) => file.set_len(length),
             #[cfg(any(test, feature = "simulation"))]
@@ -109,7 +109,7 @@ impl SharedFile {
         }
     }
 
-    pub(crate) fn sync(&self) -> io::Result<()> {
+    pub fn sync(&self) -> io::Result<()> {
         match &self.0 {
             Kind::Real(file) => file.sync_data(),
             #[cfg(any(test, feature = "simulation"))]
@@ -121,13 +121,13 @@ impl SharedFile {
 }
 
 /// Makes the names in the folder of this file durable.
-pub(crate) fn sync_folder_of(path: &Path) -> io::Result<()> {
+pub fn sync_folder_of(path: &Path) -> io::Result<()> {
     if_simulated!(Ok(()));
     spinglass_crypto::sync_folder(path)
 }
 
 /// Removes a file if it exists. A power failure may bring it back.
-pub(crate) fn discard(path: &Path) -> io::Result<()> {
+pub fn discard(path: &Path) -> io::Result<()> {
     if_simulated!(super::fs::remove(path));
     match fs::remove_file(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(()),
@@ -136,7 +136,7 @@ pub(crate) fn discard(path: &Path) -> io::Result<()> {
 }
 
 /// The files of a folder with their sizes; none if there is no such folder.
-pub(crate) fn list(folder: &Path) -> io::Result<Vec<(PathBuf, u64)>> {
+pub fn list(folder: &Path) -> io::Result<Vec<(PathBuf, u64)>> {
     if_simulated!(Ok(with_disk(|disk| disk.list(folder))));
     let entries = match fs::read_dir(folder) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
@@ -151,7 +151,7 @@ pub(crate) fn list(folder: &Path) -> io::Result<Vec<(PathBuf, u64)>> {
 }
 
 /// The space that this user may still fill on the disk of a folder.
-pub(crate) fn free_bytes(folder: &Path) -> io::Result<u64> {
+pub fn free_bytes(folder: &Path) -> io::Result<u64> {
     if_simulated!(Ok(with_disk(|disk| if disk.is_full { 0 } else { 1 << 40 })));
     let disk = rustix::fs::statvfs(folder)?;
     Ok(disk.f_bavail.saturating_mul(disk.f_frsize))

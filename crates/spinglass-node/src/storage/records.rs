@@ -61,7 +61,7 @@ pub fn finish_file(file: &mut Vec<u8>, start: usize) {
 }
 
 /// Prepares pushed records for being appended at `offset`, in one write.
-pub(crate) fn seal_write(records: &mut [u8], offset: u64) {
+pub fn seal_write(records: &mut [u8], offset: u64) {
     seal(records, offset, BEGINS_WRITE);
 }
 
@@ -129,10 +129,11 @@ impl Frame {
 }
 
 /// The bytes that a frame adds to its body.
-pub(crate) const FRAME_BYTES: usize = HEADER_BYTES + 1;
+pub const FRAME_BYTES: usize = HEADER_BYTES + 1;
 
 /// The places of all intact records' bodies in the part of a file that begins at `base`.
-pub(crate) fn intact(part: &[u8], base: u64) -> Vec<Range<usize>> {
+#[must_use]
+pub fn intact(part: &[u8], base: u64) -> Vec<Range<usize>> {
     let (mut records, mut offset) = (Vec::new(), 0);
     while offset < part.len() {
         match Frame::in_part(part, base, offset).filter(|frame| frame.is_whole(part)) {
@@ -144,6 +145,34 @@ pub(crate) fn intact(part: &[u8], base: u64) -> Vec<Range<usize>> {
         }
     }
     records
+}
+
+/// The intact frames at the start of a part of a log.
+#[derive(Debug, Default)]
+pub struct Prefix {
+    /// The places of their bodies.
+    pub records: Vec<Range<usize>>,
+    /// The offset after them.
+    pub end: usize,
+    /// The size of the next frame, if its header is intact and the part ends inside it.
+    pub cut_frame_bytes: Option<usize>,
+}
+
+/// Reads the part of a log that begins at `base`, up to its first unreadable byte.
+#[must_use]
+pub fn prefix(part: &[u8], base: u64) -> Prefix {
+    let mut prefix = Prefix::default();
+    while let Some(frame) = Frame::in_part(part, base, prefix.end) {
+        if frame.body.end >= part.len() {
+            prefix.cut_frame_bytes = Some(frame.body.len() + FRAME_BYTES);
+        }
+        if !frame.is_whole(part) {
+            break;
+        }
+        prefix.end = frame.body.end + 1;
+        prefix.records.push(frame.body);
+    }
+    prefix
 }
 
 /// Reads the records that follow a file's first line of `start` bytes.

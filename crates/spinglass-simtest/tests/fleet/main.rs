@@ -15,6 +15,8 @@ mod faults;
 mod findings;
 mod fleet;
 mod gateway;
+mod journals;
+mod links;
 mod lock_out;
 mod log;
 mod lossless;

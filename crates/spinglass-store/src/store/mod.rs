@@ -110,6 +110,7 @@ struct Shared {
     /// uses.
     all_join: usize,
     role: VotingRole,
+    machine: u64,
     link: Arc<Link>,
     route: tokio::sync::watch::Receiver<Route>,
     requests: mpsc::Sender<Request>,
@@ -149,7 +150,7 @@ impl Store {
         );
         env::spawn(monitor::watch_size(route.clone(), Arc::clone(&node.shared().alarms)));
         let (own, topics, all_join) = (node.shared().id(), Topics::default(), options.replicas_max);
-        let role = options.role;
+        let (role, machine) = (options.role, options.machine_number().unwrap_or_default());
         Self(Arc::new(Shared {
             own,
             node,
@@ -157,6 +158,7 @@ impl Store {
             topics,
             all_join,
             role,
+            machine,
             link,
             route,
             requests,

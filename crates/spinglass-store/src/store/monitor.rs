@@ -14,7 +14,7 @@ use super::replica::{Replica, is_live};
 use super::report::{Availability, StoreReport};
 use super::route::Route;
 use super::supervisor::timing::FRESH;
-use super::{STORE_BYTES_MAX, Store};
+use super::{STORE_BYTES_MAX, Store, VotingRole};
 use crate::ordered::Measurements;
 use spinglass_node::alarms::{Alarm, Alarms};
 use spinglass_node::env;
@@ -64,6 +64,10 @@ impl KeeperState {
 pub struct StoreDetails {
     /// The report on which the other fields are based.
     pub report: StoreReport,
+    /// The role that this agent was given.
+    pub role: VotingRole,
+    /// The id of this agent's machine; 0 if it is unknown.
+    pub machine: u64,
     /// The current leader; `None` if this agent is in contact with none.
     pub leader: Option<MemberId>,
     /// The last known keepers. An agent without a replica learns them from the leader.
@@ -164,6 +168,8 @@ pub fn store_details(store: &Store) -> StoreDetails {
         None => KeeperState::Healthy,
     };
     StoreDetails {
+        role: store.0.role,
+        machine: store.0.machine,
         leader,
         keepers: keepers.iter().map(|id| (*id, state(id))).collect(),
         bytes: store.replica().as_ref().map(size),

@@ -1,5 +1,6 @@
 //! The handle to a running member.
 
+mod journals;
 mod rendezvous;
 mod wait;
 
@@ -17,6 +18,7 @@ use spinglass_core::{
 };
 use tokio::sync::oneshot;
 
+use self::journals::JournalsSlot;
 pub use self::wait::{Absent, WaitError};
 use crate::directives::Directives;
 use crate::gateway::{Gateway, ItemSpace};
@@ -25,6 +27,7 @@ use crate::items::Items;
 use crate::rpc::{self, Dispatcher, RpcStats};
 use crate::services::Services;
 use crate::table::Table;
+use spinglass_journal::Journals;
 use spinglass_node::alarms::Alarm;
 use spinglass_node::delivery::event::Event;
 use spinglass_node::delivery::loss::Loss;
@@ -59,6 +62,7 @@ pub struct Node {
     /// The ordered groups that this node is or was in.
     registry: Registry,
     store: StoreSlot,
+    journals: JournalsSlot,
     items: Items,
     services: Services,
 }
@@ -72,7 +76,8 @@ impl Node {
         let items = Items::new(Arc::clone(shared), status.clone(), info.is_ephemeral);
         let services = Services::new(Arc::clone(shared), status.clone());
         let store = StoreSlot::new(running.handle(), registry.clone());
-        Self { running, dispatcher, registry, store, items, services }
+        let journals = JournalsSlot::default();
+        Self { running, dispatcher, registry, store, journals, items, services }
     }
 
     pub(crate) const fn shared(&self) -> &Arc<Shared> {
@@ -112,6 +117,32 @@ impl Node {
     #[must_use]
     pub fn store(&self) -> Store {
         self.store.get_or_start()
+    }
+
+    /// The fleet's journals: topics whose messages are acknowledged by a quorum of disks, and can be
+    /// read again. The first call starts the [store](Self::store), within a Tokio runtime.
+    ///
+    /// ```no_run
+    /// # async fn example(node: spinglass::Node) -> Result<(), spinglass::JournalError> {
+    /// use spinglass::JournalStart;
+    ///
+    /// let journal = node.journals().open("sales").await?;
+    /// let receipt = journal.publish_with_id("sales/new", "receipt-17", "2 apples").await?;
+    /// println!("safe at offset {}", receipt.await?.offset);
+    ///
+    /// let mut reader = journal.read_durable("ledger", "sales/#", JournalStart::Oldest).await?;
+    /// loop {
+    ///     let event = reader.next().await?;
+    ///     println!("{event:?}");
+    ///     reader.ack(event.offset());
+    /// }
+    /// # }
+    /// ```
+    #[must_use]
+    pub fn journals(&self) -> Journals {
+        let dispatcher = Arc::clone(&self.dispatcher);
+        self.journals
+            .get_or_start(|| Journals::new(self.running.handle(), self.store(), dispatcher))
     }
 
     /// The fleet's [items](crate::items): keyed records that expire.
@@ -389,6 +420,7 @@ impl Node {
     }
 
     async fn shut_down(&self, within: Duration, awaits_readers: bool) -> Result<(), Unsent> {
+        self.journals.close();
         let within = self.registry.leave_all(within).await;
         self.shared().inbox.begin_closing();
         let within = self.items.flush(within).await;

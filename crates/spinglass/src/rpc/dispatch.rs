@@ -5,6 +5,7 @@ use std::sync::Arc;
 use spinglass_core::{Draft, TopicId};
 
 use super::{Shared, Tracker};
+use spinglass_node::delivery::counter_header::{self, JOURNAL_HEADER};
 use spinglass_node::pubsub::topic::Dispatch;
 use spinglass_node::runtime::inbox::{Caller, Refused};
 
@@ -69,13 +70,14 @@ pub(crate) fn dispatch(
     message: Outgoing<'_>,
     caller: Caller,
 ) -> Result<(), Refused> {
-    let Outgoing { topic, stream, draft, for_transient, tracker } = message;
+    let Outgoing { topic, stream, mut draft, for_transient, tracker } = message;
     let multicast = |draft| stream.map_or(Ok(()), |id| shared.inbox.publish(id, draft, caller));
     if !shared.rpc.may_have_queue_groups(topic) {
         return multicast(draft);
     }
     let Some(permit) = shared.rpc.reserve(topic) else { return Err(Refused::Full(draft)) };
     multicast(draft.clone())?;
+    counter_header::take(&mut draft.headers, JOURNAL_HEADER);
     permit.send(draft, for_transient, tracker.cloned());
     Ok(())
 }

@@ -9,7 +9,7 @@ use core::net::SocketAddr;
 use crate::config::Start;
 use crate::event::Gap;
 use crate::id::{MemberId, TopicId};
-use crate::interest::pattern::{PATTERNS_MAX, Pattern, PatternError};
+use crate::interest::pattern::{LEVEL_PATTERNS_MAX, PATTERNS_MAX, Pattern, PatternError};
 use crate::interest::share::Rating;
 use crate::members::Members;
 use crate::multicast::{Cx, Multicast};
@@ -48,7 +48,10 @@ impl Patterns {
     }
 
     fn has_capacity_for(&self, pattern: &Pattern) -> bool {
-        self.taken.len() < PATTERNS_MAX || self.taken.contains_key(pattern)
+        let is_level = pattern.is_whole_level();
+        let most = if is_level { LEVEL_PATTERNS_MAX } else { PATTERNS_MAX };
+        self.taken.contains_key(pattern)
+            || self.taken.keys().filter(|it| it.is_whole_level() == is_level).count() < most
     }
 
     /// Sets the subscription of a pattern; [`Rating::NONE`] removes it.

@@ -8,14 +8,14 @@ mod slow_readers;
 mod temporary;
 
 use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass::env::simulated::disk::Disk;
-use spinglass::env::simulated::{self, Process, Simulation, net, time};
+use spinglass::env::simulated::{self, Process, Simulation, time};
 use spinglass::env::sleep;
 use spinglass::{
     Builder, Durability, Event, GroupKeys, Message, Node, PORT, SigningKey, StreamId, SyncError,
@@ -24,7 +24,8 @@ use spinglass::{
 use tokio::sync::oneshot;
 
 use crate::dice;
-use crate::network::{HEADER_BYTES, LOCAL_DELAY, ip_of, machine_of};
+use crate::links::{Links, NarrowLink, SharedLinks, within};
+use crate::network::ip_of;
 
 const S: Duration = Duration::from_secs(1);
 const STEP: Duration = Duration::from_millis(100);
@@ -105,58 +106,6 @@ impl Setup {
     }
 }
 
-#[derive(Debug, Default)]
-struct Links {
-    /// These machines reach each other, but no other.
-    cut_off: BTreeSet<usize>,
-    /// Pairs of a sender and a receiver.
-    blocked: BTreeSet<(usize, usize)>,
-    delay: Duration,
-    loss: f64,
-    narrow: Option<NarrowLink>,
-    /// By sender.
-    bytes_sent: BTreeMap<usize, usize>,
-}
-
-/// The link by which one machine receives.
-#[derive(Debug)]
-struct NarrowLink {
-    machine: usize,
-    byte_time: Duration,
-    busy_until: Duration,
-}
-
-#[derive(Clone, Default)]
-struct SharedLinks(Rc<RefCell<Links>>);
-
-impl net::Network for SharedLinks {
-    fn carry(
-        &mut self,
-        now: Duration,
-        path: (SocketAddr, SocketAddr),
-        bytes: usize,
-        arrivals: &mut Vec<Duration>,
-    ) {
-        let (links, from, to) = (&mut *self.0.borrow_mut(), machine_of(path.0), machine_of(path.1));
-        *links.bytes_sent.entry(from).or_default() += bytes;
-        if links.cut_off.contains(&from) != links.cut_off.contains(&to)
-            || links.blocked.contains(&(from, to))
-            || dice::chance(links.loss)
-        {
-            return;
-        }
-        let mut left = now;
-        if let Some(link) = links.narrow.as_mut().filter(|it| it.machine == to) {
-            if link.busy_until > now + STEP {
-                return;
-            }
-            left = now.max(link.busy_until) + link.byte_time * (bytes + HEADER_BYTES) as u32;
-            link.busy_until = left;
-        }
-        arrivals.push(left + LOCAL_DELAY + links.delay);
-    }
-}
-
 /// The events that one subscription has read.
 #[derive(Debug, Default)]
 struct Inbox {
@@ -187,15 +136,6 @@ struct Fleet {
     inboxes: BTreeMap<usize, Rc<Inbox>>,
     /// The publisher of each message so far.
     sent: Vec<usize>,
-}
-
-fn within<T: 'static>(
-    process: Process,
-    work: impl Future<Output = T> + 'static,
-) -> oneshot::Receiver<T> {
-    let (done, result) = oneshot::channel();
-    process.enter(|| simulated::spawn(async move { drop(done.send(work.await)) }));
-    result
 }
 
 impl Fleet {
