@@ -14,7 +14,7 @@ use spinglass_summary::{Name, Value};
 
 use crate::config::{Keep, Security, Start};
 use crate::error::{NodeError, PublishError};
-use crate::event::{Datagram, Event, Gap, Transmit};
+use crate::event::{Datagram, Destinations, Event, Gap, Transmit};
 use crate::id::{MemberId, TopicId};
 use crate::interest::pattern::{Pattern, PatternError};
 use crate::interest::share::Rating;
@@ -25,6 +25,7 @@ use crate::multicast::{MatchChange, MessageBatch};
 use crate::node::Node;
 use crate::node::call::Call;
 use crate::node::record::{Entry, Recorder, VERSION};
+use crate::node::transmit::RUN_BYTES_MAX;
 use crate::security::directives::{DirectiveError, NewDirective};
 use crate::security::trust::Denied;
 use crate::table::object::{ObjectError, ObjectName};
@@ -88,6 +89,8 @@ pub struct Driver {
     /// The last batch of outgoing datagrams, kept while the host's socket is full.
     segments: Vec<u8>,
     refused: Option<Transmit>,
+    /// The batch after `segments`, if it was polled and could not join them.
+    ahead: Option<Box<(Transmit, Vec<u8>)>>,
     recorder: Option<Box<dyn Recorder>>,
 }
 
@@ -95,7 +98,7 @@ impl Driver {
     /// Creates a driver for `node` that records nothing.
     #[must_use]
     pub fn new(node: Node) -> Self {
-        Self { node, segments: Vec::new(), refused: None, recorder: None }
+        Self { node, segments: Vec::new(), refused: None, ahead: None, recorder: None }
     }
 
     /// Drives `node` and records every call. The recording starts with the making of the node, so
@@ -562,15 +565,55 @@ impl Driver {
         if let Some(refused) = self.refused.take() {
             return Some(refused);
         }
-        self.segments.clear();
-        let transmit = self.node.poll_transmit(now, segments_max, &mut self.segments);
+        let mut segments = core::mem::take(&mut self.segments);
+        let transmit = match self.ahead.take() {
+            Some(ahead) => {
+                segments = ahead.1;
+                Some(ahead.0)
+            }
+            None => self.poll_transmit(now, segments_max, &mut segments),
+        };
+        if let Some(first) = transmit.as_ref().filter(|it| self.may_begin_run(it, segments.len())) {
+            self.extend_run(first, now, segments_max, &mut segments);
+        }
+        self.segments = segments;
+        transmit
+    }
+
+    /// Whether a batch is one full datagram for one member, as a connection's bulk data is.
+    fn may_begin_run(&self, transmit: &Transmit, bytes: usize) -> bool {
+        let full = self.node.config().link.datagram_bytes;
+        matches!(&transmit.to, Destinations::Members(members) if members.len() == 1)
+            && bytes == transmit.segment_bytes
+            && (full - full / 8..=full).contains(&bytes)
+    }
+
+    /// Appends the following datagrams of the same size and destination, so that one system call
+    /// sends them all.
+    fn extend_run(&mut self, first: &Transmit, now: Now, segments_max: usize, run: &mut Vec<u8>) {
+        let most = (segments_max * first.segment_bytes).min(RUN_BYTES_MAX);
+        let mut next = Vec::new();
+        while run.len() + first.segment_bytes <= most {
+            let Some(transmit) = self.poll_transmit(now, segments_max, &mut next) else { return };
+            if transmit != *first || next.len() != first.segment_bytes {
+                self.ahead = Some(Box::new((transmit, next)));
+                return;
+            }
+            run.extend_from_slice(&next);
+        }
+    }
+
+    fn poll_transmit(
+        &mut self,
+        now: Now,
+        segments_max: usize,
+        buffer: &mut Vec<u8>,
+    ) -> Option<Transmit> {
+        buffer.clear();
+        let transmit = self.node.poll_transmit(now, segments_max, buffer);
         if let Some(recorder) = &mut self.recorder {
-            recorder.record(&Entry::Transmit {
-                now,
-                segments_max,
-                transmit: transmit.clone(),
-                bytes: self.segments.len(),
-            });
+            let (transmit, bytes) = (transmit.clone(), buffer.len());
+            recorder.record(&Entry::Transmit { now, segments_max, transmit, bytes });
         }
         transmit
     }
