@@ -30,10 +30,15 @@ const EDGES: &[(&str, &[&str])] = &[
         &["spinglass-core", "spinglass-crypto", "spinglass-node", "spinglass-order"],
     ),
     (
+        "spinglass-journal",
+        &["spinglass-core", "spinglass-crypto", "spinglass-node", "spinglass-store"],
+    ),
+    (
         "spinglass",
         &[
             "spinglass-core",
             "spinglass-crypto",
+            "spinglass-journal",
             "spinglass-node",
             "spinglass-relay",
             "spinglass-store",
@@ -165,7 +170,8 @@ const FORBIDDEN_IN_SIMULATED: [&str; 6] = [
     "std::time::Instant",
 ];
 /// The sources that run under a seed.
-const SIMULATED: [&str; 5] = [
+const SIMULATED: [&str; 6] = [
+    "crates/spinglass-journal/src",
     "crates/spinglass/src",
     "crates/spinglass-node/src",
     "crates/spinglass-store/src",

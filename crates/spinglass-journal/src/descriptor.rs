@@ -37,6 +37,9 @@ pub(crate) struct Descriptor {
     pub(crate) level: String,
     /// A random number, which names the journal's files.
     pub(crate) id: u64,
+    /// The id of the level's first journal. Generations are comparable only within one origin, and
+    /// an import of keys may bring in another.
+    pub(crate) origin: u64,
     pub(crate) version: Version,
     pub(crate) created_ms: u64,
     /// How often an operator has replaced its quorum.
@@ -56,6 +59,11 @@ impl Descriptor {
         let generation = self.version.generation.saturating_add(1);
         let version = Version { generation, ..Version::default() };
         Self { id: 0, version, holders: Vec::new(), ..self.clone() }
+    }
+
+    /// Whether this record shows that another journal of the level was deleted.
+    pub(crate) const fn supersedes(&self, other: &Self) -> bool {
+        self.origin == other.origin && self.version.generation > other.version.generation
     }
 
     pub(crate) fn led_by(&self, leader: Id) -> Self {

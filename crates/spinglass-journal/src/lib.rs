@@ -47,7 +47,7 @@ pub fn parse_all(bytes: &[u8]) {
         let _ = state.replay(&frame, 0);
     }
     let _ = client::parse_page(&bytes.to_vec().into(), &mut Vec::new());
-    client::parse_export(bytes);
+    let _ = client::parse_export(bytes);
     let _ = descriptor::Descriptor::parse(bytes);
     let _ = wire::parse::<wire::Request>(&bytes.to_vec().into());
 }

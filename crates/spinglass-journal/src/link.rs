@@ -10,7 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use spinglass_core::rules::Action;
-use spinglass_core::{MESSAGE_BYTES_MAX, MemberId};
+use spinglass_core::{MESSAGE_BYTES_MAX, MemberId, Pattern};
 use spinglass_node::connection::{self, Priority, UNRESTRICTED};
 use spinglass_node::delivery::topics::id_of;
 use spinglass_node::env::{self, Instant};
@@ -287,10 +287,18 @@ impl Rights {
         if self.allow(action) { Ok(()) } else { Err(JournalError::Denied(format!("`{action}`"))) }
     }
 
+    /// A reader gets every message of its topic or pattern, and so needs the right to all.
+    pub(crate) fn check_reader(&self, filter: &str) -> Result<(), JournalError> {
+        match Pattern::has_wildcards(filter) {
+            true => self.check(&Action::SubscribeAll(filter)),
+            false => self.check(&Action::Subscribe(filter)),
+        }
+    }
+
     /// Holders get all messages of the level, and decide their order.
     pub(crate) fn check_holder(&self, level: &str) -> Result<(), JournalError> {
         self.check(&Action::Keep(level))?;
-        self.check(&Action::Subscribe(&format!("{level}/#")))
+        self.check(&Action::SubscribeAll(&format!("{level}/#")))
     }
 
     pub(crate) fn check_operator(&self, level: &str) -> Result<(), JournalError> {

@@ -74,6 +74,8 @@ pub(crate) enum LeaderCall {
     SetLimits { bytes: Option<u64>, age: Option<Duration> },
     /// Nothing. The entries that follow continue an import that has reached this offset.
     Import { after: Offset },
+    /// Nothing. The caller is then no holder any more.
+    Leave,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]

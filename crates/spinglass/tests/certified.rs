@@ -6,8 +6,8 @@ use std::path::PathBuf;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use spinglass::{
-    Builder, Event, Founders, GroupKeys, NamePattern, NewDirective, Node, OrderedError, PolicyFile,
-    PublishError, SigningKey, StartError, Store,
+    Builder, Event, Founders, GroupKeys, JournalError, JournalStart, NamePattern, NewDirective,
+    Node, OrderedError, PolicyFile, PublishError, SigningKey, StartError, Store,
 };
 use spinglass_core::NodeError;
 use spinglass_core::identity::{Refusal, Scope, SpiffeId, TrustDomain};
@@ -529,4 +529,54 @@ async fn both_requester_and_worker_enforce_the_access_rules() {
     assert_eq!(honest.topic("secret").request("").await, Err(RpcError::NoResponders));
     assert_eq!([&honest, &rogue].map(|it| it.rpc_stats().jobs_accepted), [0, 1]);
     assert!(matches!(honest.topic("other").serve().await, Err(RpcError::Denied(_))));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn access_rules_restrict_who_holds_reads_writes_and_manages_a_journal() {
+    let papers = Papers::new("journals");
+    let policy = papers.folder.join("policy.toml");
+    let text = r#"
+        [[rule]]
+        who = "spiffe://example.org/usa/core/shop"
+        deny = ["recover **", "subscribe sales/secret/**", "publish sales/secret/**"]
+        [[rule]]
+        who = "spiffe://example.org/**"
+        allow = ["join /**", "publish **", "subscribe **"]
+    "#;
+    fs::write(&policy, text).expect("file is writable");
+    let mut nodes: Vec<Node> = Vec::new();
+    for name in ["server", "shop"] {
+        let member = papers.member(&format!("/usa/core/{name}")).policy_file(&policy);
+        let member = member.state_file(papers.folder.join(format!("{name}.state")));
+        let member = member.seeds(nodes.first().map(Node::local_addr));
+        nodes.push(member.start().await.expect("node starts"));
+    }
+    for node in &nodes {
+        patiently(node.wait_for_members(2)).await.expect("node is up");
+        node.journals().hold();
+    }
+    let shop = patiently(nodes[1].journals().open("sales/new")).await.expect("it may create one");
+    let server = patiently(nodes[0].journals().open("sales")).await.expect("it exists");
+    let holders = server.status().await.holders;
+    assert_eq!(holders.iter().map(|it| it.id()).collect::<Vec<_>>(), [nodes[0].id()]);
+    for (journal, topic) in [(&server, "sales/secret/a"), (&shop, "sales/new")] {
+        let receipt = journal.publish(topic, "x").await.expect("it may publish");
+        patiently(receipt).await.expect("it gets a receipt");
+    }
+    let is_denied = |error: Option<JournalError>| matches!(error, Some(JournalError::Denied(_)));
+    assert!(is_denied(shop.publish("sales/secret/a", "x").await.err()));
+    assert!(is_denied(shop.read("sales/secret/a", JournalStart::Oldest).await.err()));
+    assert!(is_denied(shop.set_limits(Some(1 << 20), None).await.err()));
+    assert!(is_denied(shop.forget("ledger").await.err()));
+    assert!(is_denied(shop.delete().await.err()));
+    assert!(is_denied(shop.recover().await.err()));
+    assert!(is_denied(shop.export().await.err()));
+    assert!(is_denied(shop.read("sales/#", JournalStart::Oldest).await.err()));
+    assert!(is_denied(shop.read("sales/+/a", JournalStart::Oldest).await.err()));
+    let mut reader =
+        shop.read("sales/new/#", JournalStart::Oldest).await.expect("it may read those");
+    assert_eq!(patiently(reader.next()).await.map(|event| event.offset()), Ok(2));
+    let secrets = server.read_durable("audit", "sales/secret/a", JournalStart::Oldest).await;
+    let _secrets = secrets.expect("it may read all");
+    assert!(is_denied(shop.ack("audit", 1).await.err()));
 }

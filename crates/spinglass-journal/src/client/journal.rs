@@ -5,7 +5,6 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use spinglass_core::rules::Action;
 use spinglass_core::{Draft, Pattern};
 use spinglass_node::env;
 use spinglass_node::pubsub::topic::{Dispatch, TopicHandle};
@@ -138,7 +137,7 @@ impl Journal {
         start: JournalStart,
     ) -> Result<JournalReader, JournalError> {
         self.check_filter(filter)?;
-        self.remote().link().own_rights().check(&Action::Subscribe(filter))?;
+        self.remote().link().own_rights().check_reader(filter)?;
         Ok(JournalReader::start(self.remote(), filter, start.locate(self.remote()).await?, None))
     }
 

@@ -34,6 +34,7 @@ pub use self::journal::Journal;
 use self::known::Known;
 pub use self::reader::{Acknowledger, JournalReader, JournalStart};
 pub use self::receipts::{Receipt, Receipted};
+use self::remote::Remote;
 pub(crate) use self::transfer::parse_export;
 pub use self::transfer::{JournalExport, JournalImport};
 use crate::descriptor::{Descriptor, Directory, Stored, level_of};
@@ -41,12 +42,14 @@ use crate::error::JournalError;
 use crate::holder::Holder;
 use crate::link::{Link, LocalCall, PATIENCE, lock};
 use crate::status::JournalStatus;
+use crate::wire::LeaderCall;
 
 /// The calls of a member to itself that may wait for its holder.
 const LOCAL_CALLS_MAX: usize = 1024;
 const STORE_RETRY: Duration = Duration::from_millis(200);
-/// A list asks so many leaders at once.
-const STATUS_CALLS_MAX: usize = 64;
+/// The leaders that are called at once, for a list or a handover.
+const CALLS_MAX: usize = 64;
+const LEAVE_TIME: Duration = Duration::from_secs(10);
 
 /// The fleet's journals. A journal holds all messages of one first topic level, such as `sales/#`,
 /// in one order, on the disks of three agents.
@@ -84,6 +87,30 @@ impl Journals {
         }
     }
 
+    /// Hands this member's journals to their other holders, before it leaves the fleet for good.
+    /// One that it alone holds stays on its disk.
+    ///
+    /// # Errors
+    /// A journal has no quorum without this member, or none at all.
+    pub async fn leave(&self) -> Result<(), JournalError> {
+        let Some(holder) = self.0.holder.get() else { return Ok(()) };
+        let leave = |descriptor: Descriptor| {
+            let remote = Remote::new(Arc::clone(&self.0.link), descriptor);
+            async move {
+                match remote.call(LeaderCall::Leave).await {
+                    Err(JournalError::NotFound(_)) => Ok(()),
+                    result => result,
+                }
+            }
+        };
+        let calls = futures_util::stream::iter(holder.begin_leaving()).map(leave);
+        let results =
+            env::timeout(LEAVE_TIME, calls.buffer_unordered(CALLS_MAX).collect::<Vec<_>>());
+        let late =
+            "a journal could not be handed over in time, and still counts this agent as a holder";
+        results.await.ok_or_else(|| JournalError::Conflict(late.into()))?.into_iter().collect()
+    }
+
     /// Ends all tasks and calls.
     #[doc(hidden)]
     pub fn close(&self) {
@@ -104,6 +131,16 @@ impl Journals {
         Ok(self.handle(founded.descriptor).await.marked_new(founded.is_new))
     }
 
+    /// Like [`open`](Self::open), for a caller that opens the journal for each message. It does not
+    /// ask the store again for some seconds, and so may return a journal that was just deleted.
+    #[doc(hidden)]
+    pub async fn open_cached(&self, topic: &str) -> Result<Journal, JournalError> {
+        match self.0.known.get(level_of(topic)?).await.filter(|known| known.is_fresh()) {
+            Some(known) => Ok(self.wrap(known)),
+            None => self.open(topic).await,
+        }
+    }
+
     /// Opens the journal of the first level of a topic or a pattern, if there is one.
     ///
     /// # Errors
@@ -122,7 +159,6 @@ impl Journals {
     async fn look_up(&self, level: &str) -> Option<Journal> {
         let (known, directory) = (&self.0.known, self.0.link.directory());
         let stored = match known.get(level).await {
-            Some(remote) if remote.is_fresh() => return Some(self.wrap(remote)),
             Some(remote) => match env::timeout(PATIENCE, directory.get(level)).await {
                 // Its holders restore a key that is merely missing.
                 Some(Ok(stored)) if stored.descriptor.is_some() => stored,
@@ -173,7 +209,7 @@ impl Journals {
             };
             let live: Vec<_> = levels.values().filter_map(Stored::live).cloned().collect();
             let calls = live.into_iter().map(|descriptor| remote::status_of(link, descriptor));
-            futures_util::stream::iter(calls).buffered(STATUS_CALLS_MAX).collect().await
+            futures_util::stream::iter(calls).buffered(CALLS_MAX).collect().await
         };
         link.while_open(list).await
     }

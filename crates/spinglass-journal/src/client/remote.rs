@@ -166,13 +166,18 @@ impl Remote {
     }
 }
 
-/// Applies a descriptor of the same level. One of another journal means that this one is gone.
+/// Applies a descriptor of the same level, unless the journal's holders would overwrite it.
 fn update(known: &mut Descriptor, new: &Descriptor) -> bool {
-    let is_rival = new.id != known.id && !new.is_deleted();
-    if known.is_deleted() || new.version <= known.version && !is_rival {
+    let is_rival = !new.is_deleted() && !known.supersedes(new);
+    if known.is_deleted() {
+        return false;
+    } else if new.id == known.id && new.version > known.version {
+        *known = new.clone();
+    } else if new.id != known.id && (is_rival || new.supersedes(known)) {
+        *known = known.deleted();
+    } else {
         return false;
     }
-    *known = if new.id == known.id { new.clone() } else { known.deleted() };
     true
 }
 

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use spinglass_core::MESSAGE_BYTES_MAX;
-use spinglass_core::rules::Action;
 use spinglass_node::storage::records;
 
 use super::journal::Journal;
@@ -59,7 +58,7 @@ pub struct JournalExport {
 
 impl JournalExport {
     pub(super) async fn start(remote: Arc<Remote>) -> Result<Self, JournalError> {
-        remote.link().own_rights().check(&Action::Subscribe(&remote.descriptor().pattern()))?;
+        remote.link().own_rights().check_reader(&remote.descriptor().pattern())?;
         let first = JournalStart::Oldest.locate(&remote).await?;
         let JournalStatus { level, limits, cursors, .. } = remote.call(LeaderCall::Status).await?;
         // No cursor lies beyond an end that is read after it.
@@ -168,16 +167,17 @@ fn not_an_export() -> JournalError {
 fn damaged(lsn: Lsn) -> JournalError {
     let place = lsn + FIRST_LINE.len() as u64;
     JournalError::Invalid(format!(
-        "the export is damaged or cut short at byte {place}: copy it again"
+        "the export is damaged or cut short at byte {place}: copy it again, and first delete any \
+         journal that this import has begun"
     ))
 }
 
-/// Parses an export without importing it, for a fuzzer.
-pub(crate) fn parse_export(bytes: &[u8]) {
-    for (_, content) in Parser::default().push(bytes).unwrap_or_default() {
-        let _ = postcard::from_bytes::<Header>(&content);
-        let _ = last_offset(&content);
-    }
+/// Parses an export without importing it. Returns its level and its pages.
+pub(crate) fn parse_export(bytes: &[u8]) -> Option<(String, Vec<Bytes>)> {
+    let mut frames = Parser::default().push(bytes).ok()?.into_iter();
+    let header: Header = postcard::from_bytes(&frames.next()?.1).ok()?;
+    let pages = frames.filter(|(kind, page)| *kind == Kind::Import && last_offset(page).is_ok());
+    Some((header.level, pages.map(|(_, page)| page).collect()))
 }
 
 /// Reads an export into the journal of its level, which must have had no message. Offsets and

@@ -71,9 +71,7 @@ impl Holder {
         let is_empty = replica.view().completeness == Completeness::Founded;
         replica.set_trouble(Trouble::Orphan, None);
         match &stored.descriptor {
-            Some(it) if it.version.generation > own.version.generation => {
-                self.remove(replica).await
-            }
+            Some(it) if it.supersedes(own) => self.remove(replica).await,
             Some(it) if it.id == own.id && it.version >= own.version => {
                 if is_stale && !it.holders.contains(&link.own()) {
                     self.remove(replica).await;
@@ -88,7 +86,7 @@ impl Holder {
                     self.remove(replica).await;
                 }
             }
-            Some(it) if it.id != own.id && !it.is_deleted() => {
+            Some(it) if it.id != own.id && !it.is_deleted() && !own.supersedes(it) => {
                 let (level, id) = (replica.level(), own.id);
                 let says = format!(
                     "the store names another journal for {level:?} than the one in this agent's \
@@ -125,6 +123,10 @@ impl Holder {
         if let Some(descriptor) = stored.live() {
             return Ok(Founding::Exists(descriptor.clone()));
         }
+        if self.has_unlisted_copy(level, &stored) {
+            self.host.reconcile.notify_one();
+            return Err(Failure::Unavailable);
+        }
         if levels.values().filter_map(Stored::live).count() >= JOURNALS_MAX {
             let text = format!("a fleet has at most {JOURNALS_MAX} journals: delete one first");
             return Err(JournalError::Full(text).into());
@@ -147,9 +149,11 @@ impl Holder {
             return Ok(Founding::Narrow { holders: holders.len() as u64, delay });
         }
         let generation = stored.descriptor.as_ref().map_or(0, |it| it.version.generation) + 1;
+        let id = env::random();
         let descriptor = Descriptor {
             level: level.into(),
-            id: env::random(),
+            id,
+            origin: stored.descriptor.as_ref().map_or(id, |it| it.origin),
             version: Version { generation, ..Version::default() },
             created_ms: link.date_ms().await,
             recoveries: 0,
@@ -157,6 +161,16 @@ impl Holder {
             holders,
         };
         self.register(&stored, descriptor).await.map(Founding::Created)
+    }
+
+    /// Whether this member holds a journal of the level that the store has lost.
+    fn has_unlisted_copy(&self, level: &str, stored: &Stored) -> bool {
+        let mut descriptors =
+            self.all().into_iter().map(|duties| duties.replica().view().descriptor);
+        descriptors.any(|own| {
+            let is_deleted = stored.descriptor.as_ref().is_some_and(|it| it.supersedes(&own));
+            own.level == level && own.version.epoch > 0 && !is_deleted
+        })
     }
 
     /// Gives each holder an empty copy that may vote, and then enters the journal in the store.

@@ -21,6 +21,7 @@ mod service;
 use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -50,6 +51,8 @@ pub(crate) struct Holder {
     changing: tokio::sync::Mutex<()>,
     /// Lets one task at a time create a journal.
     founding: tokio::sync::Mutex<()>,
+    /// Whether this member leaves the fleet, and so takes no further journal.
+    is_leaving: AtomicBool,
 }
 
 #[derive(Debug)]
@@ -73,7 +76,8 @@ impl Holder {
             reconcile: Notify::new(),
         });
         let (changing, founding) = (tokio::sync::Mutex::new(()), tokio::sync::Mutex::new(()));
-        let holder = Arc::new(Self { host, folder, copies: Mutex::default(), changing, founding });
+        let (copies, is_leaving) = (Mutex::default(), AtomicBool::new(false));
+        let holder = Arc::new(Self { host, folder, copies, changing, founding, is_leaving });
         link.spawn(Arc::clone(&holder).run(local));
         holder
     }
@@ -153,6 +157,14 @@ impl Holder {
             lock(&self.copies).remove(&replica.id());
             self.host.troubles.clear_all(replica.id());
         }
+    }
+
+    /// Stops taking journals. Returns those that this member holds together with others.
+    pub(crate) fn begin_leaving(&self) -> Vec<Descriptor> {
+        self.is_leaving.store(true, Ordering::Relaxed);
+        let own = self.host.link.own();
+        let descriptors = self.all().into_iter().map(|duties| duties.replica().view().descriptor);
+        descriptors.filter(|it| it.holders.len() > 1 && it.holders.contains(&own)).collect()
     }
 
     /// The condition of the journals that this member leads.

@@ -1,6 +1,7 @@
 //! A holder's answers to calls.
 
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -181,7 +182,7 @@ impl Holder {
     async fn profile(&self) -> Option<Profile> {
         let link = &self.host.link;
         let details = store_details(link.directory().store());
-        if details.role == VotingRole::Client {
+        if details.role == VotingRole::Client || self.is_leaving.load(Ordering::Relaxed) {
             return None;
         }
         let region = link.shared().inspect(|node| node.table().region().to_string()).await?;

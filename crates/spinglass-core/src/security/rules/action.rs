@@ -48,6 +48,8 @@ pub enum Action<'a> {
     Publish(&'a str),
     /// Subscribe to the messages of the named topic.
     Subscribe(&'a str),
+    /// Subscribe to every topic that a pattern such as `sales/#` matches.
+    SubscribeAll(&'a str),
     /// Create a topic's ordered group, and store its log as a voting replica (keeper).
     Keep(&'a str),
     /// Recover a topic's ordered group after the loss of most of its voting replicas (keepers).
@@ -223,6 +225,7 @@ impl ActionPattern {
             }
             (Self::Publish(pattern), Action::Publish(topic))
             | (Self::Subscribe(pattern), Action::Subscribe(topic)) => pattern.matches(topic),
+            (Self::Subscribe(pattern), Action::SubscribeAll(topics)) => pattern.matches_all(topics),
             (Self::Publish(pattern), Action::Keep(topic)) => {
                 pattern.matches(&format!("{KEEP}{topic}"))
             }
@@ -241,6 +244,14 @@ impl ActionPattern {
             | (Self::Govern, Action::Govern) => true,
             (Self::Door(pattern), Action::Door(name)) => pattern.matches(name),
             _ => false,
+        }
+    }
+
+    /// Whether the pattern matches this action, or any part of it.
+    pub(super) fn touches(&self, action: &Action<'_>) -> bool {
+        match (self, action) {
+            (Self::Subscribe(pattern), Action::SubscribeAll(topics)) => pattern.matches_any(topics),
+            _ => self.matches(action),
         }
     }
 
@@ -269,7 +280,9 @@ impl fmt::Display for Action<'_> {
             Self::Join(zone) => write!(formatter, "join {zone}"),
             Self::Write { attribute, zone } => write!(formatter, "write {attribute} in {zone}"),
             Self::Publish(topic) => write!(formatter, "publish {topic}"),
-            Self::Subscribe(topic) => write!(formatter, "subscribe {topic}"),
+            Self::Subscribe(topic) | Self::SubscribeAll(topic) => {
+                write!(formatter, "subscribe {topic}")
+            }
             Self::Keep(topic) => write!(formatter, "keep {topic}"),
             Self::Recover(topic) => write!(formatter, "recover {topic}"),
             Self::Install { function, zone } => write!(formatter, "install {function} in {zone}"),

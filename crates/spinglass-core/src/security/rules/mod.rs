@@ -172,7 +172,11 @@ impl Rule {
     /// Whether the rule applies to this member and this action.
     #[must_use]
     pub fn is_about(&self, who: &SpiffeId, action: &Action<'_>) -> bool {
-        self.what.iter().any(|what| what.matches(action))
+        let applies = match self.effect {
+            Effect::Allow => ActionPattern::matches,
+            Effect::Deny => ActionPattern::touches,
+        };
+        self.what.iter().any(|what| applies(what, action))
             && self.who.iter().any(|pattern| pattern.matches(who))
     }
 

@@ -207,6 +207,23 @@ impl TopicPattern {
         !is_skipped && matches(levels(pattern), topic.split('/'), 0)
     }
 
+    /// Whether it matches all topics of a subscription's pattern.
+    pub(super) fn matches_all(&self, topics: &str) -> bool {
+        self.covers(&Self(topics.into()))
+    }
+
+    /// Whether it may match any topic of a subscription's pattern.
+    pub(super) fn matches_any(&self, topics: &str) -> bool {
+        let (mut own, mut other) = (levels(&self.0), levels(topics));
+        loop {
+            match (own.next(), other.next()) {
+                (Some(TAIL), _) | (_, Some(TAIL)) | (None, None) => return true,
+                (Some(a), Some(b)) if a == b || a == ONE || b == ONE => (),
+                _ => return false,
+            }
+        }
+    }
+
     /// Whether the pattern matches every topic that `other` matches.
     pub(super) fn covers(&self, other: &Self) -> bool {
         let (wide, narrow) = without_right(&self.0, &other.0);

@@ -14,13 +14,13 @@ mod retention;
 mod succession;
 mod tail;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use spinglass_node::env::{self, Instant, Scoped};
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 
 use self::tail::Tail;
 use super::alarms::Trouble;
@@ -55,6 +55,9 @@ pub(super) struct Leader {
     clock: Mutex<(u64, Instant)>,
     /// For some offsets, a place before which the log has only earlier ones.
     hints: Mutex<BTreeMap<Offset, Lsn>>,
+    /// The holders that have asked to be released.
+    leavers: Mutex<BTreeSet<Id>>,
+    has_leaver: Notify,
     /// Lets one task at a time repair the log.
     repairing: tokio::sync::Mutex<()>,
 }
@@ -77,6 +80,8 @@ impl Leader {
             confirmed: watch::Sender::new(()),
             clock: Mutex::new((date_ms, Instant::now())),
             hints: Mutex::default(),
+            leavers: Mutex::default(),
+            has_leaver: Notify::new(),
             repairing: tokio::sync::Mutex::new(()),
         });
         let state = leader.load_state().await.ok_or("its copy cannot be read")?;

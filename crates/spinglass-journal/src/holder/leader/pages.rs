@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use spinglass_core::Pattern;
-use spinglass_core::rules::Action;
 
 use super::Leader;
 use crate::entry::{Entries, Entry, Offset};
@@ -17,24 +16,19 @@ const PAGE_BYTES: usize = 1 << 20;
 const HINTS_MAX: usize = 4096;
 
 /// The entries that one reader gets.
-pub(super) struct Selection<'a> {
-    pattern: Pattern,
-    rights: &'a Rights,
-}
+pub(super) struct Selection(Pattern);
 
-impl<'a> Selection<'a> {
-    pub(super) fn new(filter: &str, rights: &'a Rights) -> Result<Self, JournalError> {
-        rights.check(&Action::Subscribe(filter))?;
+impl Selection {
+    pub(super) fn new(filter: &str, rights: &Rights) -> Result<Self, JournalError> {
+        rights.check_reader(filter)?;
         let pattern =
             Pattern::new(filter).map_err(|error| JournalError::invalid(error.to_string()))?;
-        Ok(Self { pattern, rights })
+        Ok(Self(pattern))
     }
 
     /// A gap whose topic is unknown may concern any reader.
     fn has(&self, topic: &str) -> bool {
-        topic.is_empty()
-            || Pattern::has_wildcards(topic)
-            || self.pattern.matches(topic) && self.rights.allow(&Action::Subscribe(topic))
+        topic.is_empty() || Pattern::has_wildcards(topic) || self.0.matches(topic)
     }
 }
 
@@ -54,11 +48,7 @@ impl Page {
     }
 
     /// Adds the selected entries of a frame. Returns the offset after the frame, if it has any.
-    fn add(
-        &mut self,
-        content: &[u8],
-        selection: &Selection<'_>,
-    ) -> Result<Option<Offset>, Failure> {
+    fn add(&mut self, content: &[u8], selection: &Selection) -> Result<Option<Offset>, Failure> {
         let (mut is_selected, mut end) = (false, None);
         // The time and the stream of the next message, unless the page has them.
         let (mut time, mut stream): (&[u8], &[u8]) = (&[], &[]);
@@ -96,11 +86,7 @@ impl Page {
 impl Leader {
     /// The committed entries from an offset on. The page is empty only at the journal's end, or if
     /// the selection has left all out.
-    pub(super) async fn page(
-        &self,
-        from: Offset,
-        selection: &Selection<'_>,
-    ) -> Result<Page, Failure> {
+    pub(super) async fn page(&self, from: Offset, selection: &Selection) -> Result<Page, Failure> {
         let mut page = Page { next: from, entries: Vec::new() };
         let (mut lsn, commit, end) = {
             let tail = self.tail();

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use spinglass_core::rules::Action;
 use spinglass_core::table::Row;
 use spinglass_node::env;
 
@@ -84,6 +83,11 @@ impl Leader {
             LeaderCall::SetLimits { bytes, age } => {
                 rights.check_operator(level)?;
                 self.commit(|tail, now_ms| set_limits(tail, bytes, age, now_ms)).await?;
+                Ok(wire::answer(&(), &[]))
+            }
+            LeaderCall::Leave => {
+                let released = env::timeout(COMMIT_PATIENCE, self.release(caller)).await;
+                released.ok_or(Failure::Unavailable)??;
                 Ok(wire::answer(&(), &[]))
             }
             LeaderCall::Import { after } => {
@@ -184,7 +188,7 @@ fn ack(
         (None, None) => return Err(JournalError::NoCursor(name).into()),
         _ => return Err(JournalError::TakenOver(name).into()),
     };
-    rights.check(&Action::Subscribe(&cursor.filter))?;
+    rights.check_reader(&cursor.filter)?;
     if next > tail.committed_offset() {
         let text = format!("the journal has no offset {} yet", next - 1);
         return Err(JournalError::Invalid(text).into());

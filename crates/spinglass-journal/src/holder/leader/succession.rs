@@ -10,11 +10,14 @@ use std::time::Duration;
 
 use spinglass_node::env::{self, Scoped};
 
+use super::tail::Tail;
 use super::{Leader, Resignation, TICK};
 use crate::descriptor::Descriptor;
 use crate::entry::Id;
+use crate::error::JournalError;
 use crate::holder::placement::choose;
 use crate::limits::HOLDERS;
+use crate::link::lock;
 
 /// A holder that restarts, or whose machine does, is back within this time.
 const REPLACE_AFTER: Duration = Duration::from_secs(60);
@@ -30,34 +33,75 @@ impl Leader {
         for holder in holders.into_iter().filter(|holder| *holder != own) {
             replications.insert(holder, self.spawn_replication(holder));
         }
-        // Members that have failed as learners go last.
+        // Members that have failed as learners, or have left.
         let mut shunned = Vec::new();
         loop {
-            env::sleep(SEARCH_EVERY).await;
-            while let Some(mut holders) = self.vacancy() {
-                let candidates =
-                    self.replica.host().survey.candidates(self.replica.level(), SEARCH_EVERY);
-                let excluded = [&shunned[..], &self.tail().descriptor().holders].concat();
-                let Some(learner) = choose(&candidates.await, &holders, &excluded) else {
-                    shunned.clear();
-                    break;
-                };
-                self.tail().add_learner(learner);
-                replications.insert(learner, self.spawn_replication(learner));
-                holders.push(learner);
-                if self.has_copied(learner).await {
-                    if let Err(reason) = self.reconfigure(holders).await {
-                        return reason;
-                    }
-                }
-                let holders = self.tail().descriptor().holders.clone();
-                replications.retain(|holder, _| holders.contains(holder));
-                if !holders.contains(&learner) {
-                    self.tail().remove_learner(learner);
-                    shunned.push(learner);
-                }
+            env::timeout(SEARCH_EVERY, self.has_leaver.notified()).await;
+            if let Err(reason) = self.change_holders(&mut replications, &mut shunned).await {
+                return reason;
             }
         }
+    }
+
+    async fn change_holders(
+        self: &Arc<Self>,
+        replications: &mut BTreeMap<Id, Scoped>,
+        shunned: &mut Vec<Id>,
+    ) -> Result<(), Resignation> {
+        let leavers = std::mem::take(&mut *lock(&self.leavers));
+        for leaver in &leavers {
+            if let Some(holders) = self.remaining(*leaver) {
+                self.reconfigure(holders, replications).await?;
+                shunned.push(*leaver);
+            }
+        }
+        while let Some(mut holders) = self.vacancy().filter(|_| leavers.is_empty()) {
+            let survey = &self.replica.host().survey;
+            let candidates = survey.candidates(self.replica.level(), SEARCH_EVERY).await;
+            let excluded = [&shunned[..], &self.tail().descriptor().holders].concat();
+            let Some(learner) = choose(&candidates, &holders, &excluded) else {
+                shunned.clear();
+                break;
+            };
+            self.tail().add_learner(learner);
+            replications.insert(learner, self.spawn_replication(learner));
+            holders.push(learner);
+            if self.has_copied(learner).await {
+                self.reconfigure(holders, replications).await?;
+            }
+            if !self.tail().descriptor().holders.contains(&learner) {
+                replications.remove(&learner);
+                self.tail().remove_learner(learner);
+                shunned.push(learner);
+            }
+        }
+        Ok(())
+    }
+
+    /// The holders besides one that wants to leave, if they can do without it.
+    fn remaining(&self, leaver: Id) -> Option<Vec<Id>> {
+        let tail = self.tail();
+        let mut holders = tail.descriptor().holders.clone();
+        let count = holders.len();
+        holders.retain(|holder| *holder != leaver);
+        let are_sound = holders.iter().all(|holder| !tail.is_failing(*holder));
+        (are_sound && (1..count).contains(&holders.len())).then_some(holders)
+    }
+
+    /// Returns once a member is no holder any more.
+    pub(super) async fn release(&self, leaver: Id) -> Result<(), JournalError> {
+        let has_left =
+            |tail: &mut Tail| (!tail.descriptor().holders.contains(&leaver)).then_some(());
+        if has_left(&mut self.tail()).is_none() && self.remaining(leaver).is_none() {
+            return Err(JournalError::Conflict(format!(
+                "the journal {:?} cannot do without this agent, since another holder is failing",
+                self.replica.level()
+            )));
+        }
+        lock(&self.leavers).insert(leaver);
+        self.has_leaver.notify_one();
+        self.until(has_left).await;
+        Ok(())
     }
 
     fn spawn_replication(self: &Arc<Self>, holder: Id) -> Scoped {
@@ -84,7 +128,11 @@ impl Leader {
         }
     }
 
-    async fn reconfigure(&self, holders: Vec<Id>) -> Result<(), Resignation> {
+    async fn reconfigure(
+        &self,
+        holders: Vec<Id>,
+        replications: &mut BTreeMap<Id, Scoped>,
+    ) -> Result<(), Resignation> {
         let old = self.tail().descriptor().clone();
         self.tail().propose(Some(holders.clone()));
         let is_safe = self.until(|tail| tail.is_proposal_safe().then_some(()));
@@ -100,9 +148,11 @@ impl Leader {
         }
         let names: Vec<_> = new.holders.iter().map(|it| self.link().name_of(*it)).collect();
         tracing::info!(journal = self.replica.level(), holders = ?names, "a journal has new holders");
+        let is_holder = new.holders.contains(&self.link().own());
+        replications.retain(|holder, _| new.holders.contains(holder));
         self.append(|tail, _| tail.install(new));
         self.confirmed.send_replace(());
-        Ok(())
+        if is_holder { Ok(()) } else { Err("it leaves the fleet") }
     }
 
     /// Tries to replace the descriptor. Returns whether the store has the new one.

@@ -357,6 +357,10 @@ impl Tail {
         was_blocked
     }
 
+    pub(super) fn is_failing(&self, holder: Id) -> bool {
+        self.progress_of(holder).failing_since.is_some()
+    }
+
     /// A holder that has been failing for some time.
     pub(super) fn failing_for(&self, time: Duration) -> Option<Id> {
         let has_failed =

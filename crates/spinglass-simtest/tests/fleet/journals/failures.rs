@@ -217,3 +217,28 @@ fn one_machine_holds_a_journal_by_itself() {
         assert_eq!(fleet.check().await.numbers.len(), 150);
     });
 }
+
+#[test]
+fn holders_that_leave_hand_the_journal_over_unless_it_needs_them() {
+    for leaver in [0, 1] {
+        SETUP.run(async move |fleet| {
+            let leave = async |node: &spinglass::Node| node.journals().leave().await;
+            fleet.publish(SHOP, 0..10).await;
+            let holders = fleet.holders().await;
+            fleet.kill(holders[2]);
+            sleep(5 * S).await;
+            assert!(finish(fleet.spawn(holders[leaver], leave)).await.is_err());
+            fleet.start(holders[2]).await;
+            fleet.holders().await;
+            for (holder, numbers) in [(holders[leaver], 10..20), (holders[1 - leaver], 20..30)] {
+                finish(fleet.spawn(holder, leave)).await.unwrap();
+                fleet.publish(SHOP, numbers).await;
+            }
+            sleep(30 * S).await;
+            fleet.kill(holders[0]);
+            fleet.kill(holders[1]);
+            fleet.publish(SHOP, 30..40).await;
+            fleet.expect(0..40).await;
+        });
+    }
+}
