@@ -25,6 +25,26 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lost data: {{ $labels.kind }}"
           description: "`spinglass doctor` there says what was lost, and `spinglass status --dismiss` ends this alert."
+      - alert: SpinglassJournalDown
+        expr: count by (level) (spinglass_journal_bytes) unless on (level) (spinglass_journal_has_quorum == 1)
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "The journal {{ $labels.level }} has no quorum"
+          description: "Receipts and readers wait. `spinglass journal` shows its holders."
+      - alert: SpinglassJournalAtRisk
+        expr: spinglass_journal_tolerated_failures == 0 and spinglass_journal_holders > 2
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The journal {{ $labels.level }} tolerates no further failure"
+          description: "Start its missing holder, or add a machine that can take its place."
+      - alert: SpinglassJournalReaderLost
+        expr: spinglass_journal_reader_dropped > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "The journal {{ $labels.level }} has dropped messages that {{ $labels.reader }} has not read"
+          description: "Start that reader, or remove its name with `spinglass journal forget`."
       - alert: SpinglassAlone
         expr: spinglass_members == 1
         for: 5m

@@ -243,6 +243,8 @@ export class SimulatedAgent {
         return json(ITEM_STATUS);
       case "GET /v1/mqtt/clients":
         return json(listMqttClients(query.get("prefix") ?? ""));
+      case "GET /v1/journals":
+        return json([]);
       case "GET /v1/lag":
         return json(LAG);
       case "GET /v1/queues":

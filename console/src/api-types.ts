@@ -381,6 +381,28 @@ export interface QueueList {
   queues: Queue[];
 }
 
+/** A named reader of a journal. */
+export interface JournalReader {
+  name: string;
+  topics: string;
+  next_offset: number;
+  /** The offsets that it has not acknowledged. */
+  lag: number;
+  reading: boolean;
+}
+
+/** A journal. Its numbers are missing if no leader has answered. */
+export interface Journal {
+  level: string;
+  available: boolean;
+  tolerated_failures: number;
+  holders: { id: string; name: string; state: string; lag_bytes: number }[];
+  bytes?: number;
+  bytes_max?: number;
+  seconds?: number;
+  readers: JournalReader[];
+}
+
 /** A subscription that reads from the agent's history of messages. */
 export interface LagReader {
   /** The id of its member. */

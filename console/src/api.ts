@@ -18,6 +18,7 @@ import type {
   Json,
   KeyPage,
   ExperimentSettings,
+  Journal,
   Lag,
   Lock,
   Member,
@@ -184,6 +185,7 @@ export const api = {
   bans: (filter: { prefix: string; limit: number }, signal?: AbortSignal) =>
     request<BanList>(`v1/bans${queryString(filter)}`, { signal }),
   queues: (signal?: AbortSignal) => request<QueueList>("v1/queues", { signal }),
+  journals: (signal?: AbortSignal) => request<Journal[]>("v1/journals", { signal }),
   lag: (signal?: AbortSignal) => request<Lag>("v1/lag", { signal }),
   mqttClients: (filter: { prefix: string; limit: number }, signal?: AbortSignal) =>
     request<MqttClientList>(`v1/mqtt/clients${queryString(filter)}`, { signal }),

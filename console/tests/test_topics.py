@@ -46,6 +46,24 @@ class Topics(ConsoleTest):
         page.set_viewport_size(PHONE)
         self.assert_fits(page)
 
+    def test_journals_show_their_holders_sizes_and_readers(self) -> None:
+        holders = [{"id": name * 32, "name": name, "state": state, "lag_bytes": 0}
+                   for name, state in [("a", "leader"), ("b", "follower"), ("c", "failing")]]
+        reader = {"name": "<b>ledger</b>", "topics": "sales/#", "next_offset": 4, "lag": 17, "reading": False}
+        sales = {"level": "sales", "available": True, "tolerated_failures": 0, "holders": holders,
+                 "bytes": 1 << 30, "bytes_max": 4 << 30, "seconds": 130, "readers": [reader]}
+        down = {"level": "down", "available": False, "tolerated_failures": 0, "holders": [], "readers": []}
+        page = self.open_with("#/topics", {"journals": [sales, down]})
+        rows = page.get_by_role("table", name="Journals").get_by_role("row")
+        expect(rows.nth(1).get_by_role("cell")).to_have_text(
+            ["sales", "a (leader), b, c (failing)", "1.0 of 4.0 GiB", "2 min", "no failure tolerated"])
+        expect(rows.nth(2)).to_contain_text("no quorum")
+        readers = page.get_by_role("table", name="Named readers").get_by_role("row")
+        expect(readers.nth(1).get_by_role("cell")).to_have_text(["<b>ledger</b>", "sales/#", "17", "absent"])
+        self.assert_accessible(page)
+        page.set_viewport_size(PHONE)
+        self.assert_fits(page)
+
     def test_a_message_shows_its_time_of_publishing(self) -> None:
         page = self.open()
         message = {"topic": "old", "from": "0" * 32, "for_all": False, "headers": {}}

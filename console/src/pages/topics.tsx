@@ -16,6 +16,7 @@ import { useKey } from "../keyboard";
 import { setParameters, navigate, pageUrl, type Route } from "../router";
 import { formatCount, formatPercent, pluralise } from "../units";
 import { TopicDetail } from "./topics/detail";
+import { Journals } from "./topics/journals";
 import { HistoryLag } from "./topics/lag";
 import { Publish } from "./topics/publish";
 import { Queues } from "./topics/queues";
@@ -178,6 +179,7 @@ function View({
           </p>
         )}
         <Queues />
+        <Journals />
         <HistoryLag />
       </div>
       {name === undefined ? (

@@ -3,8 +3,8 @@
 use spinglass::items::ItemError;
 use spinglass::rpc::RpcError;
 use spinglass::{
-    AskError, Closed, OrderedError, PartitionError, PathError, PatternError, PublishError,
-    ServiceError, SetError, StoreError, TableError,
+    AskError, Closed, JournalError, OrderedError, PartitionError, PathError, PatternError,
+    PublishError, ServiceError, SetError, StoreError, TableError,
 };
 
 use crate::services::RegistryError;
@@ -219,6 +219,21 @@ impl From<RegistryError> for Error {
             RegistryError::Late | RegistryError::NotVisible => ErrorKind::Unavailable,
             RegistryError::File(_) => ErrorKind::Exhausted,
             RegistryError::Mistake(_) | RegistryError::Reports(_) => ErrorKind::Invalid,
+        };
+        Self::new(kind, error.to_string())
+    }
+}
+
+impl From<JournalError> for Error {
+    fn from(error: JournalError) -> Self {
+        let kind = match error {
+            JournalError::Invalid(_) => ErrorKind::Invalid,
+            JournalError::Denied(_) => ErrorKind::Denied,
+            JournalError::NotFound(_) | JournalError::NoCursor(_) => ErrorKind::NotFound,
+            JournalError::TakenOver(_) | JournalError::Conflict(_) => ErrorKind::Conflict,
+            JournalError::Full(_) | JournalError::Io(_) => ErrorKind::Exhausted,
+            JournalError::Closed => ErrorKind::Closed,
+            _ => ErrorKind::Unavailable,
         };
         Self::new(kind, error.to_string())
     }

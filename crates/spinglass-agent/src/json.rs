@@ -53,8 +53,14 @@ impl PublishTime {
     /// `None` if the time is unknown, or its publisher's clock is absurd.
     #[must_use]
     pub fn of(message: &spinglass::Message) -> Option<Self> {
-        let unix_ms = message.published_ms().filter(|unix_ms| *unix_ms < Self::END_MS)?;
-        Some(Self(SystemTime::UNIX_EPOCH + Duration::from_millis(unix_ms)))
+        Self::at(message.published_ms()?)
+    }
+
+    /// `None` if the time is absurd.
+    #[must_use]
+    pub fn at(unix_ms: u64) -> Option<Self> {
+        (unix_ms < Self::END_MS)
+            .then(|| Self(SystemTime::UNIX_EPOCH + Duration::from_millis(unix_ms)))
     }
 }
 

@@ -23,6 +23,7 @@ pub mod history;
 #[doc(hidden)]
 pub mod internal;
 pub mod items;
+pub mod journals;
 pub mod json;
 pub mod kv;
 pub mod lag;

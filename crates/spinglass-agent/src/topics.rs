@@ -37,6 +37,18 @@ impl Agent {
         Ok(Publisher { topic, retained, echoes: Weak::new(), is_lossy: false })
     }
 
+    /// Checks that the agent can sync the messages that it publishes.
+    ///
+    /// # Errors
+    /// Its history is temporary.
+    pub fn check_durable(&self) -> Result<()> {
+        if spinglass::internal::has_durable_history(&*self.node()?) {
+            return Ok(());
+        }
+        let text = "this agent keeps no messages on disk: start it with a data directory";
+        Err(Error::new(ErrorKind::Conflict, text))
+    }
+
     /// Checks that the agent may publish on a topic, for a front end that defers the message.
     ///
     /// # Errors

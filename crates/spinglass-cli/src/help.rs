@@ -6,7 +6,10 @@ use clap::Command;
 const GROUPS: [(&str, &[&str]); 9] = [
     ("Getting started", &["demo"]),
     ("Agent", &["agent", "status", "members", "doctor", "leave"]),
-    ("Messaging", &["send", "recv", "lag", "request", "serve", "queues", "item", "on", "ordered"]),
+    (
+        "Messaging",
+        &["send", "recv", "journal", "lag", "request", "serve", "queues", "item", "on", "ordered"],
+    ),
     ("Fleet table", &["table", "top", "query", "summary"]),
     ("Store and services", &["kv", "lock", "service"]),
     ("Security", &["keygen", "ca", "policy", "keys", "respond", "guard"]),

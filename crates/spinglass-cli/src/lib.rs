@@ -6,6 +6,7 @@
 mod commands;
 mod daemon;
 mod demo_console;
+mod demo_journal;
 mod duration;
 mod help;
 mod init;
@@ -103,6 +104,8 @@ enum Command {
     Adhoc(Box<adhoc::Adhoc>),
     /// List the totally ordered groups, with their leaders and replicas
     Ordered(Client),
+    /// List and manage journals: topics that are kept on three machines, and can be read again
+    Journal(commands::journal::JournalCommand),
     /// Show this agent's history of messages, and the subscribers that are behind in it
     Lag(Client),
     /// List the fleet's queue groups, with their workers, backlog and oldest job
@@ -246,6 +249,7 @@ impl Cli {
 async fn perform(command: &Command, format: Format) -> Result<Verdict> {
     match command {
         Command::Demo(options) if options.console => demo_console::run(options, format).await,
+        Command::Demo(options) if options.journal => demo_journal::run(format).await,
         Command::Demo(options) => demo::run(options, format).await,
         Command::Send(options) => pipe::send(options, format).await,
         Command::Recv(options) => pipe::recv(options, format).await,
@@ -264,6 +268,7 @@ async fn perform(command: &Command, format: Format) -> Result<Verdict> {
         Command::Service(command) => service::service(command, format).await,
         Command::Adhoc(options) => adhoc::adhoc(options, format).await,
         Command::On(options) => on::on(options, format).await,
+        Command::Journal(command) => commands::journal::run(command, format).await,
         Command::Lag(options) => lag::lag(options, format).await,
         Command::Queues(options) => queues::queues(options, format).await,
         Command::Ordered(options) => ordered::groups(options, format).await,

@@ -70,6 +70,9 @@ pub struct Demo {
     /// Stream without end, and serve a page with the results and sliders for sleepers and loss
     #[arg(long, conflicts_with_all = ["file", "seconds", "svg", "live_seconds"])]
     pub console: bool,
+    /// Publish to a journal on three agents, kill its leader, and read all messages again
+    #[arg(long, conflicts_with_all = ["console", "wan", "file", "members", "svg"])]
+    pub journal: bool,
     /// Put the three regions on emulated continents, with long links of 20 Mbit/s between them
     #[arg(long, conflicts_with_all = ["console", "mode"])]
     wan: bool,

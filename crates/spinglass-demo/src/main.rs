@@ -50,19 +50,19 @@ fn main() -> ExitCode {
             Some(Command::Member { advertise }) => {
                 member::run(advertise).await.map(|()| Verdict::Good)
             }
-            None if cli.demo.console => become_full_program(format),
+            None if cli.demo.console || cli.demo.journal => become_full_program(format),
             None => run(&cli.demo, format).await,
         }
     };
     running::run(command, Manner::Waits)
 }
 
-/// Replaces this process with the full program, which has the console's server. Returns only if
+/// Replaces this process with the full program, which has the agent. Returns only if
 /// that fails.
 fn become_full_program(format: Format) -> Result<Verdict> {
     let cargo = env::var_os("CARGO")
-        .context("this program has no console: run `spinglass demo --console`")?;
-    format.say("--console needs the full program, whose first build takes several times as long");
+        .context("this program has no agent: run `spinglass demo` with these options")?;
+    format.say("this option needs the full program, whose first build takes several times as long");
     let mut command = process::Command::new(cargo);
     command.args(FULL_PROGRAM.split(' ')).args(env::args_os().skip(1));
     // Cargo describes this package in the environment. Ring's build script watches those variables,

@@ -225,7 +225,7 @@ pub fn outage(store: &Store) -> Option<String> {
     (!is_usable(&report.availability)).then(|| report.reason())
 }
 
-fn unavailable(store: &Store) -> Error {
+pub(crate) fn unavailable(store: &Store) -> Error {
     Error::new(ErrorKind::Unavailable, timeout_reason(store))
 }
 

@@ -5,6 +5,7 @@ pub(crate) mod ca;
 pub(crate) mod doctor;
 pub(crate) mod guard;
 pub(crate) mod item;
+pub(crate) mod journal;
 pub(crate) mod keygen;
 pub(crate) mod keys;
 pub(crate) mod kv;

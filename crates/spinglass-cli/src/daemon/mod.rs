@@ -251,6 +251,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     }
     node.probe_absent_seeds();
     let (store, counts) = (Store::with_options(&node, options.store_options()), Counts::default());
+    node.journals().hold();
     let registry = Registry::new(&node, store.clone(), join.state_sibling(".services"));
     let (file, limits) = (join.state_sibling(".mqtt"), options.mqtt_options.limits());
     let broker = match mqtt {

@@ -1,7 +1,7 @@
 //! The order in which an agent stops.
 //!
 //! MQTT clients are disconnected first, so that they move to another agent. Work that holds locks
-//! stops next, while the locks are still valid. Then the agent hands its part of the store over,
+//! stops next, while the locks are still valid. Then the agent hands its journals and the store over,
 //! and last it leaves the group.
 
 use std::sync::Arc;
@@ -47,6 +47,8 @@ impl Parts {
         if timeout(limit.saturating_sub(start.elapsed()), self.registry.close()).await.is_err() {
             tracing::warn!("services did not step down in time: leaving the store anyway");
         }
+        // Journals change their holders in the store.
+        let journals = if was_signalled { Ok(()) } else { self.node.journals().leave().await };
         let handover = if was_signalled {
             self.store.stop().await;
             Ok(())
@@ -57,6 +59,7 @@ impl Parts {
         // node.
         let left = self.node.leave(GOOD_BYE_TIMEOUT).await;
         handover?;
+        journals?;
         Ok(left?)
     }
 }

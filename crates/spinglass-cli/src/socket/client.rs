@@ -214,6 +214,18 @@ pub(crate) struct Subscription {
 }
 
 impl Subscription {
+    /// Reads a journal's events from a connection on which the agent has accepted that.
+    pub(super) fn of_journal(stream: BufReader<UnixStream>) -> Self {
+        let (input, decoder) = (BytesMut::new(), Some(Decoder::default()));
+        Self { stream, input, decoder, path: PathBuf::new(), awaits_progress: false }
+    }
+
+    /// Acknowledges a journal's events up to an offset.
+    pub(crate) async fn ack(&mut self, offset: u64) {
+        // The reading side notices if the agent is gone.
+        let _ = self.stream.get_mut().write_u64(offset).await;
+    }
+
     pub(crate) fn path(&self) -> &Path {
         &self.path
     }

@@ -10,7 +10,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 use spinglass::internal::member_names;
-use spinglass::{Event, Node, Offence, StreamId};
+use spinglass::{Event, JournalEvent, MemberId, Node, Offence, StreamId};
 use spinglass_agent::escape::{plain, plain_lines};
 use spinglass_agent::json::{MessageJson, PublishTime, row_to_json};
 
@@ -103,6 +103,24 @@ impl<'a> StreamNames<'a> {
     }
 }
 
+/// Supplies the names for a batch of a journal's events.
+pub(crate) struct JournalNames<'a> {
+    filter: &'a str,
+    node: &'a Node,
+    last: Option<(MemberId, SharedText)>,
+}
+
+impl<'a> JournalNames<'a> {
+    pub(crate) const fn new(filter: &'a str, node: &'a Node) -> Self {
+        Self { filter, node, last: None }
+    }
+
+    fn id_of(&mut self, member: MemberId) -> SharedText {
+        self.last.take_if(|(last, _)| *last != member);
+        self.last.get_or_insert_with(|| (member, member.to_string().into())).1.clone()
+    }
+}
+
 /// A subscription event as passed to a CLI client, with the payload if it is a message.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Delivery {
@@ -118,6 +136,9 @@ pub(crate) struct Delivery {
 #[serde(rename_all = "snake_case", tag = "event")]
 pub(crate) enum DeliveryKind {
     Message {
+        /// Its offset, if it comes from a journal. `first` is then the same.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        offset: Option<u64>,
         topic: SharedText,
         from: SharedText,
         first: u64,
@@ -130,7 +151,11 @@ pub(crate) enum DeliveryKind {
         headers: Map<String, Json>,
     },
     Gap {
+        /// The last offset that it stands for, if it comes from a journal.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        offset: Option<u64>,
         topic: SharedText,
+        /// Empty if a journal has dropped the messages.
         from: SharedText,
         first: u64,
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -150,6 +175,10 @@ pub(crate) enum DeliveryKind {
         /// The member's name, if it is known.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         name: Option<String>,
+    },
+    /// The last event of a journal's reader that must not reconnect.
+    Ended {
+        reason: String,
     },
     MemberUp {
         id: String,
@@ -186,6 +215,7 @@ impl Delivery {
                 incarnation = message.stream.incarnation.0;
                 payload = message.payload.clone();
                 DeliveryKind::Message {
+                    offset: None,
                     topic: names.of(&message.stream).0.clone(),
                     from: names.of(&message.stream).1.clone(),
                     first: message.first.0,
@@ -198,6 +228,7 @@ impl Delivery {
             Event::Gap(gap) => {
                 incarnation = gap.stream.incarnation.0;
                 DeliveryKind::Gap {
+                    offset: None,
                     topic: names.of(&gap.stream).0.clone(),
                     from: names.of(&gap.stream).1.clone(),
                     first: gap.from.0,
@@ -235,6 +266,49 @@ impl Delivery {
             _ => return None,
         };
         Some(Self { what, incarnation, payload })
+    }
+
+    /// Converts an event of a journal.
+    pub(crate) fn of_journal(event: JournalEvent, names: &mut JournalNames<'_>) -> Option<Self> {
+        let offset = event.offset();
+        let (what, payload) = match event {
+            JournalEvent::Message(message) => {
+                let what = DeliveryKind::Message {
+                    offset: Some(offset),
+                    topic: message.topic.into(),
+                    from: names.id_of(message.publisher),
+                    first: offset,
+                    for_all: false,
+                    time: PublishTime::at(message.published_ms),
+                    bytes: message.payload.len(),
+                    headers: row_to_json(&message.headers),
+                };
+                (what, message.payload)
+            }
+            JournalEvent::Gap(gap) => {
+                let what = DeliveryKind::Gap {
+                    offset: Some(offset),
+                    topic: gap.topic.unwrap_or_else(|| names.filter.into()).into(),
+                    from: gap.publisher.map_or_else(|| "".into(), |it| names.id_of(it)),
+                    first: offset,
+                    for_all: false,
+                    packets: 0,
+                    messages: gap.messages,
+                    name: gap.publisher.and_then(|it| member_names(names.node).get(it)),
+                };
+                (what, Bytes::new())
+            }
+            _ => return None,
+        };
+        Some(Self { what, incarnation: 0, payload })
+    }
+
+    /// The offset of an event that comes from a journal.
+    pub(crate) const fn offset(&self) -> Option<u64> {
+        match self.what {
+            DeliveryKind::Message { offset, .. } | DeliveryKind::Gap { offset, .. } => offset,
+            _ => None,
+        }
     }
 
     /// Returns the topic of a message, gap or lag event, and `None` for other events.
@@ -281,7 +355,10 @@ impl Delivery {
             DeliveryKind::Gap { topic, from, messages, name, .. } => {
                 let count = messages.map_or("an unknown number of".into(), |it| it.to_string());
                 let (name, topic) = (name_or_id(name.as_deref(), from), plain(topic));
-                format!("gap: {count} messages of {name} are lost on {topic}")
+                match from.is_empty() {
+                    true => format!("gap: {count} messages are lost from the journal of {topic}"),
+                    false => format!("gap: {count} messages of {name} are lost on {topic}"),
+                }
             }
             DeliveryKind::Lagged { topic, from, messages, name } => {
                 let (name, topic) = (name_or_id(name.as_deref(), from), plain(topic));
@@ -295,7 +372,9 @@ impl Delivery {
                 name_or_id(name.as_deref(), issuer),
                 plain(zone)
             ),
-            DeliveryKind::MemberUp { .. } | DeliveryKind::MemberDown { .. } => return Ok(()),
+            DeliveryKind::Ended { .. }
+            | DeliveryKind::MemberUp { .. }
+            | DeliveryKind::MemberDown { .. } => return Ok(()),
         };
         out.flush()?;
         eprintln!("{notice}");
@@ -323,6 +402,7 @@ mod tests {
     fn non_utf8_payloads_are_preserved_in_json() {
         let line = |payload: &'static [u8]| {
             let what = DeliveryKind::Message {
+                offset: None,
                 topic: "a".into(),
                 from: "b".into(),
                 first: 3,

@@ -80,11 +80,12 @@ impl Decoder {
         if input.len() < CONTINUATION_BYTES {
             return Ok(false);
         }
-        let Some((_, DeliveryKind::Message { first, bytes, .. })) = &mut self.last else {
+        let Some((_, DeliveryKind::Message { offset, first, bytes, .. })) = &mut self.last else {
             bail!("a continuation follows no message");
         };
         input.advance(1);
         (*first, *bytes) = (input.get_u64(), input.get_u32() as usize);
+        *offset = offset.and(Some(*first));
         Ok(true)
     }
 }
@@ -106,6 +107,7 @@ mod tests {
         let (for_all, incarnation) = (odd == 3, (odd == 4).into());
         if odd == 5 {
             let what = DeliveryKind::Gap {
+                offset: None,
                 topic,
                 from,
                 first,
@@ -116,8 +118,16 @@ mod tests {
             };
             return Delivery { what, incarnation, payload: Bytes::new() };
         }
-        let what =
-            DeliveryKind::Message { topic, from, first, for_all, time: None, bytes, headers };
+        let what = DeliveryKind::Message {
+            offset: None,
+            topic,
+            from,
+            first,
+            for_all,
+            time: None,
+            bytes,
+            headers,
+        };
         Delivery { what, incarnation, payload }
     }
 

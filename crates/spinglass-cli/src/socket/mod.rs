@@ -6,6 +6,7 @@ mod delivery_codec;
 pub(crate) mod endpoint;
 mod hex;
 pub(crate) mod items;
+pub(crate) mod journal;
 pub(crate) mod ordered_client;
 pub(crate) mod progress;
 pub(crate) mod protocol;

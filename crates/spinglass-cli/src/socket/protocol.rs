@@ -24,6 +24,7 @@ use spinglass_guard::protocol::GuardAck;
 use spinglass_mqtt::BrokerStats;
 
 use super::items::{ItemWrite, Selection, Written};
+use super::journal::{JournalAnswer, JournalRequest};
 use super::requests::{Call, JobInfo, Jobs, Offer};
 use super::server::streams::Publication;
 use super::subscription::SubscribeOptions;
@@ -122,6 +123,8 @@ pub(crate) enum Request {
     Write { ordered: String },
     /// List the totally ordered groups of which the agent is a member.
     Groups,
+    /// Takes over the connection.
+    Journal(JournalRequest),
     /// Describe the history of messages, and its readers.
     Lag,
     /// List the fleet's queue groups.
@@ -426,6 +429,7 @@ pub(crate) enum Answer {
     Survivors(SurvivorsInfo),
     Groups(Vec<GroupInfo>),
     Queues(spinglass_agent::internal::QueueList),
+    Journal(JournalAnswer),
     Lag(spinglass_agent::lag::LagInfo),
     Services(Vec<ServiceInfo>),
     Instances(Vec<InstanceInfo>),

@@ -36,6 +36,10 @@ impl Outage {
         self.since.take().is_some()
     }
 
+    pub(crate) const fn is_open(&self) -> bool {
+        self.since.is_some()
+    }
+
     /// Whether the agent is unreachable, and has been so for less than `limit`.
     pub(crate) fn is_shorter_than(&self, limit: Duration) -> bool {
         self.since.is_some_and(|since| since.elapsed() < limit)

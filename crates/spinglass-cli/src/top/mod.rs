@@ -11,7 +11,7 @@ mod screen;
 mod search;
 mod table;
 mod theme;
-mod words;
+pub(crate) mod words;
 
 use std::io::{self, IsTerminal as _};
 use std::time::Duration;

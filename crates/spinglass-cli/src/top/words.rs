@@ -95,7 +95,7 @@ pub(super) fn part(value: f64, whole: f64) -> String {
 }
 
 /// Formats a size in binary units: `23.5 GiB`.
-pub(super) fn bytes(value: f64) -> String {
+pub(crate) fn bytes(value: f64) -> String {
     let step = step(value);
     let unit = UNITS.get(step as usize).copied().unwrap_or_default();
     let number = if step == 0 { value.to_string() } else { tenths(value / 1024_f64.powi(step)) };

@@ -19,7 +19,37 @@ tests:
       - {series: 'spinglass_rejected_total{job="spinglass", instance="well", reason="replayed"}', values: '0+60x60'}
       - {series: 'spinglass_members_quarantined_total{job="spinglass", instance="ill"}', values: '0x55 1x5'}
       - {series: 'spinglass_table_over_budget_total{job="spinglass", instance="ill"}', values: '0+30x60'}
+      - {series: 'spinglass_journal_bytes{instance="well", level="sound"}', values: '9x60'}
+      - {series: 'spinglass_journal_bytes{instance="well", level="down"}', values: '9x60'}
+      - {series: 'spinglass_journal_has_quorum{instance="well", level="sound"}', values: '1x60'}
+      - {series: 'spinglass_journal_holders{instance="well", level="single"}', values: '1x60'}
+      - {series: 'spinglass_journal_tolerated_failures{instance="well", level="single"}', values: '0x60'}
+      - {series: 'spinglass_journal_holders{instance="ill", level="sales"}', values: '3x60'}
+      - {series: 'spinglass_journal_tolerated_failures{instance="ill", level="sales"}', values: '0x60'}
+      - {series: 'spinglass_journal_reader_dropped{instance="ill", level="sales", reader="ledger"}', values: '5x60'}
+      - {series: 'spinglass_journal_reader_dropped{instance="ill", level="sales", reader="quick"}', values: '0x60'}
     alert_rule_test:
+      - eval_time: 29m
+        alertname: SpinglassJournalDown
+        exp_alerts:
+          - exp_labels: {severity: critical, level: down}
+            exp_annotations:
+              summary: "The journal down has no quorum"
+              description: "Receipts and readers wait. `spinglass journal` shows its holders."
+      - eval_time: 29m
+        alertname: SpinglassJournalAtRisk
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: ill, level: sales}
+            exp_annotations:
+              summary: "The journal sales tolerates no further failure"
+              description: "Start its missing holder, or add a machine that can take its place."
+      - eval_time: 29m
+        alertname: SpinglassJournalReaderLost
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: ill, level: sales, reader: ledger}
+            exp_annotations:
+              summary: "The journal sales has dropped messages that ledger has not read"
+              description: "Start that reader, or remove its name with `spinglass journal forget`."
       - eval_time: 29m
         alertname: SpinglassAgentDown
         exp_alerts:

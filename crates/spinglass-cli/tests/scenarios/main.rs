@@ -106,6 +106,14 @@ scenarios! {
         a_flag_overrides_the_images_environment
         the_remote_api_needs_the_token_for_every_request
     }
+    journals ["psql"] {
+        a_name_continues_at_another_agent_and_a_second_reader_takes_over
+        a_sender_with_an_id_and_a_reader_outlive_their_agent
+        a_journal_is_exported_deleted_and_imported
+        http_publishes_reads_and_acknowledges
+        an_agent_without_a_disk_acknowledges_nothing
+        the_demo_loses_a_holder_and_no_message
+    }
     messages ["curl", "nft", "psql"] {
         each_reader_gets_the_latest_value_of_each_key
         a_short_lived_sender_reaches_a_new_reader_after_many_departures

@@ -281,6 +281,7 @@ pub(super) fn exposition(seen: &Seen<'_>) -> Result<String, std::fmt::Error> {
     register_requests(&mut registry, agent);
     register_queues(&mut registry, queues);
     super::store_metrics::register(&mut registry, agent);
+    super::journal_metrics::register(&mut registry, agent);
     register_limits(&mut registry, limits);
     register_lag(&mut registry, seen.history);
     register_paths(&mut registry, paths);

@@ -20,6 +20,8 @@ pub mod experiment;
 mod guard;
 mod hangup;
 mod items;
+mod journal_metrics;
+mod journals;
 mod locks;
 mod metrics;
 mod mqtt;
@@ -142,6 +144,8 @@ struct Api {
     waits: Arc<Semaphore>,
     /// Limits the number of concurrent HTTP requests that wait for a worker's reply on a topic.
     requests: Arc<Semaphore>,
+    /// Limits the messages that wait for a journal.
+    receipts: Arc<Semaphore>,
     /// A shutdown signal: the channel's sender is dropped when the HTTP server stops.
     closed: watch::Receiver<()>,
 }
@@ -180,6 +184,9 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, mut options: Optio
         .route("/v1/items", get(items::list).put(items::put).delete(items::delete))
         .route("/v1/items/status", get(items::status))
         .route("/v1/queues", get(read::queues))
+        .route("/v1/journals", get(journals::list))
+        .route("/v1/journals/{level}", patch(journals::set_limits))
+        .route("/v1/journals/{level}/cursors/{name}", post(journals::ack).delete(journals::forget))
         .route("/v1/lag", get(read::lag))
         .route("/v1/bans", get(bans::list))
         .route("/v1/mqtt/clients", get(mqtt::clients))
@@ -298,7 +305,8 @@ impl Api {
         let streams = Arc::new(Semaphore::new(streams::STREAMS_MAX));
         let waits = Arc::new(Semaphore::new(WAITS_MAX));
         let requests = Arc::new(Semaphore::new(requests::OPEN_MAX));
-        Self { agent, options: Arc::new(options), streams, waits, requests, closed }
+        let receipts = Arc::new(Semaphore::new(write::RECEIPTS_MAX));
+        Self { agent, options: Arc::new(options), streams, waits, requests, receipts, closed }
     }
 
     /// Runs a task that outlives its request, until the server stops.

@@ -39,6 +39,15 @@ impl SseEvent {
         Self(text)
     }
 
+    /// Creates the event for a message's bytes: its text, or else an event `bytes` in hex.
+    pub(super) fn payload(bytes: &[u8]) -> Self {
+        match str::from_utf8(bytes) {
+            // A carriage return would end the line in a stream of events.
+            Ok(text) if !text.contains('\r') => Self::message(text),
+            _ => Self::of_kind("bytes", &const_hex::encode(bytes)),
+        }
+    }
+
     /// Creates a server-sent event with the named event type `kind`.
     pub(super) fn of_kind(kind: &'static str, data: &str) -> Self {
         Self(format!("event: {kind}\n{}", Self::message(data).0))

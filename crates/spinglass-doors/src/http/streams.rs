@@ -14,16 +14,18 @@ use axum::response::Response;
 use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
-use spinglass::{Event, Filter, Subscription, Table, Wanted};
+use spinglass::{Event, Filter, JournalStart, Subscription, Table, Wanted};
 use spinglass_agent::bookmark::{Bookmark, now_ms};
 use spinglass_agent::events::{self, MemberEvent};
 use spinglass_agent::history::EventStream;
+use spinglass_agent::journals::{Replay, within_limit};
 use spinglass_agent::json::{MessageJson, PublishTime, row_to_json};
 use spinglass_agent::topics::Subscriber;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::auth::Identified;
+use super::auth::{Authenticated, Identified};
 use super::items::parse_duration;
+use super::journals::JournalStream;
 use super::sse::{self, SseEvent};
 use super::{Api, Problem};
 
@@ -101,6 +103,10 @@ pub(super) struct SubscribeOptions {
     /// Accept gaps, and never make a publisher wait.
     #[serde(default)]
     lossy: bool,
+    /// Read the level's journal under this name.
+    durable: Option<String>,
+    /// Read the level's journal from this offset.
+    from: Option<u64>,
 }
 
 impl SubscribeOptions {
@@ -113,9 +119,55 @@ impl SubscribeOptions {
         wanted = self.since()?.into_iter().fold(wanted, Wanted::since);
         let age_max = self.max_age.as_deref().map(parse_duration).transpose()?;
         wanted = age_max.into_iter().fold(wanted, Wanted::max_age);
-        let Some(only) = &self.only else { return Ok(wanted) };
+        Ok(self.filter()?.into_iter().fold(wanted, Wanted::only))
+    }
+
+    fn filter(&self) -> Result<Option<Filter>, Problem> {
         let bad = |error| Problem::new(StatusCode::BAD_REQUEST, format!("where: {error}"));
-        Ok(wanted.only(Filter::parse(only).map_err(bad)?))
+        self.only.as_deref().map(Filter::parse).transpose().map_err(bad)
+    }
+
+    const fn names_journal(&self) -> bool {
+        self.durable.is_some() || self.from.is_some()
+    }
+
+    /// Chooses the source of a stream of events. A numeric id is an offset of the journal.
+    async fn source(
+        &self,
+        api: &Api,
+        topic: &str,
+        last_id: Option<&str>,
+        caller: Result<Authenticated, Problem>,
+    ) -> Result<Replay, Problem> {
+        let last_id = last_id.into_iter().chain(self.after.as_deref()).find(|id| !id.is_empty());
+        let (last_offset, since) = (last_id.and_then(|id| id.parse::<u64>().ok()), self.since()?);
+        let needs_histories = self.buffered || self.max_age.is_some();
+        if self.names_journal()
+            && (needs_histories || self.durable.is_some() && self.only.is_some())
+        {
+            let text =
+                "durable and from do not go with buffered or max_age, nor durable with where";
+            return Err(Problem::new(StatusCode::BAD_REQUEST, text));
+        }
+        let start = match (self.from, since) {
+            (Some(offset), _) => JournalStart::Offset(offset),
+            (None, Some(age)) => JournalStart::Since(age),
+            (None, None) => JournalStart::Oldest,
+        };
+        let reader = if let Some(name) = &self.durable {
+            let Authenticated(caller) = caller?;
+            let journal = api.agent.open_journal(&caller, topic).await?;
+            within_limit(journal.read_durable(name, topic, start)).await?
+        } else if self.from.is_some() || since.is_some() && last_offset.is_some() {
+            let start =
+                last_offset.map_or(start, |last| JournalStart::Offset(last.saturating_add(1)));
+            within_limit(api.agent.find_journal(topic).await?.read(topic, start)).await?
+        } else if let Some(age) = since.filter(|_| last_id.is_none() && !needs_histories) {
+            return Ok(api.agent.replay(topic, age).await?);
+        } else {
+            return Ok(Replay::Histories);
+        };
+        Ok(Replay::Journal(Box::new(reader)))
     }
 }
 
@@ -136,6 +188,10 @@ impl TopicReader {
         last_id: Option<&str>,
         client: Option<Identified>,
     ) -> Result<Self, Problem> {
+        if options.names_journal() {
+            let text = "a WebSocket does not read journals: GET the topic as a stream of events";
+            return Err(Problem::new(StatusCode::BAD_REQUEST, text));
+        }
         let now = now_ms();
         let last_id = last_id.into_iter().chain(options.after.as_deref()).find(|id| !id.is_empty());
         let resumed = last_id.and_then(Bookmark::parse);
@@ -180,20 +236,27 @@ struct TopicStream {
 pub(super) async fn topic(
     State(api): State<Api>,
     client: Result<Identified, Problem>,
+    caller: Result<Authenticated, Problem>,
     headers: HeaderMap,
     topic: Result<Path<String>, PathRejection>,
     options: Result<Query<SubscribeOptions>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let (Path(topic), Query(options)) = (topic?, options?);
     let last_id = headers.get("last-event-id").map(|id| String::from_utf8_lossy(id.as_bytes()));
+    let (is_json, permit) = (options.json, stream_permit(&api.streams)?);
+    let source = options.source(&api, &topic, last_id.as_deref(), caller).await?;
+    if let Replay::Journal(reader) = source {
+        let only = options.filter()?;
+        return Ok(JournalStream { reader: *reader, only, is_json, _permit: permit }.answer());
+    }
     let reader = TopicReader::begin(&api, &topic, &options, last_id.as_deref(), client.ok())?;
+    let is_inexact = reader.is_inexact || matches!(source, Replay::Unanswered);
     let first = [
-        reader.is_inexact.then(|| SseEvent::of_kind("missed", &Missed::unknown().amount)),
+        is_inexact.then(|| SseEvent::of_kind("missed", &Missed::unknown().amount)),
         // A client that is cut off before its first message continues from here.
         Some(SseEvent::empty().with_id(&reader.id())),
     ];
-    let state =
-        TopicStream { reader, is_json: options.json, _permit: stream_permit(&api.streams)? };
+    let state = TopicStream { reader, is_json, _permit: permit };
     let frames = stream::unfold(state, async |mut state| {
         let event = state.reader.next().await?;
         Some((stream::iter(state.frames(&event).into_iter().flatten()), state))
@@ -212,11 +275,9 @@ impl TopicStream {
             return [Some(SseEvent::of_kind("missed", &amount).with_id(&id)), loss];
         };
         let topic = self.is_json.then(|| subscription.topic_of(&message.stream)).flatten();
-        let frame = match std::str::from_utf8(&message.payload) {
-            _ if self.is_json => SseEvent::message(&as_json(message, topic.as_deref()).to_string()),
-            // A carriage return would end the line in a stream of events.
-            Ok(text) if !text.contains('\r') => SseEvent::message(text),
-            _ => SseEvent::of_kind("bytes", &const_hex::encode(&message.payload)),
+        let frame = match self.is_json {
+            true => SseEvent::message(&as_json(message, topic.as_deref()).to_string()),
+            false => SseEvent::payload(&message.payload),
         };
         [Some(frame.with_id(&id)), None]
     }

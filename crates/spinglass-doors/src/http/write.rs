@@ -8,8 +8,9 @@ use axum::body::Bytes;
 use axum::extract::rejection::{BytesRejection, JsonRejection, PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode};
+use axum::response::{IntoResponse as _, Response};
 use serde::Deserialize;
-use serde_json::{Map, Value as Json_};
+use serde_json::{Map, Value as Json_, json};
 use spinglass::{Draft, Durability, Keep, NewFunction};
 use spinglass_agent::json::of_json;
 
@@ -75,6 +76,9 @@ pub(super) async fn remove(
 /// HTTP headers describe only the request.
 pub(super) const HEADERS: &str = "spinglass-headers";
 
+/// The messages that may wait for a journal's receipt at once.
+pub(super) const RECEIPTS_MAX: usize = 100;
+
 /// Options for publishing a message.
 #[derive(Debug, Deserialize)]
 pub(super) struct PublishOptions {
@@ -83,6 +87,31 @@ pub(super) struct PublishOptions {
     for_all: bool,
     #[serde(default)]
     lossy: bool,
+    ack: Option<Ack>,
+    /// Lets the journal leave out a repeat.
+    id: Option<String>,
+}
+
+/// How safe a message must be before the answer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Ack {
+    Disk,
+    Quorum,
+}
+
+impl PublishOptions {
+    fn check(&self) -> Result<(), Problem> {
+        let refusal = match self.ack {
+            Some(_) if self.lossy => "ack does not go with lossy",
+            Some(Ack::Quorum) if self.keep.is_some() || self.for_all => {
+                "ack=quorum does not go with keep or for_all"
+            }
+            None | Some(Ack::Disk) if self.id.is_some() => "id needs ack=quorum",
+            _ => return Ok(()),
+        };
+        Err(Problem::new(StatusCode::BAD_REQUEST, refusal))
+    }
 }
 
 /// Builds a message from the request body, taking its headers from the JSON object in the
@@ -109,12 +138,35 @@ pub(super) async fn publish(
     published: Result<Query<PublishOptions>, QueryRejection>,
     given: HeaderMap,
     message: Result<Bytes, BytesRejection>,
-) -> Result<StatusCode, Problem> {
-    let (Path(topic), Query(PublishOptions { keep, for_all, lossy })) = (topic?, published?);
+) -> Result<Response, Problem> {
+    let (Path(topic), Query(options)) = (topic?, published?);
+    options.check()?;
+    let PublishOptions { keep, for_all, lossy, ack, id } = options;
     let draft = draft(message?, &given)?;
+    match ack {
+        Some(Ack::Quorum) => {
+            // Without a quorum these calls wait, and must leave connections to others.
+            let _permit = api.receipts.try_acquire().map_err(|_| {
+                let detail =
+                    format!("{RECEIPTS_MAX} messages wait for journals already: try again later");
+                Problem::new(StatusCode::TOO_MANY_REQUESTS, detail)
+            })?;
+            let receipt =
+                api.agent.publish_to_quorum(&caller, &topic, draft, id.as_deref()).await?;
+            let body =
+                json!({ "topic": topic, "offset": receipt.offset, "repeat": receipt.is_repeat });
+            return Ok(Json(body).into_response());
+        }
+        Some(Ack::Disk) => api.agent.check_durable()?,
+        None => (),
+    }
     let publisher = api.agent.publisher(&caller, &topic)?;
     let publisher = publisher.keep(keep.map(Keep::Last)).for_all(for_all).lossy(lossy);
     publisher.publish(draft).await?;
+    if ack.is_some() {
+        publisher.confirm(Durability::Synced).await?;
+        return Ok(Json(json!({ "topic": topic })).into_response());
+    }
     publisher.confirm(Durability::Written).await?;
-    Ok(StatusCode::ACCEPTED)
+    Ok(StatusCode::ACCEPTED.into_response())
 }

@@ -11,6 +11,7 @@
 //! | `summaries` | each summary function in force on its path |
 //! | `events` | each recent event about a member |
 //! | `message_history`, `lag` | the agent's history, and each subscription that is behind in it |
+//! | `journals`, `journal_readers` | each journal, and each of its named readers |
 //! | `kv`, `locks`, `ordered` | see `fleet_tables` |
 //!
 //! Rows of the live table have no schema, but SQL tables have one: the columns are all attributes
@@ -18,6 +19,7 @@
 //! attribute has a column of its own for it: see `engine`.
 
 pub(super) mod items;
+mod journals;
 mod lag;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -77,6 +79,8 @@ pub(super) enum Source {
     Events,
     MessageHistory,
     Lag,
+    Journals,
+    JournalReaders,
     FleetTable(FleetTable),
 }
 
@@ -344,6 +348,22 @@ impl Live {
                 let rows = history.readers.into_iter().map(lag::reader_row).collect();
                 Ok(Found { rows, ..Found::default() })
             }
+            Source::Journals => {
+                let all =
+                    self.wait(self.agent.list_journals()).map_err(|error| error.to_string())?;
+                Ok(Found {
+                    rows: all.into_iter().map(journals::journal_row).collect(),
+                    ..Found::default()
+                })
+            }
+            Source::JournalReaders => {
+                let all =
+                    self.wait(self.agent.list_journals()).map_err(|error| error.to_string())?;
+                Ok(Found {
+                    rows: all.into_iter().flat_map(journals::reader_rows).collect(),
+                    ..Found::default()
+                })
+            }
             Source::Summaries => {
                 let rows = self.wait(summaries(&self.agent)).map_err(|error| error.to_string())?;
                 Ok(Found { rows, ..Found::default() })
@@ -454,6 +474,8 @@ impl Known {
             }),
             shape("message_history", Source::MessageHistory, lag::history_columns()),
             shape("lag", Source::Lag, lag::reader_columns()),
+            shape("journals", Source::Journals, journals::journal_columns()),
+            shape("journal_readers", Source::JournalReaders, journals::reader_columns()),
             shape("summaries", Source::Summaries, {
                 let mut columns = texts(&["zone", "name", "since", "sql"]);
                 columns.push(("steps_per_row".into(), Holds::Int));

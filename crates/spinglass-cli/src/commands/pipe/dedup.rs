@@ -134,8 +134,16 @@ mod tests {
     fn message(from: &str, first: u64) -> Delivery {
         let (topic, from) = ("news".into(), from.into());
         let (for_all, bytes, headers) = (false, 0, Map::new());
-        let what =
-            DeliveryKind::Message { topic, from, first, for_all, time: None, bytes, headers };
+        let what = DeliveryKind::Message {
+            offset: None,
+            topic,
+            from,
+            first,
+            for_all,
+            time: None,
+            bytes,
+            headers,
+        };
         Delivery { what, incarnation: 1, payload: Bytes::new() }
     }
 
@@ -162,6 +170,7 @@ mod tests {
         let gap = |for_all| {
             let (topic, from) = ("news".into(), "a".into());
             let what = DeliveryKind::Gap {
+                offset: None,
                 topic,
                 from,
                 first: 5,
@@ -183,6 +192,7 @@ mod tests {
         let (mut dedup, mut agent) = (Dedup::default(), Positions::default());
         let (topic, from) = ("t/#".into(), "a".into());
         let what = DeliveryKind::Gap {
+            offset: None,
             topic,
             from,
             first: 0,

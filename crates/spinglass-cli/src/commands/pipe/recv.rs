@@ -10,8 +10,9 @@ use spinglass::rpc::CAPACITY_DEFAULT;
 use spinglass::{Filter, Rating};
 
 use super::feed::Feed;
+use super::replay::{Outcome, Replay};
 use super::subject::hint_if_nats_subject;
-use super::{ordered, separator};
+use super::{NEEDS_AGENT, ordered, separator};
 use crate::commands::requests::{Work, print_job};
 use crate::error::Code;
 use crate::help::heading;
@@ -19,6 +20,7 @@ use crate::join::Join;
 use crate::output::{Format, Verdict, unwritten};
 use crate::socket::client::Client;
 use crate::socket::delivery::Form;
+use crate::socket::journal::Reading;
 use crate::socket::progress::{Reporting, WRITE_BYTES};
 use crate::socket::requests::Offer;
 use crate::socket::subscription::SubscribeOptions;
@@ -35,6 +37,7 @@ Examples:
   spinglass recv 'grid/+/hz' 'alarms/#'     what matches: + is any one level, # all the rest
   spinglass recv --buffered prices          first the last messages, if they are kept
   spinglass recv --since 5m logs            first those of the last five minutes
+  spinglass recv --durable ledger 'sales/#'        continues where it stopped, on any machine
   spinglass recv --where 'price > 10' trades       by headers (`send --header price=12.5`)
   spinglass recv --ordered trades           the same lines in the same order on every machine
   spinglass recv --latest = settings | slow        of lines `name=value` the newest of each
@@ -59,10 +62,20 @@ pub(crate) struct Recv {
     /// Start with the messages that are retained (`send --keep`) or still buffered for repair
     #[arg(long, help_heading = heading::SELECTION)]
     buffered: bool,
-    /// Start with the messages of this last period, as far as running senders' histories hold them
+    /// Start with the messages of this last period: from the level's journal, or else as far as
+    /// running senders' histories hold them
     #[arg(long, value_name = "TIME", value_parser = time, help_heading = heading::SELECTION)]
     #[arg(conflicts_with_all = ["ordered", "queue"])]
     since: Option<Duration>,
+    /// Read the level's journal under this name, from the first message that was not printed under
+    /// it; a new name begins with the oldest, or as --since or --from say
+    #[arg(long, value_name = "NAME", help_heading = heading::SELECTION)]
+    #[arg(conflicts_with_all = ["ordered", "queue", "buffered", "max_age", "only", "latest", "rating"])]
+    durable: Option<String>,
+    /// Read the level's journal from this offset
+    #[arg(long, value_name = "OFFSET", help_heading = heading::SELECTION)]
+    #[arg(conflicts_with_all = ["ordered", "queue", "buffered", "max_age", "since", "latest", "rating"])]
+    from: Option<u64>,
     /// Report a gap in place of messages that an outage has delayed by more than this
     #[arg(long, value_name = "TIME", value_parser = time, help_heading = heading::SELECTION)]
     #[arg(conflicts_with_all = ["ordered", "queue"])]
@@ -102,6 +115,33 @@ pub(crate) struct Recv {
 impl Recv {
     pub(crate) const fn is_worker(&self) -> bool {
         self.queue.is_some()
+    }
+
+    /// The request for a journal, if the options ask for one or allow it.
+    fn reading(&self) -> Result<Option<Reading>> {
+        let is_required = self.durable.is_some() || self.from.is_some();
+        let filter = match self.topics.as_slice() {
+            [filter] if !self.join.configures_member() => filter.clone(),
+            [_] if is_required => bail!(Code::Invalid.with(NEEDS_AGENT)),
+            _ if is_required => bail!(
+                Code::Invalid.with("a journal is read by one topic or pattern, such as 'sales/#'")
+            ),
+            _ => return Ok(None),
+        };
+        let thins_out =
+            self.max_age.is_some() || self.latest.is_some() || self.rating != Rating::default();
+        if !is_required && (self.since.is_none() || self.buffered || thins_out) {
+            return Ok(None);
+        }
+        let (durable, only) = (self.durable.clone(), self.only.clone());
+        Ok(Some(Reading {
+            filter,
+            durable,
+            from: self.from,
+            since: self.since,
+            only,
+            printed: None,
+        }))
     }
 
     /// Runs `recv --queue`: joins a queue group as a worker, and prints the messages assigned to
@@ -147,6 +187,13 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
     if options.is_worker() {
         return options.work(form, format).await;
     }
+    let mut left = options.count.unwrap_or(u64::MAX);
+    if let Some(reading) = options.reading()? {
+        let replay = Replay { reading, left, form, format, client: &options.client };
+        if replay.run().await? == Outcome::Printed {
+            return Ok(Verdict::Good);
+        }
+    }
     let choice = SubscribeOptions {
         topics: options.topics.clone(),
         buffered: options.buffered,
@@ -160,7 +207,6 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
         positions: None,
     };
     let mut feed = Feed::begin(choice, &options.join, &options.client).await?;
-    let mut left = options.count.unwrap_or(u64::MAX);
     while left > 0 {
         let batch = feed.next().await?;
         let out = Reporting { out: io::stdout().lock(), report: || feed.report_progress() };

@@ -5,9 +5,9 @@ use std::ffi::OsString;
 use std::ops::Range;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use bytes::Bytes;
-use clap::Args;
+use clap::{Args, ValueEnum};
 use serde::Serialize;
 use spinglass::{Draft, Keep, Pattern, Row, Value};
 use tokio::time::{Instant, sleep, sleep_until};
@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use super::feed::OVERLAP;
 use super::input::Input;
 use super::subject::hint_if_nats_subject;
-use super::{jobs, ordered, separator};
+use super::{NEEDS_AGENT, jobs, ordered, quorum, separator};
 use crate::error::Code;
 use crate::help::heading;
 use crate::join::{Join, check_region_conflict, meet};
@@ -37,6 +37,8 @@ Examples:
   spinglass send --keep 1 --whole prices < prices.json     later subscribers get it, too
   spinglass send --keep-latest = settings < file           the last `name=` of each name is kept
   spinglass send --for-all readings < alarms               also to those with `recv --rating 0.1`
+  spinglass send --ack quorum sales/new < file             synced on two of three machines
+  spinglass send --ack quorum --id receipt-17 sales/new 9.90     a repeat enters the journal once
   spinglass send --ordered trades < trades                 one order for all, also among senders
   spinglass send --header symbol=IBM --header price=12.5 trades < trade
   spinglass send --group-key g.key --bind 10.0.0.5:7710 --seeds 10.0.0.9:7710 logs < lines
@@ -55,6 +57,14 @@ pub(crate) struct Send {
     /// Deliver to every subscriber, even those that sample the topic with `recv --rating`
     #[arg(long, help_heading = heading::DELIVERY)]
     for_all: bool,
+    /// Exit with 0 only once the messages are this safe; quorum creates the level's journal
+    #[arg(long, value_name = "SAFETY", value_enum, help_heading = heading::DELIVERY)]
+    #[arg(conflicts_with_all = ["ordered", "lossy"])]
+    ack: Option<Safety>,
+    /// With --ack quorum, let the journal leave out a repeat of this id; further lines get ID#2, ID#3
+    /// and so on
+    #[arg(long, requires = "ack", value_parser = quorum::id, help_heading = heading::DELIVERY)]
+    id: Option<String>,
     /// Never wait for slow subscribers or the disk; they get gaps once the history is full
     #[arg(long, conflicts_with = "ordered", help_heading = heading::DELIVERY)]
     lossy: bool,
@@ -92,6 +102,15 @@ pub(crate) struct Send {
     client: Client,
     #[command(flatten)]
     join: Join,
+}
+
+/// How safe messages must be before `send` succeeds.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
+enum Safety {
+    /// Synced to the disk of this machine's agent
+    Disk,
+    /// Synced at a majority of the journal's holders
+    Quorum,
 }
 
 /// The output of `send --json`: how many messages and bytes were sent, and how many members were
@@ -135,6 +154,7 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
         !Pattern::has_wildcards(&options.topic),
         Code::Invalid.with(format!("{:?} is a pattern: send to a topic", options.topic))
     );
+    options.check_ack()?;
     hint_if_nats_subject(&options.topic);
     let input = match &options.message {
         Some(message) => Input::single(message.clone().into_encoded_bytes().into()),
@@ -145,6 +165,10 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
     }
     let headers = options.headers()?;
     let publication = options.publication(&headers);
+    if options.ack == Some(Safety::Quorum) {
+        return quorum::send(publication, options.id.as_deref(), input, &options.client, format)
+            .await;
+    }
     let mut sending = Sending {
         options,
         format,
@@ -177,6 +201,7 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
                 sleep(RECONNECT_INTERVAL).await;
                 End::AgentChanged
             }
+            Connected::NoAgent if options.ack.is_some() => bail!(Code::NoAgent.with(NEEDS_AGENT)),
             Connected::NoAgent => sending.via_own_member(&headers, seeks_agent).await?,
         };
         if end == End::InputEnded {
@@ -195,6 +220,19 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
 }
 
 impl Send {
+    fn check_ack(&self) -> Result<()> {
+        let is_special = self.for_all || self.wait || self.keep > 0 || self.keep_latest.is_some();
+        let refusal = match self.ack {
+            Some(_) if self.join.configures_member() => NEEDS_AGENT,
+            Some(Safety::Disk) if self.id.is_some() => "--id needs --ack quorum",
+            Some(Safety::Quorum) if is_special => {
+                "--ack quorum does not go with --for-all, --wait, --keep or --keep-latest"
+            }
+            _ => return Ok(()),
+        };
+        bail!(Code::Invalid.with(refusal))
+    }
+
     /// The headers that each message gets.
     fn headers(&self) -> Result<Row> {
         let with =
@@ -213,6 +251,7 @@ impl Send {
             .with_confirmations()
             .with_outcomes(self.wait)
             .with_lossy(self.lossy)
+            .with_disk(self.ack == Some(Safety::Disk))
     }
 }
 

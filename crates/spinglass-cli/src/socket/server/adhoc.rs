@@ -116,6 +116,7 @@ fn delivery(event: Event) -> Delivery {
             headers
                 .extend(bridged.map(|sender| ("fleet_origin".into(), sender.to_string().into())));
             let what = DeliveryKind::Message {
+                offset: None,
                 topic,
                 from,
                 first: sequence.into(),
@@ -130,6 +131,7 @@ fn delivery(event: Event) -> Delivery {
             let (first, packets) = (packets.start.into(), packets.len() as u64);
             Delivery {
                 what: DeliveryKind::Gap {
+                    offset: None,
                     topic,
                     from,
                     first,

@@ -5,6 +5,7 @@ pub(crate) mod adhoc;
 mod directives;
 mod guard;
 mod items;
+mod journal;
 mod lock;
 mod object;
 mod ordered;
@@ -36,6 +37,7 @@ use self::proxy_alarm::ProxyAlarm;
 use self::store::Session;
 use self::streams::{Stream, Streams, reply};
 use super::endpoint::LINE_BYTES_MAX;
+use super::journal::JournalRequest;
 use super::protocol::UNKNOWN_REQUEST;
 use super::protocol::{Answer, Request};
 use crate::daemon::events::EventSource;
@@ -218,7 +220,8 @@ async fn serve(
             return After::Nothing;
         }
         let request = serde_json::from_str::<Request>(&line);
-        if let Ok(Request::Publish(_)) = request {
+        if let Ok(Request::Publish(_) | Request::Journal(JournalRequest::Publish { .. })) = request
+        {
             synchronize(node).await;
         }
         if let Ok(
@@ -236,6 +239,7 @@ async fn serve(
         }
         if let Ok(
             request @ (Request::Lock(_)
+            | Request::Journal(_)
             | Request::Call(_)
             | Request::Serve(_)
             | Request::Jobs { .. }
@@ -394,6 +398,7 @@ async fn answer(
         Request::Subscribe(_)
         | Request::SubscribeFrom(_)
         | Request::Publish(_)
+        | Request::Journal(_)
         | Request::Lock(_)
         | Request::Call(_)
         | Request::Serve(_)

@@ -22,7 +22,7 @@ use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::timeout;
 
 use super::streams::{Streams, reply};
-use super::{items, lock, ordered, requests};
+use super::{items, journal, lock, ordered, requests};
 use crate::socket::protocol::{
     Answer, KeyValue, Request, StoreRequest, StoreStatus, SurvivorsInfo, WatchRequest,
 };
@@ -126,6 +126,7 @@ impl Session {
             Request::Jobs { topic, waits } => {
                 requests::count_jobs(&agent, &topic, waits, client).await
             }
+            Request::Journal(request) => journal::serve(&agent, request, client).await,
             Request::Lock(options) => lock::serve(&agent, &options, client).await,
             Request::Read { ordered: topic } => ordered::send_events(&agent, &topic, client).await,
             Request::Write { ordered: topic } => ordered::publish(&agent, &topic, client).await,

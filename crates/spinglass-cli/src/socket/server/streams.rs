@@ -76,6 +76,9 @@ pub(crate) struct Publication {
     /// Whether subscribers get gaps where the agent would have to wait for them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     lossy: bool,
+    /// Whether an agent without a history on disk must refuse the stream.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    needs_disk: bool,
 }
 
 /// Selects which of a topic's messages are retained for later subscribers.
@@ -111,6 +114,7 @@ impl Publication {
             confirms: false,
             waits: false,
             lossy: false,
+            needs_disk: false,
         }
     }
 
@@ -128,15 +132,26 @@ impl Publication {
         Self { lossy, ..self }
     }
 
+    pub(crate) fn with_disk(self, needs_disk: bool) -> Self {
+        Self { needs_disk, ..self }
+    }
+
+    /// The headers of each message.
+    pub(super) fn headers(&self) -> Result<Row> {
+        let Some(encoded) = &self.headers else { return Ok(Row::empty()) };
+        let headers =
+            Row::decode(&mut encoded.bytes()?.as_slice()).ok().context("invalid headers")?;
+        Draft { headers: headers.clone(), payload: Bytes::new() }.check()?;
+        Ok(headers)
+    }
+
     /// Validates the headers and creates a publisher for the topic. Returns the publisher and the
     /// headers to attach to each message.
     fn begin(&self, agent: &Agent) -> Result<(Publisher, Row)> {
-        let mut headers = Row::empty();
-        if let Some(encoded) = &self.headers {
-            let bytes = encoded.bytes()?;
-            headers = Row::decode(&mut bytes.as_slice()).ok().context("invalid headers")?;
+        let headers = self.headers()?;
+        if self.needs_disk {
+            agent.check_durable()?;
         }
-        Draft { headers: headers.clone(), payload: Bytes::new() }.check()?;
         let publisher = agent.publisher(&Caller::owner(), &self.topic)?.lossy(self.lossy);
         Ok((publisher.keep(self.keep.map(Keep::from)).for_all(self.for_all), headers))
     }
