@@ -7,8 +7,8 @@ use pyo3::{PyErr, PyTypeInfo};
 use spinglass::items::ItemError;
 use spinglass::rpc::RpcError;
 use spinglass::{
-    AskError, OrderedError, PublishError, ServiceError, SetError, StartError, StoreError,
-    TableError,
+    AskError, JournalError, OrderedError, PublishError, ServiceError, SetError, StartError,
+    StoreError, TableError,
 };
 
 pub(crate) use self::classes::*;
@@ -128,6 +128,18 @@ classify! {
         StoreError::Full => LimitExceeded,
         StoreError::Group(OrderedError::Denied { .. } | OrderedError::Forbidden { .. }) => Denied,
         StoreError::Group(OrderedError::Closed) => Closed,
+        _ => Error,
+    }
+    JournalError {
+        JournalError::Invalid(_) | JournalError::NotFound(_) | JournalError::NoCursor(_) => InvalidArgument,
+        JournalError::Denied(_) => Denied,
+        JournalError::TakenOver(_) | JournalError::Conflict(_) => Conflict,
+        JournalError::Full(_) => LimitExceeded,
+        JournalError::Closed => Closed,
+        _ => Error,
+    }
+    spinglass::SyncError {
+        spinglass::SyncError::Closed => Closed,
         _ => Error,
     }
     ServiceError {

@@ -12,6 +12,7 @@
 mod call;
 mod error;
 mod items;
+mod journal;
 mod lock;
 mod node;
 mod open;
@@ -31,6 +32,7 @@ mod _native {
     use crate::{
         call::Call,
         items::Items,
+        journal::JournalSubscription,
         lock::Lock,
         node::Node,
         open::open,

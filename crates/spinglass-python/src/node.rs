@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 
 use pyo3::prelude::*;
 use spinglass::{Member, StoreOptions, WaitError, ZonePath};
@@ -10,9 +9,10 @@ use spinglass::{Member, StoreOptions, WaitError, ZonePath};
 use crate::call::Call;
 use crate::error::{Failure, Result, Timeout};
 use crate::items::Items;
+use crate::journal::status_fields;
 use crate::runtime::{Runtime, Tied};
 use crate::services::Services;
-use crate::store::Store;
+use crate::store::{LazyStore, Store};
 use crate::topic::Topic;
 use crate::value::{Field, Fields, Seconds};
 
@@ -28,11 +28,8 @@ pub(crate) struct Node {
     node: Tied<Arc<spinglass::Node>>,
     #[pyo3(get)]
     id: String,
-    store_options: StoreOptions,
+    store: Arc<LazyStore>,
     is_server: bool,
-    /// Whether the node's store has been started. A node that is not a store server starts it on
-    /// first use.
-    uses_store: AtomicBool,
 }
 
 impl Node {
@@ -42,19 +39,12 @@ impl Node {
         store_options: StoreOptions,
         is_server: bool,
     ) -> Self {
+        let (id, store) = (node.id().to_string(), Arc::new(LazyStore::new(store_options)));
         if is_server {
-            start_store(&node, store_options);
+            store.start(&node);
         }
-        let (id, uses_store) = (node.id().to_string(), AtomicBool::new(is_server));
-        Self { node: runtime.tie(Arc::new(node)), id, store_options, is_server, uses_store }
+        Self { node: runtime.tie(Arc::new(node)), id, store, is_server }
     }
-}
-
-/// Starts the node's store with these options, so that later calls of `node.store()` return that
-/// store.
-fn start_store(node: &spinglass::Node, options: StoreOptions) {
-    let _started = spinglass::Store::with_options(node, options);
-    drop(node.store());
 }
 
 #[pymethods]
@@ -69,7 +59,7 @@ impl Node {
     }
 
     fn topic(&self, name: &str) -> Result<Topic> {
-        self.node.with(|node| Topic::new(&self.node.runtime, node, name))?
+        self.node.with(|node| Topic::new(&self.node.runtime, node, &self.store, name))?
     }
 
     fn items(&self) -> Result<Items> {
@@ -81,12 +71,29 @@ impl Node {
     }
 
     fn store(&self) -> Result<Store> {
-        self.node.with(|node| {
-            if !self.uses_store.swap(true, Ordering::Relaxed) {
-                start_store(node, self.store_options);
-            }
-            Store(self.node.runtime.tie(node.store()))
-        })
+        self.node.with(|node| Store(self.node.runtime.tie(self.store.start(node))))
+    }
+
+    fn journals(&self) -> Result<Call> {
+        let journals = self.node.with(|node| self.store.journals(node))?;
+        Ok(self.node.runtime.call(async move {
+            Ok(journals.list().await?.into_iter().map(status_fields).collect::<Vec<_>>())
+        }))
+    }
+
+    fn set_journal_limits(
+        &self,
+        level: String,
+        bytes: Option<u64>,
+        age: Option<Seconds>,
+    ) -> Result<Call> {
+        if level.contains('/') {
+            return Err(Failure::invalid(format!("{level:?} is a topic: name its first level")));
+        }
+        let journals = self.node.with(|node| self.store.journals(node))?;
+        Ok(self.node.runtime.call(async move {
+            Ok(journals.open(&level).await?.set_limits(bytes, age.map(|it| it.0)).await?)
+        }))
     }
 
     fn members(&self) -> Result<Call> {
@@ -131,7 +138,7 @@ impl Node {
     /// afterwards.
     fn leave(&self, timeout: Seconds) -> Result<Call> {
         let node = self.node.with(|node| Arc::clone(node))?;
-        let (uses_store, is_server) = (self.uses_store.load(Ordering::Relaxed), self.is_server);
+        let (uses_store, is_server) = (self.store.is_started(), self.is_server);
         self.node.runtime.closed.set();
         Ok(Call::new(&self.node.runtime, async move {
             if is_server {

@@ -1,6 +1,7 @@
 //! The fleet's key-value store.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -41,6 +42,34 @@ impl Source for Watch {
                 _ => continue,
             });
         }
+    }
+}
+
+/// Starts a node's store with the program's options, at its first use.
+pub(crate) struct LazyStore {
+    options: spinglass::StoreOptions,
+    is_started: AtomicBool,
+}
+
+impl LazyStore {
+    pub(crate) const fn new(options: spinglass::StoreOptions) -> Self {
+        Self { options, is_started: AtomicBool::new(false) }
+    }
+
+    pub(crate) fn is_started(&self) -> bool {
+        self.is_started.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn start(&self, node: &spinglass::Node) -> spinglass::Store {
+        let is_first = !self.is_started.swap(true, Ordering::Relaxed);
+        // The node adopts this store only while a handle to it exists.
+        let _started = is_first.then(|| spinglass::Store::with_options(node, self.options));
+        node.store()
+    }
+
+    pub(crate) fn journals(&self, node: &spinglass::Node) -> spinglass::Journals {
+        self.start(node);
+        node.journals()
     }
 }
 

@@ -3,12 +3,17 @@
 use std::sync::{Arc, Weak};
 
 use pyo3::prelude::*;
-use spinglass::{Groups, Keep, Node, Pattern, Rating, TopicHandle, Wanted};
+use spinglass::internal::has_durable_history;
+use spinglass::{
+    Durability, Groups, JournalStart, Journals, Keep, Node, Pattern, Rating, TopicHandle, Wanted,
+};
 
 use crate::call::Call;
 use crate::error::{Denied, Failure, Result};
+use crate::journal::JournalSubscription;
 use crate::rpc::{Worker, replies_fields, reply_fields};
 use crate::runtime::{Runtime, Tied};
+use crate::store::LazyStore;
 use crate::subscription::Subscription;
 use crate::value::{Content, Seconds, filter};
 
@@ -21,17 +26,39 @@ enum Target {
 pub(crate) struct Topic {
     target: Tied<Target>,
     node: Weak<Node>,
+    store: Arc<LazyStore>,
 }
 
 impl Topic {
-    pub(crate) fn new(runtime: &Arc<Runtime>, node: &Arc<Node>, name: &str) -> Result<Self> {
+    pub(crate) fn new(
+        runtime: &Arc<Runtime>,
+        node: &Arc<Node>,
+        store: &Arc<LazyStore>,
+        name: &str,
+    ) -> Result<Self> {
         let target = if Pattern::has_wildcards(name) {
             let invalid = |error| Failure::invalid(format!("invalid pattern {name:?}: {error}"));
             Target::Pattern(node.groups(name).map_err(invalid)?)
         } else {
             Target::Single(node.topic(name))
         };
-        Ok(Self { target: runtime.tie(target), node: Arc::downgrade(node) })
+        Ok(Self {
+            target: runtime.tie(target),
+            node: Arc::downgrade(node),
+            store: Arc::clone(store),
+        })
+    }
+
+    /// The node's journals, and this topic's name or pattern.
+    fn journals(&self) -> Result<(Journals, String)> {
+        self.target.with(|target| {
+            let name = match target {
+                Target::Single(topic) => topic.name(),
+                Target::Pattern(topics) => topics.pattern().as_str(),
+            };
+            let node = self.node.upgrade().ok_or(spinglass::Closed)?;
+            Ok((self.store.journals(&node), name.into()))
+        })?
     }
 
     fn single(&self) -> Result<TopicHandle> {
@@ -50,6 +77,59 @@ impl Topic {
     fn publish(&self, content: Content, for_all: bool) -> Result<Call> {
         let topic = if for_all { self.single()?.for_all() } else { self.single()? };
         Ok(self.target.runtime.call(async move { Ok(topic.publish(content.0).await?) }))
+    }
+
+    fn publish_to_disk(&self, content: Content, for_all: bool) -> Result<Call> {
+        let topic = if for_all { self.single()?.for_all() } else { self.single()? };
+        if !self.node.upgrade().is_some_and(|node| has_durable_history(&node)) {
+            return Err(Failure::invalid(
+                "this node keeps no messages on disk: open it with `state`",
+            ));
+        }
+        Ok(self.target.runtime.call(async move {
+            topic.publish(content.0).await?;
+            Ok(topic.confirm(Durability::Synced).await?)
+        }))
+    }
+
+    fn publish_to_quorum(&self, content: Content, id: Option<String>) -> Result<Call> {
+        self.single()?;
+        let (journals, topic) = self.journals()?;
+        Ok(self.target.runtime.call(async move {
+            let journal = journals.open_cached(&topic).await?;
+            let receipt = match id {
+                Some(id) => journal.publish_with_id(&topic, &id, content.0).await?.await?,
+                None => journal.publish(&topic, content.0).await?.await?,
+            };
+            Ok((receipt.offset, receipt.is_repeat))
+        }))
+    }
+
+    fn read_journal(
+        &self,
+        name: Option<String>,
+        offset: Option<u64>,
+        since: Option<Seconds>,
+    ) -> Result<Call> {
+        let ((journals, filter), runtime) = (self.journals()?, Arc::clone(&self.target.runtime));
+        let start = match (offset, since) {
+            (Some(offset), _) => JournalStart::Offset(offset),
+            (None, Some(age)) => JournalStart::Since(age.0),
+            (None, None) => JournalStart::Oldest,
+        };
+        Ok(self.target.runtime.call(async move {
+            let reader = match name {
+                Some(name) => {
+                    journals.open(&filter).await?.read_durable(&name, &filter, start).await?
+                }
+                None => {
+                    let missing =
+                        || Failure::invalid(format!("the level of {filter:?} has no journal"));
+                    journals.find(&filter).await?.ok_or_else(missing)?.read(&filter, start).await?
+                }
+            };
+            Ok(JournalSubscription::new(&runtime, reader, filter))
+        }))
     }
 
     fn request(&self, content: Content, timeout: Option<Seconds>, retry: bool) -> Result<Call> {

@@ -1,21 +1,19 @@
 """Fixtures and options."""
 
-import os
-import shutil
 import signal
-import subprocess
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 import spinglass.sync as spinglass
-from network import Machine, two_machines
+from network import Machine, require_namespaces, two_machines
 from support import isolated
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--exits", type=int, default=24, help="processes that exit in full traffic")
+    parser.addoption("--selling", type=float, default=20, help="seconds of faults for the shops")
 
 
 @pytest.fixture(scope="module")
@@ -32,9 +30,7 @@ def peer(node: spinglass.Node) -> Iterator[spinglass.Node]:
 
 @pytest.fixture
 def machines(tmp_path: Path) -> Iterator[tuple[Machine, Machine]]:
-    if not shutil.which("ip") or subprocess.run(["unshare", "--net", "true"]).returncode:
-        give_up = pytest.fail if os.environ.get("TESTS_REQUIRE_ALL") == "1" else pytest.skip
-        give_up("needs root and iproute2")
+    require_namespaces()
     with two_machines(tmp_path) as machines:
         yield machines
 

@@ -1,11 +1,16 @@
 """Two network namespaces joined by a link with an MTU of 1,500, and connected to nothing else."""
 
+import os
 import secrets
+import shutil
+import subprocess
 import sys
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
+
+import pytest
 
 from support import Namespace, Process, connect, process
 
@@ -23,6 +28,12 @@ class Machine:
 
     def python(self, *arguments: object) -> AbstractContextManager[Process]:
         return self.run(sys.executable, "-u", *arguments)
+
+
+def require_namespaces() -> None:
+    if not shutil.which("ip") or subprocess.run(["unshare", "--net", "true"]).returncode:
+        give_up = pytest.fail if os.environ.get("TESTS_REQUIRE_ALL") == "1" else pytest.skip
+        give_up("needs root and iproute2")
 
 
 @contextmanager

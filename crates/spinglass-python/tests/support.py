@@ -10,10 +10,10 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "tests/testbed"))
-from fixtures import Namespace, connect
+from fixtures import Agent, Namespace, connect, run
 from waiting import HANG_LIMIT, Daemon, wait
 
-__all__ = ["HANG_LIMIT", "Namespace", "connect", "wait"]
+__all__ = ["HANG_LIMIT", "Agent", "Namespace", "connect", "run", "wait"]
 
 PACKAGE = Path(__file__).resolve().parent.parent
 SCRIPTS = PACKAGE / "tests/scripts"

@@ -34,6 +34,8 @@ from ._records import (
     Item,
     ItemEvent,
     JobCounts,
+    Journal,
+    JournalReader,
     Lagged,
     Loss,
     Member,
@@ -41,6 +43,7 @@ from ._records import (
     MemberUp,
     Message,
     Quarantined,
+    Receipt,
     Replies,
     Reply,
     Responder,
@@ -55,6 +58,7 @@ open = _node.NodeFactory(Async()).open
 Node = _node.Node[Async]
 Topic = _topic.Topic[Async]
 Subscription = _subscription.Subscription[Async]
+JournalSubscription = _subscription.JournalSubscription[Async]
 Items = _items.Items[Async]
 Store = _store.Store[Async]
 Lock = _store.Lock[Async]
@@ -87,6 +91,9 @@ __all__ = [
     "Items",
     "Job",
     "JobCounts",
+    "Journal",
+    "JournalReader",
+    "JournalSubscription",
     "Lagged",
     "LimitExceeded",
     "Lock",
@@ -101,6 +108,7 @@ __all__ = [
     "NotJoined",
     "Offer",
     "Quarantined",
+    "Receipt",
     "Replies",
     "Reply",
     "RequestFailed",

@@ -16,7 +16,7 @@ from ._handle import Context, Handle, M, Resource, opener, operation
 from ._items import Items
 from ._modes import Blocking, Mode
 from ._payload import Values
-from ._records import Alarm, Member, Results
+from ._records import Alarm, Journal, JournalReader, Member, Results
 from ._services import Services
 from ._store import Store
 from ._topic import Topic, warn_if_nats_subject
@@ -82,6 +82,27 @@ class Node(Resource[M]):
     async def members(self) -> list[Member]:
         """Return the known members, including this node."""
         return [Member(*member) for member in await self._wait(self._native.members())]
+
+    @operation
+    async def journals(self, *, timeout: float | None = None) -> list[Journal]:
+        """Return the condition of the fleet's journals."""
+        return [
+            Journal(*fields[:7], [JournalReader(*reader) for reader in fields[7]])
+            for fields in await self._wait(self._native.journals(), timeout)
+        ]
+
+    @operation
+    async def set_journal_limits(
+        self,
+        level: str,
+        *,
+        max_bytes: int | None = None,
+        max_age: float | None = None,
+        timeout: float | None = None,
+    ) -> None:
+        """Set a journal's size, or its messages' age in seconds. Creates it if there is none."""
+        size = None if max_bytes is None else max(max_bytes, 0)
+        await self._wait(self._native.set_journal_limits(level, size, max_age), timeout)
 
     @operation
     async def wait_for_members(self, count: int, *, timeout: float | None = None) -> None:

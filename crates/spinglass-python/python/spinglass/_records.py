@@ -26,7 +26,7 @@ class Message(Decodable):
 
     `missed` counts the messages lost, from any sender, since the subscription's previous message.
     A `Loss` of unknown size counts as its packets. `time` is when it was published, in seconds
-    since 1970 by its sender's clock.
+    since 1970 by its sender's clock. `offset` is its place in a journal, if it is read from one.
     """
 
     payload: bytes
@@ -35,6 +35,7 @@ class Message(Decodable):
     sender: str
     missed: int
     time: float | None = field(default=None, compare=False)
+    offset: int | None = None
 
 
 @dataclass
@@ -48,10 +49,46 @@ class Gap:
 
 @dataclass
 class Loss(Gap):
-    """A gap, with its number of messages and its sender's name where those are known."""
+    """A gap, with its number of messages and its sender's name where those are known.
+
+    In a journal, `offset` is the last that it stands for, and `sender` may be empty.
+    """
 
     messages: int | None
     sender_name: str | None
+    offset: int | None = None
+
+
+@dataclass
+class Receipt:
+    """A message's place in its journal. If `repeat` is set, the journal already had its id."""
+
+    offset: int
+    repeat: bool
+
+
+@dataclass
+class JournalReader:
+    """A named reader of a journal. `lag` counts the offsets that it has not acknowledged."""
+
+    name: str
+    topics: str
+    next_offset: int
+    lag: int
+
+
+@dataclass
+class Journal:
+    """The condition of a journal. If no leader has answered, its numbers are 0."""
+
+    level: str
+    available: bool
+    holders: list[str]
+    first_offset: int
+    next_offset: int
+    bytes: int
+    age: float
+    readers: list[JournalReader]
 
 
 @dataclass

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import re
 import warnings
-from typing import Any
+from typing import Any, Literal
 
 from . import _native
 from ._errors import InvalidArgument
 from ._handle import Context, Handle, M, opener, operation
 from ._payload import Data, Values, content
-from ._records import JobCounts, Replies, Reply, Responder
-from ._subscription import Subscription
+from ._records import JobCounts, Receipt, Replies, Reply, Responder
+from ._subscription import JournalSubscription, Subscription
 from ._worker import Worker
 
 
@@ -34,14 +34,31 @@ class Topic(Handle[M]):
         json: Any = ...,
         headers: Values | None = None,
         for_all: bool = False,
+        ack: Literal["disk", "quorum"] | None = None,
+        id: str | None = None,
         timeout: float | None = None,
-    ) -> None:
+    ) -> Receipt | None:
         """Queue a message of up to 16 MiB for all subscribers.
 
-        Waits while the send queue is full. After a timeout or a cancellation, nothing is sent.
-        With `for_all`, it also reaches all subscribers that take only a share.
+        Waits while the send queue is full. After a timeout or a cancellation, nothing is sent,
+        unless the call was already waiting for its `ack`.
+
+        Args:
+            for_all: Also reach all subscribers that take only a share.
+            ack: Wait until the message is synced: to this node's disk, or at a quorum of the
+                level's journal, which is created if there is none. The latter returns a `Receipt`.
+            id: With `ack="quorum"`, let the journal leave out a repeat of this id.
         """
-        await self._wait(self._native.publish(content(payload, json, headers), for_all), timeout)
+        message = content(payload, json, headers)
+        if ack == "quorum" and not for_all:
+            return Receipt(*await self._wait(self._native.publish_to_quorum(message, id), timeout))
+        if ack not in (None, "disk") or id is not None:
+            raise InvalidArgument(
+                'ack is "disk" or "quorum". The latter allows an id, and excludes for_all'
+            )
+        publish = self._native.publish if ack is None else self._native.publish_to_disk
+        await self._wait(publish(message, for_all), timeout)
+        return None
 
     @operation
     async def flush(self, *, timeout: float | None = None) -> None:
@@ -78,6 +95,7 @@ class Topic(Handle[M]):
         own: bool = True,
         since: float | None = None,
         max_age: float | None = None,
+        durable: str | None = None,
     ) -> Subscription[M]:
         """Subscribe to the messages published from now on.
 
@@ -89,9 +107,42 @@ class Topic(Handle[M]):
             since: Begin with the messages of this many last seconds, as far as the histories of
                 running senders hold them.
             max_age: Report a loss in place of messages that an outage has delayed by more seconds.
+            durable: Read the level's journal under this name, as `read_journal` does.
         """
+        if durable is not None:
+            if where is not None or share != 1.0 or replay or not own or max_age is not None:
+                raise InvalidArgument("durable goes with no other option than since")
+            return await self._read_journal(durable, None, since, auto_ack=True)
         native = self._native.subscribe(where, share, replay, own, since, max_age)
         return Subscription(self._context, native)
+
+    @opener
+    async def read_journal(
+        self,
+        *,
+        durable: str | None = None,
+        offset: int | None = None,
+        since: float | None = None,
+        auto_ack: bool = True,
+    ) -> JournalSubscription[M]:
+        """Read the level's journal, from its oldest message on. This waits for a quorum.
+
+        Args:
+            durable: A name under which any node continues after the last acknowledgement. It
+                creates the journal if there is none. `offset` and `since` apply only to a new name.
+            offset: Begin at this offset.
+            since: Begin with the messages of this many last seconds.
+            auto_ack: Let each read acknowledge the element before it. Otherwise call `ack`.
+        """
+        return await self._read_journal(durable, offset, since, auto_ack=auto_ack)
+
+    async def _read_journal(
+        self, durable: str | None, offset: int | None, since: float | None, *, auto_ack: bool
+    ) -> JournalSubscription[M]:
+        if offset is not None and (offset < 0 or since is not None):
+            raise InvalidArgument("give either an offset of 0 or more, or since")
+        native = await self._wait(self._native.read_journal(durable, offset, since))
+        return JournalSubscription(self._context, native, auto_ack=auto_ack)
 
     @operation
     async def request(

@@ -34,6 +34,8 @@ from ._records import (
     Item,
     ItemEvent,
     JobCounts,
+    Journal,
+    JournalReader,
     Lagged,
     Loss,
     Member,
@@ -41,6 +43,7 @@ from ._records import (
     MemberUp,
     Message,
     Quarantined,
+    Receipt,
     Replies,
     Reply,
     Responder,
@@ -55,6 +58,7 @@ open = _node.NodeFactory(Blocking()).open
 Node = _node.Node[Blocking]
 Topic = _topic.Topic[Blocking]
 Subscription = _subscription.Subscription[Blocking]
+JournalSubscription = _subscription.JournalSubscription[Blocking]
 Items = _items.Items[Blocking]
 Store = _store.Store[Blocking]
 Lock = _store.Lock[Blocking]
@@ -87,6 +91,9 @@ __all__ = [
     "Items",
     "Job",
     "JobCounts",
+    "Journal",
+    "JournalReader",
+    "JournalSubscription",
     "Lagged",
     "LimitExceeded",
     "Lock",
@@ -101,6 +108,7 @@ __all__ = [
     "NotJoined",
     "Offer",
     "Quarantined",
+    "Receipt",
     "Replies",
     "Reply",
     "RequestFailed",
