@@ -17,7 +17,7 @@ use crate::limits::NAME_BYTES_MAX;
 
 const KEYS: &str = "&journal/";
 const FORMAT: u8 = 1;
-const OFFSETS_PER_RECOVERY: u64 = 1_000_000_000_000;
+const LEAP: u64 = 1_000_000_000_000;
 /// A call that the store has not answered by then is made again.
 const STORE_PATIENCE: Duration = Duration::from_secs(5);
 
@@ -42,8 +42,8 @@ pub(crate) struct Descriptor {
     pub(crate) origin: u64,
     pub(crate) version: Version,
     pub(crate) created_ms: u64,
-    /// How often an operator has replaced its quorum.
-    pub(crate) recoveries: u64,
+    /// New offsets begin here or above, so that a recovery or a deletion lets none be used twice.
+    pub(crate) floor: Offset,
     pub(crate) leader: Id,
     /// Includes the leader. Without any, the record says that the journal was deleted: a key that
     /// is merely missing must never make a holder drop its copy.
@@ -76,9 +76,10 @@ impl Descriptor {
         Self { holders, version, ..self.clone() }
     }
 
-    /// A recovery may lose the last offsets, so later ones begin far above them.
-    pub(crate) const fn offset_floor(&self) -> Offset {
-        self.recoveries.saturating_mul(OFFSETS_PER_RECOVERY)
+    /// Raises the floor far above an offset, since it is unknown how many have followed that.
+    pub(crate) fn leaping_from(self, known: Offset) -> Self {
+        let floor = (known.max(self.floor) / LEAP + 1).saturating_mul(LEAP);
+        Self { floor, ..self }
     }
 
     /// The pattern of all topics of the level.

@@ -48,6 +48,7 @@ pub fn parse_all(bytes: &[u8]) {
     }
     let _ = client::parse_page(&bytes.to_vec().into(), &mut Vec::new());
     let _ = client::parse_export(bytes);
+    let _ = log::holes::scan(bytes, 0);
     let _ = descriptor::Descriptor::parse(bytes);
     let _ = wire::parse::<wire::Request>(&bytes.to_vec().into());
 }

@@ -207,7 +207,8 @@ impl Link {
             body: wire::encode(request, rest),
             answer_bytes_max: MESSAGE_BYTES_MAX + (2 << 20),
         };
-        let answer = self.shared().connections.call(&request).answer(patience).await;
+        // Any call may be repeated, and the first one after a restart finds a dead connection.
+        let answer = Arc::clone(&self.shared().connections).fetch(request, patience).await;
         if answer.is_err() {
             self.seek(to);
         }
@@ -265,7 +266,10 @@ impl Link {
 pub(crate) const fn priority_of(request: &Request) -> Priority {
     match request {
         Request::Profile
-        | Request::Copy { call: CopyCall::Append(_) | CopyCall::Fetch { .. }, .. }
+        | Request::Copy {
+            call: CopyCall::Append(_) | CopyCall::Fetch { .. } | CopyCall::Repair { .. },
+            ..
+        }
         | Request::Leader { call: LeaderCall::Read { .. } | LeaderCall::Import { .. }, .. } => {
             Priority::Normal
         }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::descriptor::{Descriptor, NoAnswer};
 use crate::entry::Offset;
 use crate::error::{JournalError, Malformed, put};
-use crate::log::{Append, Completeness, Lsn, Segment, Shape};
+use crate::log::{Append, Completeness, Hole, Lsn, Segment, Shape};
 use crate::state::Run;
 
 /// New variants go at the end. The comments name the answers.
@@ -23,6 +23,7 @@ pub(crate) enum Request {
     Found {
         topic: String,
         is_forced: bool,
+        is_import: bool,
     },
     /// Nothing. The store has a later descriptor.
     Reconcile,
@@ -49,6 +50,8 @@ pub(crate) enum CopyCall {
     Append(Append),
     /// Nothing, then the intact frames from there on.
     Fetch { segment: Segment, lsn: Lsn },
+    /// Nothing. The frames that follow replace damaged ones.
+    Repair { segment: Segment, lsn: Lsn },
     /// Nothing. The holder becomes the only one.
     Recover,
 }
@@ -76,6 +79,8 @@ pub(crate) enum LeaderCall {
     Import { after: Offset },
     /// Nothing. The caller is then no holder any more.
     Leave,
+    /// The epoch, and an offset that the leader has not given out. It takes no messages for a while.
+    Seal,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -130,6 +135,7 @@ pub(crate) struct Standing {
     pub(crate) descriptor: Descriptor,
     pub(crate) completeness: Completeness,
     pub(crate) shape: Shape,
+    pub(crate) holes: Vec<Hole>,
     /// Whether it leads, or reaches a member that does.
     pub(crate) has_leader: bool,
 }

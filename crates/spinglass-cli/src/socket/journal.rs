@@ -47,6 +47,8 @@ pub(crate) struct Reading {
     pub(crate) only: Option<String>,
     /// The last offset that the command has printed through an earlier connection.
     pub(crate) printed: Option<u64>,
+    /// The token of that connection's named reader.
+    pub(crate) token: u64,
 }
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -70,6 +72,8 @@ pub(crate) struct Opened {
     pub(crate) notice: Option<String>,
     /// The offset at which a reader begins.
     pub(crate) first_offset: u64,
+    /// Identifies a named reader.
+    pub(crate) token: u64,
 }
 
 /// The receipts for a publisher's next messages.

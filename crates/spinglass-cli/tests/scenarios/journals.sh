@@ -101,3 +101,20 @@ test_the_demo_loses_a_holder_and_no_message() {
     spinglass demo --journal --json >demo.log
     matches '"acknowledged":([1-9][0-9]*),"read":\1,"killed":"[abc]"' cat demo.log
 }
+
+test_a_replaced_reader_does_not_take_its_name_back() {
+    agent a --store-role server
+    agent b --seeds 127.0.0.1 --store-role client
+    spinglass send --ack quorum sales 1
+    job old spinglass recv --durable ledger --socket b.sock sales
+    eventually matches '^1$' cat old.log
+    stop b KILL
+    job new spinglass recv --durable ledger sales
+    spinglass send --ack quorum sales 2
+    eventually matches '^2$' cat new.log
+    agent b --seeds 127.0.0.1 --store-role client
+    fails finish old
+    matches 'another reader has taken over' cat old.log
+    spinglass send --ack quorum sales 3
+    eventually matches '^3$' cat new.log
+}

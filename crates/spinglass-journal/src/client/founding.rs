@@ -19,6 +19,12 @@ const RETRY_PAUSE: Duration = Duration::from_millis(250);
 /// A founder probes links, and waits for disks and the store.
 const FOUNDING_PATIENCE: Duration = DISK_PATIENCE.saturating_mul(3);
 
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Wish<'a> {
+    pub(super) topic: &'a str,
+    pub(super) is_import: bool,
+}
+
 #[derive(Debug)]
 pub(super) struct Founded {
     pub(super) descriptor: Descriptor,
@@ -26,10 +32,10 @@ pub(super) struct Founded {
     pub(super) is_new: bool,
 }
 
-pub(super) async fn found(link: &Arc<Link>, topic: &str) -> Result<Founded, JournalError> {
+pub(super) async fn found(link: &Arc<Link>, wish: Wish<'_>) -> Result<Founded, JournalError> {
     let mut last_offer = Instant::now();
     loop {
-        match try_found(link, topic).await {
+        match try_found(link, wish).await {
             Ok(Some(founded)) => return Ok(founded),
             Ok(None) if last_offer.elapsed() > SEARCH_TIME => return Err(JournalError::NoHolder),
             Ok(None) => (),
@@ -42,11 +48,11 @@ pub(super) async fn found(link: &Arc<Link>, topic: &str) -> Result<Founded, Jour
 
 /// Asks the candidates in turn; `None` if none is fit. If none reaches enough others by wide links,
 /// the one with the best links creates the journal all the same.
-async fn try_found(link: &Arc<Link>, topic: &str) -> Result<Option<Founded>, Failure> {
+async fn try_found(link: &Arc<Link>, wish: Wish<'_>) -> Result<Option<Founded>, Failure> {
     let mut best: Option<(Reverse<u64>, Duration, Id)> = None;
     let mut failure = None;
     for member in offers(link).await {
-        match ask(link, member, topic, false).await {
+        match ask(link, member, wish, false).await {
             Ok(Founding::Narrow { holders, delay }) => {
                 let offer = (Reverse(holders), delay, member);
                 best = Some(best.map_or(offer, |best| best.min(offer)));
@@ -59,7 +65,7 @@ async fn try_found(link: &Arc<Link>, topic: &str) -> Result<Option<Founded>, Fai
         }
     }
     match (best, failure) {
-        (Some((_, _, member)), _) => Ok(outcome(ask(link, member, topic, true).await?)),
+        (Some((_, _, member)), _) => Ok(outcome(ask(link, member, wish, true).await?)),
         (None, Some(failure)) => Err(failure),
         (None, None) => Ok(None),
     }
@@ -82,10 +88,11 @@ async fn offers(link: &Arc<Link>) -> Vec<Id> {
 async fn ask(
     link: &Arc<Link>,
     member: Id,
-    topic: &str,
+    wish: Wish<'_>,
     is_forced: bool,
 ) -> Result<Founding, Failure> {
-    link.call(member, &Request::Found { topic: topic.into(), is_forced }, FOUNDING_PATIENCE).await
+    let request = Request::Found { topic: wish.topic.into(), is_forced, is_import: wish.is_import };
+    link.call(member, &request, FOUNDING_PATIENCE).await
 }
 
 fn outcome(founding: Founding) -> Option<Founded> {

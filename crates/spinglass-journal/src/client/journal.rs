@@ -14,14 +14,15 @@ use super::reader::{JournalReader, JournalStart};
 use super::receipts::Receipt;
 use super::remote::{self, Remote};
 use super::transfer::JournalExport;
-use crate::descriptor::level_of;
-use crate::entry::Id;
+use crate::descriptor::{Descriptor, level_of};
+use crate::entry::{Id, Offset};
 use crate::error::JournalError;
 use crate::limits::{election_quorum, majority};
 use crate::link::{DISK_PATIENCE, PATIENCE, lock};
 use crate::status::JournalStatus;
 use crate::wire::{CopyCall, Failure, LeaderCall, Reader, Request, Standing};
 
+const SEAL_PATIENCE: Duration = Duration::from_secs(4);
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
 /// One journal, from [`Journals::open`](crate::Journals::open).
@@ -161,6 +162,21 @@ impl Journal {
         Ok(JournalReader::start(remote, filter, from.await?, Some(reader)))
     }
 
+    /// Continues a named reader whose connection to this member has ended, unless another has taken
+    /// over since. All events up to `offset` count as acknowledged.
+    #[doc(hidden)]
+    pub async fn resume_durable(
+        &self,
+        name: &str,
+        filter: &str,
+        token: u64,
+        offset: u64,
+    ) -> Result<JournalReader, JournalError> {
+        let (remote, next) = (self.remote(), offset.saturating_add(1));
+        remote.call::<()>(LeaderCall::Ack { name: name.into(), token: Some(token), next }).await?;
+        Ok(JournalReader::start(remote, filter, next, Some(Reader { name: name.into(), token })))
+    }
+
     /// Acknowledges all events up to an offset for whichever reader has a name, and waits for the
     /// commit.
     ///
@@ -179,7 +195,7 @@ impl Journal {
         {
             remote.learn(descriptor);
         }
-        remote::status_of(link, remote.descriptor()).await
+        remote.status(remote::status_deadline(link).await).await
     }
 
     /// Sets its size at each holder, or the age of its messages, or both.
@@ -211,7 +227,8 @@ impl Journal {
     }
 
     /// Deletes it, with all its messages and names. That needs a quorum of the store only. Holders
-    /// that are away drop their copies when they return.
+    /// that are away drop their copies when they return. The level's next journal continues its
+    /// offsets.
     ///
     /// # Errors
     /// The rules deny it.
@@ -240,9 +257,19 @@ impl Journal {
             return Ok(true);
         }
         holders.clone_from(&descriptor.holders);
-        let is_deleted = directory.swap(&stored, &descriptor.deleted()).await?;
+        // The level's next journal continues the offsets, so that no reader takes one for read.
+        let sealed =
+            env::timeout(SEAL_PATIENCE, remote.call::<(u64, Offset)>(LeaderCall::Seal)).await;
+        let deleted = match sealed {
+            Some(Ok((epoch, floor))) if epoch == descriptor.version.epoch => {
+                Descriptor { floor, ..descriptor.deleted() }
+            }
+            Some(Ok(_)) => return Ok(false),
+            _ => descriptor.deleted().leaping_from(0),
+        };
+        let is_deleted = directory.swap(&stored, &deleted).await?;
         if is_deleted {
-            remote.learn(&descriptor.deleted());
+            remote.learn(&deleted);
         }
         Ok(is_deleted)
     }

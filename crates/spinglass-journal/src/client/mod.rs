@@ -30,6 +30,7 @@ use tokio::sync::mpsc;
 
 pub(crate) use self::events::parse_page;
 pub use self::events::{JournalEvent, JournalGap, JournalMessage};
+use self::founding::Wish;
 pub use self::journal::Journal;
 use self::known::Known;
 pub use self::reader::{Acknowledger, JournalReader, JournalStart};
@@ -123,11 +124,16 @@ impl Journals {
     /// # Errors
     /// The name has no plain first level, no agent can hold the journal, or the rules deny it.
     pub async fn open(&self, topic: &str) -> Result<Journal, JournalError> {
+        self.open_for(topic, false).await
+    }
+
+    /// A journal that is created for an import gets its offsets from that.
+    async fn open_for(&self, topic: &str, is_import: bool) -> Result<Journal, JournalError> {
         if let Some(journal) = self.find(topic).await? {
             return Ok(journal);
         }
         let link = &self.0.link;
-        let founded = link.while_open(founding::found(link, topic)).await??;
+        let founded = link.while_open(founding::found(link, Wish { topic, is_import })).await??;
         Ok(self.handle(founded.descriptor).await.marked_new(founded.is_new))
     }
 
@@ -208,7 +214,9 @@ impl Journals {
                 }
             };
             let live: Vec<_> = levels.values().filter_map(Stored::live).cloned().collect();
-            let calls = live.into_iter().map(|descriptor| remote::status_of(link, descriptor));
+            let deadline = remote::status_deadline(link).await;
+            let remotes = live.into_iter().map(|it| Remote::new(Arc::clone(link), it));
+            let calls = remotes.map(|remote| async move { remote.status(deadline).await });
             futures_util::stream::iter(calls).buffered(CALLS_MAX).collect().await
         };
         link.while_open(list).await

@@ -42,8 +42,7 @@ impl JournalStart {
         let located = remote.call(LeaderCall::Locate(age)).await?;
         match self {
             Self::Offset(offset) if offset > located => Err(JournalError::Invalid(format!(
-                "the journal {:?} has no offset {offset}: its next is {located}. If it was deleted \
-                 and created again, its offsets have begun anew",
+                "the journal {:?} has no offset {offset}: its next is {located}",
                 remote.level()
             ))),
             Self::Offset(offset) => Ok(offset.max(1)),
@@ -117,6 +116,7 @@ pub struct JournalReader {
     pages: mpsc::Receiver<Result<Page, JournalError>>,
     events: std::vec::IntoIter<JournalEvent>,
     first_offset: Offset,
+    token: u64,
     acknowledger: Acknowledger,
     error: Option<JournalError>,
     _fetching: Scoped,
@@ -141,17 +141,33 @@ impl JournalReader {
             env::spawn(keep_committed(Arc::clone(remote), reader, position.clone()));
             acknowledger = Acknowledger(Some(position));
         }
+        let token = reader.as_ref().map_or(0, |reader| reader.token);
         let (sender, pages) = mpsc::channel(1);
         let fetching =
             Scoped::spawn(fetch(Arc::clone(remote), filter.into(), from, reader, sender));
         let events = Vec::new().into_iter();
-        Self { pages, events, first_offset: from, acknowledger, error: None, _fetching: fetching }
+        Self {
+            pages,
+            events,
+            first_offset: from,
+            token,
+            acknowledger,
+            error: None,
+            _fetching: fetching,
+        }
     }
 
     /// The offset at which this reader has begun.
     #[must_use]
     pub const fn first_offset(&self) -> u64 {
         self.first_offset
+    }
+
+    /// Identifies this reader among those of its name.
+    #[doc(hidden)]
+    #[must_use]
+    pub const fn token(&self) -> u64 {
+        self.token
     }
 
     /// Waits for the next event. Cancel-safe.

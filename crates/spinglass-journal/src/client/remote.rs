@@ -25,6 +25,9 @@ const PAUSE_MAX: Duration = Duration::from_secs(1);
 const SUSPECT_AFTER: Duration = Duration::from_millis(500);
 /// The holders usually know the leader. The store also knows of new holders, and of a deletion.
 const STORE_EVERY: Duration = Duration::from_secs(1);
+/// A status covers an election, and a new connection.
+const STATUS_PATIENCE: Duration = Duration::from_secs(3);
+const STATUS_ROUND_TRIPS: u32 = 4;
 
 #[derive(Debug)]
 pub(super) struct Remote {
@@ -115,6 +118,23 @@ impl Remote {
         self.link.while_open(repeat).await?
     }
 
+    /// The journal's condition. If no leader answers in time, only its holders are known.
+    pub(super) async fn status(&self, deadline: Instant) -> JournalStatus {
+        // Earlier journals of a list may have used up the time.
+        let deadline = deadline.max(Instant::now() + SUSPECT_AFTER);
+        if let Some(Ok(status)) = env::timeout_at(deadline, self.call(LeaderCall::Status)).await {
+            return status;
+        }
+        let unknown = |id: Id| HolderStatus {
+            id,
+            name: self.link.name_of(id),
+            state: HolderState::Unknown,
+            lag_bytes: 0,
+        };
+        let holders = self.descriptor().holders.into_iter().map(unknown).collect();
+        JournalStatus { level: self.level.clone(), holders, ..JournalStatus::default() }
+    }
+
     /// Returns once a descriptor of a later epoch is known. It looks for one after some time.
     async fn until_replaced(&self, old: &Descriptor, patience: Duration) {
         let mut known = self.descriptor.subscribe();
@@ -181,19 +201,7 @@ fn update(known: &mut Descriptor, new: &Descriptor) -> bool {
     true
 }
 
-/// A journal's condition. If its leader does not answer, only its holders are known.
-pub(super) async fn status_of(link: &Arc<Link>, descriptor: Descriptor) -> JournalStatus {
-    let Descriptor { level, id, leader, holders, .. } = descriptor;
-    let request = Request::Leader { level: level.clone(), id, call: LeaderCall::Status };
-    if let Ok(status) = link.call(leader, &request, 2 * PATIENCE).await {
-        return status;
-    }
-    let unknown = |id: Id| HolderStatus {
-        id,
-        name: link.name_of(id),
-        state: HolderState::Unknown,
-        lag_bytes: 0,
-    };
-    let holders = holders.into_iter().map(unknown).collect();
-    JournalStatus { level, holders, ..JournalStatus::default() }
+/// The time until which leaders are awaited for a status.
+pub(super) async fn status_deadline(link: &Link) -> Instant {
+    Instant::now() + link.shared().fleet_timeout(STATUS_PATIENCE, STATUS_ROUND_TRIPS).await
 }

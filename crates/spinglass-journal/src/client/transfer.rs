@@ -167,7 +167,7 @@ fn not_an_export() -> JournalError {
 fn damaged(lsn: Lsn) -> JournalError {
     let place = lsn + FIRST_LINE.len() as u64;
     JournalError::Invalid(format!(
-        "the export is damaged or cut short at byte {place}: copy it again, and first delete any \
+        "the export is damaged or cut short after byte {place}: copy it again, and first delete any \
          journal that this import has begun"
     ))
 }
@@ -226,7 +226,7 @@ impl JournalImport {
     async fn open(&self, header: &Header) -> Result<Journal, JournalError> {
         let Header { level, limits, .. } = header;
         self.journals.0.link.own_rights().check_operator(level)?;
-        let journal = self.journals.open(level).await?;
+        let journal = self.journals.open_for(level, true).await?;
         if JournalStart::New.locate(journal.remote()).await? > 1 {
             return Err(JournalError::Conflict(format!(
                 "the journal {level:?} has had messages: delete it first, with `spinglass journal delete`"

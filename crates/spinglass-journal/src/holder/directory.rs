@@ -10,9 +10,10 @@ use spinglass_node::env;
 use super::Holder;
 use super::alarms::Trouble;
 use super::election::Duties;
-use super::placement::choose;
+use super::placement::{Candidate, choose};
 use super::replica::{Replica, View};
 use crate::descriptor::{Descriptor, Stored, Version};
+use crate::entry::Id;
 use crate::error::JournalError;
 use crate::limits::{HOLDERS, JOURNALS_MAX};
 use crate::link::{DISK_PATIENCE, lock};
@@ -27,6 +28,8 @@ const RECONCILE_PAUSE: Duration = Duration::from_millis(500);
 const UNNAMED_FOR: Duration = Duration::from_secs(60);
 /// The candidates for a new journal are at most this old.
 const SURVEY_AGE: Duration = Duration::from_secs(1);
+const SURVEYS_MAX: u32 = 3;
+const SURVEY_PAUSE: Duration = Duration::from_millis(50);
 
 impl Holder {
     /// Compares the copies with the store. A member without any leaves the store alone.
@@ -116,7 +119,12 @@ impl Holder {
 
     /// Creates a journal that this member leads first. Unless it is forced to, it leaves that to
     /// members with better links.
-    pub(super) async fn found(&self, level: &str, is_forced: bool) -> Result<Founding, Failure> {
+    pub(super) async fn found(
+        &self,
+        level: &str,
+        is_forced: bool,
+        is_import: bool,
+    ) -> Result<Founding, Failure> {
         let (link, _founding) = (&self.host.link, self.founding.lock().await);
         let mut levels = link.directory().list().await?;
         let stored = levels.remove(level).unwrap_or_default();
@@ -131,19 +139,9 @@ impl Holder {
             let text = format!("a fleet has at most {JOURNALS_MAX} journals: delete one first");
             return Err(JournalError::Full(text).into());
         }
-        let mut candidates = self.host.survey.candidates(level, SURVEY_AGE).await;
-        if candidates.iter().any(|it| it.profile.is_server) {
-            candidates.retain(|it| it.profile.is_server);
-        }
-        if !candidates.iter().any(|it| it.id == link.own()) {
+        let Some((holders, candidates)) = self.choose_holders(level).await else {
             return Ok(Founding::Ineligible);
-        }
-        let mut holders = vec![link.own()];
-        while let Some(next) =
-            choose(&candidates, &holders, &[]).filter(|_| holders.len() < HOLDERS)
-        {
-            holders.push(next);
-        }
+        };
         if !is_forced && holders.len() < candidates.len().min(HOLDERS) {
             let delay = candidates.iter().map(|it| it.round_trip).sum();
             return Ok(Founding::Narrow { holders: holders.len() as u64, delay });
@@ -156,11 +154,35 @@ impl Holder {
             origin: stored.descriptor.as_ref().map_or(id, |it| it.origin),
             version: Version { generation, ..Version::default() },
             created_ms: link.date_ms().await,
-            recoveries: 0,
+            floor: stored.descriptor.as_ref().filter(|_| !is_import).map_or(0, |it| it.floor),
             leader: link.own(),
             holders,
         };
         self.register(&stored, descriptor).await.map(Founding::Created)
+    }
+
+    /// A new journal's holders and all candidates; `None` if this member is no candidate.
+    async fn choose_holders(&self, level: &str) -> Option<(Vec<Id>, Vec<Candidate>)> {
+        let (link, mut age) = (&self.host.link, SURVEY_AGE);
+        let (wanted, mut surveys) = (link.candidates().await.len().min(HOLDERS), 1);
+        loop {
+            let mut candidates = self.host.survey.candidates(level, age).await;
+            if candidates.iter().any(|it| it.profile.is_server) {
+                candidates.retain(|it| it.profile.is_server);
+            }
+            let mut holders = vec![candidates.iter().find(|it| it.id == link.own())?.id];
+            while let Some(next) =
+                choose(&candidates, &holders, &[]).filter(|_| holders.len() < HOLDERS)
+            {
+                holders.push(next);
+            }
+            if holders.len() >= wanted || surveys == SURVEYS_MAX {
+                return Some((holders, candidates));
+            }
+            // A busy member may have missed a call, or have looked narrow.
+            env::sleep(SURVEY_PAUSE).await;
+            (age, surveys) = (SURVEY_PAUSE, surveys + 1);
+        }
     }
 
     /// Whether this member holds a journal of the level that the store has lost.
@@ -203,8 +225,10 @@ impl Holder {
         let Some(old) = stored.live().filter(|it| it.id == replica.id()) else {
             return Err(JournalError::NotFound(replica.level().into()).into());
         };
-        let mut new = old.led_by(link.own()).held_by(vec![link.own()]);
-        new.recoveries += 1;
+        let last =
+            replica.change(|log| Ok(log.segments().last().map_or(0, |it| it.first_offset))).await;
+        let last = last.map_err(|error| JournalError::Io(error.to_string()))?;
+        let new = old.led_by(link.own()).held_by(vec![link.own()]).leaping_from(last);
         if !link.directory().swap(&stored, &new).await? {
             return Err(Failure::Unavailable);
         }

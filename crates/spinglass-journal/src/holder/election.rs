@@ -79,9 +79,9 @@ impl Duties {
     }
 
     pub(super) fn standing(&self) -> Standing {
-        let View { descriptor, completeness, shape, .. } = self.replica.view();
+        let View { descriptor, completeness, shape, holes, .. } = self.replica.view();
         let has_leader = self.has_leader(&descriptor);
-        Standing { descriptor, completeness, shape, has_leader }
+        Standing { descriptor, completeness, shape, holes, has_leader }
     }
 
     fn has_leader(&self, descriptor: &Descriptor) -> bool {
@@ -178,7 +178,14 @@ impl Duties {
             }
             let is_led = standings.iter().any(|(_, standing)| standing.has_leader);
             let is_holder = own.descriptor.holders.contains(&self.replica.link().own());
-            let says = || format!("the journal {:?} has no leader", self.replica.level());
+            let says = || {
+                let damage = if own.may_vote() {
+                    ""
+                } else {
+                    ", and this agent's copy is damaged or incomplete"
+                };
+                format!("the journal {:?} has no leader{damage}", self.replica.level())
+            };
             let is_stuck = is_holder && !is_led && began.elapsed() > ALARM_AFTER;
             self.replica.set_trouble(Trouble::Quorum, is_stuck.then(says));
             pause = (pause + PAUSE_STEP).min(PAUSE_MAX);

@@ -22,7 +22,7 @@ const PROBES: usize = 4;
 const PROBE_TIME_MAX: Duration = Duration::from_secs(1);
 /// The results of probes stay valid for these times.
 const WIDE_FOR: Duration = Duration::from_secs(3600);
-const NARROW_FOR: Duration = Duration::from_secs(20);
+const NARROW_FOR: Duration = Duration::from_millis(40);
 const NARROW_FOR_MAX: Duration = Duration::from_secs(3600);
 
 /// A member that has offered to hold journals.
@@ -101,7 +101,8 @@ impl Survey {
         // Probes cost most where they fail, so they become rare there.
         let valid_for = match known {
             _ if is_wide => WIDE_FOR,
-            Some(earlier) if !earlier.is_wide => (earlier.valid_for * 2).min(NARROW_FOR_MAX),
+            Some(earlier) if !earlier.is_wide => (earlier.valid_for * 8).min(NARROW_FOR_MAX),
+            // A first failure may come from a busy processor.
             _ => NARROW_FOR,
         };
         lock(&self.widths).insert(member, Width { is_wide, measured: Instant::now(), valid_for });

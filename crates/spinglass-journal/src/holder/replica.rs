@@ -13,7 +13,7 @@ use super::peers::Peers;
 use super::placement::Survey;
 use crate::descriptor::Descriptor;
 use crate::link::{Link, lock, on_disk};
-use crate::log::{Append, Completeness, Files, Log, Shape};
+use crate::log::{Append, Completeness, Files, Hole, Log, Shape};
 use crate::wire::{Appended, CopyCall, Request};
 
 /// A journal leaves this much of its disk to the store and the history, or its own size if that
@@ -39,13 +39,20 @@ pub(super) struct View {
     pub(super) descriptor: Descriptor,
     pub(super) completeness: Completeness,
     pub(super) shape: Shape,
+    pub(super) holes: Vec<Hole>,
     pub(super) bytes: u64,
 }
 
 impl View {
     fn of(log: &Log) -> Self {
         let (descriptor, completeness) = (log.descriptor().clone(), log.completeness());
-        Self { descriptor, completeness, shape: log.shape(), bytes: log.bytes() }
+        Self {
+            descriptor,
+            completeness,
+            shape: log.shape(),
+            holes: log.holes().into(),
+            bytes: log.bytes(),
+        }
     }
 }
 

@@ -104,7 +104,7 @@ impl Holder {
                 Ok(wire::answer(&Pong { run: self.host.run, unled }, &[]))
             }
             Request::Profile => Ok(wire::answer(&self.profile().await, &rest)),
-            Request::Found { topic, is_forced } => {
+            Request::Found { topic, is_forced, is_import } => {
                 let (level, rights) = (level_of(&topic)?, link.rights_of(caller).await?);
                 if !rights.allow(&Action::Subscribe(&topic))
                     && rights.check_operator(level).is_err()
@@ -114,7 +114,7 @@ impl Holder {
                 if self.profile().await.is_none() {
                     return Ok(wire::answer(&Founding::Ineligible, &[]));
                 }
-                Ok(wire::answer(&self.found(level, is_forced).await?, &[]))
+                Ok(wire::answer(&self.found(level, is_forced, is_import).await?, &[]))
             }
             Request::Reconcile => {
                 self.host.reconcile.notify_one();
@@ -169,6 +169,13 @@ impl Holder {
                 let frames =
                     duties.replica().change(move |log| log.read(&segment, lsn, FETCH_BYTES));
                 Ok(wire::answer(&(), &frames.await.map_err(|_| Failure::Unavailable)?))
+            }
+            CopyCall::Repair { segment, lsn } => {
+                link.rights_of(caller).await?.check_holder(level)?;
+                let duties = find()?;
+                let repaired = duties.replica().change(move |log| log.repair(&segment, lsn, &rest));
+                repaired.await.map_err(|_| Failure::Unavailable)?;
+                Ok(wire::answer(&(), &[]))
             }
             CopyCall::Recover => {
                 link.rights_of(caller).await?.check_operator(level)?;

@@ -5,6 +5,7 @@
 
 pub(crate) mod files;
 pub(crate) mod frame;
+pub(crate) mod holes;
 mod shape;
 #[cfg(test)]
 mod tests;
@@ -14,10 +15,9 @@ use std::path::Path;
 
 use serde::{Deserialize, Serialize};
 use spinglass_node::env::fs;
-use spinglass_node::storage::records;
 
 pub(crate) use self::files::{Files, Found, Segment};
-use self::frame::Frame;
+pub(crate) use self::holes::Hole;
 pub(crate) use self::shape::{Shape, segment_at};
 use crate::descriptor::Descriptor;
 
@@ -65,6 +65,8 @@ pub(crate) struct Log {
     meta: Meta,
     segments: Vec<Segment>,
     end: Lsn,
+    /// The parts of the last segment that were unreadable at the start, and are not repaired yet.
+    holes: Vec<Hole>,
     /// Segments that follow an unreadable place. They stay until a leader replaces them.
     detached: Vec<Segment>,
     /// Whether the last segment's file may have bytes behind `end`.
@@ -101,6 +103,7 @@ impl Log {
             meta,
             segments: Vec::new(),
             end: 0,
+            holes: Vec::new(),
             detached: Vec::new(),
             has_remains: true,
             last_append: (0, 0),
@@ -125,13 +128,12 @@ impl Log {
         Ok(log)
     }
 
-    /// Ends the log after the last segment's intact frames. Returns whether committed frames follow
-    /// an unreadable one. Otherwise that is a write which a crash has interrupted.
+    /// Ends the log after the last segment's frames. Returns whether damage hides their end.
     fn find_end(&mut self) -> io::Result<bool> {
         let Some(last) = self.segments.last().copied() else { return Ok(false) };
         let bytes = self.files.read_raw(&last, last.start, (self.end - last.start) as usize)?;
-        let (_, rest) = bytes.split_at(records::prefix(&bytes, last.start).end);
-        self.end -= rest.len() as u64;
+        let scan = holes::scan(&bytes, last.start);
+        (self.end, self.holes) = (scan.end, scan.holes);
         if self.end == last.start {
             self.segments.pop();
             self.detached.insert(0, last);
@@ -139,8 +141,19 @@ impl Log {
             // The last process may have ended between a write and its sync.
             self.files.write(&last, self.end, &[])?;
         }
-        let is_committed = |body| Frame::parse(&rest[body]).is_ok_and(|it| it.commit > self.end);
-        Ok(records::intact(rest, self.end).into_iter().any(is_committed))
+        Ok(scan.has_lost_end)
+    }
+
+    pub(crate) fn holes(&self) -> &[Hole] {
+        &self.holes
+    }
+
+    /// Ends the log before a write that was interrupted.
+    pub(crate) fn cut(&mut self, lsn: Lsn) -> io::Result<()> {
+        if lsn == 0 && self.meta.completeness == Completeness::Whole {
+            self.set_completeness(Completeness::Founded)?;
+        }
+        self.truncate(Some(lsn))
     }
 
     pub(crate) const fn files(&self) -> &Files {
@@ -240,6 +253,10 @@ impl Log {
         self.detached.splice(..0, self.segments.drain(kept..));
         self.has_remains |= lsn != Some(self.end);
         self.end = lsn.unwrap_or(0);
+        self.holes.retain_mut(|hole| {
+            hole.end = hole.end.min(self.end);
+            hole.start < hole.end
+        });
         while let Some(last) = self.detached.last() {
             fs::remove(&self.files.path(last))?;
             self.detached.pop();
@@ -268,10 +285,16 @@ impl Log {
     }
 
     /// Replaces damaged frames.
-    pub(crate) fn repair(&self, segment: &Segment, lsn: Lsn, frames: &[u8]) -> io::Result<()> {
+    pub(crate) fn repair(&mut self, segment: &Segment, lsn: Lsn, frames: &[u8]) -> io::Result<()> {
         let own = segment_at(&self.segments, self.end, lsn);
         if own.is_some_and(|(own, end)| own == *segment && lsn + frames.len() as u64 <= end) {
             self.files.write(segment, lsn, frames)?;
+            self.holes.retain_mut(|hole| {
+                if lsn <= hole.start {
+                    hole.start = hole.start.max(lsn + frames.len() as u64);
+                }
+                hole.start < hole.end
+            });
         }
         Ok(())
     }

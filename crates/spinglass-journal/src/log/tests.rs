@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
 
-use super::frame::{self, Kind};
+use super::frame::{self, Frame, Kind};
 use super::*;
 use crate::client::{JournalEvent, parse_page};
 use crate::descriptor::Version;
@@ -17,7 +17,7 @@ fn descriptor(epoch: u64) -> Descriptor {
         origin: 7,
         version: Version { generation: 1, epoch, change: 0 },
         created_ms: 0,
-        recoveries: 0,
+        floor: 0,
         leader: [1; 16],
         holders: vec![[1; 16]],
     }
@@ -63,18 +63,33 @@ fn a_file_that_is_cut_anywhere_opens_with_its_whole_frames() {
 }
 
 #[test]
-fn damage_costs_a_copy_its_vote_only_if_the_frame_was_committed() {
-    for is_committed in [false, true] {
+fn an_unreadable_frame_is_a_hole_that_may_be_torn_only_if_it_is_blank_and_not_committed() {
+    for (is_committed, byte, frame, may_be_torn) in
+        [(false, 0, 1, true), (true, 0, 1, false), (false, 1, 1, false), (true, 1, 2, false)]
+    {
         let folder = tempfile::tempdir().unwrap();
         let (log, ends) = written(folder.path(), is_committed);
         let path = log.files().path(&log.segments()[0]);
+        let (start, end) = (ends[frame - 1], ends[frame]);
         let mut file = fs::read(&path).unwrap();
-        file[files::FIRST_LINE.len() + ends[1] as usize - 3] ^= 1;
+        file[files::FIRST_LINE.len()..][end as usize - 3..end as usize].fill(byte);
         fs::write(&path, file).unwrap();
         let log = reopen(folder.path());
-        assert_eq!(log.end(), ends[0]);
-        assert_eq!(log.completeness() == Completeness::Partial, is_committed);
+        assert_eq!((log.end(), log.completeness()), (ends[2], Completeness::Whole));
+        assert_eq!(log.holes(), [Hole { start, end, may_be_torn }]);
     }
+}
+
+#[test]
+fn damage_that_hides_the_end_costs_a_copy_its_vote() {
+    let folder = tempfile::tempdir().unwrap();
+    let (log, ends) = written(folder.path(), true);
+    let path = log.files().path(&log.segments()[0]);
+    let mut file = fs::read(&path).unwrap();
+    file[files::FIRST_LINE.len() + ends[1] as usize + 2] ^= 1;
+    fs::write(&path, file).unwrap();
+    let log = reopen(folder.path());
+    assert_eq!((log.end(), log.completeness()), (ends[1], Completeness::Partial));
 }
 
 #[test]

@@ -84,6 +84,11 @@ pub(super) async fn send(
     let advice = "some messages have no receipt, and may or may not be in the journal: with --id, \
                   this command repeats them safely";
     ensure!(sending.abandoned == 0, Code::UnknownOutcome.with(advice));
+    if let repeats @ 1.. = sending.sent.repeats {
+        format.say(&format!(
+            "spinglass: the journal already had the ids of {repeats} messages, and left them out"
+        ));
+    }
     format.print(&sending.sent, |_| String::new())?;
     Ok(Verdict::Good)
 }

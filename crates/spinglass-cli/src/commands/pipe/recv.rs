@@ -141,6 +141,7 @@ impl Recv {
             since: self.since,
             only,
             printed: None,
+            token: 0,
         }))
     }
 

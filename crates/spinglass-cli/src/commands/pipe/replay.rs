@@ -90,6 +90,7 @@ impl Replay<'_> {
                 .say(&format!("spinglass: the name exists, so it continues at offset {first}"));
         }
         *printed = Some(opened.first_offset - 1);
+        self.reading.token = opened.token;
         Ok(true)
     }
 

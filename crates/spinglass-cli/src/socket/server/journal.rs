@@ -96,8 +96,11 @@ async fn publish(
 ) -> Result<JournalAnswer> {
     let (topic, headers) = (&publication.topic, publication.headers()?);
     let journal = agent.journal_publisher(&Caller::owner(), topic).await?;
-    reply(client, JournalAnswer::Opened(Opened { notice: notice_of(&journal), first_offset: 0 }))
-        .await?;
+    reply(
+        client,
+        JournalAnswer::Opened(Opened { notice: notice_of(&journal), ..Opened::default() }),
+    )
+    .await?;
     // The client has waited for this answer, so nothing is buffered. It also bounds its messages in
     // flight, as the journal does.
     let (input, output) = client.get_mut().split();
@@ -197,8 +200,15 @@ async fn read(
             (Replay::Unanswered, _) => return Ok(Some(JournalAnswer::Unanswered)),
         },
     };
-    reply(client, JournalAnswer::Opened(Opened { notice, first_offset: reader.first_offset() }))
-        .await?;
+    reply(
+        client,
+        JournalAnswer::Opened(Opened {
+            notice,
+            first_offset: reader.first_offset(),
+            token: reader.token(),
+        }),
+    )
+    .await?;
     let (acknowledger, (input, output)) = (reader.acknowledger(), client.get_mut().split());
     let mut acks = std::pin::pin!(take_acks(&acknowledger, BufReader::new(input)));
     tokio::select! {
@@ -229,14 +239,12 @@ async fn open_reader(agent: &Agent, reading: &Reading) -> Result<(Replay, Option
         Some(_) if printed.is_none() => agent.open_journal(&Caller::owner(), filter).await?,
         _ => agent.find_journal(filter).await?,
     };
-    let reader = match durable {
-        Some(name) => {
-            if let Some(printed) = printed {
-                journal.ack(name, *printed).await?;
-            }
-            journal.read_durable(name, filter, start).await?
+    let reader = match (durable, printed) {
+        (Some(name), Some(printed)) => {
+            journal.resume_durable(name, filter, reading.token, *printed).await?
         }
-        None => journal.read(filter, start).await?,
+        (Some(name), None) => journal.read_durable(name, filter, start).await?,
+        (None, _) => journal.read(filter, start).await?,
     };
     Ok((Replay::Journal(Box::new(reader)), notice_of(&journal)))
 }
@@ -290,7 +298,7 @@ async fn export(agent: &Agent, level: &str, client: &mut Client) -> Result<Journ
     let mut export = agent.export_journal(level).await?;
     reply(client, JournalAnswer::Done).await?;
     loop {
-        let part = within_limit(export.next()).await;
+        let part = export.next().await.map_err(Error::from);
         let bytes = part.as_ref().ok().and_then(Option::as_deref).unwrap_or_default();
         client.write_u32(bytes.len().try_into()?).await?;
         client.write_all(bytes).await?;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use spinglass_node::storage::records;
 
-use super::Leader;
+use super::{Leader, Resignation};
 use crate::holder::alarms::Trouble;
 use crate::link::{DISK_PATIENCE, on_disk};
 use crate::log::frame::{self, Frame, Kind, OVERHEAD_BYTES};
@@ -15,6 +15,14 @@ use crate::wire::CopyCall;
 
 /// A leader reads the last segment in parts of this size.
 const LOAD_BYTES: usize = 4 << 20;
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Fetched {
+    Repaired,
+    /// Only a holder that does not answer may have the frames.
+    Unanswered,
+    Nowhere,
+}
 
 impl Leader {
     /// Whole frames of one segment from `lsn` on, up to `until` and about `limit` bytes. `None` if
@@ -57,40 +65,68 @@ impl Leader {
         read.inspect_err(report).ok()
     }
 
-    /// Replaces the first frames of a range with another holder's. If all have answered and none
-    /// has them, it gives them up.
-    async fn repair(&self, segment: Segment, range: std::ops::Range<Lsn>) -> Option<()> {
+    /// Replaces the first frames of a range with another holder's.
+    async fn fetch(&self, segment: Segment, range: std::ops::Range<Lsn>) -> Option<Fetched> {
         let (link, lsn, journal) = (self.link(), range.start, self.replica.level());
         let request = self.replica.request(CopyCall::Fetch { segment, lsn });
         let mut holders = self.tail().descriptor().holders.clone();
         holders.retain(|holder| *holder != link.own());
-        let mut have_all_answered = true;
+        let mut fetched = Fetched::Nowhere;
         for holder in holders {
             let answer = link.exchange::<()>(holder, &request, Bytes::new(), DISK_PATIENCE).await;
-            have_all_answered &= answer.is_ok();
-            let frames = answer.map(|((), frames)| frames).unwrap_or_default();
+            let Ok(((), frames)) = answer else {
+                fetched = Fetched::Unanswered;
+                continue;
+            };
             let frames = frames.slice(..frames.len().min((range.end - lsn) as usize));
             let frames = frames.slice(..records::prefix(&frames, lsn).end);
             if !frames.is_empty() {
-                tracing::warn!(
-                    journal,
-                    lsn,
-                    "repairing a damaged part of a journal from another holder"
-                );
-                return self
-                    .replica
-                    .change(move |log| log.repair(&segment, lsn, &frames))
-                    .await
-                    .ok();
+                tracing::warn!(journal, lsn, "repairing a part of a journal from another holder");
+                self.replica.change(move |log| log.repair(&segment, lsn, &frames)).await.ok()?;
+                return Some(Fetched::Repaired);
             }
         }
-        if !have_all_answered {
-            return None;
+        Some(fetched)
+    }
+
+    /// Repairs the parts that were unreadable at the start. If no other holder has one that looks
+    /// like an interrupted write, the log ends there, and is then shorter than its voters believed.
+    pub(super) async fn settle_holes(&self) -> Result<(), Resignation> {
+        const UNREADABLE: Resignation = "its copy cannot be read";
+        while let Some(hole) = self.replica.view().holes.first().copied() {
+            let (segment, _) = self.tail().segment_at(hole.start).ok_or(UNREADABLE)?;
+            if !hole.may_be_torn {
+                self.repair(segment, hole.start..hole.end).await.ok_or(UNREADABLE)?;
+            } else if self.fetch(segment, hole.start..hole.end).await.ok_or(UNREADABLE)?
+                != Fetched::Repaired
+            {
+                self.replica
+                    .change(move |log| log.cut(hole.start))
+                    .await
+                    .map_err(|_| UNREADABLE)?;
+                return Err("its last write was interrupted");
+            }
+        }
+        Ok(())
+    }
+
+    /// Fetches the first frames of a range. If all have answered and none has them, it gives them
+    /// up.
+    async fn repair(&self, segment: Segment, range: std::ops::Range<Lsn>) -> Option<()> {
+        let (lsn, journal) = (range.start, self.replica.level());
+        match self.fetch(segment, range.clone()).await? {
+            Fetched::Repaired => return Some(()),
+            Fetched::Unanswered => return None,
+            Fetched::Nowhere => (),
         }
         let give_up = self.replica.change(move |log| {
             let rest = log.files().read_raw(&segment, lsn, (range.end - lsn) as usize)?;
             let next = records::intact(&rest, lsn).first().map(|body| body.start);
             let bytes = next.map_or(rest.len(), |body| body - (records::FRAME_BYTES - 1));
+            // Another holder may have the frames after the first.
+            let first =
+                records::prefix(&rest[..records::FRAME_BYTES.min(rest.len())], lsn).cut_frame_bytes;
+            let bytes = first.map_or(bytes, |first| first.min(bytes));
             let content = vec![0; bytes.saturating_sub(OVERHEAD_BYTES)];
             let padding = Frame { kind: Kind::Lost, commit: 0, content: &content };
             log.repair(&segment, lsn, &padding.encode(lsn)).map(|()| bytes)

@@ -84,6 +84,7 @@ impl Leader {
             has_leaver: Notify::new(),
             repairing: tokio::sync::Mutex::new(()),
         });
+        leader.settle_holes().await?;
         let state = leader.load_state().await.ok_or("its copy cannot be read")?;
         leader.tail().begin(state, leader.now_ms());
         Ok(leader)
@@ -192,7 +193,7 @@ impl Leader {
                 name: name.clone(),
                 filter: cursor.filter.clone(),
                 next_offset: cursor.next,
-                lag: status.next_offset.saturating_sub(cursor.next),
+                lag: tail.offsets_since(cursor.next),
                 is_reading: tail.is_reading(name),
             });
         }

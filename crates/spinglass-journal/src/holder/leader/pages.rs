@@ -93,7 +93,7 @@ impl Leader {
             let segments = tail.segments();
             let segment =
                 segments[segments.partition_point(|it| it.first_offset <= from).saturating_sub(1)];
-            page.skip_to(segment.first_offset, from >= tail.descriptor().offset_floor());
+            page.skip_to(segment.first_offset, from >= tail.descriptor().floor);
             let hint = lock(&self.hints).range(..=from).next_back().map_or(0, |(_, lsn)| *lsn);
             (segment.start.max(hint), tail.commit(), tail.committed_offset())
         };

@@ -12,7 +12,7 @@ use super::Leader;
 use crate::entry::Id;
 use crate::holder::peers::Peer;
 use crate::link::DISK_PATIENCE;
-use crate::log::{Append, Lsn};
+use crate::log::{Append, Hole, Lsn};
 use crate::wire::{Appended, CopyCall, Failure, Standing};
 
 const APPEND_BYTES: usize = 4 << 20;
@@ -71,6 +71,9 @@ impl Leader {
         if follower.has_refused && !standing.may_vote() {
             follower.next = None;
         }
+        for hole in standing.holes {
+            self.fill(follower, hole).await?;
+        }
         loop {
             appended.mark_unchanged();
             let (append, frames) = self.next_append(follower).await?;
@@ -91,6 +94,20 @@ impl Leader {
                 self.fence(follower.id).await?;
             }
         }
+    }
+
+    /// Repairs a part of a copy, unless the next append drops it. Only then does that copy count.
+    async fn fill(&self, follower: &Follower, hole: Hole) -> Result<(), Failure> {
+        let (mut lsn, end) = (hole.start, hole.end.min(follower.next.unwrap_or(0)));
+        while lsn < end {
+            let Some((segment, _)) = self.tail().segment_at(lsn) else { break };
+            let frames =
+                self.read_frames(lsn, end, APPEND_BYTES).await.ok_or(Failure::Unavailable)?;
+            let request = self.replica.request(CopyCall::Repair { segment, lsn });
+            lsn += frames.len() as u64;
+            self.link().exchange::<()>(follower.id, &request, frames, DISK_PATIENCE).await?;
+        }
+        Ok(())
     }
 
     async fn await_work(&self, id: Id, has_room: bool, appended: &mut watch::Receiver<()>) {

@@ -85,6 +85,12 @@ impl Leader {
                 self.commit(|tail, now_ms| set_limits(tail, bytes, age, now_ms)).await?;
                 Ok(wire::answer(&(), &[]))
             }
+            LeaderCall::Seal => {
+                rights.check_operator(level)?;
+                let mut tail = self.tail();
+                tail.seal();
+                Ok(wire::answer(&(self.epoch, tail.state().next_offset()), &[]))
+            }
             LeaderCall::Leave => {
                 let released = env::timeout(COMMIT_PATIENCE, self.release(caller)).await;
                 released.ok_or(Failure::Unavailable)??;

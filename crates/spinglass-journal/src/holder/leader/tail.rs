@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use bytes::Bytes;
-use spinglass_node::env::Instant;
+use spinglass_node::env::{self, Instant};
 
 use super::retention::{self, Readers};
 use crate::descriptor::Descriptor;
@@ -22,6 +22,8 @@ const UNCONFIRMED_BYTES_MAX: u64 = 16 << 20;
 const CACHED_BYTES_MAX: u64 = 4 << 20;
 /// A segment ends after this many ids, since the next checkpoint repeats them.
 const NEW_IDS_MAX: usize = 1 << 16;
+/// Longer than the time between two comparisons with the store.
+const SEALED_FOR: Duration = Duration::from_secs(60);
 
 /// A frame in memory.
 #[derive(Debug)]
@@ -73,6 +75,7 @@ pub(super) struct Tail {
     commit: Lsn,
     committed_offset: Offset,
     readers: Readers,
+    sealed: Option<Instant>,
     /// The reader for which the log exceeds its size.
     blocking_reader: Option<String>,
 }
@@ -94,6 +97,7 @@ impl Tail {
             commit: 0,
             committed_offset: 0,
             readers: Readers::new(),
+            sealed: None,
             blocking_reader: None,
         }
     }
@@ -101,8 +105,11 @@ impl Tail {
     /// Begins this leader's epoch, with the state at the end of the log.
     pub(super) fn begin(&mut self, state: State, now_ms: u64) {
         self.state = state;
+        if self.segments.is_empty() {
+            self.state.skip_to(self.descriptor.floor);
+        }
         self.begin_segment(now_ms);
-        let (from, until) = (self.state.next_offset(), self.descriptor.offset_floor());
+        let (from, until) = (self.state.next_offset(), self.descriptor.floor);
         if from < until {
             let (entry, mut content) =
                 (Entry::Missing { from, until, is_counted: false }, Vec::new());
@@ -163,6 +170,19 @@ impl Tail {
     /// The first offset that is not committed.
     pub(super) const fn committed_offset(&self) -> Offset {
         self.committed_offset
+    }
+
+    /// The committed offsets from one on, without those that a recovery has left out.
+    pub(super) fn offsets_since(&self, from: Offset) -> u64 {
+        let floor = self.descriptor.floor;
+        let leap_start = self.segments.iter().map(|it| it.first_offset).rfind(|it| *it < floor);
+        let leap = floor.saturating_sub(leap_start.unwrap_or(0).max(from));
+        self.committed_offset.saturating_sub(from).saturating_sub(leap)
+    }
+
+    /// Stops taking messages until a deletion has had time to be noticed.
+    pub(super) fn seal(&mut self) {
+        self.sealed = Some(Instant::now());
     }
 
     pub(super) fn blocking_reader(&self) -> Option<&str> {
@@ -258,6 +278,7 @@ impl Tail {
         let own = self.progress_of(self.own);
         let confirmed = self.commit.min(own.matched).max(self.epoch_start);
         self.end - confirmed < UNCONFIRMED_BYTES_MAX
+            && !env::is_within(self.sealed, SEALED_FOR)
             && self.blocking_reader.is_none()
             && own.has_room
             && self.quorum_has_room()

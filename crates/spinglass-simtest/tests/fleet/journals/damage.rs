@@ -127,6 +127,40 @@ fn an_operator_recovers_a_journal_from_its_last_copy() {
         fleet.holders().await;
         let replay = fleet.check().await;
         assert_eq!((replay.numbers.len(), replay.gaps.len()), (2010, 1));
-        assert_eq!(fleet.status().await.cursors[0].next_offset, 7);
+        let cursor = fleet.status().await.cursors.remove(0);
+        assert_eq!((cursor.next_offset, cursor.lag), (7, 2004));
     });
+}
+
+#[test]
+fn damage_in_the_last_writes_of_all_holders_is_repaired_from_each_other() {
+    for byte in [0, 0x55] {
+        SETUP.run(async move |fleet| {
+            fleet.publish(SHOP, 0..1).await;
+            fleet.holders().await;
+            fleet.publish(SHOP, 1..500).await;
+            sleep(S).await;
+            fleet.kill(SHOP);
+            for holder in 0..3 {
+                fleet.kill(holder);
+                let segment = fleet.segments(holder).pop().unwrap();
+                fleet.with_disk(holder, |disk| {
+                    let content = disk.content_mut(&segment).unwrap();
+                    let place = content.len() - 1000 - 300_000 * holder;
+                    content[place..place + 200].fill(byte);
+                });
+            }
+            for holder in 0..3 {
+                fleet.start(holder).await;
+            }
+            fleet.expect(0..500).await;
+            // The others have been repaired too.
+            let holders = fleet.holders().await;
+            let copy = |holder: usize| {
+                let segments = fleet.segments(holder);
+                fleet.with_disk(holder, |disk| disk.read(&segments[0]))
+            };
+            assert!(holders.iter().all(|holder| copy(*holder) == copy(holders[0])));
+        });
+    }
 }

@@ -209,3 +209,30 @@ fn idle_journals_cost_no_more_traffic_than_one() {
         assert!(rates[1] < rates[0] * 3 / 2, "{rates:?}");
     });
 }
+
+#[test]
+fn a_journal_that_follows_a_deleted_one_uses_none_of_its_offsets() {
+    SETUP.run(async |fleet| {
+        fleet.publish(SHOP, 0..100).await;
+        fleet.on_journal(4, async |journal| journal.delete().await.unwrap()).await;
+        sleep(20 * S).await;
+        fleet.publish(SHOP, 100..400).await;
+        let replay = fleet.replay(5, JournalStart::Offset(101)).await;
+        assert_eq!((replay.numbers.len(), replay.gaps.len()), (300, 0));
+        assert_eq!(fleet.status().await.first_offset, 101);
+    });
+}
+
+#[test]
+fn a_list_after_the_restart_of_all_holders_shows_no_false_outage() {
+    SETUP.run(async |fleet| {
+        fleet.publish(SHOP, 0..1).await;
+        for server in 0..3 {
+            fleet.kill(server);
+            fleet.start(server).await;
+        }
+        sleep(25 * S).await;
+        let list = finish(fleet.spawn(SHOP, async |node| node.journals().list().await)).await;
+        assert!(list.unwrap()[0].is_available);
+    });
+}
