@@ -70,7 +70,7 @@ pub(crate) async fn run(format: Format) -> Result<Verdict> {
         agent.kill().await?;
     }
     format.print(&report, |Report { read, longest_wait_seconds: wait, .. }| {
-        format!("receipts paused for {wait:.1} s. All {read} messages are in the journal, once and in order\n")
+        format!("receipts paused for {wait:.1} s. The journal has all {read} messages, in order\n")
     })?;
     Ok(Verdict::Good)
 }
@@ -80,8 +80,8 @@ async fn start_agent(
     name: &str,
     seeds: &[SocketAddr],
 ) -> Result<(Child, SocketAddr)> {
-    let options = "agent --json --log-level error --bind 127.0.0.1:0 --group-key group.key --no-http --no-sql \
-                   --store-role server --store-expect 3";
+    let options = "agent --json --log-level error --bind 127.0.0.1:0 --group-key group.key \
+                   --no-http --no-sql --store-role server --store-expect 3";
     let mut command = Command::new(std::env::current_exe()?);
     command.args(options.split(' ')).args(["--name", name, "--data-dir", name]);
     command.arg("--socket").arg(format!("{name}.sock"));

@@ -17,7 +17,7 @@ use crate::state::Run;
 pub(crate) enum Request {
     /// [`Pong`].
     Ping,
-    /// [`Profile`], if the member may hold journals. The request's bytes come back, to time the link.
+    /// [`Profile`], if the member may hold journals. Any bytes come back, to time the link.
     Profile,
     /// [`Founding`].
     Found {
@@ -79,7 +79,7 @@ pub(crate) enum LeaderCall {
     Import { after: Offset },
     /// Nothing. The caller is then no holder any more.
     Leave,
-    /// The epoch, and an offset that the leader has not given out. It takes no messages for a while.
+    /// The epoch, and an offset that the leader has not given out. It then takes no messages.
     Seal,
 }
 

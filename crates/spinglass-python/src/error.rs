@@ -131,7 +131,9 @@ classify! {
         _ => Error,
     }
     JournalError {
-        JournalError::Invalid(_) | JournalError::NotFound(_) | JournalError::NoCursor(_) => InvalidArgument,
+        JournalError::Invalid(_)
+        | JournalError::NotFound(_)
+        | JournalError::NoCursor(_) => InvalidArgument,
         JournalError::Denied(_) => Denied,
         JournalError::TakenOver(_) | JournalError::Conflict(_) => Conflict,
         JournalError::Full(_) => LimitExceeded,

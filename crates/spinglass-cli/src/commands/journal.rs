@@ -145,7 +145,7 @@ pub(crate) async fn run(command: &JournalCommand, format: Format) -> Result<Verd
         }
         Action::Export { target: Target { level, client } } => export(level, client).await?,
         Action::Import { file, client } => {
-            show_one(import(file.as_deref(), client).await?, format)?
+            show_one(import(file.as_deref(), client).await?, format)?;
         }
     }
     Ok(Verdict::Good)

@@ -1,8 +1,8 @@
 //! The order in which an agent stops.
 //!
 //! MQTT clients are disconnected first, so that they move to another agent. Work that holds locks
-//! stops next, while the locks are still valid. Then the agent hands its journals and the store over,
-//! and last it leaves the group.
+//! stops next, while the locks are still valid. Then the agent hands its journals and the store
+//! over, and last it leaves the group.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -115,7 +115,12 @@ impl JournalStream {
                 let amount =
                     messages.map_or_else(|| "an unknown number of".into(), |it| it.to_string());
                 let from = publisher.map(|publisher| publisher.to_string());
-                let details = json!({ "offset": offset, "topic": topic.as_deref(), "from": from, "messages": messages });
+                let details = json!({
+                    "offset": offset,
+                    "topic": topic.as_deref(),
+                    "from": from,
+                    "messages": messages,
+                });
                 let loss = self.is_json.then(|| SseEvent::of_kind("loss", &details.to_string()));
                 [
                     Some(SseEvent::of_kind("missed", &format!("{amount} messages")).with_id(&id)),

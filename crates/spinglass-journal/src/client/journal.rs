@@ -81,8 +81,8 @@ impl Journal {
         self.entry.session.publish(&*self.topic(topic)?, message.into(), None).await
     }
 
-    /// Publishes like [`publish`](Self::publish). If one of the journal's last million messages with
-    /// ids, in the last 24 hours, has this id, the message does not enter it again. Ordinary
+    /// Publishes like [`publish`](Self::publish). If one of the journal's last million messages
+    /// with ids, in the last 24 hours, has this id, the message does not enter it again. Ordinary
     /// subscribers get it all the same.
     ///
     /// # Errors
@@ -311,7 +311,7 @@ impl Journal {
             Ok(()) => Ok(link.name_of(*best)),
             Err(Failure::Error(error)) => Err(error),
             Err(Failure::Unavailable) => Err(JournalError::Conflict(
-                "the holder or the store has not answered: check `spinglass journal`, and try again".into(),
+                "the holder or the store has not answered: try again".into(),
             )),
         }
     }

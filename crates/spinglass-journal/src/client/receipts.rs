@@ -173,9 +173,10 @@ impl Session {
                 }
                 pending.cursor
             };
+            let call = LeaderCall::Receipts { session: self.id, after };
             let answer = tokio::select! {
                 biased;
-                answer = self.remote.call(LeaderCall::Receipts { session: self.id, after }) => answer,
+                answer = self.remote.call(call) => answer,
                 () = self.until_abandoned() => continue,
             };
             let mut pending = lock(&self.pending);

@@ -167,8 +167,8 @@ fn not_an_export() -> JournalError {
 fn damaged(lsn: Lsn) -> JournalError {
     let place = lsn + FIRST_LINE.len() as u64;
     JournalError::Invalid(format!(
-        "the export is damaged or cut short after byte {place}: copy it again, and first delete any \
-         journal that this import has begun"
+        "the export is damaged or cut short after byte {place}: copy it again, and first delete \
+         any journal that this import has begun"
     ))
 }
 
@@ -229,7 +229,8 @@ impl JournalImport {
         let journal = self.journals.open_for(level, true).await?;
         if JournalStart::New.locate(journal.remote()).await? > 1 {
             return Err(JournalError::Conflict(format!(
-                "the journal {level:?} has had messages: delete it first, with `spinglass journal delete`"
+                "the journal {level:?} has had messages: delete it first, with `spinglass journal \
+                 delete`"
             )));
         }
         journal.set_limits(Some(limits.bytes), Some(limits.age)).await?;

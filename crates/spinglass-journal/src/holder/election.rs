@@ -27,7 +27,7 @@ use crate::wire::{CopyCall, Failure, Standing};
 /// The pause between campaigns grows by this step, up to the maximum.
 const PAUSE_STEP: Duration = Duration::from_millis(50);
 const PAUSE_MAX: Duration = Duration::from_secs(2);
-/// A holder leaves the election to a better one for this time. That one may fail to reach the store.
+/// A holder leaves the election to a better one only for this time, since that may be cut off.
 const DEFERENCE: Duration = Duration::from_secs(3);
 const ALARM_AFTER: Duration = Duration::from_secs(15);
 /// A leader that resigns has a faulty disk or was replaced, so it lets the others go first.

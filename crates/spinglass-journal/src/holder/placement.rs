@@ -12,8 +12,8 @@ use crate::entry::Id;
 use crate::link::{Link, PATIENCE, lock};
 use crate::wire::{Profile, Request};
 
-/// A link is wide if it carries a probe there and back within a round trip and this time. That takes
-/// about 20 Mbit/s, or 10 in one direction if the other is much faster.
+/// A link is wide if it carries a probe there and back within a round trip and this time. That
+/// takes about 20 Mbit/s, or 10 in one direction if the other is much faster.
 const PROBE_BYTES: usize = 64 << 10;
 const PROBE_TIME: Duration = Duration::from_millis(50);
 /// The first probes also open the congestion window, and any may meet a busy processor.

@@ -1,3 +1,5 @@
+//! Tests of a copy's recovery, of the stored formats, and of their parsers.
+
 use std::fs;
 use std::path::{Path, PathBuf};
 

@@ -119,8 +119,8 @@ impl Node {
         self.store.get_or_start()
     }
 
-    /// The fleet's journals: topics whose messages are acknowledged by a quorum of disks, and can be
-    /// read again. The first call starts the [store](Self::store), within a Tokio runtime.
+    /// The fleet's journals: topics whose messages are acknowledged by a quorum of disks, and can
+    /// be read again. The first call starts the [store](Self::store), within a Tokio runtime.
     ///
     /// ```no_run
     /// # async fn example(node: spinglass::Node) -> Result<(), spinglass::JournalError> {

@@ -122,6 +122,7 @@ impl Sending<'_> {
             }
             let wants_input =
                 is_writing && end_of_input.is_none() && unsent.is_empty() && self.has_capacity();
+            let notice_at = quiet_until.unwrap_or_else(Instant::now);
             tokio::select! {
                 biased;
                 answer = next_answer(&mut answers, &mut line) => match answer? {
@@ -144,7 +145,7 @@ impl Sending<'_> {
                     }
                     end => end_of_input = Some(end.map(drop)),
                 },
-                () = sleep_until(quiet_until.unwrap_or_else(Instant::now)), if quiet_until.is_some() => {
+                () = sleep_until(notice_at), if quiet_until.is_some() => {
                     quiet_until = None;
                     self.format.say(
                         "spinglass: waiting for the journal. The agent keeps the messages, and \

@@ -70,11 +70,13 @@ pub(crate) struct Recv {
     /// Read the level's journal under this name, from the first message that was not printed under
     /// it; a new name begins with the oldest, or as --since or --from say
     #[arg(long, value_name = "NAME", help_heading = heading::SELECTION)]
-    #[arg(conflicts_with_all = ["ordered", "queue", "buffered", "max_age", "only", "latest", "rating"])]
+    #[arg(conflicts_with_all = ["ordered", "queue", "buffered", "max_age", "latest", "rating"])]
+    #[arg(conflicts_with = "only")]
     durable: Option<String>,
     /// Read the level's journal from this offset
     #[arg(long, value_name = "OFFSET", help_heading = heading::SELECTION)]
-    #[arg(conflicts_with_all = ["ordered", "queue", "buffered", "max_age", "since", "latest", "rating"])]
+    #[arg(conflicts_with_all = ["ordered", "queue", "buffered", "max_age", "latest", "rating"])]
+    #[arg(conflicts_with = "since")]
     from: Option<u64>,
     /// Report a gap in place of messages that an outage has delayed by more than this
     #[arg(long, value_name = "TIME", value_parser = time, help_heading = heading::SELECTION)]

@@ -74,7 +74,8 @@ impl Replay<'_> {
             JournalAnswer::NoJournal => return Ok(false),
             JournalAnswer::Unanswered => {
                 eprintln!(
-                    "spinglass: no journal answers: reading the senders' histories, which may have less"
+                    "spinglass: no journal answers: reading the senders' histories, which may \
+                     have less"
                 );
                 return Ok(false);
             }

@@ -61,8 +61,8 @@ pub(crate) struct Send {
     #[arg(long, value_name = "SAFETY", value_enum, help_heading = heading::DELIVERY)]
     #[arg(conflicts_with_all = ["ordered", "lossy"])]
     ack: Option<Safety>,
-    /// With --ack quorum, let the journal leave out a repeat of this id; further lines get ID#2, ID#3
-    /// and so on
+    /// With --ack quorum, let the journal leave out a repeat of this id; further lines get ID#2,
+    /// ID#3 and so on
     #[arg(long, requires = "ack", value_parser = quorum::id, help_heading = heading::DELIVERY)]
     id: Option<String>,
     /// Never wait for slow subscribers or the disk; they get gaps once the history is full

@@ -75,7 +75,7 @@ async fn manage(agent: &Agent, request: JournalRequest) -> Result<JournalAnswer>
             return Ok(JournalAnswer::Recovered(agent.recover_journal(owner, &level).await?));
         }
         JournalRequest::Ack { level, name, offset } => {
-            agent.ack_journal(owner, &level, &name, offset).await?
+            agent.ack_journal(owner, &level, &name, offset).await?;
         }
         JournalRequest::Forget { level, name } => agent.forget_reader(owner, &level, &name).await?,
         JournalRequest::Delete { level } => agent.delete_journal(owner, &level).await?,

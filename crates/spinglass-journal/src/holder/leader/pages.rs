@@ -59,7 +59,7 @@ impl Page {
             match parsed.entry {
                 Entry::Time(_) => time = parsed.bytes,
                 Entry::Stream { topic, .. } => {
-                    (stream, is_selected) = (parsed.bytes, selection.has(topic))
+                    (stream, is_selected) = (parsed.bytes, selection.has(topic));
                 }
                 Entry::Missing { from, until, is_counted } => {
                     self.skip_to(from, false);

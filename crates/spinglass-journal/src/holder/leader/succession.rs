@@ -147,7 +147,7 @@ impl Leader {
             env::sleep(TICK).await;
         }
         let names: Vec<_> = new.holders.iter().map(|it| self.link().name_of(*it)).collect();
-        tracing::info!(journal = self.replica.level(), holders = ?names, "a journal has new holders");
+        tracing::info!(journal = new.level, holders = ?names, "a journal has new holders");
         let is_holder = new.holders.contains(&self.link().own());
         replications.retain(|holder, _| new.holders.contains(holder));
         self.append(|tail, _| tail.install(new));
