@@ -3,7 +3,7 @@
 #   docker run --network host --stop-timeout 45 -v spinglass:/var/lib/spinglass spinglass agent
 # The agent may need 40 s to stop, and Docker would kill it after 10.
 # A folder of the host that replaces the volume must belong to the user ID 65532.
-FROM rust:1-bookworm AS build
+FROM rust:1.100-bookworm AS build
 WORKDIR /source
 COPY . .
 RUN cargo build --profile dist --locked && mkdir /programs /state && \

@@ -15,7 +15,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 180
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --privileged --init
     strategy:
       fail-fast: false
@@ -36,7 +36,7 @@ jobs:
   seeds:
     runs-on: ubuntu-latest
     timeout-minutes: 360
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     strategy:
       fail-fast: false
       matrix:
@@ -53,7 +53,7 @@ jobs:
   fuzz:
     runs-on: ubuntu-latest
     timeout-minutes: 240
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     env:
       RUSTC_BOOTSTRAP: "1"
     steps:

@@ -55,7 +55,7 @@ const FUNCTIONS: Readonly<Record<string, (...values: Json[]) => Json>> = {
     typeof value === "string" && typeof part === "string"
       ? value.includes(part)
       : Array.isArray(value)
-        ? value.includes(part ?? null)
+        ? value.includes(part)
         : null,
   starts_with: (value, part) =>
     typeof value === "string" && typeof part === "string" ? value.startsWith(part) : null,

@@ -23,7 +23,7 @@ export async function bundle(entries) {
     write: false,
     platform: "node",
     format: "esm",
-    target: "node20",
+    target: "node26",
     packages: "external",
     loader: { ".css": "empty" },
     sourcemap: "inline",

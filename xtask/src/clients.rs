@@ -12,13 +12,12 @@ use crate::shell::{is_there, root, run_shown};
 
 /// The external programs that tests need, each with an argument for probing whether it is
 /// installed, and its Debian packages.
-const PROGRAMS: [(&str, &str, &[&str]); 21] = [
+const PROGRAMS: [(&str, &str, &[&str]); 20] = [
     ("chromium-headless-shell", "--version", &["chromium-headless-shell"]),
     ("openssl", "version", &["openssl"]),
     ("psql", "--version", &["postgresql-client"]),
     ("isql", "--version", &["unixodbc", "odbc-postgresql"]),
     ("java", "-version", &["default-jdk-headless"]),
-    ("npm", "--version", &["nodejs", "npm"]),
     ("nginx", "-v", &["nginx"]),
     ("prometheus", "--version", &["prometheus"]),
     ("haproxy", "-v", &["haproxy"]),
@@ -49,22 +48,6 @@ const FILES: [(&str, &str); 3] = [
 /// # Errors
 /// A program that exists can't be run.
 pub(crate) fn install() -> Result<Vec<&'static str>> {
-    install_missing(|| {
-        let absent = FILES.into_iter().filter(|(file, _)| !Path::new(file).exists());
-        missing(|_| true).into_iter().chain(absent.map(|(_, package)| package)).collect()
-    })
-}
-
-/// Installs the missing Debian packages for only the given programs. Returns those that are still
-/// missing.
-///
-/// # Errors
-/// A program that exists can't be run.
-pub(crate) fn install_only(programs: &[&str]) -> Result<Vec<&'static str>> {
-    install_missing(|| missing(|program| programs.contains(&program)))
-}
-
-fn install_missing(missing: impl Fn() -> Vec<&'static str>) -> Result<Vec<&'static str>> {
     let absent = missing();
     if !absent.is_empty() {
         apt::install(&absent)?;
@@ -72,12 +55,12 @@ fn install_missing(missing: impl Fn() -> Vec<&'static str>) -> Result<Vec<&'stat
     Ok(missing())
 }
 
-/// Returns the Debian packages that provide the missing programs among those that `is_wanted`
-/// selects.
-fn missing(is_wanted: impl Fn(&str) -> bool) -> Vec<&'static str> {
-    let wanted = PROGRAMS.into_iter().filter(|(program, ..)| is_wanted(program));
-    let absent = wanted.filter(|(program, word, _)| !is_there(program, word));
-    absent.flat_map(|(.., packages)| packages).copied().collect()
+/// Returns the Debian packages that provide the missing programs and files.
+fn missing() -> Vec<&'static str> {
+    let programs = PROGRAMS.into_iter().filter(|(program, word, _)| !is_there(program, word));
+    let files = FILES.into_iter().filter(|(file, _)| !Path::new(file).exists());
+    let packages = programs.flat_map(|(.., packages)| packages).copied();
+    packages.chain(files.map(|(_, package)| package)).collect()
 }
 
 /// Returns the folder with the Python and Node.js client libraries for tests, if they are already

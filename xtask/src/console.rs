@@ -62,8 +62,8 @@ pub(crate) fn install_clients() -> Result<PathBuf> {
 /// # Errors
 /// The packages can't be installed.
 pub(crate) fn check_sources(count: &mut Count) -> Result<()> {
-    let has_node = clients::install_only(&["npm"])?.is_empty();
-    count.requirement("Node.js, for the console's checks", has_node);
+    let has_node = is_there("npm", "--version");
+    count.requirement("Node.js 26, for the console's checks", has_node);
     if has_node {
         prepare()?;
         for (name, words) in CHECKS {
@@ -156,11 +156,10 @@ fn npm(words: &[&str]) -> Result<bool> {
     Ok(run_shown(npm.args(words).current_dir(folder()).stdin(Stdio::null()))?.success)
 }
 
-/// Installs Node.js and the npm packages in the web console's lock file, unless they are already
-/// installed.
+/// Installs the npm packages in the web console's lock file, unless they are already installed.
 pub(crate) fn prepare() -> Result<()> {
-    let missing = clients::install_only(&["npm"])?;
-    ensure!(missing.is_empty(), "Node.js is missing: apt-get install {}", missing.join(" "));
+    // Debian's Node.js is too old, so it is not among the packages that the tests install.
+    ensure!(is_there("npm", "--version"), "Node.js is missing: install version 26 or later");
     let locked = fs::read(folder().join("package-lock.json"))?;
     // A copy of the list from which the packages there were installed.
     let installed = folder().join("node_modules/.installed");

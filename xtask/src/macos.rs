@@ -11,8 +11,8 @@ use crate::shell::{cargo, is_there, root, run_quietly, run_shown};
 use crate::upgrade::programs::target;
 
 const TARGET: &str = "aarch64-apple-darwin";
-/// A Rust version for which conda-forge has both the compiler and the macOS standard library.
-const CONDA_RUST: &str = "1.96.0";
+/// The Rust version that is taken from conda-forge, if rustup lacks the macOS standard library.
+const CONDA_RUST: &str = "1.100";
 /// Packages whose build scripts compile C code or depend on it, with the `cfg`s that they set.
 const NATIVE: [(&str, &[&str]); 3] =
     [("aws-lc-sys", &["universal"]), ("aws-lc-rs", &[]), ("ring", &[])];

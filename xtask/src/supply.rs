@@ -10,7 +10,7 @@ use crate::shell::{cargo, root, run_quietly};
 
 /// Packages whose build scripts have been reviewed: they probe the compiler, generate tables, or
 /// build C code that comes with them.
-const BUILD_SCRIPTS: [&str; 42] = [
+const BUILD_SCRIPTS: [&str; 46] = [
     "ahash",
     "anyhow",
     "aws-lc-rs",
@@ -18,15 +18,19 @@ const BUILD_SCRIPTS: [&str; 42] = [
     "blake3",
     "borsh",
     "chrono-tz",
+    "constant_time_eq",
+    "cpufeatures",
     "crc32fast",
     "crossbeam-utils",
     "curve25519-dalek",
+    "encoding_rs",
     "getrandom",
     "httparse",
     "libc",
     "libm",
     "libmimalloc-sys",
     "libsqlite3-sys",
+    "mimalloc",
     "nix",
     "num-traits",
     "oid-registry",

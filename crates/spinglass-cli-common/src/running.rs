@@ -169,7 +169,7 @@ mod tests {
                 drop(tokio::spawn(async { panic!("a broken invariant") }).await);
                 Ok(Verdict::Good)
             };
-            run(agent, Manner::Serves { ends_at_hang_up: true });
+            let _ = run(agent, Manner::Serves { ends_at_hang_up: true });
             return;
         }
         let mut child = Command::new(std::env::current_exe().unwrap());

@@ -181,7 +181,7 @@ impl Group {
         let now = self.now();
         let (driver, outside) = &mut self.nodes[index];
         driver.drain(now, outside);
-        for (to, bytes) in outside.sent.drain(..).collect::<Vec<_>>() {
+        for (to, bytes) in std::mem::take(&mut outside.sent) {
             let receivers: Vec<usize> = match to {
                 Destinations::Multicast => (0..self.nodes.len()).collect(),
                 Destinations::Own(to) | Destinations::Fresh(to) => {

@@ -66,7 +66,7 @@ impl Multiples {
             return None;
         }
         let mut terms = [(false, EdwardsPoint::identity()); DIGITS];
-        let positions = self.entries.chunks_exact(DIGIT_MAX).zip(factor.as_bytes());
+        let positions = self.entries.as_chunks::<DIGIT_MAX>().0.iter().zip(factor.as_bytes());
         let mut carries = false;
         // All entries are fetched before the first sum, so that their cache misses overlap.
         for (term, (multiples, byte)) in terms.iter_mut().zip(positions) {

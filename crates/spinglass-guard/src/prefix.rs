@@ -164,7 +164,7 @@ fn add<'a>(
 /// Appends the parses that treat the first word of `rest` as a host name. A plain word with no
 /// program tag after it is marked as a guess, since client-controlled text may follow it.
 fn add_after_host<'a>(readings: &mut Vec<Reading<'a>>, timestamp: Option<&'a str>, rest: &'a str) {
-    static OWN_NAME: LazyLock<Option<String>> = LazyLock::new(sysinfo::System::host_name);
+    static OWN_NAME: LazyLock<Option<String>> = LazyLock::new(|| sysinfo::System::host_name().ok());
     let Some(header) = HOST.captures(rest) else { return };
     let (host, message) = (header.get(1).map_or("", |it| it.as_str()), &rest[header[0].len()..]);
     let is_word = host.chars().all(char::is_alphabetic) && OWN_NAME.as_deref() != Some(host);

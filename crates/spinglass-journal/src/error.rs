@@ -54,8 +54,8 @@ impl JournalError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Malformed;
 
-impl From<postcard::Error> for Malformed {
-    fn from(_: postcard::Error) -> Self {
+impl<Pop, Finalize> From<postcard::DeserializerError<Pop, Finalize>> for Malformed {
+    fn from(_: postcard::DeserializerError<Pop, Finalize>) -> Self {
         Self
     }
 }
@@ -68,5 +68,5 @@ impl From<Malformed> for JournalError {
 
 /// Appends a value in the encoding of all of this crate's formats.
 pub(crate) fn put(value: &impl Serialize, bytes: &mut Vec<u8>) {
-    postcard::to_io(value, bytes).expect("memory takes every value");
+    postcard::to_extend(value, bytes).expect("memory takes every value");
 }

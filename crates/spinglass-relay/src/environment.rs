@@ -21,7 +21,7 @@ pub fn proxy_for(url: &RelayUrl, variable: impl Fn(&str) -> Option<String>) -> O
     if exempt == "*" {
         return None;
     }
-    let matcher = Matcher::builder().all("proxy").no(exempt).build();
+    let matcher = Matcher::builder().all("proxy").no(exempt).build_lossy();
     let is_exempt = url.https().is_ok_and(|relay| matcher.intercept(&relay).is_none());
     value("https_proxy").filter(|_| !url.is_loopback() && !is_exempt)
 }

@@ -42,7 +42,8 @@ impl FromStr for Proxy {
             RelayError::Proxy(format!("{scheme}{host}"))
         };
         let any_relay = Uri::from_static("https://relay");
-        let proxy = Matcher::builder().all(text).build().intercept(&any_relay).ok_or_else(bad)?;
+        let proxy =
+            Matcher::builder().all(text).build_lossy().intercept(&any_relay).ok_or_else(bad)?;
         let address = proxy.uri().authority().filter(|_| proxy.uri().scheme_str() == Some("http"));
         let address = address.and_then(|it| host_and_port(it.as_str(), PROXY_PORT));
         let (host, port) = address.ok_or_else(bad)?;

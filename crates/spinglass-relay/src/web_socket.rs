@@ -31,7 +31,6 @@ pub(crate) async fn accept<S>(stream: S) -> Option<WebSocketStream<S>>
 where
     S: AsyncRead + AsyncWrite + Unpin,
 {
-    #[expect(clippy::result_large_err, reason = "the callback's type is tungstenite's")]
     let choose = |request: &Request, mut response: Response| {
         let requested = request.headers().get_all(SEC_WEBSOCKET_PROTOCOL);
         if requested.iter().any(|requested| requested == SUBPROTOCOL) {

@@ -74,7 +74,7 @@ impl Setup {
         let first = index.checked_div(self.island_members).unwrap_or(0) * self.island_members;
         let seed = first + usize::from(index == first);
         let is_islander = self.island_members == 0 || seed < first + self.island_members;
-        Some(seed).filter(|_| is_islander)
+        is_islander.then_some(seed)
     }
 
     /// Returns the cap on the incoming traffic of member `index`, in bytes per second. 0 means no

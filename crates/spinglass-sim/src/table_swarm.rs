@@ -126,7 +126,7 @@ impl Knobs {
                 delay_min: Duration::from_micros(least),
                 delay_max: Duration::from_micros(least + u64::from(dose(rng, 60_000)) + 100),
                 loss_ppm: dose(rng, if mild { 50_000 } else { 300_000 }),
-                burst: Some(burst).filter(|_| !mild),
+                burst: (!mild).then_some(burst),
                 duplicate_ppm: dose(rng, 300_000),
                 corrupt_ppm: dose(rng, 100_000),
                 replay_ppm: dose(rng, 300_000),
@@ -287,7 +287,7 @@ impl Swarm {
             let region = self.world.setup().region(agent);
             let zone: ZonePath = region.ancestor(self.rng.index(region.depth() + 1));
             let (name, sql) = FUNCTIONS.get(self.rng.index(4)).copied().unwrap_or(("load", ""));
-            let sql = Some(sql).filter(|_| self.rng.chance_ppm(700_000));
+            let sql = self.rng.chance_ppm(700_000).then_some(sql);
             // This fails if the agent has crashed, or holds no function with this name.
             let _nothing = self.world.set_summary(agent, &zone, name, sql);
         }

@@ -38,7 +38,7 @@ export function Stats({
     values: delivered.values.map((value, index) => add(value, published.values[index])),
   };
   const last = ({ values }: Samples): number | undefined =>
-    values.findLast((value) => value !== null) ?? undefined;
+    values.findLast((value) => value !== null);
   const [rate, busy, used] = [last(messages), last(load), last(memory)];
   // A new agent has no sample yet.
   if ((rate ?? busy ?? used) === undefined) return null;

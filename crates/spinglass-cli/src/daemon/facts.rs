@@ -29,7 +29,6 @@ const SHOWN_WITHIN: Duration = Duration::from_secs(2);
 /// last written to the table.
 #[derive(Debug, Default)]
 pub(crate) struct Machine {
-    system: System,
     published: Vec<(&'static str, Value)>,
 }
 
@@ -37,8 +36,7 @@ impl Machine {
     /// Samples the machine facts, such as load and memory use, and writes those that changed to the
     /// agent's table row.
     pub(crate) async fn publish(&mut self, agent: &Agent) {
-        self.system.refresh_memory();
-        let facts = facts(&self.system);
+        let facts = facts();
         for fact in facts.iter().filter(|fact| !self.published.contains(fact)) {
             publish_fact(agent, fact.0, fact.1.clone()).await;
         }
@@ -84,23 +82,29 @@ pub(super) async fn publish_fact(agent: &Agent, name: &str, value: Value) {
     }
 }
 
-fn facts(system: &System) -> Vec<(&'static str, Value)> {
-    let text = |text: Option<String>| text.as_deref().map_or(Value::Null, Value::text);
-    let cpus = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-    let total = system.total_memory();
-    let used = system.used_memory() as f64 / total.max(1) as f64;
-    let load = System::load_average().one;
+/// A fact that the system does not supply is NULL.
+fn facts() -> Vec<(&'static str, Value)> {
+    let text = |text: Result<String, _>| text.as_deref().map_or(Value::Null, Value::text);
     let whole = |number: u64| Value::Int(i64::try_from(number).unwrap_or(i64::MAX));
+    let cpus = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
+    let (mut memory, mut memory_used) = (Value::Null, Value::Null);
+    if let Ok(mut system) = System::new() {
+        system.refresh_memory();
+        let used = system.used_memory() as f64 / system.total_memory().max(1) as f64;
+        memory = whole(system.total_memory());
+        memory_used = Value::float((used * MEMORY_PARTS).round() / MEMORY_PARTS);
+    }
+    let load = System::load_average().map_or(Value::Null, |load| Value::float(rounded(load.one)));
     vec![
         ("hostname", text(System::host_name())),
         ("os", text(System::long_os_version())),
         ("kernel", text(System::kernel_version())),
         ("arch", Value::text(&System::cpu_arch())),
         ("cpus", whole(cpus as u64)),
-        ("memory", whole(total)),
-        ("memory_used", Value::float((used * MEMORY_PARTS).round() / MEMORY_PARTS)),
-        ("load", Value::float(rounded(load))),
-        ("booted", whole(System::boot_time())),
+        ("memory", memory),
+        ("memory_used", memory_used),
+        ("load", load),
+        ("booted", System::boot_time().map_or(Value::Null, whole)),
         ("agent", Value::text(concat!("spinglass ", env!("CARGO_PKG_VERSION")))),
     ]
 }
@@ -116,9 +120,7 @@ mod tests {
 
     #[test]
     fn machine_facts_include_cpus_and_memory() {
-        let mut system = System::new();
-        system.refresh_memory();
-        let facts = facts(&system);
+        let facts = facts();
         let fact = |name| facts.iter().find(|(it, _)| *it == name).map(|(_, value)| value.clone());
         assert!(fact("cpus").and_then(|value| value.as_int()).is_some_and(|cpus| cpus >= 1));
         assert!(fact("memory").and_then(|value| value.as_int()).is_some_and(|bytes| bytes > 0));

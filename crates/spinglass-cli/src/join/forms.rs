@@ -80,7 +80,7 @@ pub(crate) fn socket_address(text: &str, port: u16) -> Result<SocketAddr> {
 
 /// The address of an interface of this machine: IPv4 before IPv6, and no link-local one.
 fn of_interface(name: &str) -> Option<IpAddr> {
-    let interfaces = sysinfo::Networks::new_with_refreshed_list();
+    let interfaces = sysinfo::Networks::new_with_refreshed_list().ok()?;
     let (_, interface) = interfaces.iter().find(|(known, _)| *known == name)?;
     let addresses = interface.ip_networks().iter().map(|network| network.addr);
     let is_wide = |ip: &IpAddr| match ip {

@@ -32,13 +32,13 @@ impl Members {
         &mut self,
         packet: &PacketKey,
         count: u16,
-    ) -> SmallVec<[SocketAddr; BUFFERERS_FEW]> {
+    ) -> SmallVec<SocketAddr, BUFFERERS_FEW> {
         let subscribers = self.subscribers_of(packet);
         let rank = (!subscribers.are_all()).then(|| too_small(packet));
         let takes = |position| rank.is_none_or(|rank| subscribers.at(position) > rank);
         let points = points(packet, count, self.view.doublings);
         let positions = select(&self.view.agents, |agent| agent.key.0, takes, points);
-        let mut keepers: SmallVec<_> =
+        let mut keepers: SmallVec<_, _> =
             positions.iter().filter_map(|at| self.view.at(*at)).collect();
         if let Some(sender) = self.find(packet.stream.sender).filter(|_| rank.is_some())
             && !keepers.contains(&sender.address)
@@ -142,7 +142,7 @@ fn select<T>(
     key: impl Fn(&T) -> u64,
     is_eligible: impl Fn(usize) -> bool,
     points: impl Iterator<Item = u64>,
-) -> SmallVec<[usize; BUFFERERS_FEW]> {
+) -> SmallVec<usize, BUFFERERS_FEW> {
     let mut positions = SmallVec::new();
     for point in points {
         let first = ring.partition_point(|member| key(member) < point);

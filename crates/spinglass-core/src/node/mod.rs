@@ -334,7 +334,7 @@ impl Node {
     pub fn handle_datagrams(&mut self, now: Now, batch: &mut [Datagram<'_>]) {
         self.stats.inputs += batch.len() as u64;
         self.multicast.pace.overload.arrived(now.monotonic, self.timers.next());
-        let mut opened = SmallVec::<[_; FEW]>::with_capacity(batch.len());
+        let mut opened = SmallVec::<_, FEW>::with_capacity(batch.len());
         for (index, datagram) in batch.iter_mut().enumerate() {
             self.stats.datagrams_received += 1;
             self.stats.bytes_received += datagram.bytes.len() as u64;
@@ -528,7 +528,7 @@ impl Node {
         opened: &Opened,
         source: SocketAddr,
         frames: &'a [u8],
-        candidates: &mut SmallVec<[Candidate<'a>; FEW]>,
+        candidates: &mut SmallVec<Candidate<'a>, FEW>,
         now: Now,
     ) -> Result<(), Reject> {
         let mut reader = Reader::new(frames);
@@ -589,7 +589,7 @@ impl Node {
         &mut self,
         frame: Frame<'a>,
         origin: &mut Origin,
-        candidates: &mut SmallVec<[Candidate<'a>; FEW]>,
+        candidates: &mut SmallVec<Candidate<'a>, FEW>,
         now: Now,
     ) -> Result<(), Reject> {
         let Origin { member: from, source, epoch, .. } = *origin;

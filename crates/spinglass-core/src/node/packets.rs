@@ -18,7 +18,7 @@ use crate::transport::cost;
 use crate::wire::frame::{Data, PacketKind};
 
 /// Streams with new packets, each with a member that sent one.
-type Touched = SmallVec<[(StreamId, MemberId); FEW]>;
+type Touched = SmallVec<(StreamId, MemberId), FEW>;
 
 impl Node {
     /// Adds a packet to `candidates` for batched verification, or passes a fragment to reassembly.
@@ -26,7 +26,7 @@ impl Node {
         &mut self,
         data: Data<'a>,
         (from, source): (MemberId, SocketAddr),
-        candidates: &mut SmallVec<[Candidate<'a>; FEW]>,
+        candidates: &mut SmallVec<Candidate<'a>, FEW>,
         now: Now,
     ) {
         let fragment = match data {
@@ -120,7 +120,7 @@ impl Node {
         if candidates.is_empty() {
             return;
         }
-        let mut wanted = SmallVec::<[_; FEW]>::new();
+        let mut wanted = SmallVec::<_, FEW>::new();
         let (at, now) = (now, now.monotonic);
         for candidate in candidates {
             let checked = self.check_origin(&candidate.packet.header.stream, at);
@@ -130,7 +130,7 @@ impl Node {
                 Err(reject) => self.refuse_packet(candidate, reject),
             }
         }
-        let leaves: SmallVec<[&[u8]; FEW]> =
+        let leaves: SmallVec<&[u8], FEW> =
             wanted.iter().map(|candidate| candidate.packet.leaf).collect();
         let mut hashes = core::mem::take(&mut self.hashes);
         hashes.clear();

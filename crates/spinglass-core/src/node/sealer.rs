@@ -85,7 +85,7 @@ impl Sealer<'_> {
         for segment in 0..self.segments_max {
             let Some(first) = packets.next() else { break };
             let mut bytes = OVERHEAD_BYTES + FRAME_HEADER_BYTES + first.len();
-            let mut more = SmallVec::<[_; JUMBO_PACKETS]>::new();
+            let mut more = SmallVec::<_, JUMBO_PACKETS>::new();
             while let Some(packet) =
                 packets.next_if(|it| bytes + FRAME_HEADER_BYTES + it.len() <= self.bundle_bytes)
             {

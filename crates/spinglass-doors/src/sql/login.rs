@@ -174,7 +174,7 @@ pub fn verifier(password: &str) -> Result<String, getrandom::Error> {
 }
 
 fn salted(password: &str, salt: [u8; SALT_BYTES]) -> String {
-    let salted = gen_salted_password(password, &salt, ITERATIONS);
+    let salted = gen_salted_password(password, &salt, ITERATIONS).expect("the count is in range");
     let secret = ScramSecret::verifier_from_salted_password(salt.to_vec(), salted, ITERATIONS);
     match secret {
         ScramSecret::Verifier { salt, iterations, stored_key, server_key } => format!(

@@ -240,9 +240,8 @@ fn verb(tokens: Vec<Token>) -> Result<Verb, PgError> {
         "deallocate" => {
             let is_named = word(1) == "prepare" && tokens.len() > 2;
             let at = if is_named { 2 } else { 1 };
-            Verb::Deallocate(
-                Some(name(at)?).filter(|_| !tokens.get(at).is_some_and(|it| it.is("all"))),
-            )
+            let is_all = tokens.get(at).is_some_and(|it| it.is("all"));
+            Verb::Deallocate((!is_all).then_some(name(at)?))
         }
         "discard" => match name(1)?.as_str() {
             "all" => Verb::DiscardAll,
@@ -665,7 +664,7 @@ mod tests {
             assert_eq!((session, modes), (is_session, expected), "{sql}");
         }
         for sql in ["BEGIN READ ONLY", "start transaction not deferrable read only", "BEGIN WORK"] {
-            let reads_only = Some(true).filter(|_| !sql.ends_with("WORK"));
+            let reads_only = (!sql.ends_with("WORK")).then_some(true);
             assert!(matches!(read(sql), Ok(Verb::Begin(it)) if it == modes(reads_only, None)));
         }
         for sql in ["SET", "SET x", "SET x =", "SET ROLE admin", "SET TRANSACTION x", "BEGIN x"] {

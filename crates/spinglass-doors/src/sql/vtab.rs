@@ -17,7 +17,7 @@ use std::cell::OnceCell;
 use std::ffi::{CStr, CString, c_int};
 use std::fmt::Write as _;
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
-use std::marker::PhantomData;
+use std::panic::RefUnwindSafe;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -131,6 +131,9 @@ enum Rows {
 /// query fetches all rows.
 const QUESTIONS_MAX: usize = 4;
 
+// A panic aborts the agent, so nothing sees the state that it leaves.
+impl RefUnwindSafe for Desk {}
+
 impl Desk {
     pub(super) fn run(&self) -> std::sync::MutexGuard<'_, Run> {
         self.run.lock().unwrap_or_else(PoisonError::into_inner)
@@ -140,7 +143,7 @@ impl Desk {
 /// Registers the SQLite virtual table modules: `spinglass` for the live tables, `pg_rows` and
 /// `generate_series`.
 pub(super) fn load(connection: &Connection, desk: Arc<Desk>) -> Result<()> {
-    const MODULE: Module<'_, LiveTable> = Module::read_only_module();
+    const MODULE: Module<LiveTable> = Module::read_only_module();
     rows::load(connection)?;
     series::load(connection, Arc::clone(&desk))?;
     connection.create_module(c"spinglass", &MODULE, Some(desk))
@@ -160,22 +163,24 @@ struct LiveTable {
     shape: Arc<Shape>,
 }
 
+// SAFETY: only SQLite uses the pointers in `base`, from the thread that holds the connection.
+unsafe impl Send for LiveTable {}
+
 // SAFETY: the struct has C's layout, and SQLite's part comes first.
-unsafe impl<'vtab> VTab<'vtab> for LiveTable {
+unsafe impl VTab for LiveTable {
     type Aux = Arc<Desk>;
-    type Cursor = LiveCursor<'vtab>;
+    type Cursor<'vtab> = LiveCursor;
 
     fn connect(
         _: &mut VTabConnection,
         desk: Option<&Arc<Desk>>,
-        _: &[u8],
-        _: &[u8],
-        table: &[u8],
-        _: &[&[u8]],
+        _: &str,
+        _: &str,
+        table: &str,
+        _: &[&str],
     ) -> Result<(Cow<'static, CStr>, Self)> {
         let desk = desk.ok_or_else(|| failed("a table without an agent"))?;
-        let name = String::from_utf8_lossy(table);
-        let shape = desk.run().shapes.iter().find(|shape| shape.name == name).cloned();
+        let shape = desk.run().shapes.iter().find(|shape| shape.name == table).cloned();
         let shape = shape.ok_or_else(|| failed("there is no such table"))?;
         let mut text = String::from("CREATE TABLE x(");
         for (at, (name, holds)) in shape.columns.iter().enumerate() {
@@ -223,11 +228,11 @@ unsafe impl<'vtab> VTab<'vtab> for LiveTable {
         // items have the same id in each scan, so elsewhere two scans must cost more than one.
         let share = if is_items { share } else { (2.0 + share) / 3.0 };
         info.set_estimated_cost(COST_ELSEWHERE * share);
-        info.set_idx_str(&plan.written());
+        info.set_idx_str(&plan.written())?;
         Ok(true)
     }
 
-    fn open(&'vtab mut self) -> Result<LiveCursor<'vtab>> {
+    fn open(&self) -> Result<LiveCursor> {
         Ok(LiveCursor {
             base: sqlite3_vtab_cursor::default(),
             desk: Arc::clone(&self.desk),
@@ -235,18 +240,17 @@ unsafe impl<'vtab> VTab<'vtab> for LiveTable {
             rows: Arc::default(),
             at: 0,
             fields: OnceCell::new(),
-            table: PhantomData,
         })
     }
 }
 
-impl CreateVTab<'_> for LiveTable {
+impl CreateVTab for LiveTable {
     const KIND: rusqlite::vtab::VTabKind = rusqlite::vtab::VTabKind::Default;
 }
 
 #[repr(C)]
 #[derive(Debug)]
-struct LiveCursor<'vtab> {
+struct LiveCursor {
     /// The base struct that SQLite requires as the first field.
     base: sqlite3_vtab_cursor,
     desk: Arc<Desk>,
@@ -255,13 +259,12 @@ struct LiveCursor<'vtab> {
     at: usize,
     /// The lazily decoded fields of the cursor's current row in the `items` table.
     fields: OnceCell<Row>,
-    table: PhantomData<&'vtab LiveTable>,
 }
 
 // SAFETY: the struct has C's layout, and SQLite's part comes first.
-unsafe impl VTabCursor for LiveCursor<'_> {
-    fn filter(&mut self, _: c_int, plan: Option<&str>, values: &Filters<'_>) -> Result<()> {
-        let plan = Plan::read(plan.unwrap_or_default());
+unsafe impl VTabCursor for LiveCursor {
+    fn filter(&mut self, _: c_int, plan: Option<&CStr>, values: &Filters<'_>) -> Result<()> {
+        let plan = Plan::read(&plan.unwrap_or_default().to_string_lossy());
         let mut conditions = Vec::new();
         for (value, (column, operator)) in values.iter().zip(plan.conditions) {
             conditions.push(Condition { column, operator, value: Cell::column_result(value)? });
@@ -314,7 +317,7 @@ unsafe impl VTabCursor for LiveCursor<'_> {
     }
 }
 
-impl LiveCursor<'_> {
+impl LiveCursor {
     fn fetch(&self, used: u64, mut conditions: Vec<Condition>) -> Result<Arc<Rows>> {
         if self.shape.source == live::items::SOURCE {
             return self.fetch_items(&conditions);

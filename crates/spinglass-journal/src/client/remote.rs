@@ -141,9 +141,11 @@ impl Remote {
         let is_later = |it: &Descriptor| it.is_deleted() || it.version.epoch != old.version.epoch;
         let search = async {
             env::sleep(patience).await;
-            for round in 1.. {
+            let mut pause = Duration::ZERO;
+            loop {
                 self.search().await;
-                env::sleep((PAUSE_STEP * round).min(PAUSE_MAX)).await;
+                pause = (pause + PAUSE_STEP).min(PAUSE_MAX);
+                env::sleep(pause).await;
             }
         };
         tokio::select! {

@@ -74,5 +74,5 @@ fn has_blanks(bytes: &[u8]) -> bool {
     let is_blank = |run: &[u8]| run.iter().all(|byte| *byte == 0);
     bytes.first() == Some(&0)
         || bytes.last() == Some(&0)
-        || bytes.chunks_exact(BLANK_BYTES).any(is_blank)
+        || bytes.as_chunks::<BLANK_BYTES>().0.iter().any(|block| is_blank(block))
 }

@@ -114,7 +114,7 @@ impl State {
             return Err(Refusal::Quota("messages that wait for the network (128 MiB)"));
         }
         let author = Author { client: link.client, connection: session.connected };
-        let author = Some(author).filter(|_| link.has_own_id);
+        let author = link.has_own_id.then_some(author);
         if author.is_some_and(|it| self.publishers.has_reconnected(it, &self.clock)) {
             // This is old input, which would arrive after the later connection's messages.
             self.take_will(link.client);

@@ -126,7 +126,9 @@ fn with(message: Draft, name: &str, value: Value) -> Draft {
 pub(crate) fn cause_of(message: &Message) -> Option<Cause> {
     let number = count_of(message, NUMBER)?;
     let after = match message.headers.get(AFTER) {
-        Some(Value::Bytes(after)) => after.chunks_exact(CAUSE_BYTES).map(read_one).collect(),
+        Some(Value::Bytes(after)) => {
+            after.as_chunks::<CAUSE_BYTES>().0.iter().map(|it| read_one(it)).collect()
+        }
         _ => Vec::new(),
     };
     Some(Cause {

@@ -111,7 +111,7 @@ pub(crate) async fn choose(
 pub(crate) fn external_addresses(bound: SocketAddr) -> impl Iterator<Item = SocketAddr> {
     let wide = SocketAddr::from((Ipv6Addr::new(0x2001, 0xdb8, 0, 0, 0, 0, 0, 1), bound.port()));
     let narrow = SocketAddr::from((Ipv4Addr::new(192, 0, 2, 1), bound.port()));
-    Some(wide).filter(|_| bound.is_ipv6()).into_iter().chain([narrow])
+    bound.is_ipv6().then_some(wide).into_iter().chain([narrow])
 }
 
 /// Monitors the machine's addresses until the node stops.

@@ -166,9 +166,9 @@ impl BatchedSocket {
     /// # Errors
     /// Never `WouldBlock`: then nothing was received. Anything else is for the caller to classify.
     pub(crate) fn receive(&mut self) -> io::Result<()> {
-        let mut buffers = self.buffer.chunks_exact_mut(RUN_BYTES_MAX);
+        let mut buffers = self.buffer.as_chunks_mut::<RUN_BYTES_MAX>().0.iter_mut();
         let mut slices: [IoSliceMut<'_>; RUNS_MAX] =
-            array::from_fn(|_| IoSliceMut::new(buffers.next().unwrap_or_default()));
+            array::from_fn(|_| IoSliceMut::new(buffers.next().map_or_default(|it| &mut it[..])));
         let runs = self.socket.receive(&mut slices, &mut self.metas);
         self.received = runs.as_ref().map_or(0, |runs| *runs);
         // Tokio's readiness is no evidence: it is also cleared when the task's budget is spent.
@@ -190,7 +190,7 @@ impl BatchedSocket {
 
     /// Iterates over the batches of datagrams read by the last call of `receive`.
     pub(crate) fn runs(&mut self) -> impl Iterator<Item = Run<'_>> {
-        let buffers = self.buffer.chunks_exact_mut(RUN_BYTES_MAX);
+        let buffers = self.buffer.as_chunks_mut::<RUN_BYTES_MAX>().0.iter_mut();
         self.metas.iter().zip(buffers).take(self.received).map(|(meta, buffer)| {
             let bytes = buffer.get_mut(..meta.len).unwrap_or_default();
             Run { from: meta.addr, segment_bytes: meta.stride.max(1), bytes }

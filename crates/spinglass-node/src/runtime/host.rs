@@ -108,7 +108,7 @@ impl RuntimeHost {
     /// Reads the sockets that have datagrams, each up to a limit.
     pub(crate) fn read(&mut self, ready: Ready, now: Now) {
         let replies = self.replies.sockets.iter_mut().flatten().filter(|_| ready.replies);
-        let own = Some(&mut self.own).filter(|_| ready.own);
+        let own = ready.own.then_some(&mut self.own);
         let multicast = self.multicast.as_mut().filter(|_| ready.multicast);
         for socket in replies.chain(own).chain(multicast) {
             self.stats.receives += 1;

@@ -483,7 +483,7 @@ impl Task {
         }
         *received_count += datagrams.len() as u64;
         stats.reply_datagrams += datagrams.len() as u64;
-        let own = Some(own).filter(|_| ready.own);
+        let own = ready.own.then_some(own);
         let multicast = multicast.as_mut().filter(|_| ready.multicast);
         for socket in own.into_iter().chain(multicast) {
             take(socket, dropper.as_mut(), stats, &mut datagrams);

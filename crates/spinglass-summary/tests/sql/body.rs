@@ -126,7 +126,7 @@ fn trouble(index: usize) -> Row {
     let number = index as i64;
     let list = |value: Value| Value::list([value]);
     let pair = |key: Value, value: Value| Value::list([key, value]);
-    let sketch: Vec<u8> = [b'H'].into_iter().chain([57; 256]).collect();
+    let sketch: Vec<u8> = std::iter::once(b'H').chain([57; 256]).collect();
     let any = [
         Value::Int(i64::MIN),
         Value::Int(i64::MAX),

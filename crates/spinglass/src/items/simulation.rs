@@ -617,7 +617,7 @@ fn idle_anti_entropy_traffic_does_not_grow_with_the_number_of_item_replicas() {
 #[test]
 fn damaged_item_replication_messages_are_rejected_or_round_trip() {
     let mut world = World::new(1, 2, Limits { garbage_bytes: 0, ..Limits::DEFAULT });
-    (0..4).for_each(|key| world.write(0, key, Some(HOUR_MS).filter(|_| key > 1)).unwrap());
+    (0..4).for_each(|key| world.write(0, key, (key > 1).then_some(HOUR_MS)).unwrap());
     world.run(1_000);
     world.restart(1, None);
     world.run(8_000);

@@ -51,7 +51,6 @@ impl Evil {
 async fn serve(listener: TcpListener, acceptor: TlsAcceptor) {
     let (stream, _) = listener.accept().await.expect("a member connects");
     let stream = acceptor.accept(stream).await.expect("the TLS handshake succeeds");
-    #[expect(clippy::result_large_err, reason = "the callback's type is tungstenite's")]
     let choose = |_: &Request, mut response: Response| {
         let subprotocol = HeaderValue::from_static("spinglass-relay-1");
         response.headers_mut().insert("sec-websocket-protocol", subprotocol);

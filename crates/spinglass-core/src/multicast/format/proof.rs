@@ -122,9 +122,9 @@ impl RunProof {
 /// Replaces each pair of sibling hashes in a Merkle tree level by their parent's hash.
 fn hash_pairs(level: &mut Vec<Hash>, crypto: &mut dyn Crypto) {
     const PAIRS_MAX: usize = BURST_PACKETS_MAX / 2;
-    let mut joined = SmallVec::<[_; PAIRS_MAX]>::new();
+    let mut joined = SmallVec::<_, PAIRS_MAX>::new();
     joined.extend(level.as_chunks().0.iter().map(|[left, right]| join(*left, *right)));
-    let mut inputs = SmallVec::<[&[u8]; PAIRS_MAX]>::new();
+    let mut inputs = SmallVec::<&[u8], PAIRS_MAX>::new();
     inputs.extend(joined.iter().map(<[u8; 2 * HASH_BYTES]>::as_slice));
     level.clear();
     crypto.hash_many(Domain::Node, &inputs, level);
@@ -270,7 +270,7 @@ impl VerifiedBursts {
 const ROOT: usize = 1;
 
 /// The hashes that one verification has shown to belong to a tree, with their positions.
-type Found = SmallVec<[(usize, Hash); 2 * depth(BURST_PACKETS_MAX) + 1]>;
+type Found = SmallVec<(usize, Hash), { 2 * depth(BURST_PACKETS_MAX) + 1 }>;
 
 fn is_signed(
     burst: &BurstId,

@@ -144,7 +144,7 @@ fn hash_leaves(run: RunRef<'_>, crypto: &mut dyn Crypto) -> Result<Vec<Hash>, Ma
     for start in (0..packets).step_by(HASHED_AT_ONCE) {
         joined.clear();
         (start..packets).take(HASHED_AT_ONCE).for_each(|at| run.put_leaf(at, &mut joined));
-        let leaves: SmallVec<[_; HASHED_AT_ONCE]> = joined.chunks(size).collect();
+        let leaves: SmallVec<_, HASHED_AT_ONCE> = joined.chunks(size).collect();
         crypto.hash_many(Domain::Leaf, &leaves, &mut hashes);
         for (header, content) in leaves.iter().filter_map(|leaf| leaf.split_first_chunk()) {
             PacketHeader::of_leaf(header, content.len())?;

@@ -332,10 +332,7 @@ impl Multicast {
             Some(peer) => {
                 (peer.address, self.round_there(peer.address, peer.round, peer.last_seen, cx))
             }
-            None => match cx.members.address_of(id.sender) {
-                Some(address) => (address, 0),
-                None => return None,
-            },
+            None => (cx.members.address_of(id.sender)?, 0),
         };
         self.solicit(to, None, round, id, falling, cx);
         Some(to)

@@ -75,7 +75,7 @@ impl Default for Settings {
 pub(in crate::multicast) struct Burst {
     pub(in crate::multicast) runs: Vec<HeldRun>,
     /// The number of messages that start in each packet.
-    starts: SmallVec<[u32; 8]>,
+    starts: SmallVec<u32, 8>,
 }
 
 /// Counts of the messages on a topic since it was last idle.

@@ -207,7 +207,7 @@ fn uuid(text: &str) -> Option<String> {
     let bare = text.strip_prefix('{').and_then(|it| it.strip_suffix('}')).unwrap_or(text);
     let digits: String = bare.chars().filter(|it| *it != '-').collect();
     let is_uuid = digits.len() == 32 && digits.bytes().all(|it| it.is_ascii_hexdigit());
-    let digits = Some(digits.to_ascii_lowercase()).filter(|_| is_uuid)?;
+    let digits = is_uuid.then(|| digits.to_ascii_lowercase())?;
     let parts = [0..8, 8..12, 12..16, 16..20, 20..32].map(|part| digits.get(part).unwrap_or(""));
     Some(parts.join("-"))
 }

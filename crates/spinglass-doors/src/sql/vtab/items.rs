@@ -15,7 +15,7 @@ use crate::sql::live::items::{ALL, TOPIC, TOPICS_MAX, pattern};
 const NOT_A_TOPIC: &str =
     "no topic contains the wildcards + and #: select several by LIKE, as in LIKE 'harbour/%'";
 
-impl LiveCursor<'_> {
+impl LiveCursor {
     /// Fetches the rows of `items` for the topics that match `conditions`, reusing an earlier fetch
     /// of the same statement.
     pub(super) fn fetch_items(&self, conditions: &[Condition]) -> Result<Arc<Rows>> {

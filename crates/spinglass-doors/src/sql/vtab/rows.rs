@@ -3,7 +3,6 @@
 
 use std::borrow::Cow;
 use std::ffi::{CStr, c_int};
-use std::marker::PhantomData;
 
 use rusqlite::types::{FromSql as _, Value as Cell};
 use rusqlite::vtab::{
@@ -22,7 +21,7 @@ const COST: f64 = 2.0;
 
 /// Registers `pg_rows`, the table-valued function that expands arrays into rows.
 pub(in crate::sql) fn load(connection: &Connection) -> Result<()> {
-    const MODULE: Module<'_, Rows> = Module::eponymous_only_module();
+    const MODULE: Module<Rows> = Module::eponymous_only_module();
     connection.create_module(c"pg_rows", &MODULE, None)
 }
 
@@ -33,18 +32,21 @@ struct Rows {
     base: sqlite3_vtab,
 }
 
+// SAFETY: only SQLite uses the pointers in `base`, from the thread that holds the connection.
+unsafe impl Send for Rows {}
+
 // SAFETY: the struct has C's layout, and SQLite's part comes first.
-unsafe impl<'vtab> VTab<'vtab> for Rows {
+unsafe impl VTab for Rows {
     type Aux = ();
-    type Cursor = Cursor<'vtab>;
+    type Cursor<'vtab> = Cursor;
 
     fn connect(
         _: &mut VTabConnection,
         _: Option<&()>,
-        _: &[u8],
-        _: &[u8],
-        _: &[u8],
-        _: &[&[u8]],
+        _: &str,
+        _: &str,
+        _: &str,
+        _: &[&str],
     ) -> Result<(Cow<'static, CStr>, Self)> {
         let columns = c"CREATE TABLE x(pg_list1 HIDDEN, pg_list2 HIDDEN, pg_list3 HIDDEN, \
             pg_list4 HIDDEN, pg_item1 HIDDEN, pg_item2 HIDDEN, pg_item3 HIDDEN, pg_item4 HIDDEN)";
@@ -78,25 +80,24 @@ unsafe impl<'vtab> VTab<'vtab> for Rows {
         Ok(true)
     }
 
-    fn open(&'vtab mut self) -> Result<Cursor<'vtab>> {
+    fn open(&self) -> Result<Cursor> {
         let base = sqlite3_vtab_cursor::default();
-        Ok(Cursor { base, lists: Vec::new(), at: 0, table: PhantomData })
+        Ok(Cursor { base, lists: Vec::new(), at: 0 })
     }
 }
 
 #[repr(C)]
 #[derive(Debug)]
-struct Cursor<'vtab> {
+struct Cursor {
     /// The base struct that SQLite requires as the first field.
     base: sqlite3_vtab_cursor,
     lists: Vec<Vec<Json>>,
     at: usize,
-    table: PhantomData<&'vtab Rows>,
 }
 
 // SAFETY: the struct has C's layout, and SQLite's part comes first.
-unsafe impl VTabCursor for Cursor<'_> {
-    fn filter(&mut self, _: c_int, _: Option<&str>, values: &Filters<'_>) -> Result<()> {
+unsafe impl VTabCursor for Cursor {
+    fn filter(&mut self, _: c_int, _: Option<&CStr>, values: &Filters<'_>) -> Result<()> {
         self.lists.clear();
         self.at = 0;
         for value in values.iter() {

@@ -5,7 +5,6 @@
 
 use std::borrow::Cow;
 use std::ffi::{CStr, c_int};
-use std::marker::PhantomData;
 use std::sync::Arc;
 
 use rusqlite::types::{FromSql as _, Value as Cell};
@@ -26,7 +25,7 @@ const COST_UNKNOWN: f64 = 1e12;
 
 /// Registers the table-valued function `generate_series`.
 pub(super) fn load(connection: &Connection, desk: Arc<Desk>) -> Result<()> {
-    const MODULE: Module<'_, Series> = Module::eponymous_only_module();
+    const MODULE: Module<Series> = Module::eponymous_only_module();
     connection.create_module(c"generate_series", &MODULE, Some(desk))
 }
 
@@ -38,18 +37,21 @@ struct Series {
     desk: Arc<Desk>,
 }
 
+// SAFETY: only SQLite uses the pointers in `base`, from the thread that holds the connection.
+unsafe impl Send for Series {}
+
 // SAFETY: the struct has C's layout, and SQLite's part comes first.
-unsafe impl<'vtab> VTab<'vtab> for Series {
+unsafe impl VTab for Series {
     type Aux = Arc<Desk>;
-    type Cursor = Cursor<'vtab>;
+    type Cursor<'vtab> = Cursor;
 
     fn connect(
         _: &mut VTabConnection,
         desk: Option<&Arc<Desk>>,
-        _: &[u8],
-        _: &[u8],
-        _: &[u8],
-        _: &[&[u8]],
+        _: &str,
+        _: &str,
+        _: &str,
+        _: &[&str],
     ) -> Result<(Cow<'static, CStr>, Self)> {
         let desk = desk.ok_or_else(|| failed("a table without an agent"))?;
         let series = Self { base: sqlite3_vtab::default(), desk: Arc::clone(desk) };
@@ -85,31 +87,29 @@ unsafe impl<'vtab> VTab<'vtab> for Series {
         Ok(true)
     }
 
-    fn open(&'vtab mut self) -> Result<Cursor<'vtab>> {
+    fn open(&self) -> Result<Cursor> {
         Ok(Cursor {
             base: sqlite3_vtab_cursor::default(),
             desk: Arc::clone(&self.desk),
             steps: Steps::Over,
             row: 0,
-            table: PhantomData,
         })
     }
 }
 
 #[repr(C)]
 #[derive(Debug)]
-struct Cursor<'vtab> {
+struct Cursor {
     /// The base struct that SQLite requires as the first field.
     base: sqlite3_vtab_cursor,
     desk: Arc<Desk>,
     steps: Steps,
     row: i64,
-    table: PhantomData<&'vtab Series>,
 }
 
 // SAFETY: the struct has C's layout, and SQLite's part comes first.
-unsafe impl VTabCursor for Cursor<'_> {
-    fn filter(&mut self, plan: c_int, _: Option<&str>, values: &Filters<'_>) -> Result<()> {
+unsafe impl VTabCursor for Cursor {
+    fn filter(&mut self, plan: c_int, _: Option<&CStr>, values: &Filters<'_>) -> Result<()> {
         let mut arguments = [None, None, None];
         let given = arguments.iter_mut().enumerate().filter(|(at, _)| plan & (1 << at) != 0);
         for ((_, argument), value) in given.zip(values.iter()) {

@@ -275,7 +275,7 @@ fn senders_that_start_one_after_another_converge_to_equal_rates() {
         let starts = (0..8).map(|sender| sender * SECOND).collect();
         let seen = run(&Setup { starts, seed, ..Setup::default() }, 40 * SECOND);
         let late = &seen[12 * SECOND as usize..];
-        for window in late.chunks_exact(5 * SECOND as usize) {
+        for window in late.as_chunks::<{ 5 * SECOND as usize }>().0 {
             let rates: Vec<f64> =
                 (0..8).map(|at| window.iter().map(|it| it.rates[at]).sum::<u64>() as f64).collect();
             let squares: f64 = rates.iter().map(|rate| rate * rate).sum();
