@@ -2,7 +2,7 @@
 # Runs a program for cargo. Each test, doctest and task gets a state directory of its own, so that
 # its agents and keys stay out of the user's.
 case $1 in
-    */deps/* | */rust_out | */xtask) ;;
+    */build/*/out/* | */rust_out | */xtask) ;;
     *) exec "$@" ;;
 esac
 XDG_STATE_HOME=$(mktemp -d) || exit

@@ -73,7 +73,7 @@ mod tests {
 
     #[test]
     fn the_wrapper_changes_only_test_targets_other_than_the_simulation_of_agents() {
-        let (library, test) = ("rustc --out-dir t/deps", "rustc --test --out-dir t/deps");
+        let (library, test) = ("rustc --out-dir t/out", "rustc --test --out-dir t/out");
         assert_eq!(wrapped("spinglass", library), library);
         assert_eq!(wrapped("spinglass-simtest", test), test);
         let added = "-C opt-level=0 -C codegen-units=256 -C incremental=t/incremental";
