@@ -96,7 +96,7 @@ impl fmt::Display for HolderState {
 }
 
 /// A named reader of a journal.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct CursorStatus {
     /// Its name.

@@ -112,6 +112,8 @@ fn the_metrics_reference_page_matches_the_exported_metrics() {
     let agent = populated_agent(&folder);
     let _worker = start_worker(&folder, &mut agent.command(&["recv", "jobs", "--queue", "group"]));
     report_loss(&agent);
+    agent.run(&["send", "--ack", "quorum", "--json", "sales", "1"]);
+    agent.run(&["recv", "--durable", "ledger", "--count", "1", "--json", "sales"]);
     let (_, text) = agent.http("GET", "/metrics", "");
     let lines = |start| text.lines().filter_map(move |it| it.strip_prefix(start)?.split_once(' '));
     let mut rows = BTreeSet::new();

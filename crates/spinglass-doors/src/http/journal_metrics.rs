@@ -1,6 +1,8 @@
 //! The metrics of journals. Each holder reports its disk use, and the leader all else, so that a
 //! scrape makes no call.
 
+use std::collections::BTreeMap;
+
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -26,12 +28,12 @@ const LEADER_GAUGES: [LeaderGauge; 5] = [
     ("journal_has_quorum", "1 while a journal that this agent leads has a quorum", |it| {
         it.is_available.into()
     }),
-    ("journal_holders", "Its holders", |it| it.holders.len() as u64),
-    ("journal_tolerated_failures", "Further holders that may fail", |it| {
+    ("journal_holders", "Holders of a journal that this agent leads", |it| it.holders.len() as u64),
+    ("journal_tolerated_failures", "Further holders of a journal that may fail", |it| {
         it.tolerated_failures() as u64
     }),
-    ("journal_next_offset", "The offset of its next message", |it| it.next_offset),
-    ("journal_max_bytes", "Size that it may reach", |it| it.limits.bytes),
+    ("journal_next_offset", "Offset of a journal's next message", |it| it.next_offset),
+    ("journal_max_bytes", "Size that a journal may reach", |it| it.limits.bytes),
 ];
 
 fn signed(value: u64) -> i64 {
@@ -40,15 +42,23 @@ fn signed(value: u64) -> i64 {
 
 pub(super) fn register(registry: &mut Registry, agent: &Agent) {
     let journals = agent.journals().ok();
+    let held = journals.as_ref().map_or_default(Journals::held_bytes);
+    register_values(registry, held, &journals.as_ref().map_or_default(Journals::led));
+}
+
+pub(super) fn register_values(
+    registry: &mut Registry,
+    held: BTreeMap<String, u64>,
+    led: &[JournalStatus],
+) {
     let sizes = Family::<Level, Gauge>::default();
-    for (level, bytes) in journals.as_ref().map(Journals::held_bytes).unwrap_or_default() {
+    for (level, bytes) in held {
         sizes.get_or_create(&Level { level }).set(signed(bytes));
     }
     registry.register("journal_bytes", "Size of this agent's copy of a journal", sizes);
-    let led = journals.as_ref().map(Journals::led).unwrap_or_default();
     for (name, help, value) in LEADER_GAUGES {
         let family = Family::<Level, Gauge>::default();
-        for journal in &led {
+        for journal in led {
             family
                 .get_or_create(&Level { level: journal.level.clone() })
                 .set(signed(value(journal)));
@@ -56,7 +66,7 @@ pub(super) fn register(registry: &mut Registry, agent: &Agent) {
         registry.register(name, help, family);
     }
     let [lags, losses] = <[Family<Reader, Gauge>; 2]>::default();
-    for journal in &led {
+    for journal in led {
         for cursor in &journal.cursors {
             let reader = Reader { level: journal.level.clone(), reader: cursor.name.clone() };
             lags.get_or_create(&reader).set(signed(cursor.lag));
@@ -71,7 +81,7 @@ pub(super) fn register(registry: &mut Registry, agent: &Agent) {
     );
     registry.register(
         "journal_reader_dropped",
-        "Those of them that the journal has dropped",
+        "Offsets that a journal has dropped before a named reader acknowledged them",
         losses,
     );
 }

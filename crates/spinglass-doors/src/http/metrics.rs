@@ -598,9 +598,13 @@ mod tests {
         named.sort_unstable();
         let text =
             rendered(&Stats::default(), 1, &[Alarm::new("clock", "", "").loss()], &[group()]);
-        // Only an agent with a broker has these.
+        // Only an agent with a broker and a journal has these.
         let (mut registry, mut mqtt) = (Registry::with_prefix("spinglass"), String::new());
         crate::http::mqtt::register_metrics(&mut registry, &Default::default());
+        let mut journal = spinglass::JournalStatus::default();
+        journal.cursors.push(Default::default());
+        let held = [("sales".into(), 1)].into();
+        crate::http::journal_metrics::register_values(&mut registry, held, &[journal]);
         encode(&mut mqtt, &registry).unwrap();
         let rendered = |what: &'static str| {
             let lines =
