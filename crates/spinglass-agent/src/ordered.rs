@@ -1,42 +1,10 @@
-//! Ordered groups and their events as response types. HTTP, SQL, the agent's socket and
-//! `--json` all use it.
+//! The status of ordered groups, such as the store's. HTTP, SQL, the agent's socket and `--json`
+//! all use it.
 
-use std::sync::Arc;
-
-use bytes::Bytes;
 use serde::{Deserialize, Serialize};
-use spinglass::{Node, Ordered, OrderedEvent, OrderedStatus, Position};
+use spinglass::{Node, OrderedStatus};
 
-use crate::types::ValueInfo;
-use crate::{Agent, Caller, Permission, Result, kv, topics};
-
-/// The JSON form of an event on a totally ordered topic: a message, a membership change or a change
-/// in availability.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum OrderedEventInfo {
-    /// A message delivered on an ordered topic.
-    Message {
-        /// The message's position in the topic's total order, which is the same at every member.
-        position: u64,
-        /// The agent that sent the message.
-        from: String,
-        /// The message's payload, as text or hexadecimal.
-        #[serde(flatten)]
-        value: ValueInfo,
-    },
-    /// The group's membership has changed, and it now has this many members.
-    Members(usize),
-    /// The group has lost its quorum, and cannot order new messages.
-    Paused,
-    /// The group has a quorum again.
-    Resumed,
-    /// This agent skipped the messages up to this position, because it was disconnected for too
-    /// long.
-    Skipped(u64),
-    /// The subscriber read too slowly and receives no further events.
-    Overrun,
-}
+use crate::{Agent, Result};
 
 /// The status of an ordered group (members that agree on one message order), as this agent sees it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -88,25 +56,6 @@ impl GroupRole {
     }
 }
 
-/// Converts an ordered group's event to its JSON form. Returns `None` for a variant that this
-/// version does not know.
-#[must_use]
-pub fn describe(event: OrderedEvent) -> Option<OrderedEventInfo> {
-    Some(match event {
-        OrderedEvent::Message(message) => OrderedEventInfo::Message {
-            position: message.position.0,
-            from: message.from.to_string(),
-            value: ValueInfo::new(&message.payload),
-        },
-        OrderedEvent::View(view) => OrderedEventInfo::Members(view.members.len()),
-        OrderedEvent::Paused => OrderedEventInfo::Paused,
-        OrderedEvent::Resumed => OrderedEventInfo::Resumed,
-        OrderedEvent::Skipped { until } => OrderedEventInfo::Skipped(until.0),
-        OrderedEvent::Overrun => OrderedEventInfo::Overrun,
-        _ => return None,
-    })
-}
-
 /// Returns the status of each totally ordered group that `node` takes part in.
 #[must_use]
 pub fn groups(node: &Node) -> Vec<GroupInfo> {
@@ -138,41 +87,5 @@ impl Agent {
     /// The agent is shutting down.
     pub fn ordered_groups(&self) -> Result<Vec<GroupInfo>> {
         Ok(groups(&*self.node()?))
-    }
-
-    /// Publishes one message on an ordered topic. Returns its position once it is committed.
-    ///
-    /// # Errors
-    /// The write is denied, the name is a pattern, or the outcome is unknown.
-    pub async fn publish_ordered(
-        &self,
-        caller: &Caller,
-        topic: &str,
-        message: Bytes,
-    ) -> Result<Position> {
-        caller.authorize(Permission::Write)?;
-        topics::check_name(topic)?;
-        let store = self.store()?;
-        kv::write(store, async { Ok(store.ordered(topic).await?.publish(message).await?) }).await
-    }
-
-    /// Joins a totally ordered topic as a reader, waiting at most [`kv::TIMEOUT`].
-    ///
-    /// # Errors
-    /// The name is a pattern, or the store is unavailable.
-    pub async fn read_ordered(&self, topic: &str) -> Result<Arc<Ordered>> {
-        topics::check_name(topic)?;
-        let store = self.store()?;
-        kv::read(store, store.ordered(topic)).await
-    }
-
-    /// Joins a totally ordered topic as a reader and writer. Waits without a timeout for the store
-    /// to be available.
-    ///
-    /// # Errors
-    /// The call is denied or refused.
-    pub async fn join_ordered(&self, caller: &Caller, topic: &str) -> Result<Arc<Ordered>> {
-        caller.authorize(Permission::Write)?;
-        Ok(self.store()?.ordered(topic).await?)
     }
 }

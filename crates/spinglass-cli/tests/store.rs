@@ -1,11 +1,13 @@
 //! The fleet's store, locks and ordered topics, by commands at agents that are processes.
 
 use std::collections::BTreeMap;
-use std::process::{Command, Output, Stdio};
+use std::net::SocketAddr;
+use std::process::{Command, Output};
 use std::thread;
 
 use serde_json::Value;
-use spinglass_testbed::{Agent, wait_for};
+use spinglass::{Founders, Node};
+use spinglass_testbed::{Agent, patiently, wait_for};
 
 use crate::agents::{psql_command, start_agent_with};
 
@@ -114,32 +116,34 @@ fn subscribers_of_an_ordered_topic_see_the_same_order_on_all_machines() {
 
 #[test]
 fn an_ordered_group_of_two_gets_a_witness_agent_and_survives_losing_a_member() {
-    let refuses = |number| (number > 2).then(|| "--no-lend-keeper".to_owned());
-    let mut agents = agents_with("lent", 7, |number| refuses(number).into_iter().collect());
-    let read = |agent: &Agent| {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_spinglass"));
-        command.args(["recv", "--ordered", "--count", "1", "pair"]).stdout(Stdio::piped());
-        command.env("SPINGLASS_SOCKET", &agent.socket).spawn().expect("spinglass runs")
+    let refuses = |number| (number < 2).then(|| "--no-lend-keeper".to_owned());
+    let agents = agents_with("lent", 3, |number| refuses(number).into_iter().collect());
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let join = async || {
+        let seed: SocketAddr = agents[0].address.parse().unwrap();
+        let builder = Node::builder().bind(([127, 0, 0, 1], 0).into()).seeds([seed]);
+        let node = builder.start().await.unwrap();
+        let group = node.topic("pair").ordered(Founders::of(2)).join().await.unwrap();
+        (node, group)
     };
-    let [mut dies, survives] = [read(&agents[0]), read(&agents[1])];
-    let shown = |agent: &Agent| {
+    let (dies, (_node, survives)) =
+        runtime.block_on(patiently(async { tokio::join!(join(), join()) }));
+    let part = |agent: &Agent| {
         let groups: Value = serde_json::from_str(&agent.text(&["ordered", "--json"])).unwrap();
-        groups.as_array().unwrap().iter().find(|it| it["topic"] == "pair").cloned()
+        let pair = groups.as_array().unwrap().iter().find(|it| it["topic"] == "pair")?;
+        let is_kept = pair["keepers"].as_array().is_some_and(|keepers| keepers.len() == 3);
+        is_kept.then(|| pair["part"].clone())
     };
-    let is_kept = |it: Value| it["keepers"].as_array().is_some_and(|keepers| keepers.len() == 3);
-    wait_for("three keepers", || agents[..3].iter().all(|it| shown(it).is_some_and(is_kept)));
-    let part = |agent| shown(agent).map(|it| it["part"].as_str().unwrap().to_owned());
-    let parts: Vec<String> = agents.iter().filter_map(part).collect();
-    assert_eq!(parts, ["member", "member", "lent"]);
+    wait_for("three keepers", || {
+        survives.status().view.keepers.len() == 3 && part(&agents[2]).is_some()
+    });
+    let parts: Vec<_> = agents.iter().map(part).collect();
+    assert_eq!(parts, [None, None, Some("lent".into())]);
 
-    drop(agents.remove(0));
-    dies.wait().expect("the command exits");
-    let script = format!("echo hello | {} send --ordered pair", env!("CARGO_BIN_EXE_spinglass"));
-    let mut shell = Command::new("sh");
-    let sent = shell.args(["-c", &script]).env("SPINGLASS_SOCKET", &agents[1].socket).output();
-    let sent = sent.expect("send runs");
-    assert!(sent.status.success(), "{}", error(&sent));
-    assert_eq!(survives.wait_with_output().expect("the process exits").stdout, b"1\thello\n");
+    runtime.block_on(async {
+        drop(dies);
+        patiently(survives.publish("hello")).await.unwrap();
+    });
 }
 
 #[test]

@@ -155,6 +155,17 @@ impl Directory {
         Ok(entry.map_or_else(Stored::default, |entry| stored(level, &entry.value, entry.revision)))
     }
 
+    /// Returns once a level has a journal.
+    pub(crate) async fn until_live(&self, level: &str) -> Result<(), NoAnswer> {
+        let mut changes = self.0.watch(&format!("{KEYS}{level}"), None);
+        loop {
+            Box::pin(changes.next()).await.map_err(|_| NoAnswer)?;
+            if self.get(level).await?.live().is_some() {
+                return Ok(());
+            }
+        }
+    }
+
     /// All levels that have or had a journal.
     pub(crate) async fn list(&self) -> Result<BTreeMap<String, Stored>, NoAnswer> {
         let Some(Ok(entries)) = env::timeout(STORE_PATIENCE, Box::pin(self.0.list(KEYS))).await

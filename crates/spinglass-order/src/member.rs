@@ -144,12 +144,6 @@ impl Member {
         self.set_timers(now);
     }
 
-    /// Allows a member that was removed from its group to create a new one. The caller must know by
-    /// other means that the old group has ended.
-    pub fn allow_founding(&mut self) {
-        self.protocol.allow_founding();
-    }
-
     /// Makes every entry in the local log deliverable, since some may have committed without this
     /// member knowing. Use it to salvage data when abandoning the group. Afterwards, only poll
     /// deliveries, and acknowledge none of them.
@@ -199,15 +193,6 @@ impl Member {
     /// fault tolerance as soon as it returns.
     pub const fn retain_keepers(&mut self, retains: bool) {
         self.protocol.retain_keepers(retains);
-    }
-
-    /// Makes this member abandon its group, while that has no leader, on receiving a message from a
-    /// rival group's leader. Suits groups without application state.
-    ///
-    /// A paused group has no sequencer for the other group to yield to, so both would otherwise
-    /// remain.
-    pub const fn yield_when_paused(&mut self) {
-        self.protocol.yield_when_paused();
     }
 
     pub(crate) const fn require_admission(&mut self) {

@@ -1,6 +1,6 @@
 //! The fleet's store on real sockets.
 
-use spinglass::{Builder, Locked, Node, OrderedError, OrderedEvent, Position, Store, StoreError};
+use spinglass::{Builder, Locked, Node, OrderedError, Position, Store, StoreError};
 use spinglass_testbed::{observe, patiently, wait_until};
 
 use crate::common::members;
@@ -163,27 +163,4 @@ async fn store_clients_fail_over_when_their_replica_dies() {
     // Few are left, so the guest takes the place of one that is gone.
     wait_until("the guest holds it", async || guest.status().is_some()).await;
     drop(guest_node);
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn in_a_large_fleet_readers_of_an_ordered_topic_stay_learners_until_they_publish() {
-    let nodes = members(4, |_, builder: Builder| builder).await;
-    let stores: Vec<Store> = nodes.iter().map(|node| Store::held_by_all_of(node, 1)).collect();
-    let (mut groups, mut readers) = (Vec::new(), Vec::new());
-    for store in &stores {
-        let group = patiently(store.ordered("trades")).await.unwrap();
-        readers.push(group.subscribe().await.unwrap());
-        groups.push(group);
-    }
-    assert_eq!(groups[0].status().view.members, [nodes[0].id()]);
-    let place = patiently(groups[3].publish("buy")).await.unwrap();
-    for reader in &mut readers {
-        let message = loop {
-            if let Some(OrderedEvent::Message(message)) = patiently(reader.next()).await {
-                break message;
-            }
-        };
-        assert_eq!((message.position, message.from), (place, nodes[3].id()));
-    }
-    assert_eq!(groups[1].status().view.members, [nodes[0].id(), nodes[3].id()]);
 }

@@ -1,6 +1,7 @@
 //! Journals: publishing with a receipt, reading by offset or by name, and their management.
 
 mod info;
+mod ordered;
 
 use std::time::Duration;
 
@@ -10,6 +11,7 @@ use spinglass::{
 };
 
 pub use self::info::{CursorInfo, Extent, HolderInfo, JournalInfo};
+pub use self::ordered::{OrderedEventInfo, OrderedReader};
 use crate::kv::{self, TIMEOUT};
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result, topics};
 
@@ -239,9 +241,13 @@ fn check_level(level: &str) -> Result<()> {
 ///
 /// # Errors
 /// The call fails, or the journal has no quorum for that long.
-pub async fn within_limit<T>(call: impl Future<Output = Result<T, JournalError>>) -> Result<T> {
+pub async fn within_limit<T, E>(call: impl Future<Output = Result<T, E>>) -> Result<T>
+where
+    Error: From<E>,
+{
     let silence = "the journal has no leader with a quorum within reach: see `spinglass journal`";
-    Ok(timeout(TIMEOUT, call)
-        .await
-        .ok_or_else(|| Error::new(ErrorKind::Unavailable, silence))??)
+    match timeout(TIMEOUT, call).await {
+        Some(result) => Ok(result?),
+        None => Err(Error::new(ErrorKind::Unavailable, silence)),
+    }
 }

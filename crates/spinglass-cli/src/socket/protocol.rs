@@ -9,8 +9,9 @@ use spinglass::internal::{LockSession, MemberNames};
 use spinglass_agent::bans::BanInfo;
 use spinglass_agent::history::FailedMachineInfo;
 use spinglass_agent::items::ItemUpdate;
+use spinglass_agent::journals::OrderedEventInfo;
 use spinglass_agent::kv::Update;
-use spinglass_agent::ordered::{GroupInfo, OrderedEventInfo};
+use spinglass_agent::ordered::GroupInfo;
 use spinglass_agent::requests::{RepliesInfo, ReplyInfo};
 use spinglass_agent::services::{
     AssignmentInfo, Declaration, InstanceInfo, LocalServiceInfo, PolicyInfo, Question, ServiceInfo,
@@ -119,8 +120,6 @@ pub(crate) enum Request {
     Snapshot { prefix: String, displaced: bool },
     /// Stream the events of a totally ordered topic on this connection.
     Read { ordered: String },
-    /// Publish the messages that follow on this connection to a totally ordered topic.
-    Write { ordered: String },
     /// List the totally ordered groups of which the agent is a member.
     Groups,
     /// Takes over the connection.
@@ -484,7 +483,7 @@ pub(crate) enum Answer {
     /// The number of keys that were deleted.
     Deleted(usize),
     StoreStatus(Box<StoreStatus>),
-    /// An event of an ordered group.
+    /// An event of an ordered topic.
     Ordered(OrderedEventInfo),
     /// The agent has accepted a streaming request; the stream's data follows.
     Begun,

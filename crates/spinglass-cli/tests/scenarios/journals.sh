@@ -102,6 +102,36 @@ test_the_demo_loses_a_holder_and_no_message() {
     matches '"acknowledged":([1-9][0-9]*),"read":\1,"killed":"[abc]"' cat demo.log
 }
 
+test_an_ordered_topic_pauses_without_a_quorum_and_outlives_all_agents() {
+    agent a
+    agent b --seeds 127.0.0.1
+    follow() {
+        curl -sN "$api/ordered/trades" "$@" >stream.txt &
+        stream=$!
+    }
+    followed() { grep '^id:' stream.txt | xargs; }
+    local stream
+    follow
+    eventually prints 'id: 0' followed
+    prints '[]' curl -sS "$api/journals"
+    matches '"messages":2,"position":2' sh -c 'seq 2 | spinglass send --ordered --json trades'
+    eventually prints 'id: 0 id: 1 id: 2' followed
+    eventually matches 'a.*b|b.*a' query 'SELECT holders FROM journals'
+    stop b KILL
+    eventually matches '"paused"' cat stream.txt
+    agent b --seeds 127.0.0.1
+    eventually matches '"resumed"' cat stream.txt
+    kill "$stream"
+    stop a KILL
+    stop b KILL
+    agent a
+    agent b --seeds 127.0.0.1
+    eventually matches '"position":3' curl -sS -d 3 "$api/ordered/trades"
+    follow -H 'Last-Event-ID: 1'
+    eventually prints 'id: 1 id: 2 id: 3' followed
+    kill "$stream"
+}
+
 test_a_replaced_reader_does_not_take_its_name_back() {
     agent a --store-role server
     agent b --seeds 127.0.0.1 --store-role client

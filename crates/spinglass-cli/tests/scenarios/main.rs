@@ -112,6 +112,7 @@ scenarios! {
         a_journal_is_exported_deleted_and_imported
         http_publishes_reads_and_acknowledges
         an_agent_without_a_disk_acknowledges_nothing
+        an_ordered_topic_pauses_without_a_quorum_and_outlives_all_agents
         a_replaced_reader_does_not_take_its_name_back
         the_demo_loses_a_holder_and_no_message
     }

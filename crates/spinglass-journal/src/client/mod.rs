@@ -155,6 +155,23 @@ impl Journals {
         self.0.link.while_open(self.look_up(level_of(topic)?)).await
     }
 
+    /// Waits until another caller has created the journal of a topic's first level.
+    #[doc(hidden)]
+    pub async fn wait_for(&self, topic: &str) -> Result<Journal, JournalError> {
+        let (link, level) = (&self.0.link, level_of(topic)?);
+        let wait = async {
+            loop {
+                if link.directory().until_live(level).await.is_ok()
+                    && let Some(journal) = self.look_up(level).await
+                {
+                    return journal;
+                }
+                env::sleep(STORE_RETRY).await;
+            }
+        };
+        link.while_open(wait).await
+    }
+
     /// Whether the fleet has a store. If not, it has no journal, and looking for one would create
     /// a store.
     #[must_use]

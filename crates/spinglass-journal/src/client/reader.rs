@@ -11,11 +11,14 @@ use super::events::{JournalEvent, parse_page};
 use super::remote::Remote;
 use crate::entry::Offset;
 use crate::error::JournalError;
+use crate::limits::READ_HOLD;
 use crate::wire::{LeaderCall, Reader};
 
 const COMMIT_EVERY: Duration = Duration::from_millis(100);
 /// The task that commits notices after this time that its reader is gone.
 const ORPHAN_CHECK: Duration = Duration::from_secs(5);
+/// A leader answers each call within [`READ_HOLD`]. This time also covers an election.
+const STALLED_AFTER: Duration = READ_HOLD.saturating_add(Duration::from_secs(3));
 
 /// Where a reader begins.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -119,6 +122,7 @@ pub struct JournalReader {
     token: u64,
     acknowledger: Acknowledger,
     error: Option<JournalError>,
+    is_stalled: watch::Receiver<bool>,
     _fetching: Scoped,
 }
 
@@ -143,8 +147,9 @@ impl JournalReader {
         }
         let token = reader.as_ref().map_or(0, |reader| reader.token);
         let (sender, pages) = mpsc::channel(1);
+        let (stalls, is_stalled) = watch::channel(false);
         let fetching =
-            Scoped::spawn(fetch(Arc::clone(remote), filter.into(), from, reader, sender));
+            Scoped::spawn(fetch(Arc::clone(remote), filter.into(), from, reader, sender, stalls));
         let events = Vec::new().into_iter();
         Self {
             pages,
@@ -153,6 +158,7 @@ impl JournalReader {
             token,
             acknowledger,
             error: None,
+            is_stalled,
             _fetching: fetching,
         }
     }
@@ -168,6 +174,13 @@ impl JournalReader {
     #[must_use]
     pub const fn token(&self) -> u64 {
         self.token
+    }
+
+    /// Whether no leader has answered for some seconds.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn watch_stalled(&self) -> watch::Receiver<bool> {
+        self.is_stalled.clone()
     }
 
     /// Waits for the next event. Cancel-safe.
@@ -237,10 +250,21 @@ async fn fetch(
     mut from: Offset,
     reader: Option<Reader>,
     pages: mpsc::Sender<Result<Page, JournalError>>,
+    is_stalled: watch::Sender<bool>,
 ) {
     loop {
         let read = LeaderCall::Read { from, filter: filter.clone(), reader: reader.clone() };
-        let page = remote.exchange(read, Bytes::new()).await.and_then(|(next, entries)| {
+        let mut call = std::pin::pin!(remote.exchange(read, Bytes::new()));
+        let answer = match env::timeout(STALLED_AFTER, &mut call).await {
+            Some(answer) => answer,
+            None => {
+                is_stalled.send_replace(true);
+                let answer = call.await;
+                is_stalled.send_replace(false);
+                answer
+            }
+        };
+        let page = answer.and_then(|(next, entries)| {
             let mut events = Vec::new();
             parse_page(&entries, &mut events)?;
             Ok(Page { events, next })

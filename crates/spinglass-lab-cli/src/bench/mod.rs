@@ -74,7 +74,7 @@ pub(crate) struct Options {
     /// Members have certificates and rules, and get the link key by them, instead of a common key
     #[arg(long)]
     certified: bool,
-    /// Deliver all messages in total order, as `send --ordered` does
+    /// Deliver all messages in total order, through an ordered group
     #[arg(long)]
     ordered: bool,
     /// Only measure the latency

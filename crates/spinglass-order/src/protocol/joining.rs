@@ -69,26 +69,6 @@ impl Protocol {
         }
     }
 
-    /// Gives a new group a unique identity, so that this member's earlier groups, which may still
-    /// run, reject its messages. It adds the join attempt count to the founder's id, so the newer
-    /// group is the one to dissolve if two meet.
-    ///
-    /// The log does not show that, so it suits only a sole founder of a group that is never stored:
-    /// all other members take the generation from their welcome.
-    pub(super) fn name_generation(&mut self) {
-        if self.yields_when_paused && self.founders.len() == 1 {
-            let name = u128::from_be_bytes(self.own.member.0).wrapping_add(self.attempt.into());
-            let founder = MemberIncarnation { member: MemberId(name.to_be_bytes()), ..self.own };
-            (self.ready.generation.founder, self.delivered.generation.founder) = (founder, founder);
-        }
-    }
-
-    pub(crate) fn allow_founding(&mut self) {
-        if !self.is_inside() {
-            self.journal.unbind();
-        }
-    }
-
     /// Whether this member is waiting to join an existing group, and is not one of its founders.
     pub(crate) fn waits_for_welcome(&self) -> bool {
         self.pending_join.is_some_and(|pending_join| pending_join.founders == 0)
@@ -351,7 +331,6 @@ impl Protocol {
         self.volatile = former.volatile;
         self.retains_keepers = former.retains_keepers;
         self.requires_admission = former.requires_admission;
-        self.yields_when_paused = former.yields_when_paused;
         self.profiles = former.profiles;
         self.streams = former.streams;
         if !was_witness {

@@ -79,8 +79,6 @@ pub struct Protocol {
     /// Whether, in a group with three voters, a failed one stays a voter until another member can
     /// replace it.
     retains_keepers: bool,
-    /// Whether this member gives up its paused group when it discovers another one that works.
-    yields_when_paused: bool,
     /// The members' profiles for choosing voters, if `set_profiles` was called.
     profiles: Option<Profiles>,
     /// The members that have answered the latest dry run of a forced recovery.
@@ -189,7 +187,6 @@ impl Protocol {
             ineligible: BTreeSet::new(),
             volatile: None,
             retains_keepers: false,
-            yields_when_paused: false,
             profiles: None,
             surveyed: None,
             term: Term(0),
@@ -360,8 +357,7 @@ impl Protocol {
         out: &mut Outbox,
     ) {
         let is_founded = matches!(body, Body::Append(append) if append.settled > Index(0));
-        let is_lost =
-            self.is_learner() && !self.has_leader || self.yields_when_paused && self.is_paused;
+        let is_lost = self.is_learner() && !self.has_leader;
         if is_founded && is_lost {
             // Its own group is gone, and it has nothing to lose.
             self.forget_group(out);
@@ -369,10 +365,6 @@ impl Protocol {
             self.rival = Some(generation);
             out.notify(Notice::Rival { generation, from });
         }
-    }
-
-    pub(crate) const fn yield_when_paused(&mut self) {
-        self.yields_when_paused = true;
     }
 
     fn on_timer(&mut self, timer: Timer, out: &mut Outbox) {

@@ -124,9 +124,6 @@ impl Protocol {
     pub(super) fn become_leader(&mut self, out: &mut Outbox) {
         let is_new = !self.is_inside();
         let founding = is_new.then(|| self.first_view());
-        if is_new {
-            self.name_generation();
-        }
         self.open_with(founding.map(Kind::View), out);
         if is_new {
             self.begin(None, out);

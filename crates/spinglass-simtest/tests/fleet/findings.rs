@@ -31,7 +31,7 @@ pub(crate) enum Promise {
     LocksExclude,
     /// While nothing fails, a holder keeps its lock.
     LockKept,
-    /// Readers of an ordered topic get the same sequence, or are notified that they skip messages.
+    /// A position of an ordered topic names one message, and no reader skips one without a notice.
     TotalOrder,
     /// Once a member has seen a newer version of a keyed record (item), it never sees an older one.
     ItemOrder,

@@ -165,6 +165,7 @@ impl Member {
             let role = if is_client { VotingRole::Client } else { VotingRole::Auto };
             let options = options.agent().role(role).expect(plan.voters() / 2 + 1);
             store = Store::with_options(&node, options);
+            node.journals().hold();
             registry = Some(Registry::new(&node, store.clone(), Some(file("state.services"))));
             broker = match plan.features.mqtt {
                 true => Some(Broker::start(&node, Some(file("state.mqtt"))).await),

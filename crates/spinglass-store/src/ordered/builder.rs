@@ -50,7 +50,6 @@ pub struct OrderedBuilder {
     file: Option<PathBuf>,
     gate: Option<Arc<dyn Gate>>,
     founds_now: bool,
-    yields_when_paused: bool,
 }
 
 impl Registry {
@@ -64,7 +63,6 @@ impl Registry {
             file: None,
             gate: None,
             founds_now: false,
-            yields_when_paused: false,
         }
     }
 }
@@ -141,12 +139,6 @@ impl OrderedBuilder {
         Self { founds_now: true, ..self }
     }
 
-    /// Makes this member switch to another working group on the same topic while its own has no
-    /// reachable leader.
-    pub(crate) fn yield_when_paused(self) -> Self {
-        Self { yields_when_paused: true, ..self }
-    }
-
     /// Starts a member with its application, and returns before it has joined.
     pub(super) async fn start_member(
         self,
@@ -205,7 +197,6 @@ impl OrderedBuilder {
             file,
             gate,
             founds_now,
-            yields_when_paused,
         } = self;
         let shared = group.shared();
         let fleet = Fleet::of(shared).await.ok_or(OrderedError::Closed)?;
@@ -268,9 +259,6 @@ impl OrderedBuilder {
             .send_modify(|status| status.is_returning = engine.member().protocol().is_returning());
         if let Some(gate) = gate {
             engine.set_gate(gate);
-        }
-        if yields_when_paused {
-            engine.yield_when_paused();
         }
         let place = fleet.failure_domain();
         let join = Join { founders, place, is_lent: is_witness, ..Join::default() };

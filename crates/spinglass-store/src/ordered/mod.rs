@@ -70,7 +70,6 @@ use self::task::{Command, Committed};
 pub(crate) use self::wal_writer::{ALARM as DISK_ALARM, log_owner};
 pub use self::witness::Witness;
 pub use self::witness::serve_as_witness;
-use spinglass_node::env::Instant;
 
 /// The topic that carries agents' store status announcements (beacons), store discovery requests,
 /// and requests for tie-breaking voters.
@@ -222,9 +221,6 @@ pub struct OrderedStatus {
     /// The keepers by the newest entries of this member's log, which are those that elect a leader.
     /// After a restart, `view` is older until there is one. Updates do not notify watchers.
     pub(crate) voters: Vec<MemberId>,
-    /// When a leader was last seen while this member has not yet been admitted. Updates do
-    /// not notify watchers.
-    pub(crate) leader_seen: Option<Instant>,
 }
 
 /// A member of an ordered group: cheap to clone. The member leaves the group when all clones are
@@ -301,17 +297,6 @@ impl Ordered {
     /// Whether this member has left the group permanently.
     pub(crate) fn has_ended(&self) -> bool {
         self.calls.is_closed()
-    }
-
-    /// Promotes a learner to a member, unless the group already has `enough` members.
-    pub(crate) async fn promote(&self, enough: usize) -> Result<(), OrderedError> {
-        self.calls.send(Command::Promote(enough)).await.map_err(|_| OrderedError::Closed)
-    }
-
-    /// Makes this member create a new group if it is not in one and no existing group answers.
-    pub(crate) async fn found(&self) {
-        // A task that is gone needs no group.
-        let _ = self.urgent.send(Command::Found).await;
     }
 
     /// A receiver of the status, which closes when this member has ended.

@@ -62,11 +62,6 @@ impl Registry {
         self.lock().get(&topic).is_some_and(|membership| membership.now.is_some())
     }
 
-    /// When the node last saw the leader of a group that has not admitted it yet.
-    pub(crate) fn leader_seen(&self, topic: TopicId) -> Option<env::Instant> {
-        self.lock().get(&topic)?.now.as_ref()?.1.borrow().leader_seen
-    }
-
     /// Leaves the ordered group on `topic` if this node is a witness there, and waits until it has
     /// left.
     pub(crate) async fn stop_witnessing(&self, topic: TopicId) {

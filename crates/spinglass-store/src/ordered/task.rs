@@ -81,11 +81,6 @@ pub(super) enum Command {
     Attach(Box<dyn Application>, oneshot::Sender<bool>),
     /// Creates a subscription to the group's future messages and membership changes.
     Subscribe(oneshot::Sender<OrderedEvents>),
-    /// Promotes this learner to a full member if the group has fewer members than the given count.
-    Promote(usize),
-    /// Creates the group as its only founding member, if this node is not in it and no existing
-    /// group answers.
-    Found,
     /// Sets the member profiles used to choose voting replicas, and replies with their log
     /// replication progress.
     Place(BTreeMap<spinglass_order::MemberId, Profile>, oneshot::Sender<Progress>),
@@ -514,18 +509,6 @@ impl Task {
                 self.read_only();
                 let _ = answer.send(self.readers.add());
             }
-            Command::Promote(enough) => {
-                if self.engine.member().protocol().latest().members.len() < enough {
-                    self.promote(now);
-                }
-            }
-            Command::Found => {
-                if !self.engine.member().protocol().is_inside() && self.leaving.is_none() {
-                    self.engine.allow_founding();
-                    (self.options.is_learner, self.options.join.founders) = (false, 1);
-                    self.enter(now);
-                }
-            }
             Command::Place(profiles, answer) => drop(answer.send(self.engine.place(now, profiles))),
             Command::Survey { is_new, answer } => self.recover(answer, |it| it.survey(now, is_new)),
             Command::Recall(answer) => self.recover(answer, |it| it.input(now, Input::Recall)),
@@ -809,8 +792,6 @@ impl Task {
             status.position = self.position;
             status.voters.clear();
             status.voters.extend(protocol.latest().keepers().map(|it| core_id(it.life)));
-            let leader_seen = self.engine.leader_seen.filter(|_| status.view.members.is_empty());
-            status.leader_seen = leader_seen.map(|at| self.start + at);
             let known = (status.sequencer, status.lag, status.is_returning, status.is_follower);
             (status.sequencer, status.lag, status.is_returning, status.is_follower) = now;
             known != now

@@ -45,7 +45,6 @@ mod state;
 mod supervisor;
 mod timers;
 mod topic_calls;
-mod topics;
 mod watch;
 mod write_expiry;
 
@@ -77,7 +76,6 @@ pub use self::snapshot::{InvalidSnapshot, Snapshot};
 use self::state::State;
 pub use self::state::{Entry, KEY_BYTES_MAX, STORE_BYTES_MAX, VALUE_BYTES_MAX};
 use self::supervisor::{Request, Supervisor};
-use self::topics::Topics;
 pub use self::watch::{Watch, WatchEvent};
 use crate::ordered::{OrderedError, OrderedStatus, Position, Registry, Survivors};
 use spinglass_node::env;
@@ -103,12 +101,6 @@ pub struct Store(Arc<Shared>);
 #[derive(Debug)]
 struct Shared {
     own: MemberId,
-    node: NodeHandle,
-    registry: Registry,
-    topics: Topics,
-    /// The largest fleet in which every agent becomes a full member of the ordered groups that it
-    /// uses.
-    all_join: usize,
     role: VotingRole,
     machine: u64,
     link: Arc<Link>,
@@ -145,24 +137,12 @@ impl Store {
         let (routes, route) = tokio::sync::watch::channel(Route { report, ..Route::default() });
         let (link, (requests, inbox)) = (Arc::new(Link::new(files)), mpsc::channel(REQUESTS_MAX));
         env::spawn(
-            Supervisor::new(&node, registry.clone(), options, (Arc::clone(&link), routes))
-                .run(inbox),
+            Supervisor::new(&node, registry, options, (Arc::clone(&link), routes)).run(inbox),
         );
         env::spawn(monitor::watch_size(route.clone(), Arc::clone(&node.shared().alarms)));
-        let (own, topics, all_join) = (node.shared().id(), Topics::default(), options.replicas_max);
+        let own = node.shared().id();
         let (role, machine) = (options.role, options.machine_number().unwrap_or_default());
-        Self(Arc::new(Shared {
-            own,
-            node,
-            registry,
-            topics,
-            all_join,
-            role,
-            machine,
-            link,
-            route,
-            requests,
-        }))
+        Self(Arc::new(Shared { own, role, machine, link, route, requests }))
     }
 
     /// Reads a key's current value and revision; `None` if the key does not exist.

@@ -5,41 +5,26 @@ use std::io::{self, Write as _};
 use anyhow::{Result, bail, ensure};
 use serde::Serialize;
 use spinglass::Pattern;
-use spinglass_agent::ordered::OrderedEventInfo;
+use spinglass_agent::journals::OrderedEventInfo;
 use spinglass_agent::types::ValueInfo;
 
-use super::input::Input;
+use super::quorum;
 use crate::output::{Format, Verdict, unwritten};
 use crate::socket::client::Client;
-use crate::socket::ordered_client::{read_ordered, write_ordered};
+use crate::socket::ordered_client::read_ordered;
 
 /// The output of `send --ordered --json`.
 #[derive(Debug, Serialize)]
-struct Sent {
+pub(super) struct Sent {
     messages: u64,
     /// The position of the last sent message in the topic's total order.
     position: u64,
 }
 
-/// Runs `send --ordered`: publishes each input message on a totally ordered topic through the local
-/// agent.
-///
-/// # Errors
-/// No agent runs, or it refuses.
-pub(super) async fn send(
-    topic: &str,
-    mut input: Input,
-    client: &Client,
-    format: Format,
-) -> Result<Verdict> {
-    let (mut writer, mut messages) = (write_ordered(topic, client).await?, 0);
-    while let Some(message) = input.next().await? {
-        writer.send(&message).await?;
-        messages += 1;
+impl Sent {
+    pub(super) fn of(sent: &quorum::Sent) -> Self {
+        Self { messages: sent.messages, position: sent.offset.unwrap_or_default() }
     }
-    let position = writer.finish().await?;
-    format.print(&Sent { messages, position }, |_| String::new())?;
-    Ok(Verdict::Good)
 }
 
 /// Prints an ordered topic's messages, each with its position.
@@ -72,16 +57,12 @@ pub(super) async fn recv(
                 format.print(&(), |()| format!("{position}\t{text}\n"))?;
             }
             OrderedEventInfo::Paused => {
-                eprintln!("spinglass: paused: the group has no quorum");
+                eprintln!("spinglass: paused: the journal has no quorum within reach");
             }
             OrderedEventInfo::Resumed => eprintln!("spinglass: resumed"),
             OrderedEventInfo::Skipped(until) => {
-                eprintln!("spinglass: the agent fell behind: messages up to {until} are skipped");
+                eprintln!("spinglass: messages up to {until} are skipped: the journal lacks them");
             }
-            OrderedEventInfo::Overrun => {
-                bail!("this command was too slow for the messages that came")
-            }
-            OrderedEventInfo::Members(_) => (),
         }
     }
     Ok(Verdict::Good)

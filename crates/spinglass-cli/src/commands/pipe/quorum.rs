@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::input::Input;
 use crate::error::Code;
-use crate::output::{Format, Verdict};
+use crate::output::Format;
 use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::journal::{
@@ -29,13 +29,13 @@ const ID_BYTES_MAX: usize = 200;
 
 /// The output of `send --ack quorum --json`.
 #[derive(Debug, Default, Serialize)]
-struct Sent {
-    messages: u64,
+pub(super) struct Sent {
+    pub(super) messages: u64,
     bytes: u64,
     /// The messages that the journal already had, by their ids.
     repeats: u64,
     /// The offset of the last message.
-    offset: Option<u64>,
+    pub(super) offset: Option<u64>,
 }
 
 struct Sending<'a> {
@@ -59,7 +59,7 @@ pub(super) async fn send(
     input: Input,
     client: &Client,
     format: Format,
-) -> Result<Verdict> {
+) -> Result<Sent> {
     let (sent, in_flight) = (Sent::default(), VecDeque::new());
     let mut sending =
         Sending { input, id, format, sent, in_flight, in_flight_bytes: 0, abandoned: 0 };
@@ -81,16 +81,15 @@ pub(super) async fn send(
             Err(error) => return Err(sending.explain(error)),
         }
     }
-    let advice = "some messages have no receipt, and may or may not be in the journal: with --id, \
-                  this command repeats them safely";
+    let advice = "some messages have no receipt, and may or may not be in the journal: --ack quorum \
+                  with --id repeats them safely";
     ensure!(sending.abandoned == 0, Code::UnknownOutcome.with(advice));
     if let repeats @ 1.. = sending.sent.repeats {
         format.say(&format!(
             "spinglass: the journal already had the ids of {repeats} messages, and left them out"
         ));
     }
-    format.print(&sending.sent, |_| String::new())?;
-    Ok(Verdict::Good)
+    Ok(sending.sent)
 }
 
 impl Sending<'_> {

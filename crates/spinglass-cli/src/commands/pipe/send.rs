@@ -82,7 +82,7 @@ pub(crate) struct Send {
     #[arg(help_heading = heading::MESSAGES)]
     keep_latest: Option<u8>,
     /// Publish in total order: every `recv --ordered` gets the same messages in the same order,
-    /// across all senders
+    /// across all senders. They are kept in the journal of the topic's first level
     #[arg(long, conflicts_with_all = ["for_all", "header", "keep", "keep_latest"])]
     #[arg(help_heading = heading::DELIVERY)]
     ordered: bool,
@@ -160,14 +160,16 @@ pub(crate) async fn send(options: &Send, format: Format) -> Result<Verdict> {
         Some(message) => Input::single(message.clone().into_encoded_bytes().into()),
         None => Input::new(options.whole),
     };
-    if options.ordered {
-        return ordered::send(&options.topic, input, &options.client, format).await;
-    }
     let headers = options.headers()?;
     let publication = options.publication(&headers);
-    if options.ack == Some(Safety::Quorum) {
-        return quorum::send(publication, options.id.as_deref(), input, &options.client, format)
-            .await;
+    if options.ordered || options.ack == Some(Safety::Quorum) {
+        let id = options.id.as_deref();
+        let sent = quorum::send(publication, id, input, &options.client, format).await?;
+        match options.ordered {
+            true => format.print(&ordered::Sent::of(&sent), |_| String::new())?,
+            false => format.print(&sent, |_| String::new())?,
+        }
+        return Ok(Verdict::Good);
     }
     let mut sending = Sending {
         options,

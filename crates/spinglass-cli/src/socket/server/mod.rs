@@ -247,8 +247,7 @@ async fn serve(
             | Request::Snapshot { .. }
             | Request::QueryItems { .. }
             | Request::WatchItems { .. }
-            | Request::Read { .. }
-            | Request::Write { .. }),
+            | Request::Read { .. }),
         ) = request
         {
             return After::Session(Session::new(request, agent, streams), Box::new(stream));
@@ -408,7 +407,6 @@ async fn answer(
         | Request::QueryItems { .. }
         | Request::WatchItems { .. }
         | Request::Read { .. }
-        | Request::Write { .. }
         | Request::Events { .. }
         | Request::ProxyAlarm { .. }
         | Request::Guard

@@ -16,7 +16,7 @@ mod many_members;
 mod many_topics;
 mod mqtt_sessions;
 mod narrow_link;
-mod ordered_topics;
+mod ordered_groups;
 mod requests;
 mod second_copy;
 mod server_crash;

@@ -25,7 +25,7 @@ fn a_region_that_spans_a_narrow_link_stays_safe_while_programs_come_and_go() {
 }
 
 #[test]
-fn many_members_that_join_together_behind_a_narrow_link_form_one_ordered_group() {
+fn many_members_that_join_together_behind_a_narrow_link_see_one_order() {
     check_outside(&Plan {
         programs: vec![2; 8],
         boot_time: 10 * MS,

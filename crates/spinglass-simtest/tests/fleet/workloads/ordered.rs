@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
-use spinglass::{OrderedEvent, OrderedMessage, env};
+use spinglass::env;
+use spinglass_agent::journals::OrderedEventInfo;
+use spinglass_agent::types::ValueInfo;
 use spinglass_agent::{Caller, Result};
 
 use super::{Failure, Probe, Task, Workload};
@@ -22,25 +24,24 @@ pub(super) struct OrderedTopic {
     /// The number of messages published on the ordered topic so far. Each has its sequence number
     /// as its payload.
     published: Cell<usize>,
-    /// For each message number, the message that preceded it, and the first reader that received
-    /// both.
-    predecessors: RefCell<BTreeMap<usize, (usize, usize)>>,
-    /// The pairs of readers that received messages in different orders. That is allowed only if
-    /// they were in two competing groups, one of which ends with the event `Skipped`.
-    conflicts: RefCell<BTreeMap<[usize; 2], String>>,
+    /// The number of the message at each position, by its receipt or its first reader.
+    numbers: RefCell<BTreeMap<u64, usize>>,
     /// The highest message number that each reader of the ordered topic has received.
     readers: RefCell<BTreeMap<usize, Option<usize>>>,
 }
 
 impl OrderedTopic {
     pub(super) fn new(world: Rc<World>) -> Self {
-        let (published, predecessors, conflicts, readers) = Default::default();
-        Self { world, published, predecessors, conflicts, readers }
+        let (published, numbers, readers) = Default::default();
+        Self { world, published, numbers, readers }
     }
 
     async fn publish(&self, member: &Member) -> Result<usize> {
         let number = self.published.replace(self.published.get() + 1);
-        member.agent().publish_ordered(&Caller::owner(), TOPIC, number.to_string().into()).await?;
+        let (agent, owner) = (member.agent(), Caller::owner());
+        let receipt =
+            agent.publish_to_quorum(&owner, TOPIC, number.to_string().into(), None).await?;
+        self.note(member, receipt.offset, number);
         Ok(number)
     }
 
@@ -56,45 +57,44 @@ impl OrderedTopic {
         }
     }
 
-    /// Reads the ordered topic at `member` and checks its messages. Like `spinglass recv
-    /// --ordered`, it never rejoins the group by itself.
     async fn read(self: Rc<Self>, member: Rc<Member>) {
         self.readers.borrow_mut().insert(member.number, None);
-        let group = loop {
-            match member.agent().read_ordered(TOPIC).await {
-                Ok(group) => break group,
-                Err(_) => env::sleep(Duration::from_secs(1)).await,
-            }
-        };
-        let (mut events, mut previous) = (group.subscribe().await.unwrap(), None);
-        while let Some(event) = events.next().await {
-            tracing::debug!("{member} reads {event:?}");
-            match event {
-                OrderedEvent::Message(message) => {
-                    previous = Some(self.on_message(&member, previous, &message));
-                }
-                OrderedEvent::Skipped { .. } => {
-                    previous = None;
-                    self.conflicts.borrow_mut().retain(|pair, _| !pair.contains(&member.number));
-                    self.predecessors.borrow_mut().retain(|_, (_, first)| *first != member.number);
-                }
-                _ => (),
+        let Ok(mut reader) = member.agent().read_ordered(TOPIC, None).await else { return };
+        let mut previous = None;
+        while let Ok(events) = reader.next_batch().await {
+            for event in events {
+                tracing::debug!("{member} reads {event:?}");
+                let position = match event {
+                    OrderedEventInfo::Message { position, value, .. } => {
+                        self.on_message(&member, position, &value);
+                        // The journal has no other topic.
+                        if previous.is_some_and(|previous| position != previous + 1) {
+                            let detail = format!("{member} gets {position} after {previous:?}");
+                            self.world.report(Promise::TotalOrder, detail);
+                        }
+                        position
+                    }
+                    OrderedEventInfo::Skipped(position) => position,
+                    OrderedEventInfo::Paused | OrderedEventInfo::Resumed => continue,
+                };
+                previous = Some(position);
             }
         }
     }
 
-    fn on_message(&self, reader: &Member, previous: Option<usize>, new: &OrderedMessage) -> usize {
-        let number: usize = str::from_utf8(&new.payload).unwrap().parse().unwrap();
+    fn on_message(&self, reader: &Member, position: u64, value: &ValueInfo) {
+        let (ValueInfo::Text(text) | ValueInfo::Hex(text)) = value;
+        let number = text.parse().unwrap();
         self.readers.borrow_mut().entry(reader.number).and_modify(|it| *it = Some(number).max(*it));
-        let Some(previous) = previous else { return number };
-        let (expected, first) =
-            *self.predecessors.borrow_mut().entry(number).or_insert((previous, reader.number));
-        if expected != previous {
-            let detail =
-                format!("{reader} gets {number} after {previous}, others after {expected}");
-            self.conflicts.borrow_mut().entry([first, reader.number]).or_insert(detail);
+        self.note(reader, position, number);
+    }
+
+    fn note(&self, member: &Member, position: u64, number: usize) {
+        let known = *self.numbers.borrow_mut().entry(position).or_insert(number);
+        if known != number {
+            let detail = format!("position {position} is {number} at {member}, {known} at others");
+            self.world.report(Promise::TotalOrder, detail);
         }
-        number
     }
 }
 
@@ -126,23 +126,12 @@ impl Workload for OrderedTopic {
             };
             let behind = self.world.agents().into_iter().find(is_behind);
             behind.map_or(Ok(()), |reader| {
-                Err(Failure::new(
-                    self.promise(),
-                    format!(
-                        "{reader} does not get {number}: {:?}",
-                        reader.agent().ordered_groups()
-                    ),
-                ))
+                Err(Failure::new(self.promise(), format!("{reader} does not get {number}")))
             })
         })
     }
 
     fn finish(self: Rc<Self>, _fleet: Rc<Fleet>) -> Task<()> {
-        for (pair, detail) in self.conflicts.take() {
-            if pair.iter().all(|reader| self.world.member(*reader).is_running()) {
-                self.world.report(Promise::TotalOrder, detail);
-            }
-        }
         Box::pin(async {})
     }
 }

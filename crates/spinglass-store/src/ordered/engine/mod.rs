@@ -87,8 +87,6 @@ pub(super) struct Engine {
     /// Whether a competing ordered group on the same topic has been seen since this one last
     /// resumed.
     has_rival: bool,
-    /// When a leader's entries or heartbeat last arrived, whether or not this member follows it.
-    pub(super) leader_seen: Option<Duration>,
     gate: Option<Arc<dyn Gate>>,
     fetches: VecDeque<Fetch>,
     controls: VecDeque<(To, ControlMessage)>,
@@ -184,7 +182,6 @@ impl Engine {
             unordered: None,
             passed: Roster::default(),
             has_rival: false,
-            leader_seen: None,
             gate: None,
             fetches: VecDeque::new(),
             controls: VecDeque::new(),
@@ -198,10 +195,6 @@ impl Engine {
         self.member.set_profiles(Duration::ZERO, BTreeMap::new());
         spinglass_order::internal::require_admission(&mut self.member);
         self.gate = Some(gate);
-    }
-
-    pub(super) const fn yield_when_paused(&mut self) {
-        self.member.yield_when_paused();
     }
 
     pub(super) fn set_paths(&mut self, reading: Reading) {
@@ -253,11 +246,6 @@ impl Engine {
     pub(super) fn found_now(&mut self, now: Duration) {
         self.member.found_now(now);
         self.process_outputs(now);
-    }
-
-    /// Allows this member to create a new ordered group; see [`Member::allow_founding`].
-    pub(super) fn allow_founding(&mut self) {
-        self.member.allow_founding();
     }
 
     /// Makes all local log entries deliverable, committed or not, to save the data of an abandoned
@@ -414,9 +402,6 @@ impl Engine {
             Some(ControlMessage::Protocol(author, message, signature))
                 if author.member == from.member && author.incarnation <= from.incarnation =>
             {
-                if matches!(message.body, Body::Append(_)) && right.is_none_or(|it| it.keeps) {
-                    self.leader_seen = Some(now);
-                }
                 self.input(now, Input::Message { from: author, message, signature });
             }
             Some(ControlMessage::Lacks(sender, packets)) => {
@@ -808,23 +793,6 @@ mod tests {
 
     fn controls(engine: &mut Engine) -> Vec<ControlMessage> {
         std::iter::from_fn(|| engine.poll_control()).map(|(_, control)| control).collect()
-    }
-
-    /// If a member creates an ordered group twice, the first must take precedence over the second,
-    /// since it may still be running without that member.
-    #[test]
-    fn of_two_consensus_groups_created_by_one_member_the_earlier_takes_precedence() {
-        let (mut engine, now) = (founder(1, None), Duration::ZERO);
-        engine.yield_when_paused();
-        let [first, second] = [(); 2].map(|()| {
-            engine.allow_founding();
-            engine.join(now, Join { founders: 1, ..Join::default() });
-            engine.found_now(now);
-            let generation = engine.member.protocol().latest().generation;
-            engine.input(now, Input::Dissolve);
-            generation
-        });
-        assert!([first.number, second.number] == [1, 1] && second.yields_to(first));
     }
 
     /// Returns two engines that created a group and were then partitioned from each other, and the

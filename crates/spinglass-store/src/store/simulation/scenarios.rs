@@ -492,31 +492,3 @@ fn store_members_removed_during_the_same_partition_rejoin_after_it_heals() {
         cluster.expect_service(dropped, 2 * SERVICE_WITHIN).await;
     });
 }
-
-#[test]
-fn an_expelled_member_recreates_an_ordered_topic_if_all_others_leave_before_it_rejoins() {
-    check(sweep(0..2, 0..5), || async {
-        let cluster = fleet(3, false).await;
-        let mut groups = Vec::new();
-        for machine in 0..3 {
-            let join = cluster.at(machine, |it| async move { it.store.ordered("t").await });
-            groups.push(join.await.unwrap());
-        }
-        let cut = || {
-            cluster.network.block(&[0], &[1, 2]);
-            cluster.network.block(&[1, 2], &[0]);
-        };
-        sleep(5 * S).await;
-        cut();
-        sleep(60 * S).await;
-        cluster.network.heal();
-        let mut status = groups[0].watch_status();
-        drop(timeout(120 * S, status.wait_for(|it| it.view.members.is_empty())).await.unwrap());
-        cut();
-        groups.truncate(1);
-        sleep(30 * S).await;
-        cluster.network.heal();
-        cluster.until(120 * S, "a new group", |_| groups[0].status().view.members.len() == 1).await;
-        timeout(10 * S, groups[0].publish("again")).await.unwrap().unwrap();
-    });
-}
