@@ -126,9 +126,9 @@ function Tiles({
               class="heading"
               href={zoneUrl(head.path)}
               style={boxStyle({ ...box, height: HEADING_HEIGHT })}
-              aria-label={describe([head])}
+              title={describe([head])}
             >
-              <b>/{head.name}</b>
+              <b>/{head.name}</b>{" "}
               {box.width > 60 && <span>{colours.valueLabel(head) ?? formatCount(head.total)}</span>}
             </a>
           ),

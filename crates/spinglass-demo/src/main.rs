@@ -50,7 +50,8 @@ fn main() -> ExitCode {
             Some(Command::Member { advertise }) => {
                 member::run(advertise).await.map(|()| Verdict::Good)
             }
-            None if cli.demo.console || cli.demo.journal => become_full_program(format),
+            None if cli.demo.console => become_full_program("--console", format),
+            None if cli.demo.journal => become_full_program("--journal", format),
             None => run(&cli.demo, format).await,
         }
     };
@@ -59,9 +60,9 @@ fn main() -> ExitCode {
 
 /// Replaces this process with the full program, which has the agent. Returns only if
 /// that fails.
-fn become_full_program(format: Format) -> Result<Verdict> {
+fn become_full_program(option: &str, format: Format) -> Result<Verdict> {
     let cargo = env::var_os("CARGO")
-        .context("this program has no agent: run `spinglass demo` with these options")?;
+        .with_context(|| format!("this program has no agent: run `spinglass demo {option}`"))?;
     format.say("this option needs the full program, whose first build takes several times as long");
     let mut command = process::Command::new(cargo);
     command.args(FULL_PROGRAM.split(' ')).args(env::args_os().skip(1));

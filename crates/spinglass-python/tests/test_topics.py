@@ -135,6 +135,6 @@ def test_threads_share_a_subscription_until_it_is_closed(node: Node) -> None:
 
 def test_a_pattern_beyond_the_limit_is_an_error() -> None:
     with spinglass.open(**isolated()) as node:
-        subscriptions = [node.topic(f"{number}/#").subscribe() for number in range(65)]
+        subscriptions = [node.topic(f"{number}/+").subscribe() for number in range(65)]
         with pytest.raises(spinglass.Error, match="64 other patterns"):
             subscriptions[-1].next(timeout=HANG_LIMIT)

@@ -194,7 +194,7 @@ async fn a_wildcard_subscription_receives_every_topic_whose_name_matches() {
     // Messages from just before the subscription may come first.
     while next_message(&mut all).await != "51" {}
     assert!(nodes[1].groups("grid/#/hz").is_err());
-    let patterns = (0..70).map(|at| nodes[0].groups(&format!("{at}/#")).expect("valid pattern"));
+    let patterns = (0..70).map(|at| nodes[0].groups(&format!("{at}/+")).expect("valid pattern"));
     let mut taken: Vec<Subscription> = patterns.map(|groups| groups.subscribe()).collect();
     assert!(patiently(taken[69].next()).await.is_none(), "there are too many");
     // Subscriptions without matching topics end with the node, too.

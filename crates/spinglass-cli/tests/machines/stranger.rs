@@ -53,11 +53,13 @@ fn the_readme_quick_start_works_on_one_machine_and_then_on_two() {
             None => asked.push(typed),
         }
     }
-    let [send, row] = asked.as_slice() else { panic!("a message and a row: {asked:?}") };
+    let [send, sale, row] = asked.as_slice() else { panic!("two messages and a row: {asked:?}") };
     wait_for("the message is received", || {
         says(1, send);
         fleet.log(1).lines().any(|line| line == "hello")
     });
+    says(1, sale);
+    assert!(says(1, "spinglass journal").contains("sales"));
     wait_for("a row by SQL", || says(1, row).contains("(1 row)"));
     let (code, page) = fleet.http(1, "/");
     assert!(code == 200 && page.contains("<html"), "{page}");

@@ -21,7 +21,7 @@ const BLOCK: &str = "```sh\n";
 
 /// For each documentation page, the shell commands that set up the agents and files that its
 /// examples assume. Unlisted pages get one agent.
-const GIVEN: [(&str, &str); 16] = [
+const GIVEN: [(&str, &str); 15] = [
     ("README.md", ""),
     ("guides/agent.md", ""),
     ("guides/certificates.md", ""),
@@ -31,7 +31,6 @@ const GIVEN: [(&str, &str); 16] = [
     ("reference/access-rules.md", ""),
     ("reference/summary-functions.md", "two_regions"),
     ("reference/queries.md", "two_regions"),
-    ("concepts/store.md", "agent; echo buy > trades"),
     ("start/first-service.md", "agent; web_server"),
     ("guides/haproxy.md", "agent; web_server"),
     ("guides/service-policies.md", "agent; web_server; spinglass service add web --port 8080"),
@@ -207,6 +206,7 @@ pages! {
     commands_of_the_guard_guide_succeed: "guides/guard.md",
     commands_of_the_certificates_guide_succeed: "guides/certificates.md",
     commands_of_the_items_guide_succeed: "guides/items.md",
+    commands_of_the_journals_guide_succeed: "guides/journals.md",
     commands_of_the_mqtt_guide_succeed: "guides/mqtt.md",
     commands_of_the_key_rotation_guide_succeed: "guides/key-rotation.md",
     commands_of_the_operations_guide_succeed: "guides/operations.md",

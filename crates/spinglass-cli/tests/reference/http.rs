@@ -110,6 +110,7 @@ fn example(method: &str, path: &str) -> (&'static str, &'static str, u16) {
         ("GET", "/v1/items") => ("?topic=ships&timeout=0", "", 200),
         ("DELETE", "/v1/items") => ("?topic=ships&key=absent", "", 200),
         ("DELETE", "/v1/kv") => ("?prefix=absent", "", 200),
+        ("PATCH", "/v1/journals/{level}") => ("", r#"{"seconds_max": 3600}"#, 200),
         // The service has no partitions.
         (_, "/v1/services/{name}/route") => ("?key=k", "", 404),
         (_, "/v1/services/{name}/partitions") => ("", "", 404),
