@@ -266,6 +266,7 @@ impl From<ItemError> for Error {
 impl From<RpcError> for Error {
     fn from(error: RpcError) -> Self {
         let kind = match error {
+            RpcError::Journal(error) => return error.into(),
             RpcError::NoResponders => ErrorKind::NoResponders,
             RpcError::Timeout => ErrorKind::NoReply,
             RpcError::Busy | RpcError::Overloaded => ErrorKind::Busy,

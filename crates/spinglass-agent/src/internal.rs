@@ -4,54 +4,12 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde::{Deserialize, Serialize};
-use spinglass::internal::{
-    KeeperState, QueueGroup, QueueOverview, StoreDetails, current_member_names, queue_groups,
-};
+use spinglass::internal::{KeeperState, StoreDetails, current_member_names};
 use spinglass::{Group, Node};
 
 use crate::topics::Publisher;
 pub use crate::verdict::{Level, OBSERVATION_TIMEOUT, Observations, Reason, Verdict, verdict};
-use crate::{Agent, Result, machines};
-
-/// The JSON form of a queue group on one topic or pattern.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct QueueInfo {
-    /// The group's name, or its hash behind `#` if none of its workers has answered.
-    pub group: String,
-    /// The topic or pattern.
-    pub topic: String,
-    /// The number of its workers.
-    pub workers: u64,
-    /// The number of its jobs that are waiting or running.
-    pub backlog: u64,
-    /// The age of the oldest of them in seconds.
-    pub oldest: Option<f64>,
-}
-
-impl From<QueueGroup> for QueueInfo {
-    fn from(QueueGroup { name, topic, workers, backlog, oldest }: QueueGroup) -> Self {
-        let oldest = (backlog > 0).then_some(oldest.as_millis() as f64 / 1000.0);
-        Self { group: name, topic, workers, backlog, oldest }
-    }
-}
-
-/// The JSON form of the fleet's queue groups.
-#[derive(Debug, Clone, Serialize, Deserialize)]
-pub struct QueueList {
-    /// Whether every member with workers or a backlog has answered.
-    pub complete: bool,
-    /// Sorted by group and topic.
-    pub queues: Vec<QueueInfo>,
-}
-
-/// Lists the queue groups of the whole fleet.
-///
-/// # Errors
-/// The agent is shutting down, or the fleet's table does not answer.
-pub async fn queues(agent: &Agent) -> Result<QueueList> {
-    let QueueOverview { groups, is_complete } = queue_groups(&*agent.node()?).await?;
-    Ok(QueueList { complete: is_complete, queues: groups.into_iter().map(Into::into).collect() })
-}
+use crate::{Agent, machines};
 
 /// Keeps the agent's list of failed machines in `file`, for as long as it runs.
 pub async fn persist_failures(agent: Agent, file: PathBuf) {

@@ -29,6 +29,7 @@ pub mod kv;
 pub mod lag;
 pub mod machines;
 pub mod ordered;
+pub mod queues;
 pub mod requests;
 mod retained;
 pub mod services;

@@ -113,6 +113,21 @@ impl Agent {
         Ok(queue.map_or_else(|| topics.serve(), |group| topics.subscribe_queue(group)))
     }
 
+    /// Returns a builder for a worker of a durable queue group.
+    ///
+    /// # Errors
+    /// It is denied, or the agent has no store or is shutting down.
+    pub fn durable_worker(
+        &self,
+        caller: &Caller,
+        topics: &str,
+        group: &str,
+    ) -> Result<WorkerBuilder> {
+        caller.authorize(Permission::Write)?;
+        self.store()?;
+        Ok(self.node()?.subscribe_durable_queue(topics, group))
+    }
+
     /// Counts this agent's messages on `topic` by their outcome in queue groups. With `waits`, it
     /// first waits for those still being processed.
     ///

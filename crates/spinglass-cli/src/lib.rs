@@ -108,8 +108,8 @@ enum Command {
     Journal(commands::journal::JournalCommand),
     /// Show this agent's history of messages, and the subscribers that are behind in it
     Lag(Client),
-    /// List the fleet's queue groups, with their workers, backlog and oldest job
-    Queues(Client),
+    /// List the fleet's queue groups, and retry or discard their failed jobs
+    Queues(queues::Queues),
     /// Manage the SQL functions that aggregate each zone's rows
     #[command(subcommand)]
     Summary(summary::SummaryCommand),
@@ -270,7 +270,7 @@ async fn perform(command: &Command, format: Format) -> Result<Verdict> {
         Command::On(options) => on::on(options, format).await,
         Command::Journal(command) => commands::journal::run(command, format).await,
         Command::Lag(options) => lag::lag(options, format).await,
-        Command::Queues(options) => queues::queues(options, format).await,
+        Command::Queues(options) => queues::run(options, format).await,
         Command::Ordered(options) => ordered::groups(options, format).await,
         Command::Summary(command) => summary::summary(command, format).await,
         Command::Members(options) => members::members(options, format).await,

@@ -36,7 +36,7 @@ pub use self::client::{
     JournalReader, JournalStart, Journals, Receipt, Receipted,
 };
 pub use self::error::JournalError;
-pub use self::limits::JournalLimits;
+pub use self::limits::{JournalLimits, QUEUE_READER};
 pub use self::status::{CursorStatus, HolderState, HolderStatus, JournalStatus};
 
 /// Parses bytes as each of this crate's formats, for a fuzzer.

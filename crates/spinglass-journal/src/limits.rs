@@ -48,3 +48,8 @@ pub(crate) const fn election_quorum(holders: usize) -> usize {
 pub(crate) fn millis(time: Duration) -> u64 {
     u64::try_from(time.as_millis()).unwrap_or(u64::MAX)
 }
+
+/// The start of the names of the readers that dispatch durable queue groups. A journal never drops
+/// a message that one of them needs.
+#[doc(hidden)]
+pub const QUEUE_READER: &str = "&queue/";

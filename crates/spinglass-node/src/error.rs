@@ -155,6 +155,14 @@ pub enum StartError {
         /// The I/O error from accessing the state file.
         source: io::Error,
     },
+    /// The jobs that an earlier run has left for queue groups can't be read.
+    #[error("the jobs beside {path} can't be read: {source}; check the disk and the files' owner")]
+    Jobs {
+        /// The path of the state file.
+        path: PathBuf,
+        /// The I/O error from accessing the jobs' files.
+        source: io::Error,
+    },
     /// The file that records the member's run for replay could not be created.
     #[error("cannot record to {path}: {source}")]
     Record {

@@ -147,16 +147,41 @@ impl Topic {
 
     /// Starts a worker on this topic. It consumes messages in the queue group `group` if one is
     /// given, and serves requests otherwise.
-    fn worker(&self, group: Option<&str>, capacity: usize, repeats: u32) -> Result<Call> {
+    fn worker(
+        &self,
+        group: Option<&str>,
+        capacity: usize,
+        repeats: Option<u32>,
+        retries: u32,
+        deadline: Option<Seconds>,
+        is_durable: bool,
+    ) -> Result<Call> {
         let topic = self.target.with(|target| match target {
             Target::Single(topic) => Some(topic.clone()),
             Target::Pattern(topics) => Some(self.node.upgrade()?.topic(topics.pattern().as_str())),
         });
         let topic = topic?.ok_or(spinglass::Closed)?;
-        let builder = group.map_or_else(|| topic.serve(), |group| topic.subscribe_queue(group));
-        let builder = builder.capacity(capacity).repeats(repeats);
+        let (node, group) = (Weak::clone(&self.node), group.map(String::from));
+        let journals = is_durable.then(|| self.journals()).transpose()?;
         let runtime = Arc::clone(&self.target.runtime);
-        Ok(self.target.runtime.call(async move { Ok(Worker::new(&runtime, builder.await?)) }))
+        Ok(self.target.runtime.call(async move {
+            let mut builder = match (group, journals) {
+                (None, _) => topic.serve(),
+                (Some(group), None) => topic.subscribe_queue(&group),
+                (Some(group), Some(_)) => node
+                    .upgrade()
+                    .ok_or(spinglass::Closed)?
+                    .subscribe_durable_queue(topic.name(), &group),
+            };
+            builder = builder.capacity(capacity).retries(retries);
+            if let Some(repeats) = repeats {
+                builder = builder.repeats(repeats);
+            }
+            if let Some(deadline) = deadline {
+                builder = builder.deadline(deadline.0);
+            }
+            Ok(Worker::new(&runtime, builder.await?))
+        }))
     }
 
     fn flush(&self) -> Result<Call> {

@@ -112,3 +112,15 @@ def test_the_guides_ledger_has_each_sale_once_although_it_is_killed(
         with process(sys.executable, "-c", code, cwd=tmp_path):
             wait(lambda least=least: len(sales()) >= least, pause=0.01)
     assert sales() == [str(number) for number in range(300)]
+
+
+def test_a_durable_queue_group_gets_the_jobs_that_came_while_it_had_no_worker(
+    client: spinglass.Node,
+) -> None:
+    topic = client.topic("jobs/new")
+    topic.subscribe_queue("g", durable=True).close()
+    fill(client, "jobs", 3)
+    with topic.subscribe_queue("g", durable=True) as worker:
+        for number in range(3):
+            with next(worker) as job:
+                assert (job.payload, job.again) == (b"%d" % number, False)

@@ -114,3 +114,16 @@ def test_a_publisher_waits_for_jobs_and_an_abandoned_one_is_repeated(node: Node)
             topic.wait_for_jobs(timeout=0.1)
         assert job.again
         assert topic.wait_for_jobs(timeout=HANG_LIMIT) == spinglass.JobCounts(1, 0, 0)
+
+
+def test_a_failed_job_is_retried_and_an_attempt_ends_at_its_deadline(node: Node) -> None:
+    topic = node.topic("retried")
+    with topic.subscribe_queue("g", retries=1, deadline=1) as worker:
+        topic.publish("x")
+        first = next(worker)
+        # Its deadline ends this attempt.
+        second = next(worker)
+        assert (first.again, second.again, first.id) == (False, True, second.id)
+        second.fail("no")
+        assert topic.wait_for_jobs().failed == 1
+        first.fail("late")

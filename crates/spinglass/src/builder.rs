@@ -409,6 +409,6 @@ impl Builder {
     /// # Errors
     /// A setting or the machine makes it impossible: see [`StartError`].
     pub async fn start(self) -> Result<Node, StartError> {
-        Ok(Node::run(self.settings.start(check_store_owner).await?))
+        Node::run(self.settings.start(check_store_owner).await?)
     }
 }

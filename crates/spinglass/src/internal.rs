@@ -11,9 +11,11 @@ pub use spinglass_crypto::{read_pem, text_of};
 pub use crate::directives::unsaved_directives;
 use crate::gateway::Gateway;
 pub use crate::json::to_json;
+pub use crate::rpc::failed::{FailedJob, FailedJobs, Selection};
 use crate::rpc::overview;
-pub use crate::rpc::overview::{QueueGroup, QueueOverview};
-use crate::{Builder, Group, Node, StartError, Table, TableError};
+pub use crate::rpc::overview::{Affected, QueueOverview, Removal};
+pub use crate::rpc::report::QueueGroup;
+use crate::{Builder, Group, Node, StartError, SyncError, Table, TableError};
 use spinglass_node::account::key::UserKey;
 pub use spinglass_node::account::{
     create_private_directory, machine_directory, meeting_point, note_hardware, state_home,
@@ -121,6 +123,50 @@ pub async fn own_queue_groups(node: &Node) -> Vec<QueueGroup> {
 /// The node is gone, or the fleet's table does not answer.
 pub async fn queue_groups(node: &Node) -> Result<QueueOverview, TableError> {
     overview::queue_groups(node.requests(), &node.table()).await
+}
+
+/// Returns up to `limit` failed jobs of the whole fleet. Payloads are whole only if an id is given.
+///
+/// # Errors
+/// As [`queue_groups`].
+pub async fn failed_jobs(
+    node: &Node,
+    selection: Selection,
+    limit: usize,
+) -> Result<FailedJobs, TableError> {
+    overview::failed_jobs(node.requests(), &node.table(), selection, limit).await
+}
+
+/// Queues failed jobs of the whole fleet again, with the mark `again`.
+///
+/// # Errors
+/// As [`queue_groups`].
+pub async fn retry_jobs(node: &Node, selection: Selection) -> Result<Affected, TableError> {
+    overview::retry_jobs(node.requests(), &node.table(), selection).await
+}
+
+/// Deletes failed jobs of the whole fleet.
+///
+/// # Errors
+/// As [`queue_groups`].
+pub async fn discard_jobs(node: &Node, selection: Selection) -> Result<Affected, TableError> {
+    overview::discard_jobs(node.requests(), &node.table(), selection).await
+}
+
+/// Ends a queue group that has no worker.
+///
+/// # Errors
+/// As [`queue_groups`].
+pub async fn remove_queue_group(node: &Node, name: &str) -> Result<Removal, TableError> {
+    overview::remove_group(node.requests(), &node.table(), name).await
+}
+
+/// Waits until the node's jobs for ordinary queue groups are synced.
+///
+/// # Errors
+/// Its disk has failed.
+pub async fn confirm_jobs(node: &Node) -> Result<(), SyncError> {
+    node.requests().rpc.confirm().await.map_err(SyncError::Disk)
 }
 
 /// Whether the node's published messages outlive its process.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use spinglass::rpc::{Reply, RpcError, SERVED_MAX};
-use spinglass::{Draft, JsonPayload as _, MESSAGE_BYTES_MAX, Node, TryPublishError};
+use spinglass::{Draft, JsonPayload as _, MESSAGE_BYTES_MAX, Node};
 use spinglass_testbed::{HANG_LIMIT, patiently, wait_until};
 use tokio::time::sleep;
 
@@ -120,19 +120,22 @@ async fn each_queue_group_and_each_subscriber_gets_a_message_from_a_publisher_th
 }
 
 #[tokio::test]
-async fn a_stuck_queue_group_blocks_its_publisher_temporarily_and_lost_jobs_are_reported() {
+async fn a_program_without_state_keeps_a_large_backlog_and_its_close_reports_what_is_left() {
     let node = members(1, |_, builder| builder).await.remove(0);
     let topic = node.topic("jobs");
-    let _stuck = topic.subscribe_queue("a").capacity(1).await.unwrap();
-    for _ in 0..16_384 {
-        topic.publish("").await.unwrap();
+    let mut worker = topic.subscribe_queue("a").await.unwrap();
+    for number in 0..30_000_u32 {
+        patiently(topic.publish(number.to_le_bytes().repeat(250))).await.unwrap();
     }
-    let is_held = matches!(topic.try_publish(""), Err(TryPublishError::Full(_)));
-    assert!(is_held && node.rpc_stats().queued_lost == 0);
-    patiently(topic.publish("")).await.unwrap();
-    node.stats().await;
-    assert_eq!(node.rpc_stats().queued_lost, 1);
-    assert!(node.alarms().iter().any(|it| it.kind == "queue_messages_lost"));
+    let mut numbers = Vec::new();
+    for _ in 0..29_000 {
+        let job = patiently(worker.next()).await.unwrap();
+        assert!(!job.again);
+        numbers.push(u32::from_le_bytes(*job.payload.last_chunk().unwrap()));
+    }
+    numbers.sort_unstable();
+    numbers.dedup();
+    assert_eq!((numbers.len(), node.rpc_stats().queued_lost), (29_000, 0));
     node.close_within(Duration::from_millis(100)).await.expect_err("messages are left");
 }
 

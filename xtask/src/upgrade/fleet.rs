@@ -140,7 +140,7 @@ impl<'a> Fleet<'a> {
         let settings = agent.stop()?;
         if version == Version::Released {
             // The manual's way back: the release cannot read these files.
-            for file in ["state.mqtt", "state.mqtt.sessions", "state.jobs"] {
+            for file in ["state.mqtt", "state.mqtt.sessions"] {
                 fs::remove_file(self.folder().join(format!("{}.{file}", settings.name))).ok();
             }
         }

@@ -118,7 +118,8 @@ impl Agent {
             None | Some(Err(JournalError::Closed)) => {
                 Err(Error::new(ErrorKind::UnknownOutcome, advice))
             }
-            Some(result) => Ok(result?),
+            Some(Ok(receipt)) => self.confirm_jobs().await.map(|()| receipt),
+            Some(Err(error)) => Err(error.into()),
         }
     }
 

@@ -4,40 +4,70 @@ use anyhow::{Result, bail};
 use spinglass_agent::journals::OrderedEventInfo;
 use tokio::io::BufReader;
 use tokio::net::UnixStream;
+use tokio::time::sleep;
 
 use super::client::{Client, next};
 use super::endpoint::unexpected;
 use super::protocol::{Answer, Request};
+use super::reconnect::{Outage, RECONNECT_INTERVAL};
+use crate::output::Format;
 
-/// A stream of a totally ordered topic's events, received over the agent's socket.
+/// The events of an ordered topic. They continue without a gap after a restart of the agent.
 #[derive(Debug)]
-pub(crate) struct Events(BufReader<UnixStream>);
-
-impl Events {
-    /// Waits for the ordered topic's next event from the agent.
-    ///
-    /// # Errors
-    /// The agent has ended.
-    pub(crate) async fn next(&mut self) -> Result<OrderedEventInfo> {
-        match next(&mut self.0).await? {
-            Some(Answer::Ordered(event)) => Ok(event),
-            Some(Answer::Error(error)) => bail!(error),
-            Some(_) => Err(unexpected()),
-            None => bail!("the agent has ended"),
-        }
-    }
+pub(crate) struct Events<'a> {
+    topic: &'a str,
+    client: &'a Client,
+    format: Format,
+    agent: BufReader<UnixStream>,
+    /// The position of the last event; `None` until the agent has named the start.
+    after: Option<u64>,
+    outage: Outage,
 }
 
-/// Subscribes to a totally ordered topic through the local agent.
-///
-/// # Errors
-/// No agent runs, or it refuses.
-pub(crate) async fn read_ordered(topic: &str, client: &Client) -> Result<Events> {
-    let mut agent = client.open_stream(&Request::Read { ordered: topic.into() }).await?;
-    match next(&mut agent).await? {
-        Some(Answer::Begun) => Ok(Events(agent)),
-        Some(Answer::Error(error)) => bail!(error),
-        Some(_) => Err(unexpected()),
-        None => bail!("the agent has ended"),
+impl<'a> Events<'a> {
+    /// # Errors
+    /// No agent runs.
+    pub(crate) async fn open(topic: &'a str, client: &'a Client, format: Format) -> Result<Self> {
+        let agent =
+            client.open_stream(&Request::Read { ordered: topic.into(), after: None }).await?;
+        Ok(Self { topic, client, format, agent, after: None, outage: Outage::default() })
+    }
+
+    /// # Errors
+    /// The agent refuses, or the journal was deleted.
+    pub(crate) async fn next(&mut self) -> Result<OrderedEventInfo> {
+        loop {
+            match next(&mut self.agent).await {
+                Ok(Some(Answer::Revision(start))) => {
+                    self.after = Some(start);
+                    self.outage.end();
+                }
+                Ok(Some(Answer::Ordered(event))) => {
+                    if let OrderedEventInfo::Message { position, .. }
+                    | OrderedEventInfo::Skipped(position) = event
+                    {
+                        self.after = Some(position);
+                    }
+                    return Ok(event);
+                }
+                Ok(Some(Answer::Error(error))) => bail!(error),
+                Ok(Some(_)) => return Err(unexpected()),
+                Ok(None) | Err(_) => self.reconnect().await,
+            }
+        }
+    }
+
+    async fn reconnect(&mut self) {
+        if self.outage.begin() {
+            self.format.say("spinglass: the agent has ended: waiting for it to return");
+        }
+        let request = Request::Read { ordered: self.topic.into(), after: self.after };
+        loop {
+            sleep(RECONNECT_INTERVAL).await;
+            if let Ok(agent) = self.client.open_stream(&request).await {
+                self.agent = agent;
+                return;
+            }
+        }
     }
 }

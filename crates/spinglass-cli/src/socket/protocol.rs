@@ -12,6 +12,7 @@ use spinglass_agent::items::ItemUpdate;
 use spinglass_agent::journals::OrderedEventInfo;
 use spinglass_agent::kv::Update;
 use spinglass_agent::ordered::GroupInfo;
+use spinglass_agent::queues::{AffectedInfo, FailedList, QueueList, Remedy};
 use spinglass_agent::requests::{RepliesInfo, ReplyInfo};
 use spinglass_agent::services::{
     AssignmentInfo, Declaration, InstanceInfo, LocalServiceInfo, PolicyInfo, Question, ServiceInfo,
@@ -119,7 +120,7 @@ pub(crate) enum Request {
     /// Stream a snapshot of the store keys under `prefix`, all at one revision, on this connection.
     Snapshot { prefix: String, displaced: bool },
     /// Stream the events of a totally ordered topic on this connection.
-    Read { ordered: String },
+    Read { ordered: String, after: Option<u64> },
     /// List the totally ordered groups of which the agent is a member.
     Groups,
     /// Takes over the connection.
@@ -128,6 +129,12 @@ pub(crate) enum Request {
     Lag,
     /// List the fleet's queue groups.
     Queues,
+    /// List failed jobs.
+    FailedJobs { group: Option<String>, id: Option<u64>, limit: usize },
+    /// Retry or discard a group's failed job with an id, or all of them.
+    RemedyJobs { remedy: Remedy, group: String, id: Option<u64> },
+    /// End a queue group that has no worker.
+    RemoveQueue { group: String },
     /// Query or change service registrations, load-balancing policies or partitions.
     Services(ServiceRequest),
     /// Stream membership events and topic messages of the given kinds on this connection, for an
@@ -427,7 +434,9 @@ pub(crate) enum Answer {
     Locks(Vec<LockInfo>),
     Survivors(SurvivorsInfo),
     Groups(Vec<GroupInfo>),
-    Queues(spinglass_agent::internal::QueueList),
+    Queues(QueueList),
+    FailedJobs(FailedList),
+    Affected(AffectedInfo),
     Journal(JournalAnswer),
     Lag(spinglass_agent::lag::LagInfo),
     Services(Vec<ServiceInfo>),

@@ -31,10 +31,15 @@ pub(crate) struct Call {
 pub(crate) struct Offer {
     pub(crate) topic: String,
     pub(crate) queue: Option<String>,
-    /// The number of jobs that the worker runs concurrently.
+    /// Whether the queue group stands on a journal.
+    pub(crate) is_durable: bool,
+    /// The number of jobs that the agent holds for the worker, passed on or not.
     pub(crate) capacity: usize,
-    #[serde(default)]
-    pub(crate) repeats: u32,
+    /// The number of jobs that the worker runs concurrently. Only those count as begun.
+    pub(crate) concurrency: usize,
+    pub(crate) repeats: Option<u32>,
+    pub(crate) retries: u32,
+    pub(crate) deadline: Option<Duration>,
 }
 
 /// The numbers of a member's queue group messages on one topic that were completed, failed or lost.
@@ -61,7 +66,7 @@ pub(crate) struct JobInfo {
     pub(crate) sender: String,
     pub(crate) id: u64,
     pub(crate) again: bool,
-    /// The time until the request's deadline; `None` for a queue group's message.
+    /// The time until the deadline of the request or the attempt, if there is one.
     pub(crate) time_left: Option<Duration>,
     pub(crate) headers: Map<String, Json>,
     pub(crate) payload: Hex,
@@ -86,4 +91,6 @@ pub(crate) enum Outcome {
     Reply(Hex),
     Failed(String),
     Abandoned,
+    /// The worker has not touched it.
+    Returned,
 }

@@ -380,7 +380,11 @@ fn register_requests(registry: &mut Registry, agent: &Agent) {
         ("rpc_requests", "Requests made, once for each member that was asked", rpc.requests),
         ("rpc_requests_failed", "Requests that ended without a reply", rpc.requests_failed),
         ("rpc_queued", "Published messages, once for each of their queue groups", rpc.queued),
-        ("rpc_queued_lost", "Queue messages with no known outcome at a worker", rpc.queued_lost),
+        (
+            "rpc_queued_lost",
+            "Queue messages with no known outcome that are on no failed list",
+            rpc.queued_lost,
+        ),
         ("rpc_failovers", "Jobs taken from a silent or stopped worker", rpc.failovers),
         ("rpc_jobs_accepted", "Jobs that this agent's workers have accepted", rpc.jobs_accepted),
     ] {
@@ -397,11 +401,15 @@ struct Queue {
 }
 
 fn register_queues(registry: &mut Registry, queues: &[QueueGroup]) {
-    let [workers, backlog, oldest] = <[Family<Queue, Gauge<f64, AtomicU64>>; 3]>::default();
+    let [workers, backlog, waiting, running, failed, oldest] =
+        <[Family<Queue, Gauge<f64, AtomicU64>>; 6]>::default();
     for it in queues {
         let queue = Queue { group: it.name.clone(), topic: it.topic.clone() };
         workers.get_or_create(&queue).set(it.workers as f64);
-        backlog.get_or_create(&queue).set(it.backlog as f64);
+        backlog.get_or_create(&queue).set(it.backlog() as f64);
+        waiting.get_or_create(&queue).set(it.waiting as f64);
+        running.get_or_create(&queue).set(it.running as f64);
+        failed.get_or_create(&queue).set(it.failed as f64);
         oldest.get_or_create(&queue).set(it.oldest.as_secs_f64());
     }
     registry.register("queue_workers", "This agent's workers of a queue group", workers);
@@ -410,7 +418,14 @@ fn register_queues(registry: &mut Registry, queues: &[QueueGroup]) {
         "Unfinished jobs that were published at this agent",
         backlog,
     );
-    registry.register("queue_oldest_job_seconds", "The age of the oldest of those jobs", oldest);
+    registry.register("queue_waiting", "Jobs of this agent that no worker has begun", waiting);
+    registry.register("queue_running", "Jobs of this agent that a worker may have begun", running);
+    registry.register("queue_failed", "Jobs of this agent on a group's failed list", failed);
+    registry.register(
+        "queue_oldest_job_seconds",
+        "The age of this agent's oldest unfinished job",
+        oldest,
+    );
 }
 
 fn register_items_and_guard(registry: &mut Registry, agent: &Agent) {

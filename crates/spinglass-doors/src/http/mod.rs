@@ -28,6 +28,7 @@ mod mqtt;
 mod ordered;
 mod pages;
 mod problem;
+mod queues;
 mod read;
 mod refusals;
 mod requests;
@@ -183,7 +184,10 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, mut options: Optio
         .route("/v1/topics/{topic}/ws", get(web_socket::web_socket))
         .route("/v1/items", get(items::list).put(items::put).delete(items::delete))
         .route("/v1/items/status", get(items::status))
-        .route("/v1/queues", get(read::queues))
+        .route("/v1/queues", get(queues::list))
+        .route("/v1/queues/{group}", axum::routing::delete(queues::remove))
+        .route("/v1/queues/{group}/failed", get(queues::failed).delete(queues::discard))
+        .route("/v1/queues/{group}/retry", post(queues::retry))
         .route("/v1/journals", get(journals::list))
         .route("/v1/journals/{level}", patch(journals::set_limits))
         .route("/v1/journals/{level}/cursors/{name}", post(journals::ack).delete(journals::forget))

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use spinglass::Time;
 use spinglass_agent::history::{ChartsInfo, FailedMachineInfo, HistoryInfo};
-use spinglass_agent::internal::{self, QueueList, Verdict};
+use spinglass_agent::internal::{self, Verdict};
 use spinglass_agent::lag::LagInfo;
 use spinglass_agent::table::QueryInfo;
 use spinglass_agent::types::{
@@ -90,10 +90,6 @@ pub(super) async fn readiness(State(api): State<Api>) -> Result<Json<Health>, Pr
         return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, behind));
     }
     Ok(Json(Health { status: "ready", ..health }))
-}
-
-pub(super) async fn queues(State(api): State<Api>) -> Result<Json<QueueList>, Problem> {
-    Ok(Json(internal::queues(&api.agent).await?))
 }
 
 pub(super) async fn lag(State(api): State<Api>) -> Result<Json<LagInfo>, Problem> {

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use rusqlite::types::Value as Cell;
 use spinglass::{Instance, Instances, Node, PartitionError, Partitions, Store, Time, Value};
 use spinglass_agent::bans::BanInfo;
-use spinglass_agent::internal::{self, QueueInfo};
 use spinglass_agent::ordered::GroupInfo;
+use spinglass_agent::queues::QueueInfo;
 use spinglass_agent::types::{EntryInfo, LockInfo, ValueInfo};
 use spinglass_agent::{Agent, Result, machines};
 use spinglass_mqtt::{Broker, ClientInfo};
@@ -121,6 +121,9 @@ pub(super) fn shapes() -> Vec<Shape> {
         ("workers", Holds::Int),
         ("backlog", Holds::Int),
         ("oldest", Holds::Float),
+        ("waiting", Holds::Int),
+        ("running", Holds::Int),
+        ("failed", Holds::Int),
     ];
     vec![
         shape("partitions", FleetTable::Partitions, &partitions),
@@ -152,7 +155,7 @@ pub(super) async fn rows(
         return Ok(agent.broker().into_iter().flat_map(Broker::clients).map(client_row).collect());
     }
     if table == FleetTable::Queues {
-        return Ok(internal::queues(agent).await?.queues.into_iter().map(queue_row).collect());
+        return Ok(agent.queues().await?.queues.into_iter().map(queue_row).collect());
     }
     if table == FleetTable::Groups {
         let names = names_if(used.contains(&SEQUENCER_NAME), node).await;
@@ -294,6 +297,9 @@ fn queue_row(queue: QueueInfo) -> Vec<Cell> {
         count(queue.workers),
         count(queue.backlog),
         oldest,
+        count(queue.waiting),
+        count(queue.running),
+        count(queue.failed),
     ]
 }
 

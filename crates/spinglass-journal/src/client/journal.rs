@@ -30,17 +30,42 @@ pub struct Journal {
     entry: Arc<Entry>,
     dispatch: Arc<dyn Dispatch>,
     is_new: bool,
+    allows_reserved_names: bool,
     /// The topic of the last message.
     topic: Mutex<Option<Arc<TopicHandle>>>,
 }
 
 impl Journal {
     pub(super) fn new(entry: Arc<Entry>, dispatch: Arc<dyn Dispatch>) -> Self {
-        Self { entry, dispatch, is_new: false, topic: Mutex::default() }
+        Self {
+            entry,
+            dispatch,
+            is_new: false,
+            allows_reserved_names: false,
+            topic: Mutex::default(),
+        }
     }
 
     pub(super) fn marked_new(self, is_new: bool) -> Self {
         Self { is_new, ..self }
+    }
+
+    /// Returns a handle that may use the readers of durable queue groups.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_reserved_names(self) -> Self {
+        Self { allows_reserved_names: true, ..self }
+    }
+
+    /// Moving or removing a queue group's reader would drop its jobs.
+    fn check_name(&self, name: &str) -> Result<(), JournalError> {
+        if name.starts_with('&') && !self.allows_reserved_names {
+            return Err(JournalError::invalid(
+                "names that begin with & belong to durable queue groups: choose another name, or \
+                 end the group with `spinglass queues remove`",
+            ));
+        }
+        Ok(())
     }
 
     pub(super) fn remote(&self) -> &Arc<Remote> {
@@ -155,6 +180,7 @@ impl Journal {
         start: JournalStart,
     ) -> Result<JournalReader, JournalError> {
         self.check_filter(filter)?;
+        self.check_name(name)?;
         let (remote, reader) = (self.remote(), Reader { name: name.into(), token: env::random() });
         let from = start.locate(remote).await?;
         let from =
@@ -173,8 +199,16 @@ impl Journal {
         offset: u64,
     ) -> Result<JournalReader, JournalError> {
         let (remote, next) = (self.remote(), offset.saturating_add(1));
-        remote.call::<()>(LeaderCall::Ack { name: name.into(), token: Some(token), next }).await?;
+        self.ack_as(name, token, offset).await?;
         Ok(JournalReader::start(remote, filter, next, Some(Reader { name: name.into(), token })))
+    }
+
+    /// Acknowledges like [`ack`](Self::ack), unless another reader has taken over from `token`.
+    #[doc(hidden)]
+    pub async fn ack_as(&self, name: &str, token: u64, offset: u64) -> Result<(), JournalError> {
+        self.check_name(name)?;
+        let next = offset.saturating_add(1);
+        self.remote().call(LeaderCall::Ack { name: name.into(), token: Some(token), next }).await
     }
 
     /// Acknowledges all events up to an offset for whichever reader has a name, and waits for the
@@ -183,6 +217,7 @@ impl Journal {
     /// # Errors
     /// The journal has no such name or offset, or the rules deny it.
     pub async fn ack(&self, name: &str, offset: u64) -> Result<(), JournalError> {
+        self.check_name(name)?;
         let next = offset.saturating_add(1);
         self.remote().call(LeaderCall::Ack { name: name.into(), token: None, next }).await
     }
@@ -215,6 +250,7 @@ impl Journal {
     /// # Errors
     /// The rules deny it.
     pub async fn forget(&self, name: &str) -> Result<bool, JournalError> {
+        self.check_name(name)?;
         self.remote().call(LeaderCall::Forget { name: name.into() }).await
     }
 

@@ -40,13 +40,12 @@ impl SharedFile {
                 .mode(0o600)
                 .open(path)
         };
-        let file = match (open(), path.parent()) {
-            (Err(error), Some(folder)) if error.kind() == ErrorKind::NotFound => {
-                DirBuilder::new().mode(0o700).create(folder)?;
-                spinglass_crypto::sync_folder(folder)?;
+        let file = match open() {
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                create_folder_of(path)?;
                 open()?
             }
-            (result, _) => result?,
+            result => result?,
         };
         Ok(Self(Kind::Real(file)))
     }
@@ -61,7 +60,7 @@ impl SharedFile {
     }
 
     /// Creates a file in the temporary folder that has no name, and ends with its handle.
-    pub(crate) fn unlinked() -> io::Result<Self> {
+    pub fn unlinked() -> io::Result<Self> {
         if_simulated!(Ok(Self(Kind::Unlinked(std::sync::Mutex::default()))));
         Ok(Self(Kind::Real(tempfile::tempfile()?)))
     }
@@ -118,6 +117,14 @@ impl SharedFile {
             Kind::Unlinked(_) => Ok(()),
         }
     }
+}
+
+/// Creates the folder of this file durably and for its owner alone, if it is missing.
+pub fn create_folder_of(path: &Path) -> io::Result<()> {
+    if_simulated!(Ok(()));
+    let Some(folder) = path.parent().filter(|folder| !folder.exists()) else { return Ok(()) };
+    DirBuilder::new().mode(0o700).create(folder)?;
+    spinglass_crypto::sync_folder(folder)
 }
 
 /// Makes the names in the folder of this file durable.

@@ -64,7 +64,7 @@ impl Limits {
     }
 
     /// The history takes at most this part of the space that it has and that is free.
-    const fn disk_part(self) -> u64 {
+    pub const fn disk_part(self) -> u64 {
         if self.chosen_bytes.is_some() { 2 } else { 10 }
     }
 }

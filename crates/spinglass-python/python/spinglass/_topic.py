@@ -181,22 +181,30 @@ class Topic(Handle[M]):
     @opener
     async def serve(self, *, capacity: int = 256) -> Worker[M]:
         """Answer requests. The worker holds up to `capacity` jobs, running or queued."""
-        return await self._worker(None, capacity, 0)
+        call = self._native.worker(None, max(capacity, 0), None, 0, None, False)
+        return Worker(self._context, await self._wait(call))
 
     @opener
     async def subscribe_queue(
-        self, group: str, *, capacity: int = 256, repeats: int = 0
+        self,
+        group: str,
+        *,
+        capacity: int = 256,
+        repeats: int | None = None,
+        retries: int = 0,
+        deadline: float | None = None,
+        durable: bool = False,
     ) -> Worker[M]:
         """Join a queue group, of which one worker gets each published message.
 
-        If a worker is lost with a job that it has begun, another gets it, up to `repeats` times.
+        If a worker is lost with a job that it has begun, another gets it, up to `repeats` times:
+        by default 0, and 5 in a `durable` group, whose jobs lie in the topic's journal. A job that
+        fails, or takes more than `deadline` seconds, is tried again up to `retries` times, with
+        growing delays. After that it goes to the group's failed list.
         """
-        if repeats < 0:
-            raise InvalidArgument(f"cannot repeat a job {repeats} times: use 0 or more")
-        return await self._worker(group, capacity, repeats)
-
-    async def _worker(self, group: str | None, capacity: int, repeats: int) -> Worker[M]:
-        call = self._native.worker(group, max(capacity, 0), repeats)
+        if min(repeats or 0, retries) < 0:
+            raise InvalidArgument("cannot repeat or retry a job fewer than 0 times")
+        call = self._native.worker(group, max(capacity, 0), repeats, retries, deadline, durable)
         return Worker(self._context, await self._wait(call))
 
 

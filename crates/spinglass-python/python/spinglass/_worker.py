@@ -38,7 +38,7 @@ class Job(Resource[M], Decodable):
 
     @operation
     async def fail(self, reason: str) -> None:
-        """End the job with a failure, which is not retried. A requester gets `RequestFailed`."""
+        """End the job with a failure: `RequestFailed` for a requester, or a group's failed list."""
         self._native.fail(reason)
 
     async def _close(self, pending_error: object = None) -> None:

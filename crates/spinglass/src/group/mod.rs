@@ -123,12 +123,17 @@ impl Group {
     }
 
     /// Waits until the messages that were published on this topic are sent, and safe in this
-    /// member's history. A member without a state file has no lasting history, so it only sends.
+    /// member's history. Their jobs for queue groups are then synced. A member without a state
+    /// file has no lasting history, so it only sends.
     ///
     /// # Errors
     /// The node is gone, or its disk has failed.
     pub async fn confirm(&self, durability: Durability) -> Result<(), SyncError> {
-        self.topic.confirm(durability).await
+        self.topic.confirm(durability).await?;
+        match durability {
+            Durability::Sent => Ok(()),
+            _ => self.dispatcher.shared().rpc.confirm().await.map_err(SyncError::Disk),
+        }
     }
 
     /// Sets whether this member never waits for the topic's subscribers or for its disk, as a

@@ -31,7 +31,8 @@ impl Group {
     }
 
     /// Waits until all of this member's pending queue group messages, on any topic, have been
-    /// accepted by workers or abandoned.
+    /// accepted by workers or have failed. With a state file, those of groups without workers only
+    /// have to be synced.
     ///
     /// # Errors
     /// The node is gone.
@@ -47,7 +48,7 @@ impl Group {
     }
 
     /// Waits until all queue group jobs that this node has published on this topic so far have
-    /// completed, failed or been abandoned. Then returns [`job_counts`](Self::job_counts).
+    /// completed, or are on a failed list. Then returns [`job_counts`](Self::job_counts).
     ///
     /// # Errors
     /// The node is gone.

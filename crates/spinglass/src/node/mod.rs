@@ -69,15 +69,15 @@ pub struct Node {
 
 impl Node {
     /// Adds the features to a member, and starts it.
-    pub(crate) fn run(mut starting: Starting) -> Self {
-        let dispatcher = Arc::new(Dispatcher::new(rpc::start(&mut starting)));
+    pub(crate) fn run(mut starting: Starting) -> Result<Self, StartError> {
+        let dispatcher = Arc::new(Dispatcher::new(rpc::start(&mut starting)?));
         let (running, registry) = (starting.run(), Registry::default());
         let Running { shared, status, info } = &running;
         let items = Items::new(Arc::clone(shared), status.clone(), info.is_ephemeral);
         let services = Services::new(Arc::clone(shared), status.clone());
         let store = StoreSlot::new(running.handle(), registry.clone());
         let journals = JournalsSlot::default();
-        Self { running, dispatcher, registry, store, journals, items, services }
+        Ok(Self { running, dispatcher, registry, store, journals, items, services })
     }
 
     pub(crate) const fn shared(&self) -> &Arc<Shared> {
@@ -140,9 +140,19 @@ impl Node {
     /// ```
     #[must_use]
     pub fn journals(&self) -> Journals {
-        let dispatcher = Arc::clone(&self.dispatcher);
-        self.journals
-            .get_or_start(|| Journals::new(self.running.handle(), self.store(), dispatcher))
+        self.journals.get_or_start(|| {
+            let dispatcher = Arc::clone(&self.dispatcher);
+            let journals = Journals::new(self.running.handle(), self.store(), dispatcher);
+            rpc::start_dispatchers(self.dispatcher.shared(), journals.clone());
+            journals
+        })
+    }
+
+    /// Joins a *durable* queue group on a topic or a pattern. Its jobs lie in the journal of the
+    /// first level, which this creates if there is none, and so outlive their publishers' machines.
+    /// It is another group than an [ordinary one](Group::subscribe_queue) of the same name.
+    pub fn subscribe_durable_queue(&self, topics: &str, group: &str) -> rpc::WorkerBuilder {
+        self.topic(topics).subscribe_queue(group).durable(self.journals())
     }
 
     /// The fleet's [items](crate::items): keyed records that expire.
@@ -429,7 +439,7 @@ impl Node {
         if self.shared().inbox.command(Command::Close { within, awaits_readers, done }).is_err() {
             return Ok(());
         }
-        match closed.await.map(|bytes| bytes + self.requests().rpc.unaccepted_bytes()) {
+        match closed.await.map(|bytes| bytes + self.requests().rpc.unsaved_bytes()) {
             Ok(bytes) if bytes > 0 => Err(Unsent { bytes }),
             _ => Ok(()),
         }

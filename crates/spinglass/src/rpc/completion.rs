@@ -1,9 +1,9 @@
 //! Lets a publisher wait until queue groups have finished its messages.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 
-use super::directory::GroupId;
+use super::jobs::StoredJob;
 use super::service::POLL_INTERVAL;
 use super::{Dispatcher, Reply, RpcError};
 use crate::Closed;
@@ -22,48 +22,44 @@ pub struct JobCounts {
     pub done: u64,
     /// The number of this node's queue group jobs for which a worker has reported a failure.
     pub failed: u64,
-    /// The number of jobs abandoned because their last allowed worker was lost, no worker existed,
-    /// or the backlog was full.
+    /// The number of jobs that are on a failed list for another reason, such as a lost worker.
     pub lost: u64,
 }
 
-/// Counts the outcomes of one publisher's jobs. It equals only its clones.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct Tracker(Arc<Mutex<JobCounts>>);
-
-impl Tracker {
-    fn lock(&self) -> MutexGuard<'_, JobCounts> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
+/// Counts the outcomes of one publisher's jobs.
+#[derive(Debug, Clone)]
+pub(crate) struct Tracker {
+    /// Stands for it in the jobs, also on disk.
+    pub(super) id: u64,
+    counts: Arc<Mutex<JobCounts>>,
 }
 
-impl PartialEq for Tracker {
-    fn eq(&self, other: &Self) -> bool {
-        Arc::ptr_eq(&self.0, &other.0)
-    }
+fn lock(counts: &Mutex<JobCounts>) -> MutexGuard<'_, JobCounts> {
+    counts.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[derive(Debug, Default)]
 pub(super) struct Tally {
     topics: BTreeMap<Arc<str>, JobCounts>,
     others: JobCounts,
+    trackers: BTreeMap<u64, Weak<Mutex<JobCounts>>>,
 }
 
 impl Tally {
-    pub(super) fn count(
-        &mut self,
-        (topic, group): (&Arc<str>, GroupId),
-        tracker: Option<&Tracker>,
-        end: Result<&Reply, &RpcError>,
-    ) {
-        if !group.needs_claims() {
-            return;
-        }
+    pub(super) fn new_tracker(&mut self, id: u64) -> Tracker {
+        let counts = Arc::default();
+        self.trackers.retain(|_, counts| counts.strong_count() > 0);
+        self.trackers.insert(id, Arc::downgrade(&counts));
+        Tracker { id, counts }
+    }
+
+    pub(super) fn count(&mut self, job: &StoredJob, end: Result<&Reply, &RpcError>) {
         let counts = match self.topics.len() < TOPICS_MAX {
-            true => self.topics.entry(Arc::clone(topic)).or_default(),
-            false => self.topics.get_mut(topic).unwrap_or(&mut self.others),
+            true => self.topics.entry(Arc::clone(&job.topic)).or_default(),
+            false => self.topics.get_mut(&job.topic).unwrap_or(&mut self.others),
         };
-        let mut tracked = tracker.map(Tracker::lock);
+        let tracker = self.trackers.get(&job.tracker).and_then(Weak::upgrade);
+        let mut tracked = tracker.as_deref().map(lock);
         for counts in tracked.as_deref_mut().into_iter().chain([counts]) {
             match end {
                 Ok(_) => counts.done += 1,
@@ -78,23 +74,21 @@ impl Dispatcher {
     /// The outcomes of the jobs on the topic `name`, or of those that this dispatcher tracks.
     pub(crate) fn job_counts(&self, name: &str) -> JobCounts {
         if let Some(tracker) = self.tracker() {
-            return *tracker.lock();
+            return *lock(&tracker.counts);
         }
-        let Tally { topics, others } = &self.shared().rpc.lock().endpoint.client.tally;
+        let Tally { topics, others, .. } = &self.shared().rpc.lock().jobs.tally;
         *topics.get(name).unwrap_or(others)
     }
 
     /// Waits until the jobs that were published so far have an outcome.
     pub(crate) async fn wait_for_jobs(&self, name: &str) -> Result<JobCounts, Closed> {
-        let mut last = None;
+        let (mut ends, tracker) = (None, self.tracker().map(|tracker| tracker.id));
+        let is_own =
+            |job: &StoredJob| *job.topic == *name && tracker.is_none_or(|id| id == job.tracker);
         let mut is_over = || {
             let state = self.shared().rpc.lock();
-            let client = &state.endpoint.client;
-            let is_queued = state.parked.0.is_empty()
-                && !state.startup.as_ref().is_some_and(|log| log.awaits_group(name));
-            last = last.or_else(|| is_queued.then_some(client.last_call));
-            let is_over =
-                last.is_some_and(|last| !client.has_open_jobs(name, last, self.tracker()));
+            ends = ends.take().or_else(|| state.jobs.ends(name));
+            let is_over = ends.as_ref().is_some_and(|ends| !state.jobs.has_open(ends, is_own));
             if state.is_closed { Err(Closed) } else { Ok(is_over) }
         };
         while !is_over()? {
@@ -103,11 +97,12 @@ impl Dispatcher {
         Ok(self.job_counts(name))
     }
 
-    /// Waits until all pending jobs, on any topic, have been accepted or abandoned.
+    /// Waits until all pending jobs, on any topic, have been accepted or have failed.
     pub(crate) async fn flush(&self) -> Result<(), Closed> {
         let service = &self.shared().rpc;
         while !service.lock().is_closed {
-            if service.unaccepted_bytes() == 0 {
+            let is_accepted = service.lock().unaccepted_bytes() == 0;
+            if is_accepted && service.confirm().await.is_ok() {
                 return Ok(());
             }
             env::sleep(POLL_INTERVAL).await;

@@ -5,6 +5,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use spinglass_core::Instant;
 use spinglass_core::wire::{Malformed, Put as _, Reader};
 
@@ -12,24 +13,27 @@ use super::Responder;
 use crate::{MemberId, Row, Value};
 
 pub(super) const ATTRIBUTE: &str = "&serves";
-/// The grace period for which a queue group still exists after losing its last worker, so that it
-/// survives restarts and network partitions.
+/// The attribute of a member that has old or failed jobs, or [notices](Notice).
+pub(super) const BACKLOG_ATTRIBUTE: &str = "&backlog";
+/// A transient queue group outlasts an outage of its workers' members for this time.
 pub(super) const VACANCY_MAX: Duration = Duration::from_secs(60);
 /// How long messages wait for a transient queue group that has lost its last worker, plus
 /// `VACANCY_ROUND_TRIPS` for a new worker to connect, advertise itself and be discovered.
 const TRANSIENT_VACANCY_MAX: Duration = Duration::from_secs(2);
 const VACANCY_ROUND_TRIPS: u32 = 4;
-const VACANT_ENTRIES_MAX: usize = 1024;
+/// The most queue groups that a member remembers.
+pub(super) const GROUPS_MAX: usize = 1024;
 /// The maximum number of levels in a topic pattern. A pattern's `shape` has one bit per level for
 /// `+`, and the position of `#` in the higher bits.
 const LEVELS: usize = 8;
+/// The bit of a shape that marks a durable queue group, to which publishers send nothing.
+const DURABLE: u16 = 1 << 15;
 
 /// Determines whether a queue group applies backpressure to publishers and survives the loss of its
 /// last worker.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum QueuePolicy {
-    /// The queue group outlasts its last worker for a while, and a full queue makes publishers
-    /// wait.
+    /// The queue group outlasts its workers, and its jobs are kept until they are done.
     Persistent,
     /// The queue group ends when its last worker withdraws, never slows a publisher, and gives the
     /// jobs of a lost worker to another one.
@@ -76,14 +80,44 @@ impl GroupId {
 
 /// A worker advertisement: the hashed topic or pattern that it serves, and its group. On a hash
 /// collision, the worker refuses the job.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(from = "[u8; 10]", into = "[u8; 10]")]
 pub(super) struct Entry {
     shape: u16,
     hash: u32,
     pub(super) group: GroupId,
 }
 
+impl From<[u8; 10]> for Entry {
+    fn from(bytes: [u8; 10]) -> Self {
+        Self::read(&mut Reader::new(&bytes)).expect("an entry has ten bytes")
+    }
+}
+
+impl From<Entry> for [u8; 10] {
+    fn from(entry: Entry) -> Self {
+        let mut bytes = Vec::new();
+        entry.encode(&mut bytes);
+        bytes.try_into().expect("an entry has ten bytes")
+    }
+}
+
 impl Entry {
+    /// The key of the messages whose queue groups are not known yet.
+    pub(super) const UNROUTED: Self = Self { shape: 0, hash: 0, group: GroupId::RESPONDERS };
+
+    /// A job's id is its offset, so each journal's group of a name is another.
+    pub(super) fn durable(topics: &str, name: &str) -> Self {
+        let level = topics.split('/').next().unwrap_or_default();
+        let group = GroupId::new(&format!("{name}\0{level}"), QueuePolicy::Persistent);
+        let entry = Self::new(topics, group);
+        Self { shape: entry.shape | DURABLE, ..entry }
+    }
+
+    pub(super) const fn is_durable(self) -> bool {
+        self.shape & DURABLE != 0
+    }
+
     pub(super) fn new(topics: &str, group: GroupId) -> Self {
         let shape =
             topics.split('/').take(LEVELS).zip(0..).map(|(level, at): (_, u16)| match level {
@@ -129,6 +163,7 @@ impl Entry {
 /// Hashes `topic` after substituting wildcards at the levels given by `shape`, for comparison with
 /// an advertised pattern's hash.
 fn hash_as(shape: u16, topic: &str) -> u32 {
+    let shape = shape & !DURABLE;
     if shape == 0 {
         return crc32fast::hash(topic.as_bytes());
     }
@@ -137,6 +172,47 @@ fn hash_as(shape: u16, topic: &str) -> u32 {
     let levels =
         levels.map(|(at, level)| if at < LEVELS && shape >> at & 1 == 1 { "+" } else { level });
     crc32fast::hash(levels.chain(rest_at.map(|_| "#")).collect::<Vec<_>>().join("/").as_bytes())
+}
+
+/// A member's statement that a queue group has no worker. Times are in seconds since 1970.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Notice {
+    pub(super) entry: Entry,
+    pub(super) staffed_at: u64,
+    pub(super) removed_at: u64,
+    /// The member whose row has it.
+    #[serde(skip)]
+    pub(super) source: Option<(MemberId, SocketAddr)>,
+}
+
+/// The value of [`BACKLOG_ATTRIBUTE`].
+#[derive(Debug)]
+pub(super) struct Backlog {
+    pub(super) member: (MemberId, SocketAddr),
+    /// Whether the member has jobs that outlive it, so that a list without it is incomplete.
+    pub(super) has_saved_jobs: bool,
+    pub(super) notices: Vec<Notice>,
+}
+
+impl Backlog {
+    pub(super) fn encode(id: MemberId, has_saved_jobs: bool, notices: &[Notice]) -> Value {
+        let rest = postcard::to_vec(&(has_saved_jobs, notices)).expect("memory takes every value");
+        Value::bytes(&[&id.0[..], &rest].concat())
+    }
+
+    pub(super) fn of_row(row: &Row) -> Option<Self> {
+        let Value::Bytes(bytes) = row.get(BACKLOG_ATTRIBUTE)? else { return None };
+        let advert = Advert::of_attribute(row, BACKLOG_ATTRIBUTE, false)?;
+        let (member, rest) =
+            ((advert.member.id, advert.address), bytes.get(size_of::<MemberId>()..)?);
+        let (has_saved_jobs, mut notices) =
+            postcard::from_bytes::<(bool, Vec<Notice>)>(rest).unwrap_or_default();
+        notices.retain(|notice| notice.entry.group.needs_claims());
+        for notice in &mut notices {
+            notice.source = Some(member);
+        }
+        Some(Self { member, has_saved_jobs, notices })
+    }
 }
 
 /// A member's advertisement of the topics and queue groups that its workers serve, with its
@@ -183,8 +259,7 @@ impl Advert {
 pub(super) struct Directory {
     shapes: BTreeSet<u16>,
     members: BTreeMap<Entry, Vec<Arc<Advert>>>,
-    /// The advertisements of queue groups that have lost their last worker, each with its expiry
-    /// time.
+    /// The transient queue groups that have lost their last worker, each with its expiry time.
     vacant: BTreeMap<Entry, Instant>,
     /// The members that had workers in the previous directory, and have since left the table or
     /// become unreachable.
@@ -207,34 +282,47 @@ impl Directory {
         directory
     }
 
-    /// Carries over queue groups from the `earlier` directory that now have no worker, so that they
-    /// keep receiving messages for a grace period.
+    /// Carries over the queue groups of the `earlier` directory that now have no worker, so that
+    /// they keep receiving messages: persistent ones until they are forgotten, and transient ones
+    /// during an outage.
     pub(super) fn inherit(&mut self, earlier: &Self, now: Instant) {
-        for entry in earlier.members.keys().filter(|it| it.group != GroupId::RESPONDERS) {
+        for (entry, members) in &earlier.members {
             let is_outage = earlier.vacant.contains_key(entry)
-                || earlier.members[entry].iter().any(|it| self.vanished.contains(&it.member.id));
-            if !self.members.contains_key(entry)
-                && (entry.group.policy == QueuePolicy::Persistent || is_outage)
-                && self.vacant.len() < VACANT_ENTRIES_MAX
+                || members.iter().any(|it| self.vanished.contains(&it.member.id));
+            if entry.group.needs_claims() {
+                self.set_remembered(*entry, true);
+            } else if entry.group != GroupId::RESPONDERS
+                && is_outage
+                && !self.members.contains_key(entry)
+                && self.vacant.len() < GROUPS_MAX
             {
-                self.vacant.insert(
-                    *entry,
-                    earlier.vacant.get(entry).copied().unwrap_or(now + VACANCY_MAX),
-                );
-                self.members.insert(*entry, Vec::new());
-                self.shapes.insert(entry.shape);
+                let until = earlier.vacant.get(entry).copied().unwrap_or(now + VACANCY_MAX);
+                self.vacant.insert(*entry, until);
+                self.set_remembered(*entry, true);
             }
         }
     }
 
-    /// Adds a queue group that existed before this node's restart, as one that has just lost its
-    /// last worker.
-    pub(super) fn restore(&mut self, entry: Entry, now: Instant) {
-        if self.vacant.len() < VACANT_ENTRIES_MAX {
-            self.vacant.insert(entry, now + VACANCY_MAX);
-            self.members.insert(entry, Vec::new());
+    /// Sets whether a queue group is listed while it has no worker.
+    pub(super) fn set_remembered(&mut self, entry: Entry, is_remembered: bool) {
+        if is_remembered {
+            self.members.entry(entry).or_default();
             self.shapes.insert(entry.shape);
+        } else if self.members.get(&entry).is_some_and(Vec::is_empty) {
+            self.members.remove(&entry);
         }
+    }
+
+    /// The persistent queue groups that have workers, and whether one of those is in this region.
+    pub(super) fn staffed_groups(&self) -> impl Iterator<Item = (Entry, bool)> {
+        let persistent = self.members.iter().filter(|(entry, _)| entry.group.needs_claims());
+        persistent.filter_map(|(entry, members)| Some((*entry, members.first()?.is_near)))
+    }
+
+    /// The persistent queue groups that are listed without workers.
+    pub(super) fn vacant_groups(&self) -> impl Iterator<Item = Entry> {
+        let vacant = self.members.iter().filter(|(_, members)| members.is_empty());
+        vacant.map(|(entry, _)| *entry).filter(|entry| entry.group.needs_claims())
     }
 
     /// Removes the queue groups that have had no worker for too long. Returns whether any was
@@ -245,10 +333,9 @@ impl Directory {
         self.vacant.len() < before
     }
 
-    /// How long queued messages wait while their group has no worker.
+    /// How long the messages of a transient group wait while it has no worker.
     pub(super) fn vacancy_max(&self, group: GroupId, round_trip: Duration) -> Duration {
-        let is_kept = group.policy == QueuePolicy::Persistent
-            || self.vacant.keys().any(|it| it.group == group);
+        let is_kept = self.vacant.keys().any(|it| it.group == group);
         if is_kept { VACANCY_MAX } else { TRANSIENT_VACANCY_MAX + round_trip * VACANCY_ROUND_TRIPS }
     }
 
@@ -257,7 +344,7 @@ impl Directory {
     }
 
     pub(super) fn has_queue_groups(&self) -> bool {
-        self.members.keys().any(|entry| entry.group != GroupId::RESPONDERS)
+        self.members.keys().any(|entry| entry.group != GroupId::RESPONDERS && !entry.is_durable())
     }
 
     fn matching(&self, topic: &str) -> impl Iterator<Item = (&Entry, &Vec<Arc<Advert>>)> {
@@ -278,9 +365,16 @@ impl Directory {
         self.members.get(&entry)?.first().map(|it| (it.member.id, it.address))
     }
 
-    pub(super) fn queue_groups(&self, topic: &str) -> BTreeSet<GroupId> {
-        let groups = self.matching(topic).map(|(entry, _)| entry.group);
-        groups.filter(|group| *group != GroupId::RESPONDERS).collect()
+    /// One entry for each queue group to which a publisher sends a topic's messages.
+    pub(super) fn queue_entries(&self, topic: &str) -> Vec<Entry> {
+        let mut all: Vec<_> = self
+            .matching(topic)
+            .filter(|(entry, _)| entry.group != GroupId::RESPONDERS && !entry.is_durable())
+            .map(|(entry, members)| (entry.group, members.is_empty(), *entry))
+            .collect();
+        all.sort_unstable();
+        all.dedup_by_key(|(group, ..)| *group);
+        all.into_iter().map(|(.., entry)| entry).collect()
     }
 
     /// Returns a queue group's workers for a topic, with exact matches before wildcard matches.

@@ -1,16 +1,24 @@
 //! Keeps the directory current: from the region's rows, and by a query for other regions.
 
+use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::{Driver, Instant, Node as CoreNode, Now};
 
-use super::directory::{ATTRIBUTE, Advert, Directory};
-use crate::{RowKind, Table, Value, ZonePath};
+use super::directory::{ATTRIBUTE, Advert, BACKLOG_ATTRIBUTE, Backlog, Directory, Notice};
+use crate::{MemberId, RowKind, Table, Value, ZonePath};
 
 /// The topic that members with queue group workers subscribe to, so that other regions know whether
 /// to query for workers.
 pub(super) const MARKER_TOPIC: &str = "&queues";
+/// A member subscribes to this topic for `NEWS_TIME` after it has got a new queue group. Those of
+/// other regions then ask for it, since they cannot once an outage has begun.
+pub(super) const NEWS_TOPIC: &str = "&queues/new";
+pub(super) const NEWS_TIME: Duration = Duration::from_secs(30);
+/// The interval of those queries. A short-lived program makes none.
+const SURVEY_EVERY: Duration = Duration::from_secs(5);
 /// The minimum interval between queries for workers in other regions. A result stays valid for
 /// `FAR_TRUSTED`.
 const FAR_REFRESH: Duration = Duration::from_secs(2);
@@ -24,6 +32,7 @@ const RTT_INITIAL: Duration = Duration::from_millis(333);
 /// How long a new node waits to reach its seeds and sync the membership table before it may
 /// conclude that a topic has no workers.
 const JOIN_TIME: Duration = Duration::from_secs(15);
+const KEEPERS_MAX: usize = 1024;
 
 #[derive(Debug, Default)]
 pub(super) struct Discovery {
@@ -42,6 +51,21 @@ pub(super) struct Discovery {
     /// Whether any region failed to answer the last query for workers, so that the result may be
     /// incomplete.
     pub(super) is_partial: bool,
+    has_far_news: bool,
+    /// Whether all regions have answered since the last sign of a queue group that may be unknown.
+    is_surveyed: bool,
+    /// The members that had jobs on their disks when last seen, and when that was.
+    pub(super) keepers: BTreeMap<MemberId, (SocketAddr, Instant)>,
+    /// The notices of other members, which the caller takes.
+    pub(super) notices: Vec<Notice>,
+}
+
+/// The result of a query of the other regions.
+#[derive(Debug, Default)]
+pub(super) struct Far {
+    adverts: Vec<Arc<Advert>>,
+    backlogs: Vec<Backlog>,
+    is_partial: bool,
 }
 
 impl Discovery {
@@ -69,11 +93,20 @@ impl Discovery {
             table.region().depth() > 0 && node.member_count() > node.members().count();
         // Unless the core has the marker's text, any pattern counts as a subscription to it.
         let marker = self.has_regions.then(|| driver.topic(MARKER_TOPIC));
+        self.has_far_queues = marker.is_some_and(|it| driver.node().is_taken_by_others(it));
+        let news = self.has_far_queues.then(|| driver.topic(NEWS_TOPIC));
         let (node, table) = (driver.node(), driver.node().table());
-        self.has_far_queues = marker.is_some_and(|it| node.is_taken_by_others(it));
+        self.has_far_news = news.is_some_and(|it| node.is_taken_by_others(it));
+        self.is_surveyed &= self.has_far_queues && !self.has_far_news;
         let rows = table.rows(table.region()).unwrap_or_default();
         let others =
             rows.iter().filter(|row| row.kind() == RowKind::Agent && row.member() != node.id());
+        for row in others.clone() {
+            self.keepers.remove(&row.member());
+            if let Some(backlog) = Backlog::of_row(row.attributes()) {
+                self.note(backlog, now);
+            }
+        }
         let others = others.filter_map(|row| {
             Advert::of_row(row.attributes(), true).filter(|it| it.member.id == row.member())
         });
@@ -91,6 +124,20 @@ impl Discovery {
             self.adverts = adverts;
             directory
         })
+    }
+
+    pub(super) fn note(&mut self, backlog: Backlog, now: Instant) {
+        let Backlog { member: (id, address), has_saved_jobs, notices } = backlog;
+        self.notices.extend(notices);
+        if has_saved_jobs && self.keepers.len() < KEEPERS_MAX {
+            self.keepers.insert(id, (address, now));
+        }
+    }
+
+    /// Whether to ask other regions for their queue groups although no message waits for that.
+    pub(super) fn needs_survey(&self, now: Instant) -> bool {
+        let last = self.far_at.unwrap_or(Instant::START);
+        self.has_far_queues && !self.is_surveyed && now >= last + SURVEY_EVERY
     }
 
     pub(super) fn knows_far(&self, now: Instant) -> bool {
@@ -124,11 +171,12 @@ impl Discovery {
         is_due && !std::mem::replace(&mut self.is_asking, true)
     }
 
-    pub(super) fn on_result(
-        &mut self,
-        (mut far, is_partial): (Vec<Arc<Advert>>, bool),
-        now: Instant,
-    ) {
+    pub(super) fn on_result(&mut self, result: Far, now: Instant) {
+        let Far { adverts: mut far, backlogs, is_partial } = result;
+        for backlog in backlogs {
+            self.note(backlog, now);
+        }
+        self.is_surveyed = !is_partial && !self.has_far_news;
         if is_partial && !self.is_partial {
             // The last answer bridges one failure.
             far.append(&mut self.far);
@@ -145,25 +193,22 @@ pub(super) fn query_timeout(round_trip: Duration) -> Duration {
     QUERY_TIMEOUT + round_trip * QUERY_ROUND_TRIPS
 }
 
-/// Queries the fleet-wide table for workers outside `region`. Also returns whether the result may
-/// be incomplete.
-pub(super) async fn query(
-    table: Table,
-    region: ZonePath,
-    round_trip: Duration,
-) -> (Vec<Arc<Advert>>, bool) {
-    let columns = format!(r#"id, hostname, zone, contacts, "{ATTRIBUTE}""#);
-    let sql = format!(r#"SELECT {columns} FROM hosts WHERE "{ATTRIBUTE}" IS NOT NULL"#);
+/// Queries the fleet-wide table for workers and notices outside `region`.
+pub(super) async fn query(table: Table, region: ZonePath, round_trip: Duration) -> Far {
+    let columns = format!(r#"id, hostname, zone, contacts, "{ATTRIBUTE}", "{BACKLOG_ATTRIBUTE}""#);
+    let condition = format!(r#""{ATTRIBUTE}" IS NOT NULL OR "{BACKLOG_ATTRIBUTE}" IS NOT NULL"#);
+    let sql = format!("SELECT {columns} FROM hosts WHERE {condition}");
     let timeout = query_timeout(round_trip);
     let Ok((hosts, _)) = table.query_once(&ZonePath::root(), &sql, timeout).await else {
-        return (Vec::new(), true);
+        return Far { is_partial: true, ..Far::default() };
     };
     let rows = hosts
         .rows
         .iter()
         .filter(|row| row.get("zone").and_then(Value::as_text) != Some(region.as_str()));
-    (
-        rows.filter_map(|row| Advert::of_row(row, false)).map(Arc::new).collect(),
-        !hosts.reach.is_whole(),
-    )
+    Far {
+        adverts: rows.clone().filter_map(|row| Advert::of_row(row, false)).map(Arc::new).collect(),
+        backlogs: rows.filter_map(Backlog::of_row).collect(),
+        is_partial: !hosts.reach.is_whole(),
+    }
 }

@@ -23,7 +23,9 @@ impl Dispatcher {
     }
 
     pub(crate) fn with_tracker(&self) -> Self {
-        Self { shared: Arc::clone(&self.shared), tracker: Some(Tracker::default()) }
+        let jobs = &mut self.shared.rpc.lock().jobs;
+        let id = jobs.new_id();
+        Self { shared: Arc::clone(&self.shared), tracker: Some(jobs.tally.new_tracker(id)) }
     }
 
     pub(crate) const fn shared(&self) -> &Arc<Shared> {
@@ -78,6 +80,6 @@ pub(crate) fn dispatch(
     let Some(permit) = shared.rpc.reserve(topic) else { return Err(Refused::Full(draft)) };
     multicast(draft.clone())?;
     counter_header::take(&mut draft.headers, JOURNAL_HEADER);
-    permit.send(draft, for_transient, tracker.cloned());
+    permit.send(draft, for_transient, tracker);
     Ok(())
 }

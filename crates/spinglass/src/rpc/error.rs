@@ -43,6 +43,9 @@ pub enum RpcError {
     /// An argument of a request or worker is invalid, or exceeds a limit.
     #[error("{0}")]
     Invalid(String),
+    /// The journal of a durable queue group cannot be used.
+    #[error(transparent)]
+    Journal(#[from] spinglass_journal::JournalError),
     /// The node was closed or dropped.
     #[error("this member has left the group")]
     Closed,

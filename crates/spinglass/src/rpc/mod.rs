@@ -24,17 +24,20 @@ mod completion;
 mod directory;
 mod discovery;
 mod dispatch;
+mod durable;
 mod endpoint;
 mod error;
+pub(crate) mod failed;
+mod jobs;
 pub(crate) mod overview;
 mod queueing;
+pub(crate) mod report;
 mod request;
-pub(crate) mod saved;
 mod server;
 mod service;
 #[cfg(test)]
 mod simulation;
-mod startup;
+mod stopping;
 mod wire;
 mod worker;
 
@@ -45,6 +48,7 @@ pub use self::completion::JobCounts;
 pub(crate) use self::completion::Tracker;
 pub(crate) use self::directory::QueuePolicy;
 pub(crate) use self::dispatch::{Dispatcher, Outgoing, dispatch};
+pub(crate) use self::durable::start_dispatchers;
 pub use self::error::RpcError;
 pub use self::request::{Replies, Reply, Request, RequestAll, Responder};
 pub(crate) use self::service::{Service, Shared, start};
@@ -65,6 +69,10 @@ pub const CAPACITY_MAX: usize = 4096;
 /// The highest configurable number of times that a queue group job is redelivered after its worker
 /// is lost.
 pub const REPEATS_MAX: u32 = 100;
+/// The default of [`WorkerBuilder::repeats`] in a durable queue group.
+pub const DURABLE_REPEATS: u32 = 5;
+/// The highest configurable number of times that a failed job is tried again.
+pub const RETRIES_MAX: u32 = 100;
 /// The maximum number of distinct (topic, queue group) pairs that one member's workers may serve.
 pub const SERVED_MAX: usize = 24;
 /// The maximum length in bytes of a request's topic name, and of a queue group's name.
@@ -84,8 +92,7 @@ pub struct RpcStats {
     pub requests_failed: u64,
     /// The number of messages published to queue groups, counted once per group.
     pub queued: u64,
-    /// The number of queue group messages that were given up without any worker reporting success
-    /// or failure.
+    /// The number of queue group messages with no known outcome that are on no failed list.
     pub queued_lost: u64,
     /// The number of jobs reassigned for another attempt because their worker stopped or became
     /// unresponsive.

@@ -1,57 +1,13 @@
 //! Accepts published messages for queue groups.
 
-use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, MutexGuard};
 
-use spinglass_core::Instant;
-
-use super::NAME_BYTES_MAX;
-use super::client::{BACKLOG_BYTES_MAX, BACKLOG_MAX, Client};
 use super::completion::Tracker;
-use super::directory::{GroupId, QueuePolicy};
+use super::directory::{Entry, GroupId, QueuePolicy};
+use super::jobs::{Routing, StoredJob, unix_ms};
 use super::service::{Service, State};
-use super::wire::Work;
 use crate::Draft;
-
-/// A published message to be sent to one worker of each queue group on its topic.
-#[derive(Debug)]
-pub(super) struct Published {
-    pub(super) topic: Arc<str>,
-    draft: Draft,
-    /// An alternative encoding of the message for the transient queue groups of protocol gateways.
-    /// If `None`, they receive the normal encoding.
-    for_transient: Option<Draft>,
-    tracker: Option<Tracker>,
-}
-
-impl Published {
-    pub(super) const fn new(topic: Arc<str>, draft: Draft) -> Self {
-        Self { topic, draft, for_transient: None, tracker: None }
-    }
-
-    /// Returns the message as a job of no queue group.
-    pub(super) fn into_work(self) -> Work {
-        Work {
-            id: 0,
-            topic: self.topic,
-            group: GroupId::RESPONDERS,
-            again: false,
-            content: self.draft,
-        }
-    }
-
-    /// The size that the message counts for in a backlog, which is at least one byte.
-    pub(super) fn bytes(&self) -> usize {
-        self.draft.bytes().max(1)
-    }
-
-    pub(super) fn enqueue(&self, client: &mut Client, group: GroupId, now: Instant) {
-        let other = self.for_transient.as_ref().filter(|_| group.policy == QueuePolicy::Transient);
-        let content = other.unwrap_or(&self.draft).clone();
-        client.publish(&self.topic, group, (content, self.tracker.clone()), now);
-    }
-}
 
 /// A reservation of backlog capacity for one message in all queue groups of a topic. It holds the
 /// request service's lock.
@@ -59,25 +15,23 @@ pub(crate) struct Permit<'a> {
     service: &'a Service,
     state: MutexGuard<'a, State>,
     topic: &'a Arc<str>,
-    groups: BTreeSet<GroupId>,
+    entries: Vec<Entry>,
 }
 
 impl Service {
     /// A lock-free precheck of whether `topic` could have queue groups. In a fleet that has none,
     /// it is `false` once this node has joined.
     pub(crate) fn may_have_queue_groups(&self, topic: &str) -> bool {
-        self.has_queues.load(Ordering::Acquire)
-            && !topic.starts_with('&')
-            && topic.len() <= NAME_BYTES_MAX
+        self.has_queues.load(Ordering::Acquire) && !topic.starts_with('&')
     }
 
     /// Whether a queue group may want the messages of a topic.
     pub(crate) fn may_queue(&self, topic: &str) -> bool {
         self.has_queues.load(Ordering::Acquire) && {
-            let State { discovery, endpoint, startup, .. } = &*self.lock();
-            startup.is_some()
+            let State { discovery, endpoint, is_starting, .. } = &*self.lock();
+            *is_starting
                 || discovery.has_far_queues
-                || !endpoint.client.directory.queue_groups(topic).is_empty()
+                || !endpoint.client.directory.queue_entries(topic).is_empty()
         }
     }
 
@@ -90,7 +44,7 @@ impl Service {
         }
         let State { discovery, endpoint, .. } = &*self.lock();
         let is_known = !discovery.has_far_queues || endpoint.client.is_complete;
-        let groups = endpoint.client.directory.queue_groups(topic).into_iter();
+        let groups = endpoint.client.directory.queue_entries(topic).into_iter().map(|it| it.group);
         let transient = groups.filter(|group| group.policy == QueuePolicy::Transient);
         (is_known || discovery.is_partial).then(|| transient.map(GroupId::encode).collect())
     }
@@ -107,52 +61,62 @@ impl Service {
     /// `None`, and publishers are woken after the next event-loop iteration.
     pub(crate) fn reserve<'a>(&'a self, topic: &'a Arc<str>) -> Option<Permit<'a>> {
         let mut state = self.lock();
-        let (client, now) = (&state.endpoint.client, self.clock.monotonic());
-        let groups = client.directory.queue_groups(topic);
-        let is_full = state.parked.0.len() >= BACKLOG_MAX
-            || state.parked.1 >= BACKLOG_BYTES_MAX
-            || groups.iter().any(|group| client.holds_up(topic, *group, now));
+        let entries = state.endpoint.client.directory.queue_entries(topic);
+        let is_full = entries.iter().chain([&Entry::UNROUTED]).any(|it| state.jobs.is_full(*it));
         if is_full && !state.is_closed {
             state.is_publisher_waiting = true;
             return None;
         }
-        Some(Permit { service: self, state, topic, groups })
+        Some(Permit { service: self, state, topic, entries })
     }
 }
 
 impl Permit<'_> {
-    pub(crate) fn send(self, draft: Draft, for_transient: Option<Draft>, tracker: Option<Tracker>) {
-        let Self { service, mut state, topic, groups } = self;
-        let (now, is_far) = (service.clock.monotonic(), state.discovery.has_far_queues);
-        let message = Published { topic: Arc::clone(topic), draft, for_transient, tracker };
-        if is_far && !(state.endpoint.client.is_complete && state.parked.0.is_empty()) {
-            state.park(message);
-        } else {
-            let has_groups = !groups.is_empty();
-            state.enqueue(message, groups, now);
-            if !has_groups {
-                state.endpoint.client.wants_far |= is_far;
-                return;
+    pub(crate) fn send(
+        self,
+        draft: Draft,
+        for_transient: Option<Draft>,
+        tracker: Option<&Tracker>,
+    ) {
+        let Self { service, mut state, topic, entries } = self;
+        let State { discovery, endpoint, jobs, is_starting, .. } = &mut *state;
+        let (client, now) = (&mut endpoint.client, service.clock.monotonic());
+        client.wants_far |= discovery.has_far_queues;
+        let awaits_far = discovery.has_far_queues && (!client.is_complete || jobs.has_unrouted());
+        if entries.is_empty() && !awaits_far && !*is_starting {
+            return;
+        }
+        let job = StoredJob {
+            id: jobs.new_id(),
+            queued_ms: unix_ms(),
+            topic: Arc::clone(topic),
+            tracker: tracker.map_or(0, |tracker| tracker.id),
+            content: draft,
+            ..StoredJob::default()
+        };
+        let transient = for_transient.map(|content| StoredJob { content, ..job.clone() });
+        let routed = |job, routing| StoredJob { routing: Some(routing), ..job };
+        match (awaits_far, transient) {
+            (true, None) => jobs.push(Entry::UNROUTED, routed(job, Routing::All)),
+            (true, Some(transient)) => {
+                jobs.push(Entry::UNROUTED, routed(job, Routing::PersistentExcept(Vec::new())));
+                jobs.push(Entry::UNROUTED, routed(transient, Routing::Transient));
+            }
+            (false, transient) => {
+                for entry in &entries {
+                    let other = transient.as_ref().filter(|_| !entry.group.needs_claims());
+                    jobs.add(client, *entry, other.unwrap_or(&job), now);
+                }
+                // Holding it back from the known groups would stall a node whose seeds are down.
+                // An MQTT broker fetches by itself what its shared subscriptions have missed.
+                if *is_starting {
+                    let persistent = entries.iter().filter(|entry| entry.group.needs_claims());
+                    let served = persistent.map(|entry| entry.group.encode()).collect();
+                    jobs.push(Entry::UNROUTED, routed(job, Routing::PersistentExcept(served)));
+                }
             }
         }
         drop(state);
-        service.change(|state, _| state.endpoint.client.wants_far |= is_far);
-    }
-}
-
-impl State {
-    /// Holds a message until the workers of other regions are known.
-    pub(super) fn park(&mut self, message: Published) {
-        self.parked.1 += message.bytes();
-        self.parked.0.push(message);
-        self.endpoint.client.wants_far |= self.discovery.has_far_queues;
-    }
-
-    /// Queues a message for one worker of each of these queue groups.
-    pub(super) fn enqueue(&mut self, message: Published, groups: BTreeSet<GroupId>, now: Instant) {
-        groups.iter().for_each(|group| message.enqueue(&mut self.endpoint.client, *group, now));
-        if let Some(log) = &mut self.startup {
-            log.record(Published { for_transient: None, ..message }, groups);
-        }
+        service.change(|_, _| ());
     }
 }

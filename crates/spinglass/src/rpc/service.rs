@@ -1,7 +1,6 @@
 //! Connects the endpoint to a node. Handles change it under a lock, and the node's task drives it.
 
 use std::collections::BTreeMap;
-use std::panic::AssertUnwindSafe;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Waker};
@@ -13,18 +12,17 @@ use spinglass_core::{Driver, Instant, Now};
 use tokio::sync::{oneshot, watch};
 
 use super::client::CallId;
+use super::directory::GroupId;
 use super::discovery::{self, Discovery};
 use super::endpoint::{Cx, Endpoint, Remote};
-use super::overview::Names;
-use super::queueing::Published;
-use super::saved::SavedJobs;
+use super::jobs::{Jobs, unix_ms, writer};
+use super::overview;
 use super::server::WorkerId;
-use super::startup::StartupLog;
 use super::wire::{Kind, Packet};
 use super::{Reply, RpcError, RpcStats};
-use super::{overview, saved};
-use crate::{Alarm, Subscription, Table};
+use crate::{Alarm, StartError, Subscription, Table, Value};
 use spinglass_node::env;
+use spinglass_node::pubsub::topic::TopicHandle;
 use spinglass_node::runtime::clock::Clock;
 use spinglass_node::runtime::layer::{Layer, Next, Turn};
 use spinglass_node::runtime::status::NodeStatus;
@@ -33,10 +31,8 @@ use spinglass_node::start::Starting;
 use std::ops::Deref;
 
 const LOSS_ALARM: &str = "queue_messages_lost";
-/// How long a publisher that is shutting down keeps reassigning queued jobs to idle workers. It
-/// then has `DETACH_TIME` to permit workers to start the remaining jobs on their own.
-const BALANCE_TIME: Duration = Duration::from_millis(250);
-const DETACH_TIME: Duration = Duration::from_secs(2);
+/// The interval at which the age of jobs and groups is checked.
+const REVIEW_EVERY: Duration = Duration::from_secs(1);
 /// How long after a restart the workers on this machine may take to register again. The commands
 /// try to reconnect four times a second.
 const REREGISTER_TIME: Duration = Duration::from_secs(2);
@@ -51,18 +47,19 @@ pub(super) struct State {
     pub(super) callers: BTreeMap<CallId, oneshot::Sender<Result<Reply, RpcError>>>,
     pub(super) workers: BTreeMap<WorkerId, Waker>,
     pub(super) marker: Option<Subscription>,
+    /// The subscription that shows a new queue group to other regions, and when it ends.
+    pub(super) news: Option<(Subscription, Instant)>,
     pub(super) is_serving: bool,
     pub(super) is_closed: bool,
-    /// Published messages held until the workers in other regions have been discovered, and their
-    /// total size in bytes.
-    pub(super) parked: (Vec<Published>, usize),
-    /// The messages published so far; `None` once this node has learned the fleet's queue groups.
-    pub(super) startup: Option<StartupLog>,
-    /// `None` without a state file, and once the backlog has been saved.
-    pub(super) saved: Option<SavedJobs>,
-    /// The size of the jobs that could not be saved.
-    pub(super) unsaved_bytes: usize,
-    pub(super) names: Names,
+    pub(super) jobs: Jobs,
+    /// Whether this node has yet to learn the fleet's queue groups.
+    pub(super) is_starting: bool,
+    /// The value of [`BACKLOG_ATTRIBUTE`](super::directory::BACKLOG_ATTRIBUTE) in this node's row.
+    pub(super) shown_backlog: Value,
+    pub(super) has_notices: bool,
+    /// When this node may next ask for the names of groups.
+    pub(super) ask_names_at: Instant,
+    pub(super) review_at: Instant,
     pub(super) is_publisher_waiting: bool,
     /// The count of lost queue group messages when the loss alarm was last raised.
     reported: u64,
@@ -83,16 +80,15 @@ pub(crate) struct Service {
     /// none.
     pub(super) has_queues: AtomicBool,
     pub(super) clock: Clock,
-    /// Held while the file of saved jobs is removed or written.
-    /// It guards no data, so the public handles stay safe to unwind.
-    pub(super) file_turn: AssertUnwindSafe<tokio::sync::Mutex<()>>,
+    pub(super) signals: writer::Signals,
 }
 
 impl Service {
-    pub(crate) fn new(clock: Clock, seed: u64, saved: Option<SavedJobs>) -> Self {
+    fn new(clock: Clock, seed: u64, mut jobs: Jobs) -> Self {
         let mut endpoint = Endpoint::new(seed);
-        for entry in saved.iter().flat_map(SavedJobs::entries) {
-            endpoint.client.directory.restore(entry, clock.monotonic());
+        jobs.update_groups(&mut endpoint.client);
+        if jobs.has_transient() {
+            endpoint.client.await_workers(clock.monotonic());
         }
         let state = State {
             endpoint,
@@ -100,13 +96,15 @@ impl Service {
             callers: BTreeMap::new(),
             workers: BTreeMap::new(),
             marker: None,
+            news: None,
             is_serving: false,
             is_closed: false,
-            parked: (Vec::new(), 0),
-            startup: Some(StartupLog::default()),
-            saved,
-            unsaved_bytes: 0,
-            names: Names::default(),
+            jobs,
+            is_starting: true,
+            shown_backlog: Value::Null,
+            has_notices: false,
+            ask_names_at: Instant::START,
+            review_at: Instant::START,
             is_publisher_waiting: false,
             reported: 0,
             is_changed: false,
@@ -118,7 +116,7 @@ impl Service {
             state: Mutex::new(state),
             has_queues: AtomicBool::new(true),
             clock,
-            file_turn: AssertUnwindSafe::default(),
+            signals: writer::Signals::default(),
         }
     }
 
@@ -148,54 +146,6 @@ impl Service {
     pub(crate) fn stats(&self) -> RpcStats {
         let Endpoint { client, server, .. } = &self.lock().endpoint;
         RpcStats { jobs_accepted: server.accepted, ..client.stats }
-    }
-
-    /// Bytes of published messages that no worker of their queue group has accepted yet.
-    pub(crate) fn unaccepted_bytes(&self) -> usize {
-        let state = self.lock();
-        state.parked.1 + state.endpoint.client.unaccepted_bytes() + state.unsaved_bytes
-    }
-
-    /// Stops this node's workers from taking jobs, and waits up to `limit` for running jobs to
-    /// finish and for outgoing jobs to be accepted. Saves the rest if it can, and returns the
-    /// unused time.
-    pub(crate) async fn drain(&self, limit: Duration) -> Duration {
-        let started = self.change(|state, now| {
-            let server = &mut state.endpoint.server;
-            server.worker_ids().into_iter().for_each(|id| server.return_jobs(id, now));
-            now
-        });
-        let left = || limit.saturating_sub(self.clock.monotonic().since(started));
-        let is_accepted = |state: &State| {
-            state.endpoint.server.is_flushed()
-                && state.parked.1 + state.endpoint.client.unaccepted_bytes() == 0
-        };
-        let is_over = |state: &State| is_accepted(state) && !state.endpoint.client.owes_permits();
-        // Until they are detached, jobs can still move from busy workers to idle ones.
-        let reserve = DETACH_TIME.min(limit / 2);
-        self.wait_until(is_accepted, left().saturating_sub(reserve)).await;
-        self.wait_until(is_over, left().saturating_sub(reserve).min(BALANCE_TIME)).await;
-        let may_save = self.lock().saved.is_some();
-        self.change(|state, now| {
-            // Afterwards, it is not known which jobs a worker has begun.
-            state.withdraw_backlog(now);
-            state.endpoint.client.detach_all(now);
-        });
-        let is_detached = |state: &State| {
-            state.endpoint.server.is_flushed() && !state.endpoint.client.owes_permits()
-        };
-        self.wait_until(|state| if may_save { is_detached(state) } else { is_over(state) }, left())
-            .await;
-        self.save_backlog().await;
-        self.change(|state, _| state.endpoint.client.count_stranded_as_lost());
-        let bytes = self.unaccepted_bytes();
-        if bytes > 0 {
-            tracing::warn!(
-                bytes,
-                "messages that no worker of their queue group has accepted are lost"
-            );
-        }
-        left()
     }
 
     /// Waits until a condition holds or the node has stopped, for at most `limit`.
@@ -228,21 +178,26 @@ impl Service {
         let is_changed = client.directory.expire(now)
             || directory.is_some()
             || had_far_queues != state.discovery.has_far_queues;
-        if is_changed {
-            directory.into_iter().for_each(|directory| client.set_directory(directory, now));
-            state.startup.iter_mut().for_each(|log| log.replay(client, now));
-            state.is_changed = true;
+        let notices = std::mem::take(&mut state.discovery.notices);
+        for notice in &notices {
+            state.jobs.groups.learn(*notice, unix_ms() / 1000);
+        }
+        directory.into_iter().for_each(|directory| client.set_directory(directory, now));
+        let is_due = now >= state.review_at;
+        if is_changed || is_due || !notices.is_empty() {
+            state.jobs.update_groups(client);
+            state.is_changed |= is_changed;
         }
         client.is_complete = state.discovery.is_complete(now);
-        if state.discovery.knows_far(now) {
-            for message in std::mem::take(&mut state.parked).0 {
-                let groups = state.endpoint.client.directory.queue_groups(&message.topic);
-                state.enqueue(message, groups, now);
-                state.is_changed = true;
-            }
+        let has_started = state.end_startup(shared.remembered > 0, now);
+        if is_due {
+            state.review_at = now + REVIEW_EVERY;
+            state.jobs.raise_alarms(&shared.alarms);
+            state.endpoint.client.wants_far |= state.discovery.needs_survey(now);
+            state.news.take_if(|(_, until)| now >= *until);
         }
-        if state.end_startup(shared.remembered > 0, now) || is_changed {
-            let has_queues = state.startup.is_some()
+        if has_started || is_changed || is_due || !notices.is_empty() {
+            let has_queues = state.is_starting
                 || state.discovery.has_far_queues
                 || state.endpoint.client.directory.has_queue_groups();
             shared.rpc.has_queues.store(has_queues, Ordering::Release);
@@ -259,7 +214,9 @@ impl Service {
     ) -> Option<Instant> {
         let received = receive(shared, driver);
         let mut state = shared.rpc.lock();
+        let is_review = now.monotonic >= state.review_at;
         Self::refresh(shared, &mut state, driver, now.monotonic);
+        state.move_jobs(is_review, now.monotonic);
         let node = driver.node();
         let allows = |member, action: &Action<'_>| node.allows(member, action) == Some(true);
         let room = |(member, address), in_flight| match member == node.id() {
@@ -304,8 +261,13 @@ impl Service {
             });
         }
         state.notify(shared);
+        state.move_jobs(false, cx.now);
+        shared.rpc.request_round(&mut state.jobs, cx.now);
         let (due, out) = (state.due, cx.out);
-        state.advertise_backlog(driver, now);
+        if is_review {
+            state.advertise_backlog(shared, driver, now);
+            overview::ask_for_names(shared, &mut state);
+        }
         drop(state);
         if is_asking {
             driver.measure_zones(now);
@@ -340,14 +302,16 @@ impl Deref for Shared {
 }
 
 /// Adds requests and queue groups to a node that is about to run.
-pub(crate) fn start(node: &mut Starting) -> Arc<Shared> {
-    let jobs = node.state_file().map(SavedJobs::beside);
+pub(crate) fn start(node: &mut Starting) -> Result<Arc<Shared>, StartError> {
+    let jobs = Jobs::open(node.state_file(), node.shared().history.limits()).map_err(|source| {
+        StartError::Jobs { path: node.state_file().map_or_default(Into::into), source }
+    })?;
     let rpc = Service::new(node.clock(), env::random(), jobs);
     let shared = Arc::new(Shared { node: Arc::clone(node.shared()), rpc });
-    node.spawn(saved::resume(Arc::clone(&shared)));
+    node.spawn(writer::run(Arc::clone(&shared)));
     node.spawn(overview::answer_calls(Arc::clone(&shared)));
     node.add_layer(RpcLayer(Arc::clone(&shared)));
-    shared
+    Ok(shared)
 }
 
 /// Sends a packet with a tag if it can, which costs a hundredth of a signature. Packets outside a
@@ -380,23 +344,52 @@ impl Layer for RpcLayer {
 }
 
 impl State {
-    /// Drops the messages kept since the start once all queue groups are known, and until then asks
-    /// other regions for theirs. Returns whether it has dropped them now.
+    /// Ends the start once all queue groups are known, and until then asks other regions for
+    /// theirs. Returns whether it has ended now.
     fn end_startup(&mut self, is_restart: bool, now: Instant) -> bool {
-        let Some(log) = &self.startup else { return false };
-        let awaits_far = !log.is_empty() && self.discovery.lacks_far_queues(now);
+        if !self.is_starting {
+            return false;
+        }
+        let awaits_far = self.jobs.has_unrouted() && self.discovery.lacks_far_queues(now);
         let awaits_local = is_restart && now.since(Instant::START) < REREGISTER_TIME;
         self.endpoint.client.wants_far |= awaits_far;
-        self.discovery.is_joined && !awaits_far && !awaits_local && self.startup.take().is_some()
+        self.is_starting = !self.discovery.is_joined || awaits_far || awaits_local;
+        !self.is_starting
+    }
+
+    /// Passes messages to their groups, jobs to the client, and old ones to their failed lists.
+    fn move_jobs(&mut self, is_review: bool, now: Instant) {
+        let Self { jobs, discovery, endpoint: Endpoint { client, .. }, .. } = self;
+        let knows_far = !discovery.has_far_queues || discovery.knows_far(now);
+        client.wants_far |= !knows_far && jobs.has_unrouted();
+        self.is_changed |= jobs.route_all(client, !self.is_starting && knows_far, now);
+        self.is_changed |= jobs.feed(client, now);
+        if is_review && !self.is_starting {
+            jobs.expire(client, now);
+        }
+    }
+
+    /// Subscribes to the marker while other regions should ask for this member's row.
+    pub(super) fn update_marker(&mut self, shared: &Shared) {
+        let entries = self.endpoint.server.entries();
+        if !self.has_notices && entries.iter().all(|entry| entry.group == GroupId::RESPONDERS) {
+            self.marker = None;
+        } else if self.marker.is_none() {
+            let marker = TopicHandle::new(Arc::clone(&shared.node), discovery::MARKER_TOPIC);
+            self.marker = Some(marker.subscribe());
+        }
     }
 
     /// Delivers finished requests to their callers, wakes workers and blocked publishers, and
     /// updates the alarm for lost queue group messages.
     fn notify(&mut self, shared: &Shared) {
         let Endpoint { client, server, .. } = &mut self.endpoint;
-        for (id, result) in client.finished.drain(..) {
-            // The caller may have stopped waiting.
-            let _ = self.callers.remove(&id).map(|caller| caller.send(result));
+        for ended in client.finished.drain(..) {
+            match self.callers.remove(&ended.id) {
+                // The caller may have stopped waiting.
+                Some(caller) => _ = caller.send(ended.result),
+                None => client.stats.queued_lost += u64::from(self.jobs.on_ended(&ended)),
+            }
         }
         while let Some(id) = server.woken.pop_first() {
             self.workers.remove(&id).into_iter().for_each(Waker::wake);
@@ -407,7 +400,7 @@ impl State {
         if client.stats.queued_lost > self.reported {
             self.reported = client.stats.queued_lost;
             let says = "messages that were published here were not finished by their queue group";
-            let advice = "check that its workers run and keep up, or use requests with retry";
+            let advice = "check that its workers run and keep up, and give publishers a state file";
             shared.alarms.raise(Alarm::new(LOSS_ALARM, says, advice).loss());
         }
     }

@@ -14,6 +14,9 @@ use spinglass_node::history;
 /// The maximum bytes of overhead in a request/reply packet, besides its data segment.
 pub(super) const HEADER_BYTES_MAX: usize = 1 + 2 * 8 + 6 * 10;
 
+/// This bit of a sender's instance is set in 0.1.4, which cannot parse [`Outcome::Retry`].
+pub(super) const WITHOUT_RETRIES: u64 = 1 << 62;
+
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(super) enum Kind {
     #[default]
@@ -112,6 +115,9 @@ pub(super) struct Work {
 pub(super) enum Outcome {
     Reply(Draft),
     Failed(String),
+    /// A failure of a job that may be tried again this many times. Only for a sender whose instance
+    /// lacks [`WITHOUT_RETRIES`].
+    Retry(String, u32),
     Abandoned,
     Busy,
     NotServing,
@@ -203,6 +209,11 @@ impl Message {
                 entry.encode(&mut out);
                 15
             }
+            Body::Ended(Outcome::Retry(reason, retries)) => {
+                out.put_sized(reason.as_bytes());
+                out.put_varint((*retries).into());
+                16
+            }
         };
         (out, payload)
     }
@@ -228,11 +239,7 @@ impl Message {
             2 => Body::Ping,
             3 => Body::Accepted(reader.varint()?),
             4 => Body::Ended(Outcome::Reply(content(reader)?)),
-            5 => {
-                let reason = str::from_utf8(reader.sized()?).ok();
-                let reason = reason.filter(|it| it.len() <= REASON_BYTES_MAX).ok_or(Malformed)?;
-                Body::Ended(Outcome::Failed(reason.into()))
-            }
+            5 => Body::Ended(Outcome::Failed(read_reason(reader)?)),
             6 => Body::Ended(Outcome::Abandoned),
             7 => Body::Ended(Outcome::Busy),
             8 => Body::Ended(Outcome::NotServing),
@@ -243,10 +250,19 @@ impl Message {
             13 => Body::Detach,
             14 => Body::Watch(Entry::read(reader)?),
             15 => Body::Idle(Entry::read(reader)?),
+            16 => {
+                let (reason, retries) = (read_reason(reader)?, reader.varint()?);
+                Body::Ended(Outcome::Retry(reason, retries.try_into().map_err(|_| Malformed)?))
+            }
             _ => return Err(Malformed),
         };
         reader.is_empty().then_some(Self { attempt, body }).ok_or(Malformed)
     }
+}
+
+fn read_reason(reader: &mut Reader<'_>) -> Result<String, Malformed> {
+    let reason = str::from_utf8(reader.sized()?).ok();
+    Ok(reason.filter(|it| it.len() <= REASON_BYTES_MAX).ok_or(Malformed)?.into())
 }
 
 fn one_of<T: Copy, const N: usize>(reader: &mut Reader<'_>, all: [T; N]) -> Result<T, Malformed> {
@@ -258,8 +274,8 @@ fn one_of<T: Copy, const N: usize>(reader: &mut Reader<'_>, all: [T; N]) -> Resu
 #[doc(hidden)]
 #[must_use]
 pub fn reencode(bytes: &[u8]) -> Vec<Vec<u8>> {
-    super::overview::reencode(bytes);
     let bytes = Bytes::copy_from_slice(bytes);
+    super::overview::parse_all(&bytes);
     let message = Message::parse(&bytes).map(|it| it.encode());
     let message = message.map(|(head, payload)| [&head[..], &payload].concat());
     let packet = Packet::parse(&bytes).map(|it| it.encode());

@@ -1,6 +1,7 @@
 //! Workers, and the jobs that they take.
 
 use std::fmt;
+use std::panic::AssertUnwindSafe;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, Waker};
@@ -9,17 +10,18 @@ use std::time::Duration;
 use bytes::Bytes;
 use spinglass_core::{Driver, Instant, Now};
 
-use super::Shared;
 use super::directory::{ATTRIBUTE, Advert, Entry, GroupId, QueuePolicy};
-use super::discovery::MARKER_TOPIC;
-use super::server::{Delivery, Ticket, WorkerId};
+use super::discovery::{MARKER_TOPIC, NEWS_TIME, NEWS_TOPIC};
+use super::server::{Delivery, Ticket, WorkerId, WorkerTerms};
 use super::service::Service;
 use super::wire::{Outcome, Work};
 use super::{
-    CAPACITY_DEFAULT, CAPACITY_MAX, NAME_BYTES_MAX, Pending, REASON_BYTES_MAX, REPEATS_MAX,
-    RpcError, SERVED_MAX, check_topic,
+    CAPACITY_DEFAULT, CAPACITY_MAX, DURABLE_REPEATS, NAME_BYTES_MAX, Pending, REASON_BYTES_MAX,
+    REPEATS_MAX, RETRIES_MAX, RpcError, SERVED_MAX, TIMEOUT_MAX, check_topic,
 };
+use super::{Shared, durable, jobs};
 use crate::{Draft, MemberId, Name, Pattern, Row, SetError, TooLarge};
+use spinglass_journal::Journals;
 use spinglass_node::pubsub::topic::TopicHandle;
 use spinglass_node::runtime::inbox::{Act, Command};
 
@@ -36,14 +38,28 @@ pub struct WorkerBuilder {
     topics: TopicHandle,
     group: Option<String>,
     capacity: usize,
-    repeats: u32,
+    repeats: Option<u32>,
+    retries: u32,
+    deadline: Option<Duration>,
     policy: QueuePolicy,
+    /// Set for a durable queue group. Journals ignore the poisoning of their locks.
+    journals: Option<AssertUnwindSafe<Journals>>,
 }
 
 impl WorkerBuilder {
     pub(crate) fn new(shared: &Arc<Shared>, topics: TopicHandle) -> Self {
         let (shared, policy) = (Arc::clone(shared), QueuePolicy::Persistent);
-        Self { shared, topics, group: None, capacity: CAPACITY_DEFAULT, repeats: 0, policy }
+        Self {
+            shared,
+            topics,
+            group: None,
+            capacity: CAPACITY_DEFAULT,
+            repeats: None,
+            retries: 0,
+            deadline: None,
+            policy,
+            journals: None,
+        }
     }
 
     pub(crate) fn queue_group(self, group: &str) -> Self {
@@ -57,17 +73,39 @@ impl WorkerBuilder {
     }
 
     /// Sets how many times a queue group job is redelivered, marked [`Job::again`], after a worker
-    /// that started it is lost or abandons it. Default: 0. Use the same value for all workers of a
-    /// group.
+    /// that started it is lost or abandons it. After that it goes to the failed list. Default: 0,
+    /// and 5 in a durable group. Use the same value for all workers of a group.
     pub fn repeats(self, repeats: u32) -> Self {
-        Self { repeats, ..self }
+        Self { repeats: Some(repeats), ..self }
+    }
+
+    /// Sets how many times a queue group job that [fails](Job::fail) here is tried again before it
+    /// goes to the failed list. The delay is 1 s, and doubles up to ten minutes. Default: 0.
+    pub fn retries(self, retries: u32) -> Self {
+        Self { retries, ..self }
+    }
+
+    /// Sets the time after which an attempt of a queue group job counts as failed. The program must
+    /// stop it by itself, since it takes up capacity until then: see [`Job::time_left`].
+    pub fn deadline(self, deadline: Duration) -> Self {
+        Self { deadline: Some(deadline), ..self }
+    }
+
+    pub(crate) fn durable(self, journals: Journals) -> Self {
+        Self { journals: Some(AssertUnwindSafe(journals)), ..self }
     }
 
     pub(crate) fn policy(self, policy: QueuePolicy) -> Self {
         Self { policy, ..self }
     }
 
-    fn check(&self) -> Result<GroupId, RpcError> {
+    fn terms(&self) -> WorkerTerms {
+        let default = if self.journals.is_some() { DURABLE_REPEATS } else { 0 };
+        let Self { capacity, retries, deadline, .. } = *self;
+        WorkerTerms { capacity, repeats: self.repeats.unwrap_or(default), retries, deadline }
+    }
+
+    fn check(&self) -> Result<Entry, RpcError> {
         let name = self.topics.name();
         check_topic(name)?;
         if Pattern::has_wildcards(name) {
@@ -80,14 +118,20 @@ impl WorkerBuilder {
         if !(1..=CAPACITY_MAX).contains(&self.capacity) {
             return Err(RpcError::Invalid(format!("the capacity must be 1 to {CAPACITY_MAX}")));
         }
-        if self.repeats > REPEATS_MAX {
+        let WorkerTerms { repeats, retries, deadline, .. } = self.terms();
+        if repeats > REPEATS_MAX {
             return Err(RpcError::Invalid(format!("repeats must be 0 to {REPEATS_MAX}")));
-        } else if self.repeats > 0 && self.group.is_none() {
+        } else if retries > RETRIES_MAX {
+            return Err(RpcError::Invalid(format!("retries must be 0 to {RETRIES_MAX}")));
+        } else if deadline.is_some_and(|it| it.is_zero() || it > TIMEOUT_MAX) {
+            return Err(RpcError::Invalid("a deadline must be above 0, and at most 24 h".into()));
+        } else if (repeats > 0 || retries > 0 || deadline.is_some()) && self.group.is_none() {
             return Err(RpcError::Invalid(
-                "repeats need a queue group: requests have retry".into(),
+                "repeats, retries and deadlines need a queue group: requests have retry and timeout"
+                    .into(),
             ));
         }
-        let Some(group) = &self.group else { return Ok(GroupId::RESPONDERS) };
+        let Some(group) = &self.group else { return Ok(Entry::new(name, GroupId::RESPONDERS)) };
         if !(1..=NAME_BYTES_MAX).contains(&group.len()) {
             return Err(RpcError::Invalid(format!(
                 "a queue group's name must have 1 to {NAME_BYTES_MAX} bytes"
@@ -95,7 +139,10 @@ impl WorkerBuilder {
         }
         let denied = |_| RpcError::Denied(format!("subscribe {MARKER_TOPIC}"));
         self.topics.named(MARKER_TOPIC).may_subscribe().map_err(denied)?;
-        Ok(GroupId::new(group, self.policy))
+        Ok(match self.journals {
+            Some(_) => Entry::durable(name, group),
+            None => Entry::new(name, GroupId::new(group, self.policy)),
+        })
     }
 }
 
@@ -105,18 +152,23 @@ impl IntoFuture for WorkerBuilder {
 
     fn into_future(self) -> Self::IntoFuture {
         Box::pin(async move {
-            let (group, shared) = (self.check()?, Arc::clone(&self.shared));
-            let (node, entry) = (Arc::clone(&shared), Entry::new(self.topics.name(), group));
-            let start = move |driver: &mut Driver, now| {
-                let id = shared.rpc.lock().endpoint.server.add(
-                    self.topics.name(),
-                    group,
-                    self.capacity,
-                    self.repeats,
-                );
+            let (entry, shared) = (self.check()?, Arc::clone(&self.shared));
+            if let Some((journals, name)) = self.journals.as_ref().zip(self.group.as_ref()) {
+                durable::create(journals, self.topics.name(), name).await?;
+            }
+            let node = Arc::clone(&shared);
+            let start = move |driver: &mut Driver, now: Now| {
                 let mut state = shared.rpc.lock();
-                if let Some(name) = &self.group {
-                    state.names.learn(entry, name, self.topics.name());
+                let id = state.endpoint.server.add(self.topics.name(), entry, self.terms());
+                if let Some(name) = self.group.as_ref().filter(|_| entry.group.needs_claims()) {
+                    let is_new = !state.jobs.groups.is_alive(entry, jobs::unix_ms() / 1000);
+                    if is_new && !entry.is_durable() {
+                        let news =
+                            TopicHandle::new(Arc::clone(&shared.node), NEWS_TOPIC).subscribe();
+                        state.news = Some((news, now.monotonic + NEWS_TIME));
+                    }
+                    state.jobs.groups.own(entry, jobs::unix_ms() / 1000);
+                    state.jobs.groups.name(entry, name, self.topics.name());
                 }
                 state.endpoint.server.name_group(id, self.group);
                 drop(state);
@@ -167,11 +219,7 @@ fn advertise(shared: &Arc<Shared>, driver: &mut Driver, now: Now) -> Result<(), 
         state.is_serving = !entries.is_empty();
         shared.fast_rejoin_change(state.is_serving)(driver, now);
     }
-    if entries.iter().all(|entry| entry.group == GroupId::RESPONDERS) {
-        state.marker = None;
-    } else if state.marker.is_none() {
-        state.marker = Some(TopicHandle::new(Arc::clone(&shared.node), MARKER_TOPIC).subscribe());
-    }
+    state.update_marker(shared);
     state.discovery.invalidate();
     Service::refresh(shared, &mut state, driver, now.monotonic);
     Ok(())
@@ -280,19 +328,21 @@ pub struct Job {
 struct End {
     shared: Arc<Shared>,
     ticket: Ticket,
+    is_request: bool,
     deadline: Option<Instant>,
     outcome: Option<Outcome>,
 }
 
 impl Job {
     fn new(shared: Arc<Shared>, Delivery { ticket, sender, work, deadline }: Delivery) -> Self {
-        let Work { id, topic, again, content: Draft { headers, payload }, .. } = work;
-        let end = End { shared, ticket, deadline, outcome: None };
+        let Work { id, topic, group, again, content: Draft { headers, payload } } = work;
+        let is_request = group == GroupId::RESPONDERS;
+        let end = End { shared, ticket, is_request, deadline, outcome: None };
         Self { topic, sender, id, again, headers, payload, end }
     }
 
-    /// The approximate time until the request's sender times out; `None` for a queue group's
-    /// message.
+    /// The approximate time until the request's sender times out, or until the
+    /// [deadline](WorkerBuilder::deadline) of a queue group's job; `None` if there is none.
     #[must_use]
     pub fn time_left(&self) -> Option<Duration> {
         self.end.deadline.map(|deadline| deadline.since(self.end.shared.rpc.clock.monotonic()))
@@ -304,7 +354,8 @@ impl Job {
     /// # Errors
     /// The reply is too large. The sender gets that as a failure.
     pub fn reply(self, message: impl Into<Draft>) -> Result<(), TooLarge> {
-        let is_awaited = self.time_left().is_some_and(|left| !left.is_zero());
+        let is_awaited =
+            self.end.is_request && self.time_left().is_some_and(|left| !left.is_zero());
         let reply = message.into();
         let checked = reply.check();
         match checked {
@@ -315,8 +366,8 @@ impl Job {
         checked
     }
 
-    /// Reports to the sender that the job has failed; it is not retried. The reason is truncated to
-    /// 1 KiB.
+    /// Reports to the sender that the job has failed; the reason is truncated to 1 KiB. A queue
+    /// group's job goes to the failed list, after any [retries](WorkerBuilder::retries).
     pub fn fail(self, reason: &str) {
         let kept = (0..=REASON_BYTES_MAX.min(reason.len())).rev().find_map(|end| reason.get(..end));
         self.end_with(Outcome::Failed(kept.unwrap_or_default().into()));
@@ -328,6 +379,12 @@ impl Job {
         self.end_with(Outcome::Abandoned);
     }
 
+    /// Returns a job that the program has not touched, so that another worker gets it unmarked.
+    #[doc(hidden)]
+    pub fn give_back(self) {
+        self.end_with(Outcome::NotServing);
+    }
+
     fn end_with(self, outcome: Outcome) {
         let mut end = self.end;
         end.outcome = Some(outcome);
@@ -336,7 +393,7 @@ impl Job {
 
 impl Drop for End {
     fn drop(&mut self) {
-        let is_done = self.deadline.is_none() && !std::thread::panicking();
+        let is_done = !self.is_request && !std::thread::panicking();
         let default = if is_done { Outcome::Reply(Draft::default()) } else { Outcome::Abandoned };
         let outcome = self.outcome.take().unwrap_or(default);
         self.shared

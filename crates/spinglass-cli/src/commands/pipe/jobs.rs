@@ -32,16 +32,16 @@ impl Jobs {
         ensure!(
             failed + lost == 0,
             Code::Incomplete.with(format!(
-                "{done} jobs are done, {failed} have failed, and {lost} are lost: see the workers' \
-                 logs, and their option --repeats"
+                "{done} jobs are done, {failed} have failed, and {lost} are lost with their \
+                 workers or groups: `spinglass queues failed` has them"
             ))
         );
         ensure!(
             done >= messages,
             Code::Incomplete.with(format!(
                 "only {done} of {messages} messages are known to be done: start a worker with \
-                 --queue first. If the agent has restarted with --data-dir, it resumes the jobs: \
-                 see `spinglass queues` before you send them again"
+                 --queue first; durable groups do not count. An agent that has restarted resumes \
+                 its jobs: see `spinglass queues` before you send them again"
             ))
         );
         Ok(())

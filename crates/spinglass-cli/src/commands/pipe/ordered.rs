@@ -11,7 +11,7 @@ use spinglass_agent::types::ValueInfo;
 use super::quorum;
 use crate::output::{Format, Verdict, unwritten};
 use crate::socket::client::Client;
-use crate::socket::ordered_client::read_ordered;
+use crate::socket::ordered_client::Events;
 
 /// The output of `send --ordered --json`.
 #[derive(Debug, Serialize)]
@@ -40,7 +40,7 @@ pub(super) async fn recv(
     let [topic] = topics else { bail!("--ordered takes one topic: each has an order of its own") };
     ensure!(!Pattern::has_wildcards(topic), "{topic:?} is a pattern: name one topic");
     let mut left = count.unwrap_or(u64::MAX);
-    let mut events = read_ordered(topic, client).await?;
+    let mut events = Events::open(topic, client, format).await?;
     while left > 0 {
         let event = events.next().await?;
         left -= u64::from(matches!(event, OrderedEventInfo::Message { .. }));

@@ -81,8 +81,8 @@ pub(super) async fn send(
             Err(error) => return Err(sending.explain(error)),
         }
     }
-    let advice = "some messages have no receipt, and may or may not be in the journal: --ack quorum \
-                  with --id repeats them safely";
+    let advice = "some messages have no receipt, and may or may not be in the journal: \
+                  --ack quorum with --id repeats them safely";
     ensure!(sending.abandoned == 0, Code::UnknownOutcome.with(advice));
     if let repeats @ 1.. = sending.sent.repeats {
         format.say(&format!(

@@ -5,7 +5,7 @@ use std::io::{self, IsTerminal as _, Write as _};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
-use clap::Args;
+use clap::{ArgGroup, Args};
 use spinglass::rpc::CAPACITY_DEFAULT;
 use spinglass::{Filter, Rating};
 
@@ -13,7 +13,7 @@ use super::feed::Feed;
 use super::replay::{Outcome, Replay};
 use super::subject::hint_if_nats_subject;
 use super::{NEEDS_AGENT, ordered, separator};
-use crate::commands::requests::{Work, print_job};
+use crate::commands::requests::{GroupOptions, Work, print_job};
 use crate::error::Code;
 use crate::help::heading;
 use crate::join::Join;
@@ -27,6 +27,8 @@ use crate::socket::subscription::SubscribeOptions;
 
 /// Command-line options of `spinglass recv`, which prints the messages of topics.
 #[derive(Debug, Args)]
+#[command(group = ArgGroup::new("queue_group")
+    .conflicts_with_all(["ordered", "buffered", "only", "latest", "rating"]))]
 #[command(after_help = "\
 Examples:
   spinglass recv logs
@@ -65,22 +67,24 @@ pub(crate) struct Recv {
     /// Start with the messages of this last period: from the level's journal, or else as far as
     /// running senders' histories hold them
     #[arg(long, value_name = "TIME", value_parser = time, help_heading = heading::SELECTION)]
-    #[arg(conflicts_with_all = ["ordered", "queue"])]
+    #[arg(conflicts_with_all = ["ordered", "queue_group"])]
     since: Option<Duration>,
     /// Read the level's journal under this name, from the first message that was not printed under
     /// it; a new name begins with the oldest, or as --since or --from say
     #[arg(long, value_name = "NAME", help_heading = heading::SELECTION)]
-    #[arg(conflicts_with_all = ["ordered", "queue", "buffered", "max_age", "latest", "rating"])]
+    #[arg(conflicts_with_all = ["ordered", "queue_group", "buffered"])]
+    #[arg(conflicts_with_all = ["max_age", "latest", "rating"])]
     #[arg(conflicts_with = "only")]
     durable: Option<String>,
     /// Read the level's journal from this offset
     #[arg(long, value_name = "OFFSET", help_heading = heading::SELECTION)]
-    #[arg(conflicts_with_all = ["ordered", "queue", "buffered", "max_age", "latest", "rating"])]
+    #[arg(conflicts_with_all = ["ordered", "queue_group", "buffered"])]
+    #[arg(conflicts_with_all = ["max_age", "latest", "rating"])]
     #[arg(conflicts_with = "since")]
     from: Option<u64>,
     /// Report a gap in place of messages that an outage has delayed by more than this
     #[arg(long, value_name = "TIME", value_parser = time, help_heading = heading::SELECTION)]
-    #[arg(conflicts_with_all = ["ordered", "queue"])]
+    #[arg(conflicts_with_all = ["ordered", "queue_group"])]
     max_age: Option<Duration>,
     /// Print only messages whose headers match this SQL condition, such as 'price > 10'
     #[arg(long = "where", value_name = "CONDITION", value_parser = condition)]
@@ -100,14 +104,8 @@ pub(crate) struct Recv {
     #[arg(long, conflicts_with_all = ["raw", "buffered", "only", "latest", "rating"])]
     #[arg(help_heading = heading::SELECTION)]
     ordered: bool,
-    /// Share one topic's or pattern's messages with this queue group: each goes to one worker
-    #[arg(long, value_name = "GROUP", help_heading = heading::SELECTION)]
-    #[arg(conflicts_with_all = ["ordered", "buffered", "only", "latest", "rating"])]
-    queue: Option<String>,
-    /// Give a job to another worker up to N times, if one that has begun it is lost
-    #[arg(long, value_name = "N", default_value_t, requires = "queue")]
-    #[arg(help_heading = heading::SELECTION)]
-    repeats: u32,
+    #[command(flatten, next_help_heading = heading::SELECTION)]
+    group: GroupOptions,
     #[command(flatten)]
     client: Client,
     #[command(flatten)]
@@ -116,7 +114,7 @@ pub(crate) struct Recv {
 
 impl Recv {
     pub(crate) const fn is_worker(&self) -> bool {
-        self.queue.is_some()
+        self.group.is_given()
     }
 
     /// The request for a journal, if the options ask for one or allow it.
@@ -150,14 +148,14 @@ impl Recv {
     /// Runs `recv --queue`: joins a queue group as a worker, and prints the messages assigned to
     /// it.
     async fn work(&self, form: Form, format: Format) -> Result<Verdict> {
-        let Self { topics, count, queue, client, join, .. } = self;
+        let Self { topics, count, group, client, join, .. } = self;
         let [topic] = topics.as_slice() else {
             bail!(Code::Invalid.with("--queue takes one topic or pattern"))
         };
         // It must not accept more messages than it will print.
         let capacity = if count.is_some() { 1 } else { CAPACITY_DEFAULT };
-        let offer =
-            Offer { topic: topic.clone(), queue: queue.clone(), capacity, repeats: self.repeats };
+        // It gets one at a time, so that a job begins only when it is written.
+        let offer = Offer { capacity, ..group.offer(topic) };
         let start = |job| print_job(job, form, format).map(ready);
         Work { offer, jobs_left: count.unwrap_or(u64::MAX), client, join, format, start }
             .run()

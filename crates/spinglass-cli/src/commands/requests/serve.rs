@@ -16,7 +16,7 @@ use spinglass_agent::child::{Child, Cleanup};
 use spinglass_agent::escape::plain;
 use tokio::process::Command;
 
-use super::Work;
+use super::{GroupOptions, Work};
 use crate::error::Code;
 use crate::join::Join;
 use crate::output::{Format, Verdict};
@@ -40,8 +40,9 @@ Examples:
   spinglass serve orders --queue billing -- ./bill      for messages of `spinglass send orders`
 
 The command reads the message from standard input, and its standard output is the reply. An exit
-code other than 0 fails the job. Its environment has SPINGLASS_TOPIC, SPINGLASS_SENDER,
-SPINGLASS_JOB_ID, SPINGLASS_AGAIN and SPINGLASS_HEADERS.
+code other than 0 fails the job, and a queue group keeps it for `spinglass queues failed`. Its
+environment has SPINGLASS_TOPIC, SPINGLASS_SENDER, SPINGLASS_JOB_ID, SPINGLASS_AGAIN and
+SPINGLASS_HEADERS.
 
 After SIGTERM or Ctrl-C, the worker withdraws and finishes its jobs. A second signal kills them.
 
@@ -53,12 +54,14 @@ pub(crate) struct Serve {
     /// The program to run for each job, and its arguments
     #[arg(last = true, required = true)]
     command: Vec<OsString>,
-    /// Instead of answering requests, share the topic's published messages with this queue group
-    #[arg(long, value_name = "GROUP")]
-    queue: Option<String>,
-    /// Give a job to another worker up to N times, if one that has begun it is lost
-    #[arg(long, value_name = "N", default_value_t, requires = "queue")]
-    repeats: u32,
+    #[command(flatten)]
+    group: GroupOptions,
+    /// Try a job that has failed again up to N times, after 1 s, 2 s, 4 s and so on
+    #[arg(long, value_name = "N", default_value_t, requires = "queue_group")]
+    retries: u32,
+    /// Kill a job's command after this time, and count the attempt as failed
+    #[arg(long, value_name = "TIME", value_parser = time, requires = "queue_group")]
+    deadline: Option<Duration>,
     /// The number of commands that run at a time
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = value_parser!(u16).range(1..=CAPACITY_MAX as i64))]
@@ -72,25 +75,22 @@ pub(crate) struct Serve {
 /// Runs `spinglass serve`: executes the user's command for each request or queue-group message,
 /// until interrupted.
 pub(crate) async fn serve(options: &Serve, format: Format) -> Result<Verdict> {
-    let Serve { topic, command, queue, repeats, concurrency, client, join } = options;
+    let Serve { topic, command, group, retries, deadline, concurrency, client, join } = options;
     let (program, arguments) = command.split_first().context("the command is missing")?;
     // A worker with a misspelt command would take its share of the jobs, and fail them all.
     ensure!(
         is_executable(program),
         Code::NotFound.with(format!("there is no executable program {program:?}"))
     );
-    let offer = Offer {
-        topic: topic.clone(),
-        queue: queue.clone(),
-        capacity: (*concurrency).into(),
-        repeats: *repeats,
-    };
+    let (concurrency, retries, deadline) = ((*concurrency).into(), *retries, *deadline);
+    let offer =
+        Offer { capacity: concurrency, concurrency, retries, deadline, ..group.offer(topic) };
     let start = |job: JobInfo| {
         let mut command = Command::new(program);
         command.args(arguments);
-        let may_repeat = *repeats > 0;
+        let terms = Terms { is_request: !group.is_given(), may_repeat: group.may_repeat() };
         Ok(async move {
-            run(command, &job, may_repeat).await.unwrap_or_else(|error| {
+            run(command, &job, terms).await.unwrap_or_else(|error| {
                 let reason = format!("{error:#}");
                 log(&job, &reason);
                 Outcome::Failed(reason)
@@ -98,6 +98,10 @@ pub(crate) async fn serve(options: &Serve, format: Format) -> Result<Verdict> {
         })
     };
     Work { offer, jobs_left: u64::MAX, client, join, format, start }.run().await
+}
+
+fn time(text: &str) -> Result<Duration> {
+    spinglass_agent::duration::parse(text).context("give a time, such as 500ms, 30s or 5m")
 }
 
 fn is_executable(program: &OsStr) -> bool {
@@ -110,24 +114,28 @@ fn is_executable(program: &OsStr) -> bool {
     env::var_os("PATH").is_none_or(|all| env::split_paths(&all).any(|it| runs(it.join(program))))
 }
 
-async fn run(mut command: Command, job: &JobInfo, may_repeat: bool) -> Result<Outcome> {
+#[derive(Debug, Clone, Copy)]
+struct Terms {
+    is_request: bool,
+    may_repeat: bool,
+}
+
+async fn run(mut command: Command, job: &JobInfo, terms: Terms) -> Result<Outcome> {
     command.stdin(Stdio::piped()).stderr(Stdio::piped());
     command.env("SPINGLASS_TOPIC", &job.topic).env("SPINGLASS_SENDER", &job.sender);
     command.env("SPINGLASS_JOB_ID", job.id.to_string());
     command.env("SPINGLASS_AGAIN", if job.again { "1" } else { "0" });
     command.env("SPINGLASS_HEADERS", serde_json::to_string(&job.headers)?);
-    let (limit, bytes_max) = match job.time_left {
-        Some(left) => (left + GRACE, MESSAGE_BYTES_MAX),
-        None => (Duration::MAX, 0),
-    };
+    let limit = job.time_left.map_or(Duration::MAX, |left| left + GRACE);
+    let bytes_max = if terms.is_request { MESSAGE_BYTES_MAX } else { 0 };
     let child = Child::spawn(command, Cleanup::OnFailure).context("cannot start the command")?;
     let output =
         child.keep_stderr_end(STDERR_BYTES).finish(&job.payload.bytes()?, limit, bytes_max).await?;
     let Some(status) = output.status else {
-        log(job, "the request timed out, and its command was killed");
+        log(job, "it timed out, and its command was killed");
         return Ok(Outcome::Abandoned);
     };
-    if may_repeat && status.code().is_none() {
+    if terms.may_repeat && status.code().is_none() {
         log(job, &format!("its command was killed ({status}), and the job may be repeated"));
         return Ok(Outcome::Abandoned);
     }
@@ -135,7 +143,7 @@ async fn run(mut command: Command, job: &JobInfo, may_repeat: bool) -> Result<Ou
     let separator = if stderr.trim().is_empty() { "" } else { ": " };
     ensure!(status.success(), "{status}{separator}{}", stderr.trim());
     ensure!(
-        !output.is_truncated || job.time_left.is_none(),
+        !output.is_truncated || !terms.is_request,
         "the reply is larger than {MESSAGE_BYTES_MAX} bytes"
     );
     Ok(Outcome::Reply(Hex::of(&output.stdout)))

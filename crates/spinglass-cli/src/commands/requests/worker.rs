@@ -20,7 +20,7 @@ use crate::socket::reconnect::{Outage, RECONNECT_INTERVAL};
 use crate::socket::requests::{JobInfo, Offer, Outcome, Report};
 
 /// A CLI worker for requests or queue-group messages. `start` is called for each job, and returns
-/// the future that processes it.
+/// the future that processes it. If it fails, the job goes to another worker, and this one ends.
 pub(crate) struct Work<'a, S> {
     pub(crate) offer: Offer,
     /// How many more jobs the worker accepts before it deregisters.
@@ -123,7 +123,17 @@ where
                         has_more = false;
                         continue;
                     };
-                    let (ticket, outcome) = (job.ticket, (self.start)(job)?);
+                    let ticket = job.ticket;
+                    let outcome = match (self.start)(job) {
+                        Ok(outcome) => outcome,
+                        Err(error) => {
+                            let outcome = Outcome::Returned;
+                            let _ = write_line(&mut out, &Report::Ended { ticket, outcome }).await;
+                            // The agent closes its side when it has read that.
+                            let _ = lines.next_line().await;
+                            return Err(error);
+                        }
+                    };
                     running.spawn(async move { Report::Ended { ticket, outcome: outcome.await } });
                     self.jobs_left = self.jobs_left.saturating_sub(1);
                     if self.jobs_left > 0 {

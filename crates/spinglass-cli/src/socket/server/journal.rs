@@ -109,6 +109,7 @@ async fn publish(
     let taken = take_messages(&journal, topic, &headers, input, receipts);
     // The messages before a refused one still get their receipts.
     let (taken, ()) = tokio::try_join!(taken.map(Ok), send_receipts(awaited, output))?;
+    agent.confirm_jobs().await?;
     taken.map(|()| JournalAnswer::Done)
 }
 

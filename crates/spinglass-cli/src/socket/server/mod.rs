@@ -390,7 +390,17 @@ async fn answer(
         Request::Store(request) => store::answer(agent, request).await?,
         Request::WriteItems { writes } => items::write(agent, writes).await?,
         Request::Lag => Answer::Lag(agent.lag().await?),
-        Request::Queues => Answer::Queues(spinglass_agent::internal::queues(agent).await?),
+        Request::Queues => Answer::Queues(agent.queues().await?),
+        Request::FailedJobs { group, id, limit } => {
+            Answer::FailedJobs(agent.failed_jobs(group, id, limit).await?)
+        }
+        Request::RemedyJobs { remedy, group, id } => {
+            Answer::Affected(agent.remedy_jobs(&Caller::owner(), remedy, &group, id).await?)
+        }
+        Request::RemoveQueue { group } => {
+            agent.remove_queue_group(&Caller::owner(), &group).await?;
+            Answer::Done
+        }
         Request::Groups => Answer::Groups(agent.ordered_groups()?),
         Request::Services(request) => service::answer(agent, request).await?,
         // `serve` has begun the streams already.

@@ -68,10 +68,21 @@ pub(super) async fn count_jobs(
 
 /// Registers the client as a worker, and relays jobs and their outcomes until it disconnects.
 pub(super) async fn serve(agent: &Agent, offer: Offer, mut client: Client) -> Result<()> {
-    let Offer { topic, queue, capacity, repeats } = offer;
+    let Offer { topic, queue, is_durable, capacity, concurrency, repeats, retries, deadline } =
+        offer;
     let start = async {
-        let worker = agent.worker(&Caller::owner(), &topic, queue.as_deref())?;
-        Ok::<_, Error>(worker.capacity(capacity).repeats(repeats).await?)
+        let mut worker = match queue.as_deref().filter(|_| is_durable) {
+            Some(group) => agent.durable_worker(&Caller::owner(), &topic, group)?,
+            None => agent.worker(&Caller::owner(), &topic, queue.as_deref())?,
+        };
+        worker = worker.capacity(capacity).retries(retries);
+        if let Some(repeats) = repeats {
+            worker = worker.repeats(repeats);
+        }
+        if let Some(deadline) = deadline {
+            worker = worker.deadline(deadline);
+        }
+        Ok::<_, Error>(worker.await?)
     };
     let worker = match start.await {
         Ok(worker) => worker,
@@ -81,7 +92,7 @@ pub(super) async fn serve(agent: &Agent, offer: Offer, mut client: Client) -> Re
     let (running, (reports, out)) = (Running::default(), split(client));
     let send = async {
         // After a failed write, the reports that have arrived are still read.
-        let _ = running.send_jobs(worker, out).await;
+        let _ = running.send_jobs(worker, concurrency, out).await;
         pending().await
     };
     // Both run at once, or a large job and a large reply would block each other.
@@ -97,6 +108,7 @@ pub(super) async fn serve(agent: &Agent, offer: Offer, mut client: Client) -> Re
 struct Running {
     jobs: Mutex<BTreeMap<u64, Job>>,
     withdrawal: Notify,
+    has_ended: Notify,
 }
 
 impl Running {
@@ -104,15 +116,22 @@ impl Running {
         self.jobs.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn send_jobs(&self, mut worker: Worker, mut out: WriteHalf<Client>) -> Result<()> {
-        for ticket in 0.. {
+    async fn send_jobs(
+        &self,
+        mut worker: Worker,
+        concurrency: usize,
+        mut out: WriteHalf<Client>,
+    ) -> Result<()> {
+        for ticket in 0..u64::MAX {
+            let has_room = self.jobs().len() < concurrency;
             let job = tokio::select! {
                 biased;
                 () = self.withdrawal.notified() => {
                     worker.close();
                     continue;
                 }
-                job = worker.next() => job,
+                job = worker.next(), if has_room => job,
+                () = self.has_ended.notified(), if !has_room => continue,
             };
             let Some(job) = job else { break };
             let info = JobInfo {
@@ -147,7 +166,13 @@ impl Running {
                 Outcome::Reply(payload) => job.reply(payload.bytes()?)?,
                 Outcome::Failed(reason) => job.fail(&reason),
                 Outcome::Abandoned => job.abandon(),
+                Outcome::Returned => {
+                    // The client ends, and must get no further job.
+                    job.give_back();
+                    return Ok(());
+                }
             }
+            self.has_ended.notify_one();
         }
     }
 }

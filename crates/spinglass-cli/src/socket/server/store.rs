@@ -128,7 +128,9 @@ impl Session {
             }
             Request::Journal(request) => journal::serve(&agent, request, client).await,
             Request::Lock(options) => lock::serve(&agent, &options, client).await,
-            Request::Read { ordered: topic } => ordered::send_events(&agent, &topic, client).await,
+            Request::Read { ordered: topic, after } => {
+                ordered::send_events(&agent, &topic, after, client).await
+            }
             Request::Snapshot { prefix, displaced } => {
                 send_snapshot(&agent, &prefix, displaced, client).await
             }

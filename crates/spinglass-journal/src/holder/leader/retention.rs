@@ -59,7 +59,11 @@ impl Readers {
         cursors: &'a BTreeMap<String, Cursor>,
         until: Offset,
     ) -> Option<&'a str> {
-        let may_be_reading = |name| self.is_reading(name) || self.began.elapsed() < TAKEOVER_GRACE;
+        let may_be_reading = |name: &str| {
+            name.starts_with(crate::limits::QUEUE_READER)
+                || self.is_reading(name)
+                || self.began.elapsed() < TAKEOVER_GRACE
+        };
         let mut behind = cursors.iter().filter(|(_, cursor)| cursor.next < until);
         behind.find(|(name, _)| may_be_reading(name)).map(|(name, _)| name.as_str())
     }

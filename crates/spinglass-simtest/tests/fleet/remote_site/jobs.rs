@@ -160,7 +160,7 @@ fn any_member_lists_the_workers_and_backlogs_of_all_regions() {
         });
         let [group] = &overview.groups[..] else { panic!("{overview:?}") };
         assert_eq!((&*group.name, &*group.topic, group.workers), ("workers", "jobs", 1));
-        assert!(overview.is_complete && (25..40).contains(&group.backlog), "{overview:?}");
+        assert!(overview.is_complete && (25..40).contains(&group.backlog()), "{overview:?}");
         assert!((8 * S..15 * S).contains(&group.oldest), "{overview:?}");
     }
 }
@@ -189,12 +189,12 @@ fn a_publisher_that_tracks_its_own_jobs_ignores_those_of_others() {
 }
 
 #[test]
-fn a_publisher_that_stops_reports_the_job_that_a_silent_worker_has_begun() {
+fn a_publisher_without_state_that_stops_reports_the_job_that_a_silent_worker_has_begun() {
     let (simulation, link) = simulation(1, 3, 2 * MS);
     let (lost, has_alarm) = simulation.block_on(async move {
         drop(spawn(SEED, work_slowly(SEED)));
         let run = spawn(2, async move {
-            let node = builder(2).state_file("/simulated/state").start().await.unwrap();
+            let node = builder(2).start().await.unwrap();
             sleep(10 * S).await;
             node.topic("jobs").publish(vec![0]).await.unwrap();
             sleep(S / 2).await;

@@ -2,9 +2,8 @@
 
 use spinglass_core::Instant;
 
-use super::{Call, CallId, Client, Place};
-use crate::rpc::completion::Tracker;
-use crate::rpc::directory::{Entry, GroupId, VACANCY_MAX};
+use super::{Call, CallId, Client, Ended, Place, Progress};
+use crate::rpc::directory::{Entry, GroupId, QueuePolicy, VACANCY_MAX};
 use crate::rpc::wire::Work;
 
 impl Client {
@@ -12,7 +11,7 @@ impl Client {
         call.deadline.is_none()
             && match call.place {
                 Place::Sent(member, number) => !self.peers[&member].attempts[&number].is_accepted,
-                Place::Waiting(_) | Place::Nowhere => true,
+                Place::Waiting(_) | Place::Delayed(_) | Place::Nowhere => true,
             }
     }
 
@@ -30,64 +29,88 @@ impl Client {
         call.deadline.is_none() && peer.is_silent() && may_move
     }
 
-    /// Withdraws the jobs that no responsive worker has accepted, oldest first.
-    pub(in crate::rpc) fn take_backlog(&mut self, now: Instant) -> Vec<Work> {
+    /// The jobs that no responsive worker has accepted, oldest first.
+    pub(in crate::rpc) fn backlog(&self) -> Vec<CallId> {
         let backlog =
             self.calls.iter().filter(|(_, it)| self.is_unaccepted(it) || self.is_stranded(it));
-        let ids: Vec<_> = backlog.map(|(id, _)| *id).collect();
-        ids.into_iter().filter_map(|id| Some(self.remove(id, now)?.work)).collect()
+        backlog.map(|(id, _)| *id).collect()
+    }
+
+    /// Whether a job is at a worker that may have begun it.
+    pub(in crate::rpc) fn is_begun(&self, id: CallId) -> bool {
+        match self.calls.get(&id).map(|call| call.place) {
+            Some(Place::Sent(member, number)) => self.peers[&member].attempts[&number].may_run,
+            _ => false,
+        }
+    }
+
+    pub(in crate::rpc) fn progress(&self, id: CallId) -> Option<Progress> {
+        let call = self.calls.get(&id)?;
+        let worker = match call.place {
+            Place::Sent(member, _) => Some(member.0),
+            _ => call.target.map(|member| member.0),
+        };
+        Some(Progress { again: call.work.again || self.is_begun(id), worker, ..call.progress() })
+    }
+
+    /// Ends a job without a result, and cancels it at its worker.
+    pub(in crate::rpc) fn withdraw(
+        &mut self,
+        id: CallId,
+        now: Instant,
+    ) -> Option<(Work, Progress)> {
+        let call = self.remove(id, now)?;
+        let progress = Progress { worker: call.target.map(|member| member.0), ..call.progress() };
+        Some((call.work, progress))
+    }
+
+    /// Ends a job without a result, and leaves it to its worker.
+    pub(in crate::rpc) fn release(&mut self, id: CallId, now: Instant) -> Option<Progress> {
+        let (progress, call) = (self.progress(id)?, self.calls.get_mut(&id)?);
+        if let Place::Sent(member, number) = call.place {
+            call.place = Place::Nowhere;
+            self.peers.get_mut(&member)?.end_attempt(number);
+        }
+        self.remove(id, now).map(|_| progress)
+    }
+
+    #[cfg(test)]
+    pub(in crate::rpc) const fn next_call(&self) -> CallId {
+        self.last_call + 1
+    }
+
+    pub(in crate::rpc) fn take_ended_jobs(&mut self) -> Vec<Ended> {
+        self.finished.extract_if(.., |it| it.group != GroupId::RESPONDERS).collect()
+    }
+
+    /// The number of jobs that wait with those of a topic for a worker; `None` if there is none.
+    pub(in crate::rpc) fn waiting_for(&self, topic: &str, group: GroupId) -> Option<usize> {
+        let (entry, _) = self.directory.workers(topic, group).next()?;
+        Some(self.lanes.get(&(Ok(entry), None)).map_or(0, |lane| lane.calls.len()))
     }
 
     /// Counts the jobs at silent workers as lost, since nobody will learn their outcome.
     pub(in crate::rpc) fn count_stranded_as_lost(&mut self) {
         let is_silent = |call: &Call| match call.place {
             Place::Sent(member, _) => self.peers[&member].is_silent() && !self.is_unaccepted(call),
-            Place::Waiting(_) | Place::Nowhere => false,
+            Place::Waiting(_) | Place::Delayed(_) | Place::Nowhere => false,
         };
         let lost = self.calls.iter().filter(|(_, it)| it.deadline.is_none() && is_silent(it));
         self.stats.queued_lost += lost.count() as u64;
-    }
-
-    /// Queues a job from before a restart, under its former id.
-    pub(in crate::rpc) fn resume(&mut self, work: Work, now: Instant) {
-        let id = self.add(&work.topic, work.group, work.content, None, now);
-        if let Some(call) = self.calls.get_mut(&id) {
-            (call.work.id, call.work.again) = (work.id, work.again);
-        }
-        self.await_workers(now);
     }
 
     pub(in crate::rpc) fn await_workers(&mut self, now: Instant) {
         self.awaits_workers_until = now + VACANCY_MAX;
     }
 
-    /// Whether a queue group job on `topic` with an id up to `last` is still unfinished. With a
-    /// `tracker`, only its jobs count.
-    pub(in crate::rpc) fn has_open_jobs(
-        &self,
-        topic: &str,
-        last: CallId,
-        tracker: Option<&Tracker>,
-    ) -> bool {
-        let mut calls = self.calls.range(..=last).map(|(_, call)| call);
-        calls.any(|Call { work, tracker: own, .. }| {
-            work.group.needs_claims()
-                && *work.topic == *topic
-                && tracker.is_none_or(|it| Some(it) == own.as_ref())
-        })
-    }
-
-    /// Returns the group, topic and creation time of each job.
-    pub(in crate::rpc) fn queued_jobs(&self) -> impl Iterator<Item = (Entry, &str, Instant)> {
-        self.calls.values().filter(|it| it.deadline.is_none()).map(
+    /// Returns the group, topic and creation time of each job of a transient group.
+    pub(in crate::rpc) fn transient_jobs(&self) -> impl Iterator<Item = (Entry, &str, Instant)> {
+        let has_any = self.backlogs.keys().any(|group| group.policy == QueuePolicy::Transient);
+        let calls = has_any.then(|| self.calls.values()).into_iter().flatten();
+        calls.filter(|it| it.work.group.policy == QueuePolicy::Transient).map(
             |Call { work, created, .. }| {
                 (self.directory.entry_for(&work.topic, work.group), &*work.topic, *created)
             },
         )
-    }
-
-    pub(in crate::rpc) fn oldest_job(&self) -> Option<Instant> {
-        let has_jobs = self.backlogs.keys().any(|group| *group != GroupId::RESPONDERS);
-        has_jobs.then(|| self.calls.values().find(|it| it.deadline.is_none()))?.map(|it| it.created)
     }
 }

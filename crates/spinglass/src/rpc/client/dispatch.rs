@@ -27,6 +27,8 @@ const RECHECK: Duration = Duration::from_millis(50);
 /// plus the round trips that a remote job takes.
 const REGION_STALL: Duration = Duration::from_millis(250);
 const FAR_ROUND_TRIPS: u32 = 3;
+/// After its sender's restart, a job waits this long for the member that held it.
+const HOLDER_PATIENCE: Duration = Duration::from_secs(3);
 
 enum Choice {
     Worker(MemberId, Entry),
@@ -123,14 +125,23 @@ impl Client {
                 }
                 let may_fail = match call.deadline {
                     Some(_) => self.is_complete && !(call.work.again && call.repeats > 0),
+                    None if call.work.group.needs_claims() => false,
                     None => {
                         let wait = self.directory.vacancy_max(call.work.group, self.round_trip);
                         cx.now > lane.staffed
                             && cx.now >= self.awaits_workers_until.max(lane.staffed + wait)
                     }
                 };
+                let is_released = call.deadline.is_none()
+                    && call.target.is_some()
+                    && (matches!(choice, Choice::Nobody)
+                        || cx.now >= call.created + HOLDER_PATIENCE);
                 match choice {
                     Choice::Worker(member, entry) => self.send(id, member, entry, cx.now),
+                    _ if is_released => {
+                        self.calls.entry(id).and_modify(|call| call.target = None);
+                        self.enqueue(id, cx.now);
+                    }
                     Choice::Nobody if may_fail => {
                         self.finish(id, Err(RpcError::NoResponders), cx.now);
                     }
@@ -157,6 +168,8 @@ impl Client {
         (slot.open, slot.last_attempt, slot.is_idle) = (slot.open + 1, number, false);
         let may_run = !(peer.uses_permits && call.work.group.needs_claims());
         call.place = Place::Sent(member, number);
+        // Only a request is bound to its member.
+        call.target.take_if(|_| call.deadline.is_none());
         peer.attempts
             .insert(number, Attempt { call: id, entry, is_accepted: false, may_run, since: now });
         let timeout_ms = call.deadline.map_or(0, |it| it.since(now).as_millis() as u64 + 1);

@@ -14,22 +14,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use spinglass_core::{Draft, Instant, MemberId, Prng};
 
 use self::peer::{Attempt, Peer};
-use super::completion::{Tally, Tracker};
 use super::directory::{Directory, Entry, GroupId, QueuePolicy};
 use super::endpoint::Cx;
 use super::wire::{Body, Kind, Message, Outcome, Packet, Work};
-use super::{Reply, RpcError, RpcStats, TIMEOUT_DEFAULT, TIMEOUT_DEFAULT_MAX};
+use super::{RETRIES_MAX, Reply, RpcError, RpcStats, TIMEOUT_DEFAULT, TIMEOUT_DEFAULT_MAX};
 
-/// The maximum number of unfinished jobs per queue group, and separately of requests.
+/// The maximum number of unfinished requests, and of the jobs of each transient queue group.
 /// `BACKLOG_BYTES_MAX` limits their size.
-pub(super) const BACKLOG_MAX: usize = 16_384;
-pub(super) const BACKLOG_BYTES_MAX: usize = 64 << 20;
-/// A full queue group that has finished no job for this long stops blocking its publishers, and
-/// drops new messages instead.
-const STALL_MAX: Duration = Duration::from_secs(5);
+const BACKLOG_MAX: usize = 16_384;
+const BACKLOG_BYTES_MAX: usize = 64 << 20;
+/// A failed job is tried again after this time, which doubles with each failure up to the maximum.
+const RETRY_DELAY: Duration = Duration::from_secs(1);
+const RETRY_DELAY_MAX: Duration = Duration::from_secs(600);
 /// An unused connection to a worker's member is closed after this long. An unresponsive one is
 /// closed after `SILENCE_MAX`.
 const IDLE_MAX: Duration = Duration::from_secs(20);
@@ -67,6 +67,41 @@ enum Place {
     Nowhere,
     Waiting(LaneKey),
     Sent(MemberId, u64),
+    /// It has failed, and is tried again at this time.
+    Delayed(Instant),
+}
+
+/// The past of a job, which outlives its sender's process.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Progress {
+    /// Whether an attempt may have run.
+    pub(super) again: bool,
+    pub(super) losses: u32,
+    pub(super) failures: u32,
+    /// The member that holds it, and so knows whether it is done.
+    pub(super) worker: Option<[u8; 16]>,
+}
+
+impl Progress {
+    pub(super) const fn attempts(self) -> u32 {
+        self.losses.saturating_add(self.failures)
+    }
+}
+
+/// A call with its result.
+#[derive(Debug)]
+pub(super) struct Ended {
+    pub(super) id: CallId,
+    pub(super) group: GroupId,
+    pub(super) progress: Progress,
+    pub(super) result: Result<Reply, RpcError>,
+}
+
+impl Ended {
+    /// Whether no worker has reported an outcome.
+    pub(super) const fn is_lost(&self) -> bool {
+        !matches!(self.result, Ok(_) | Err(RpcError::Failed { .. }))
+    }
 }
 
 #[derive(Debug)]
@@ -82,7 +117,14 @@ struct Call {
     target: Option<MemberId>,
     place: Place,
     losses: u32,
-    tracker: Option<Tracker>,
+    failures: u32,
+}
+
+impl Call {
+    const fn progress(&self) -> Progress {
+        let Self { losses, failures, .. } = *self;
+        Progress { again: self.work.again, losses, failures, worker: None }
+    }
 }
 
 #[derive(Debug)]
@@ -97,7 +139,6 @@ struct Lane {
 struct Backlog {
     calls: usize,
     bytes: usize,
-    progressed: Instant,
 }
 
 #[derive(Debug)]
@@ -122,11 +163,11 @@ pub(super) struct Client {
     /// Until then no job is given up for lack of workers, since they are restarting.
     awaits_workers_until: Instant,
     balance_at: Option<Instant>,
-    pub(super) tally: Tally,
-    pub(super) last_call: CallId,
+    delayed: BTreeSet<(Instant, CallId)>,
+    last_call: CallId,
     last_attempt: u64,
     /// The results of finished jobs, which the node's task drains and delivers to the callers.
-    pub(super) finished: Vec<(CallId, Result<Reply, RpcError>)>,
+    pub(super) finished: Vec<Ended>,
     pub(super) stats: RpcStats,
     rng: Prng,
 }
@@ -145,11 +186,11 @@ impl Client {
             peers: BTreeMap::new(),
             // Ids differ between runs, and fit the numbers of JSON.
             last_call: rng.below(1 << 52),
-            instance: rng.next_u64() | 1 << 62,
+            instance: rng.next_u64() >> 3 | 1 << 61,
             is_detached: false,
             awaits_workers_until: Instant::START,
             balance_at: None,
-            tally: Tally::default(),
+            delayed: BTreeSet::new(),
             last_attempt: 0,
             finished: Vec::new(),
             stats: RpcStats::default(),
@@ -191,31 +232,26 @@ impl Client {
         Ok(self.add(topic, GroupId::RESPONDERS, content, Some(terms), now))
     }
 
-    /// Whether publishers should block because this queue group's backlog is full.
-    pub(super) fn holds_up(&self, topic: &str, group: GroupId, now: Instant) -> bool {
-        self.full(group).is_some_and(|it| now < it.progressed + STALL_MAX)
-            && group.policy == QueuePolicy::Persistent
-            && self.directory.workers(topic, group).next().is_some()
+    /// Queues a message for one worker of a transient group, unless its backlog is full.
+    pub(super) fn publish(&mut self, work: Work, now: Instant) {
+        match self.full(work.group) {
+            Some(_) => self.stats.queued_lost += 1,
+            None => _ = self.offer(work, Progress::default(), now),
+        }
     }
 
-    /// Queues a message for one worker of a group. `None` if the backlog is full.
-    pub(super) fn publish(
-        &mut self,
-        topic: &Arc<str>,
-        group: GroupId,
-        (content, tracker): (Draft, Option<Tracker>),
-        now: Instant,
-    ) -> Option<CallId> {
-        let is_full = self.full(group).is_some();
-        self.stats.queued += 1;
-        self.stats.queued_lost += u64::from(is_full);
-        if is_full {
-            self.tally.count((topic, group), tracker.as_ref(), Err(&RpcError::Overloaded));
-            return None;
+    /// Queues a job for one worker of its group.
+    pub(super) fn offer(&mut self, work: Work, progress: Progress, now: Instant) -> CallId {
+        let id = self.add(&work.topic, work.group, work.content, None, now);
+        if let Some(call) = self.calls.get_mut(&id) {
+            (call.work.id, call.work.again) = (work.id, work.again || progress.again);
+            (call.losses, call.failures) = (progress.losses, progress.failures);
+            call.target = progress.worker.map(MemberId);
         }
-        let id = self.add(topic, group, content, None, now);
-        self.calls.entry(id).and_modify(|call| call.tracker = tracker);
-        Some(id)
+        if progress.worker.is_some() {
+            self.enqueue(id, now);
+        }
+        id
     }
 
     fn add(
@@ -228,8 +264,7 @@ impl Client {
     ) -> CallId {
         self.last_call += 1;
         let id = self.last_call;
-        let backlog =
-            self.backlogs.entry(group).or_insert(Backlog { calls: 0, bytes: 0, progressed: now });
+        let backlog = self.backlogs.entry(group).or_insert(Backlog { calls: 0, bytes: 0 });
         (backlog.calls, backlog.bytes) = (backlog.calls + 1, backlog.bytes + content.bytes());
         self.deadlines.extend(terms.map(|it| (it.deadline, id)));
         let retries = terms.is_some_and(|it| it.retries) || group.policy == QueuePolicy::Transient;
@@ -242,7 +277,7 @@ impl Client {
             target: terms.and_then(|it| it.target),
             place: Place::Nowhere,
             losses: 0,
-            tracker: None,
+            failures: 0,
         };
         self.calls.insert(id, call);
         self.enqueue(id, now);
@@ -281,6 +316,7 @@ impl Client {
         let call = self.calls.get_mut(&id)?;
         match std::mem::replace(&mut call.place, Place::Nowhere) {
             Place::Nowhere => (),
+            Place::Delayed(until) => _ = self.delayed.remove(&(until, id)),
             Place::Waiting(key) => {
                 let lane = self.lanes.get_mut(&key)?;
                 if lane.calls.remove(&id) && lane.calls.is_empty() {
@@ -305,13 +341,14 @@ impl Client {
         let group = call.work.group;
         if let Some(Backlog { calls: calls @ 2.., bytes, .. }) = self.backlogs.remove(&group) {
             let (calls, bytes) = (calls - 1, bytes - call.work.content.bytes());
-            self.backlogs.insert(group, Backlog { calls, bytes, progressed: now });
+            self.backlogs.insert(group, Backlog { calls, bytes });
         }
         Some(call)
     }
 
     pub(super) fn finish(&mut self, id: CallId, result: Result<Reply, RpcError>, now: Instant) {
-        let Some(Call { work, deadline, tracker, .. }) = self.remove(id, now) else { return };
+        let Some(call) = self.remove(id, now) else { return };
+        let (progress, Call { work, deadline, .. }) = (call.progress(), call);
         let result = result.map_err(|error| match error {
             RpcError::Busy if work.again => RpcError::Timeout,
             RpcError::NoResponders | RpcError::Denied(_) if work.again => RpcError::WorkerLost,
@@ -320,11 +357,21 @@ impl Client {
         if let Some(deadline) = deadline {
             self.deadlines.remove(&(deadline, id));
             self.stats.requests_failed += u64::from(result.is_err());
-        } else if !matches!(result, Ok(_) | Err(RpcError::Failed { .. })) {
-            self.stats.queued_lost += 1;
         }
-        self.tally.count((&work.topic, work.group), tracker.as_ref(), result.as_ref());
-        self.finished.push((id, result));
+        self.finished.push(Ended { id, group: work.group, progress, result });
+    }
+
+    /// Ends a call whose worker has reported a failure, or lets it wait for its next attempt.
+    fn on_failure(&mut self, id: CallId, error: RpcError, retries: u32, now: Instant) {
+        let Some(call) = self.calls.get_mut(&id) else { return };
+        (call.failures, call.work.again) = (call.failures + 1, true);
+        if call.failures > retries.min(RETRIES_MAX) || !call.work.group.needs_claims() {
+            return self.finish(id, Err(error), now);
+        }
+        let delay = RETRY_DELAY.saturating_mul(2_u32.saturating_pow(call.failures - 1));
+        let until = now + delay.min(RETRY_DELAY_MAX);
+        call.place = Place::Delayed(until);
+        self.delayed.insert((until, id));
     }
 
     pub(super) fn receive(&mut self, member: MemberId, packet: Packet, now: Instant) {
@@ -372,7 +419,10 @@ impl Client {
                 self.finish(id, Ok(Reply { worker, headers, payload }), now);
             }
             Outcome::Failed(reason) => {
-                self.finish(id, Err(RpcError::Failed { worker, reason }), now);
+                self.on_failure(id, RpcError::Failed { worker, reason }, 0, now);
+            }
+            Outcome::Retry(reason, retries) => {
+                self.on_failure(id, RpcError::Failed { worker, reason }, retries, now);
             }
             Outcome::Denied => {
                 let right = format!("publish {}", self.calls.get(&id)?.work.topic);
@@ -417,6 +467,9 @@ impl Client {
             };
             self.finish(id, Err(error), now);
         }
+        while let Some(&(_, id)) = self.delayed.first().filter(|(until, _)| *until <= now) {
+            self.enqueue(id, now);
+        }
         self.peers.retain(|_, it| !it.attempts.is_empty() || now < it.used + IDLE_MAX);
         let recheck = self.dispatch(cx);
         self.balance(cx);
@@ -435,6 +488,7 @@ impl Client {
                 false => self.fail_over(member, cx),
             }
         }
-        due.into_iter().chain(self.deadlines.first().map(|(deadline, _)| *deadline)).min()
+        let timers = self.deadlines.first().into_iter().chain(self.delayed.first());
+        timers.map(|(time, _)| *time).chain(due).min()
     }
 }

@@ -1,13 +1,18 @@
 //! The sender's side of permits: it knows of each job whether its worker may have begun it.
 
+use std::time::Duration;
+
 use spinglass_core::{Instant, MemberId};
 
+use super::Client;
 use super::balance::WAIT_MIN;
-use super::{Client, STALL_MAX};
 use crate::rpc::REPEATS_MAX;
 use crate::rpc::directory::GroupId;
 use crate::rpc::endpoint::{Cx, Remote};
 use crate::rpc::wire::{Body, Kind, Message, Packet};
+
+/// A sender that stops does not wait for a worker that has been silent for this time.
+const STALL_MAX: Duration = Duration::from_secs(5);
 
 impl Client {
     /// Grants or takes back a worker's permission to start a job, and schedules rebalancing when a

@@ -1,6 +1,7 @@
 //! The workers' side: it accepts jobs, queues them, and returns their outcomes.
 
 mod permits;
+mod runs;
 mod worker;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -10,10 +11,12 @@ use std::time::Duration;
 use spinglass_core::rules::Action;
 use spinglass_core::{Draft, Instant, MemberId, Prng};
 
+use self::runs::{JobKey, Route, Runs};
+pub(super) use self::worker::WorkerTerms;
 use self::worker::{Permit, Queued, Worker};
 use super::TIMEOUT_MAX;
 use super::channel::Channel;
-use super::directory::{Entry, GroupId};
+use super::directory::Entry;
 use super::endpoint::{Cx, Remote};
 use super::wire::{Body, Kind, Message, Outcome, Packet, Work};
 
@@ -66,9 +69,14 @@ pub(super) struct Ticket {
     connection: ConnectionId,
     attempt: u64,
     worker: WorkerId,
-    /// The job's id if it was orphaned by a lost sender and runs without its permission; otherwise
-    /// `None`.
-    adopted: Option<u64>,
+    /// `None` unless it is a job of a persistent queue group.
+    job: Option<JobKey>,
+}
+
+impl Ticket {
+    const fn route(self) -> Route {
+        (self.connection, self.attempt)
+    }
 }
 
 #[derive(Debug)]
@@ -90,9 +98,10 @@ pub(super) struct Server {
     /// For each advertised topic and group, the client connections to notify when one of its
     /// workers becomes idle.
     watchers: BTreeMap<Entry, BTreeSet<ConnectionId>>,
-    /// The (sender, id) of jobs finished after their sender was presumed lost, so that a resend
-    /// does not run them again.
-    adopted: BTreeSet<(MemberId, u64)>,
+    runs: Runs,
+    /// The workers that take no job for a while, after failures.
+    paused: BTreeSet<WorkerId>,
+    /// Whether any job has run without its sender, which may not know that.
     has_adopted: bool,
     /// When a member with workers last disappeared from the worker directory. The node's task sets
     /// it.
@@ -108,14 +117,15 @@ pub(super) struct Server {
 }
 
 impl Server {
-    pub(super) const fn new(rng: Prng) -> Self {
+    pub(super) fn new(rng: Prng) -> Self {
         Self {
             connections: BTreeMap::new(),
             active: BTreeSet::new(),
             workers: BTreeMap::new(),
             loaded: BTreeSet::new(),
             watchers: BTreeMap::new(),
-            adopted: BTreeSet::new(),
+            runs: Runs::default(),
+            paused: BTreeSet::new(),
             has_adopted: false,
             worker_vanished_at: None,
             needs_poll: false,
@@ -126,14 +136,8 @@ impl Server {
         }
     }
 
-    pub(super) fn add(
-        &mut self,
-        topics: &str,
-        group: GroupId,
-        capacity: usize,
-        repeats: u32,
-    ) -> WorkerId {
-        let worker = Worker::new(topics, group, capacity, repeats);
+    pub(super) fn add(&mut self, topics: &str, entry: Entry, terms: WorkerTerms) -> WorkerId {
+        let worker = Worker::new(topics, entry, terms);
         let id = self.rng.next_u64();
         self.workers.insert(id, worker);
         id
@@ -168,7 +172,7 @@ impl Server {
 
     /// Refuses further jobs for a worker.
     pub(super) fn close(&mut self, id: WorkerId) {
-        self.workers.entry(id).and_modify(|it| it.is_open = false);
+        self.workers.entry(id).and_modify(|it| (it.is_open, it.paused_until) = (false, None));
         self.woken.insert(id);
     }
 
@@ -193,22 +197,29 @@ impl Server {
             self.assume_permits(id, now);
         }
         let worker = self.workers.get_mut(&id)?;
-        let (was_waiting, delivery) = (worker.is_waiting, worker.take(now));
+        let (was_waiting, mut delivery) = (worker.is_waiting, worker.take(now));
         (worker.is_polled, worker.was_read) = (is_polled, true);
         let has_waiting_jobs = self.loaded.len() > usize::from(self.loaded.contains(&id))
             || !worker.queue.is_empty()
             || !self.watchers.is_empty();
         self.needs_poll |= has_waiting_jobs && (delivery.is_some() || !was_waiting);
+        if let Some(delivery) = &mut delivery
+            && let Some(deadline) = self.begin_run(delivery.ticket, now)
+        {
+            (delivery.deadline, self.needs_poll) = (Some(deadline), true);
+        }
         delivery
     }
 
     pub(super) fn finish(&mut self, ticket: Ticket, outcome: Outcome, now: Instant) {
         if let Some(worker) = self.workers.get_mut(&ticket.worker) {
-            self.woken.extend((worker.running == worker.capacity).then_some(ticket.worker));
+            self.woken.extend((worker.running == worker.terms.capacity).then_some(ticket.worker));
             worker.running -= 1;
         }
-        self.remember_adopted(ticket, &outcome);
-        self.send(ticket.connection, ticket.attempt, Body::Ended(outcome), now);
+        match ticket.job {
+            Some(key) => self.finish_run(ticket, key, outcome, now),
+            None => self.send(ticket.connection, ticket.attempt, Body::Ended(outcome), now),
+        }
     }
 
     /// Whether no job is running, and all responsive clients have acknowledged their jobs'
@@ -306,17 +317,22 @@ impl Server {
             return Body::Ended(Outcome::Denied);
         }
         let (sender, now) = (connection.0, cx.now);
-        if self.adopted.contains(&(sender, work.id)) {
-            return Body::Ended(Outcome::Reply(Draft::default()));
-        } else if self.has_adopted
-            && let Some((worker, at)) =
-                self.find(|it| (it.connection.0, it.adopted) == (sender, Some(work.id)))
-        {
-            worker.remove(at);
+        let job =
+            work.group.needs_claims().then_some(JobKey { id: work.id, sender, group: work.group });
+        if let Some(key) = job.filter(|_| work.again || self.has_adopted) {
+            if self.runs.is_done(key) {
+                return Body::Ended(Outcome::Reply(Draft::default()));
+            } else if let Some(repeats) = self.runs.join(key, (connection, attempt)) {
+                self.send(connection, attempt, Body::Claim(repeats), now);
+                let serving = self.workers.values().filter(|it| it.serves(&work));
+                return Body::Accepted(serving.map(|it| it.terms.capacity as u64).sum());
+            } else if let Some((worker, at)) = self.find(|it| it.job == job) {
+                worker.remove(at);
+            }
         }
         let mut serving: Vec<_> =
             self.workers.iter_mut().filter(|(_, it)| it.serves(&work)).collect();
-        let capacity = serving.iter().map(|(_, it)| it.capacity as u64).sum();
+        let capacity = serving.iter().map(|(_, it)| it.terms.capacity as u64).sum();
         serving.sort_by_key(|(_, it)| (!it.is_idle(), it.load(), it.last_job));
         let Some(free) = serving.iter_mut().position(|(_, it)| it.has_room(sender, now)) else {
             serving.iter_mut().for_each(|(_, it)| it.refuse(sender, now));
@@ -333,7 +349,7 @@ impl Server {
             Some(_) if work.group.needs_claims() => Permit::None,
             Some(_) => Permit::Granted,
         };
-        let ticket = Ticket { connection, attempt, worker: id, adopted: None };
+        let ticket = Ticket { connection, attempt, worker: id, job };
         self.enqueue(Queued {
             delivery: Delivery { ticket, sender, work, deadline },
             permit,
@@ -376,6 +392,7 @@ impl Server {
             self.sweep(cx.now);
             self.review_parked(cx);
         }
+        let runs_due = self.review_runs(cx.now);
         let mut due = self.review_queues(cx).map_or(self.sweep_at, |it| it.min(self.sweep_at));
         self.active.retain(|id| {
             let Some(it) = self.connections.get_mut(id) else { return false };
@@ -383,7 +400,7 @@ impl Server {
             let next = it.channel.due().filter(|_| cx.now < it.last_seen + QUIET_AFTER);
             next.map(|next| due = due.min(next)).is_some()
         });
-        (!self.connections.is_empty()).then_some(due)
+        (!self.connections.is_empty()).then_some(due).into_iter().chain(runs_due).min()
     }
 
     fn sweep(&mut self, now: Instant) {

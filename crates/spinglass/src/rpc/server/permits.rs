@@ -23,7 +23,6 @@ const SILENCE_MAX: Duration = Duration::from_secs(1);
 /// How long a silent sender's jobs stay set aside before they may run without it, which gives the
 /// failure detector time to decide.
 const ADOPT_AFTER: Duration = Duration::from_secs(12);
-const ADOPTED_MAX: usize = 65_536;
 
 impl Server {
     /// Requests and returns senders' permits to start queued jobs, and reports idle workers to
@@ -86,7 +85,7 @@ impl Server {
             match job.permit {
                 Permit::None if permits < demand => {
                     (job.permit, job.since, permits) = (Permit::Claimed, now, permits + 1);
-                    messages.push((ticket, Body::Claim(worker.repeats)));
+                    messages.push((ticket, Body::Claim(worker.terms.repeats)));
                 }
                 Permit::Granted if worker.is_polled => (),
                 Permit::Granted if now >= expires => {
@@ -112,7 +111,7 @@ impl Server {
     /// their senders may be reassigning them.
     pub(super) fn assume_permits(&mut self, id: WorkerId, now: Instant) {
         let Some(worker) = self.workers.get_mut(&id) else { return };
-        let (repeats, mut tickets) = (worker.repeats, Vec::new());
+        let (repeats, mut tickets) = (worker.terms.repeats, Vec::new());
         for job in worker.queue.iter_mut().filter(|it| !it.may_begin()) {
             (job.permit, job.delivery.work.again) = (Permit::Permanent, true);
             tickets.push(job.delivery.ticket);
@@ -179,21 +178,17 @@ impl Server {
     fn adopt(&mut self, id: ConnectionId) {
         let parked = self.connections.remove(&id).into_iter().flat_map(|it| it.parked);
         for mut job in parked.filter(|it| it.delivery.deadline.is_none()) {
+            // A sender that has restarted may have sent it again already.
+            if let Some(key) = job.delivery.ticket.job
+                && (self.runs.is_done(key)
+                    || self.runs.is_running(key)
+                    || self.find(|it| it.job == Some(key)).is_some())
+            {
+                continue;
+            }
             (job.permit, job.delivery.work.again) = (Permit::Permanent, true);
-            job.delivery.ticket.adopted = Some(job.delivery.work.id);
             self.has_adopted = true;
             self.enqueue(job);
-        }
-    }
-
-    /// Records that an orphaned job has finished, to deduplicate a resend if its sender was only
-    /// partitioned.
-    pub(super) fn remember_adopted(&mut self, ticket: Ticket, outcome: &Outcome) {
-        if let (Some(id), Outcome::Reply(_)) = (ticket.adopted, outcome) {
-            if self.adopted.len() >= ADOPTED_MAX {
-                self.adopted.pop_first();
-            }
-            self.adopted.insert((ticket.connection.0, id));
         }
     }
 }

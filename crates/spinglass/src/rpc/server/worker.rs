@@ -7,12 +7,25 @@ use std::time::Duration;
 use spinglass_core::{Instant, MemberId, Pattern};
 
 use super::{BUSY_BYTES, Delivery};
-use crate::rpc::directory::{Entry, GroupId};
-use crate::rpc::wire::Work;
+use crate::rpc::directory::Entry;
+use crate::rpc::wire::{Outcome, Work};
 
 /// How long a busy worker keeps a rejected sender's position in its waiting list. A sender that
 /// still has jobs retries within this time.
 const PLACE_KEPT: Duration = Duration::from_millis(100);
+/// After its second failure in a row, a worker takes no job for this time. It doubles with each
+/// further one up to the maximum, so that a broken worker leaves the jobs to others.
+const PAUSE: Duration = Duration::from_millis(50);
+const PAUSE_MAX: Duration = Duration::from_secs(30);
+
+/// A worker's options.
+#[derive(Debug, Clone, Copy, Default)]
+pub(in crate::rpc) struct WorkerTerms {
+    pub(in crate::rpc) capacity: usize,
+    pub(in crate::rpc) repeats: u32,
+    pub(in crate::rpc) retries: u32,
+    pub(in crate::rpc) deadline: Option<Duration>,
+}
 
 /// Whether a queued job's sender has permitted the worker to start it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -48,8 +61,9 @@ pub(super) struct Worker {
     pub(super) group_name: Option<String>,
     pattern: Option<Pattern>,
     pub(super) entry: Entry,
-    pub(super) capacity: usize,
-    pub(super) repeats: u32,
+    pub(super) terms: WorkerTerms,
+    failures_in_a_row: u32,
+    pub(super) paused_until: Option<Instant>,
     pub(super) is_open: bool,
     pub(super) queue: VecDeque<Queued>,
     queued_bytes: usize,
@@ -83,14 +97,15 @@ fn smoothed(mean: Option<Duration>, sample: Duration) -> Duration {
 }
 
 impl Worker {
-    pub(super) fn new(topics: &str, group: GroupId, capacity: usize, repeats: u32) -> Self {
+    pub(super) fn new(topics: &str, entry: Entry, terms: WorkerTerms) -> Self {
         Self {
             topics: topics.into(),
             group_name: None,
             pattern: Pattern::new(topics).ok().filter(|_| Pattern::has_wildcards(topics)),
-            entry: Entry::new(topics, group),
-            capacity,
-            repeats,
+            entry,
+            terms,
+            failures_in_a_row: 0,
+            paused_until: None,
             is_open: true,
             queue: VecDeque::new(),
             queued_bytes: 0,
@@ -119,7 +134,7 @@ impl Worker {
     }
 
     pub(super) const fn wants_job(&self) -> bool {
-        self.is_waiting && self.running < self.capacity
+        self.is_waiting && self.paused_until.is_none() && self.running < self.terms.capacity
     }
 
     /// Whether the worker is idle, and would start another job immediately.
@@ -132,7 +147,7 @@ impl Worker {
     pub(super) fn has_room(&mut self, sender: MemberId, now: Instant) -> bool {
         self.refused.retain(|(_, at)| now < *at + PLACE_KEPT);
         let ahead = self.refused.iter().take_while(|(it, _)| *it != sender).count();
-        self.load() + ahead < self.capacity && self.queued_bytes < BUSY_BYTES
+        self.load() + ahead < self.terms.capacity && self.queued_bytes < BUSY_BYTES
     }
 
     pub(super) fn refuse(&mut self, sender: MemberId, now: Instant) {
@@ -167,6 +182,21 @@ impl Worker {
         Some(job.delivery)
     }
 
+    /// Counts the outcome of a queue group's job.
+    pub(super) fn on_outcome(&mut self, outcome: &Outcome, now: Instant) {
+        match outcome {
+            Outcome::Reply(_) => (self.failures_in_a_row, self.paused_until) = (0, None),
+            Outcome::Failed(_) | Outcome::Abandoned if self.is_open => {
+                self.failures_in_a_row = self.failures_in_a_row.saturating_add(1);
+                if let Some(doublings) = self.failures_in_a_row.checked_sub(2) {
+                    let pause = PAUSE.saturating_mul(2_u32.saturating_pow(doublings));
+                    self.paused_until = Some(now + pause.min(PAUSE_MAX));
+                }
+            }
+            _ => (),
+        }
+    }
+
     pub(super) fn grant(&mut self, at: usize, now: Instant) {
         if let Some(job) = self.queue.get_mut(at).filter(|it| it.permit == Permit::Claimed) {
             // One claim that an outage has delayed must not make the worker claim its whole queue.
@@ -184,12 +214,13 @@ impl Worker {
         let present_job = self.taken_at.map(|at| now.since(at));
         let is_active = self.is_waiting || present_job.is_some();
         let ahead = match self.claim_time.zip(self.job_time).filter(|_| is_active) {
+            _ if self.paused_until.is_some() => 0,
             _ if self.is_polled => return usize::MAX,
             Some((claim, job)) => {
                 2 * claim.as_nanos() / job.max(present_job.unwrap_or_default()).as_nanos().max(1)
             }
             None => 0,
         };
-        usize::from(self.wants_job()) + ahead.min(self.capacity as u128) as usize
+        usize::from(self.wants_job()) + ahead.min(self.terms.capacity as u128) as usize
     }
 }

@@ -180,8 +180,8 @@ fn a_request_that_may_have_run_does_not_fail_as_busy() {
 }
 
 #[test]
-fn a_queue_group_expires_one_minute_after_its_last_worker_stops() {
-    for (seconds, lost) in [(55, 0), (65, 1)] {
+fn a_job_waits_for_as_long_as_its_queue_group_has_no_worker() {
+    for seconds in [55, 650] {
         let mut world = World::new(1, &[0, 1]);
         world.set_serving(1, false);
         world.call(0, 1, None);
@@ -189,11 +189,11 @@ fn a_queue_group_expires_one_minute_after_its_last_worker_stops() {
             world.learn(0);
             world.run(ms(1000));
         }
-        assert_eq!(world.knows_group(0), lost == 0);
+        assert!(world.knows_group(0));
         world.set_serving(1, true);
         world.learn(0);
         world.run(ms(1000));
-        assert_eq!(world.check(), (lost, 0));
+        assert_eq!(world.check(), (0, 0));
     }
 }
 

@@ -7,11 +7,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use spinglass_core::{Instant, MemberId, Prng};
 
-use crate::rpc::client::{CallId, Terms};
-use crate::rpc::directory::{Advert, Directory, GroupId};
+use crate::rpc::client::{CallId, Ended, Progress, Terms};
+use crate::rpc::directory::{Advert, Directory, Entry, GroupId};
 use crate::rpc::endpoint::{Cx, Endpoint, Remote};
-use crate::rpc::server::{Delivery, WorkerId};
-use crate::rpc::wire::Outcome;
+use crate::rpc::server::{Delivery, WorkerId, WorkerTerms};
+use crate::rpc::wire::{Outcome, Work};
 use crate::rpc::{Responder, RpcError};
 
 const PACKET_BYTES: usize = 829;
@@ -125,10 +125,10 @@ impl World {
             &mut self.members[at];
         workers.drain(..).for_each(|id| server.remove(id, self.now));
         if serves && *capacity > 0 {
-            workers.extend(
-                [GroupId::RESPONDERS, QUEUE]
-                    .map(|it| server.add("a/+", it, *capacity, self.repeats)),
-            );
+            let terms =
+                WorkerTerms { capacity: *capacity, repeats: self.repeats, ..Default::default() };
+            let groups = [GroupId::RESPONDERS, QUEUE];
+            workers.extend(groups.map(|it| server.add("a/+", Entry::new("a/+", it), terms)));
         }
         *due = Some(self.now);
     }
@@ -165,7 +165,12 @@ impl World {
                 let terms = Terms { deadline, default_since: None, retries, target: None };
                 client.request(topic, payload.clone().into(), terms, now).unwrap()
             }
-            None => client.publish(topic, QUEUE, (payload.clone().into(), None), now).unwrap(),
+            None => {
+                let (topic, content) = (Arc::clone(topic), payload.clone().into());
+                let work =
+                    Work { id: client.next_call(), topic, group: QUEUE, again: false, content };
+                client.offer(work, Progress::default(), now)
+            }
         };
         self.members[sender].due = Some(now);
         self.calls.insert(
@@ -232,7 +237,7 @@ impl World {
         let due = member.endpoint.poll(&mut cx);
         let due = if member.endpoint.server.woken.is_empty() { due } else { Some(now) };
         member.due = member.running.iter().map(|(end, _)| *end).chain(due).min();
-        for (id, result) in member.endpoint.client.finished.drain(..) {
+        for Ended { id, result, .. } in member.endpoint.client.finished.drain(..) {
             let call = self.calls.get_mut(&id).unwrap();
             let result = result.map(|reply| {
                 assert!(reply.payload == call.payload || !call.is_request, "a wrong reply");
@@ -262,7 +267,7 @@ impl World {
     pub(super) fn knows_group(&mut self, at: usize) -> bool {
         let directory = &mut self.members[at].endpoint.client.directory;
         directory.expire(self.now);
-        directory.queue_groups("a/b").contains(&QUEUE)
+        directory.queue_entries("a/b").iter().any(|entry| entry.group == QUEUE)
     }
 
     /// Makes all in-flight packets, including delayed duplicates, arrive now, with the duplicates

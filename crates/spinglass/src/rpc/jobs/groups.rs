@@ -1,0 +1,211 @@
+//! The queue groups that a member knows, also while they have no worker.
+//!
+//! A member remembers each group that it has seen. Those that have served or removed a group, or
+//! have jobs for it, show its vacancy in their rows as a *notice*, so that newcomers learn of it.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use super::record;
+use crate::rpc::directory::{Directory, Entry, GROUPS_MAX, Notice};
+use crate::rpc::endpoint::Remote;
+
+/// Times are in seconds since 1970.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(in crate::rpc) struct Group {
+    /// Empty until a member that knows it has answered.
+    pub(in crate::rpc) name: String,
+    pub(in crate::rpc) topic: String,
+    /// `None` while it has workers.
+    vacant_since: Option<u64>,
+    /// The last time at which it certainly had a worker.
+    staffed_at: u64,
+    removed_at: u64,
+    /// Whether this member has served or removed it.
+    is_own: bool,
+    /// Whether it has a worker in this region, whose end is noticed at once.
+    #[serde(skip)]
+    is_near: bool,
+    /// A member that has shown a notice about it, and may know its name.
+    #[serde(skip)]
+    pub(in crate::rpc) witness: Option<Remote>,
+}
+
+/// The reason why a group gets no more jobs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(in crate::rpc) enum Ending {
+    Removed,
+    Expired,
+}
+
+impl Group {
+    pub(super) const fn is_own(&self) -> bool {
+        self.is_own
+    }
+
+    /// The seconds for which it has had no worker.
+    pub(super) fn vacancy(&self, now: u64) -> Option<u64> {
+        self.vacant_since.map(|since| now.saturating_sub(since))
+    }
+}
+
+#[derive(Debug, Default)]
+pub(in crate::rpc) struct Groups {
+    all: BTreeMap<Entry, Group>,
+    /// A group ends after this many seconds without a worker.
+    age: u64,
+    /// Whether the file lacks a change.
+    pub(super) is_dirty: bool,
+}
+
+impl Groups {
+    pub(super) fn new(age: u64) -> Self {
+        Self { age, ..Self::default() }
+    }
+
+    /// Reads the file. Returns whether it is intact.
+    pub(super) fn load(&mut self, file: &Bytes, now: u64) -> bool {
+        let Some(body) = record::record_of(file) else { return false };
+        let Ok(all) = postcard::from_bytes::<Vec<(Entry, Group)>>(&body) else { return false };
+        for (entry, mut group) in all {
+            group.vacant_since.get_or_insert(now);
+            self.all.insert(entry, group);
+        }
+        true
+    }
+
+    pub(super) fn to_file(&self) -> Vec<u8> {
+        record::file_of(&[&record::to_bytes(&Vec::from_iter(&self.all))])
+    }
+
+    pub(in crate::rpc) fn get(&self, entry: Entry) -> Option<&Group> {
+        self.all.get(&entry)
+    }
+
+    pub(super) fn iter(&self) -> impl Iterator<Item = (Entry, &Group)> {
+        self.all.iter().map(|(entry, group)| (*entry, group))
+    }
+
+    /// Changes a group, and adds it as one that has been vacant since `since` if it is unknown.
+    fn update(&mut self, entry: Entry, since: u64, change: impl FnOnce(&mut Group)) {
+        if self.all.len() >= GROUPS_MAX && !self.all.contains_key(&entry) {
+            return;
+        }
+        let before = self.all.get(&entry).cloned();
+        let new = || Group { vacant_since: Some(since), staffed_at: since, ..Group::default() };
+        let group = self.all.entry(entry).or_insert_with(new);
+        change(group);
+        self.is_dirty |= before.as_ref() != Some(group);
+    }
+
+    pub(super) fn ensure(&mut self, entry: Entry, now: u64) {
+        if !self.all.contains_key(&entry) {
+            self.update(entry, now, |_| ());
+        }
+    }
+
+    pub(in crate::rpc) fn name(&mut self, entry: Entry, name: &str, topic: &str) {
+        if self.all.contains_key(&entry) {
+            self.update(entry, 0, |group| (group.name, group.topic) = (name.into(), topic.into()));
+        }
+    }
+
+    pub(in crate::rpc) fn own(&mut self, entry: Entry, now: u64) {
+        self.update(entry, now, |group| group.is_own = true);
+    }
+
+    /// Owns a group that is wanted now, whether or not it has ended before.
+    pub(in crate::rpc) fn adopt(&mut self, entry: Entry, now: u64) {
+        self.update(entry, now, |group| {
+            (group.is_own, group.staffed_at) = (true, now.max(group.removed_at.saturating_add(1)));
+            group.vacant_since = group.vacant_since.map(|_| now);
+        });
+    }
+
+    pub(in crate::rpc) fn remove(&mut self, entry: Entry, now: u64) {
+        self.update(entry, now, |group| {
+            // The workers' members notice a vacancy a little earlier or later than this one.
+            group.removed_at = now.max(group.staffed_at).saturating_add(1);
+            group.is_own = true;
+        });
+    }
+
+    pub(in crate::rpc) fn learn(&mut self, notice: Notice, now: u64) {
+        let Notice { entry, staffed_at, removed_at, source } = notice;
+        if now < staffed_at.max(removed_at).saturating_add(self.age) {
+            self.update(entry, staffed_at, |group| {
+                group.vacant_since = group.vacant_since.map(|since| since.max(staffed_at));
+                group.staffed_at = group.staffed_at.max(staffed_at);
+                group.removed_at = group.removed_at.max(removed_at);
+            });
+            self.all.entry(entry).and_modify(|group| group.witness = source);
+        }
+    }
+
+    /// Notes which groups have workers now.
+    pub(in crate::rpc) fn observe(&mut self, directory: &Directory, now: u64) {
+        let staffed: BTreeMap<Entry, bool> = directory.staffed_groups().collect();
+        for (entry, is_near) in &staffed {
+            self.update(*entry, now, |group| {
+                if group.vacant_since.take().is_some() {
+                    group.staffed_at = now.max(group.removed_at.saturating_add(1));
+                }
+                group.is_near = *is_near;
+            });
+        }
+        for (entry, group) in &mut self.all {
+            if group.vacant_since.is_none() && !staffed.contains_key(entry) {
+                if std::mem::take(&mut group.is_near) {
+                    group.staffed_at = now.max(group.removed_at.saturating_add(1));
+                }
+                (group.vacant_since, self.is_dirty) = (Some(now), true);
+            }
+        }
+    }
+
+    pub(in crate::rpc) fn ending(&self, entry: Entry, now: u64) -> Option<Ending> {
+        let group = self.all.get(&entry)?;
+        let vacancy = group.vacancy(now)?;
+        if group.removed_at >= group.staffed_at {
+            Some(Ending::Removed)
+        } else {
+            // A journal keeps the jobs of a durable group until an operator removes it.
+            (vacancy >= self.age && !entry.is_durable()).then_some(Ending::Expired)
+        }
+    }
+
+    pub(in crate::rpc) fn is_alive(&self, entry: Entry, now: u64) -> bool {
+        self.all.contains_key(&entry) && self.ending(entry, now).is_none()
+    }
+
+    pub(super) fn notice(&self, entry: Entry) -> Option<Notice> {
+        let Group { staffed_at, removed_at, .. } = *self.all.get(&entry)?;
+        Some(Notice { entry, staffed_at, removed_at, source: None })
+    }
+
+    /// Makes the directory list the groups that have not ended, and forgets those that ended long
+    /// ago and are not `in_use`.
+    pub(super) fn apply(
+        &mut self,
+        directory: &mut Directory,
+        in_use: impl Fn(Entry) -> bool,
+        now: u64,
+    ) {
+        let unknown = directory.vacant_groups().filter(|entry| !self.all.contains_key(entry));
+        let mut forgotten: Vec<_> = unknown.collect();
+        for (entry, group) in &self.all {
+            directory.set_remembered(*entry, self.ending(*entry, now).is_none());
+            let last = group.vacant_since.map(|since| since.max(group.removed_at));
+            if last.is_some_and(|last| now >= last.saturating_add(self.age)) && !in_use(*entry) {
+                forgotten.push(*entry);
+            }
+        }
+        for entry in forgotten {
+            directory.set_remembered(entry, false);
+            self.all.remove(&entry);
+            self.is_dirty = true;
+        }
+    }
+}
