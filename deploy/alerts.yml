@@ -45,6 +45,12 @@ groups:
         annotations:
           summary: "The journal {{ $labels.level }} has dropped messages that {{ $labels.reader }} has not read"
           description: "Start that reader, or remove its name with `spinglass journal forget`."
+      - alert: SpinglassJobsWait
+        expr: max by (group) (spinglass_queue_oldest_job_seconds) > 900
+        labels: { severity: warning }
+        annotations:
+          summary: "A job of the queue group {{ $labels.group }} is over 15 minutes old"
+          description: "Start or add workers. `spinglass queues` shows the backlog."
       - alert: SpinglassAlone
         expr: spinglass_members == 1
         for: 5m

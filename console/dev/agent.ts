@@ -38,9 +38,36 @@ const SERVICES = ["api", "web"];
 /** A service that appears only in the fleet-wide list. */
 const REMOTE_SERVICE = "ledger";
 const QUEUES = [
-  { group: "mailers", topic: "jobs/mail", workers: 2, backlog: 0, oldest: null },
-  { group: "resizers", topic: "jobs/images", workers: 0, backlog: 17, oldest: 120 },
+  {
+    group: "mailers",
+    topic: "jobs/mail",
+    workers: 2,
+    backlog: 0,
+    waiting: 0,
+    running: 0,
+    failed: 2,
+    oldest: null,
+  },
+  {
+    group: "resizers",
+    topic: "jobs/images",
+    workers: 0,
+    backlog: 17,
+    waiting: 17,
+    running: 0,
+    failed: 0,
+    oldest: 120,
+  },
 ];
+const FAILED_JOBS = ["ada", "<b>bob</b>"].map((text, index) => ({
+  id: String(index + 1),
+  from: "0123",
+  topic: "jobs/mail",
+  attempts: 3,
+  reason: "mail1: exit status: 75: no route to the relay",
+  truncated: false,
+  text,
+}));
 const LAG: Lag = {
   durable: true,
   bytes: 310 * 2 ** 20,
@@ -249,6 +276,11 @@ export class SimulatedAgent {
         return json(LAG);
       case "GET /v1/queues":
         return json({ complete: true, queues: QUEUES });
+      case "GET /v1/queues/mailers/failed":
+        return json({ complete: true, jobs: FAILED_JOBS });
+      case "POST /v1/queues/mailers/retry":
+      case "DELETE /v1/queues/mailers/failed":
+        return json({ complete: true, jobs: query.has("id") ? 1 : FAILED_JOBS.length });
       case "GET /v1/bans":
         return json(listBans(query.get("prefix") ?? ""));
       case "GET /v1/store":

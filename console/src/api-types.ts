@@ -373,7 +373,33 @@ export interface Queue {
   topic: string;
   workers: number;
   backlog: number;
+  waiting: number;
+  running: number;
+  failed: number;
   oldest: number | null;
+}
+
+/** A job on a queue group's failed list. It has either `text` or `hex`. */
+export interface FailedJob {
+  id: string;
+  from: string;
+  topic: string;
+  attempts: number;
+  reason: string;
+  truncated: boolean;
+  text?: string;
+  hex?: string;
+}
+
+export interface FailedList {
+  complete: boolean;
+  jobs: FailedJob[];
+}
+
+/** The result of retrying or discarding failed jobs. */
+export interface Affected {
+  complete: boolean;
+  jobs: number;
 }
 
 export interface QueueList {

@@ -2,11 +2,13 @@
 // that adds a path prefix.
 
 import type {
+  Affected,
   Agent,
   Alarm,
   Attributes,
   BanList,
   Charts,
+  FailedList,
   FailedMachine,
   Experiment,
   ExplainResponse,
@@ -185,6 +187,19 @@ export const api = {
   bans: (filter: { prefix: string; limit: number }, signal?: AbortSignal) =>
     request<BanList>(`v1/bans${queryString(filter)}`, { signal }),
   queues: (signal?: AbortSignal) => request<QueueList>("v1/queues", { signal }),
+  failedJobs: (group: string, signal?: AbortSignal) =>
+    request<FailedList>(`v1/queues/${encode(group)}/failed`, { signal }),
+  /** Without an id, these act on all failed jobs of the group. */
+  retryJobs: (group: string, id?: string) =>
+    request<Affected>(
+      `v1/queues/${encode(group)}/retry${queryString(id ? { id } : { all: "true" })}`,
+      { method: "POST" },
+    ),
+  discardJobs: (group: string, id?: string) =>
+    request<Affected>(
+      `v1/queues/${encode(group)}/failed${queryString(id ? { id } : { all: "true" })}`,
+      { method: "DELETE" },
+    ),
   journals: (signal?: AbortSignal) => request<Journal[]>("v1/journals", { signal }),
   lag: (signal?: AbortSignal) => request<Lag>("v1/lag", { signal }),
   mqttClients: (filter: { prefix: string; limit: number }, signal?: AbortSignal) =>

@@ -23,6 +23,18 @@ class Topics(ConsoleTest):
         expect(rows.nth(1).get_by_role("cell")).to_contain_text(["mailers", "jobs/mail", "2", "0 jobs", "–"])
         expect(rows.nth(2).get_by_role("cell")).to_contain_text(["resizers", "jobs/images", "0", "17 jobs", "2"])
 
+    def test_failed_jobs_are_listed_and_can_be_retried_or_discarded(self) -> None:
+        page = self.open("#/topics")
+        failed = page.get_by_role("region", name="The failed list of mailers")
+        expect(failed.get_by_role("row").nth(2)).to_contain_text("<b>bob</b>mail1: exit status: 75")
+        with page.expect_request(re.compile(r"mailers/retry\?id=1$")):
+            failed.get_by_role("button", name="Retry", exact=True).first.click()
+        expect(failed.get_by_role("status")).to_have_text("Retried 1 job.")
+        failed.get_by_role("button", name="Discard all…").click()
+        with page.expect_request(re.compile(r"mailers/failed\?all=true$")):
+            page.get_by_role("dialog").get_by_role("button", name="Discard").click()
+        expect(failed.get_by_role("status")).to_have_text("Discarded 2 jobs.")
+
     def test_the_history_shows_its_size_and_age(self) -> None:
         history = self.open("#/topics").locator(".lag")
         expect(history).to_contain_text("310.0 MiB of 4.0 GiB. The oldest message is 5 h old.")

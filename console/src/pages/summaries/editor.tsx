@@ -12,7 +12,7 @@ import { useQuery } from "../../data";
 import { setParameters } from "../../router";
 import { formatCount, pluralise } from "../../units";
 import { describeOrigin } from "./functions";
-import { ConfirmDialog } from "./confirm-dialog";
+import { ConfirmDialog } from "../../components/confirm-dialog";
 import { Values } from "./values";
 
 /** The template for a new function. Its input exists in both machine and zone rows. */

@@ -6,6 +6,7 @@ import { api } from "../../api";
 import { Table, type Column } from "../../components/table";
 import { useQuery } from "../../data";
 import { formatCount, formatDuration, pluralise } from "../../units";
+import { FailedJobs } from "./failed-jobs";
 
 const keyOf = (queue: Queue): string => JSON.stringify([queue.group, queue.topic]);
 
@@ -32,6 +33,18 @@ const COLUMNS: readonly Column<Queue>[] = [
     cell: ({ backlog }) => pluralise(backlog, "job"),
   },
   {
+    name: "running",
+    title: "Running",
+    isNumber: true,
+    cell: ({ running }) => formatCount(running),
+  },
+  {
+    name: "failed",
+    title: "Failed",
+    isNumber: true,
+    cell: ({ failed }) => <span class={failed ? "bad" : ""}>{formatCount(failed)}</span>,
+  },
+  {
     name: "oldest",
     title: "Oldest job",
     isNumber: true,
@@ -42,6 +55,9 @@ const COLUMNS: readonly Column<Queue>[] = [
 export function Queues(): VNode | null {
   const { value } = useQuery((signal) => api.queues(signal), [], { intervalMs: 5000 });
   if (!value?.queues.length) return null;
+  const failing = new Set(
+    value.queues.filter(({ failed }) => failed > 0).map(({ group }) => group),
+  );
   return (
     <>
       <Table
@@ -54,6 +70,9 @@ export function Queues(): VNode | null {
       {!value.complete && (
         <p class="second">Some members have not answered, so workers and jobs may be missing.</p>
       )}
+      {[...failing].map((group) => (
+        <FailedJobs key={group} group={group} />
+      ))}
     </>
   );
 }

@@ -28,7 +28,16 @@ tests:
       - {series: 'spinglass_journal_tolerated_failures{instance="ill", level="sales"}', values: '0x60'}
       - {series: 'spinglass_journal_reader_dropped{instance="ill", level="sales", reader="ledger"}', values: '5x60'}
       - {series: 'spinglass_journal_reader_dropped{instance="ill", level="sales", reader="quick"}', values: '0x60'}
+      - {series: 'spinglass_queue_oldest_job_seconds{instance="ill", group="billing"}', values: '0+60x60'}
+      - {series: 'spinglass_queue_oldest_job_seconds{instance="well", group="mail"}', values: '30x60'}
     alert_rule_test:
+      - eval_time: 29m
+        alertname: SpinglassJobsWait
+        exp_alerts:
+          - exp_labels: {severity: warning, group: billing}
+            exp_annotations:
+              summary: "A job of the queue group billing is over 15 minutes old"
+              description: "Start or add workers. `spinglass queues` shows the backlog."
       - eval_time: 29m
         alertname: SpinglassJournalDown
         exp_alerts:
