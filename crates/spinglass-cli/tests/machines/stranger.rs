@@ -52,6 +52,8 @@ fn the_readme_quick_start_works_on_one_machine_and_then_on_two() {
             Some(_) => running.push(fleet.start(1, terminal(&fleet, 1, &format!("exec {typed}")))),
             None => asked.push(typed),
         }
+        // A person types the next command only after the agent's first line.
+        wait_for("the agent runs", || fleet.log(1).contains("commands at"));
     }
     let [send, sale, row] = asked.as_slice() else { panic!("two messages and a row: {asked:?}") };
     wait_for("the message is received", || {

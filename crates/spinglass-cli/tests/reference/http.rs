@@ -107,8 +107,12 @@ fn example(method: &str, path: &str) -> (&'static str, &'static str, u16) {
         (_, "/v3/discovery:endpoints") => ("", r#"{"resource_names": ["web"]}"#, 200),
         ("PUT", "/v1/self/services/{name}") => ("", r#"{"port": 8080}"#, 200),
         (_, "/v1/topics/{topic}/request") => ("?all=true&timeout=1m", "hello", 200),
+        ("POST", "/v1/topics/{topic}") => ("?ack=quorum", "hello", 200),
         ("GET", "/v1/items") => ("?topic=ships&timeout=0", "", 200),
         ("DELETE", "/v1/items") => ("?topic=ships&key=absent", "", 200),
+        ("DELETE", "/v1/queues/{group}/failed") | (_, "/v1/queues/{group}/retry") => {
+            ("?all=true", "", 200)
+        }
         ("DELETE", "/v1/kv") => ("?prefix=absent", "", 200),
         ("PATCH", "/v1/journals/{level}") => ("", r#"{"seconds_max": 3600}"#, 200),
         // The service has no partitions.
@@ -123,6 +127,7 @@ fn an_agents_responses_match_their_schemas() {
     let (api, folder) = (document(), Folder::new("reference-http"));
     let agent = populated_agent(&folder);
     let _worker = start_worker(&folder, &mut agent.command(&["serve", "topic", "--", "cat"]));
+    let _queue = start_worker(&folder, &mut agent.command(&["recv", "jobs", "--queue", "group"]));
     let _lock = agent.request("POST", "/v1/locks/job", "");
     let options = ["--region", "/eu", "--no-dns", "--seeds", agent.at("address")];
     let _peer = HttpAgent::start(&folder, "web2", &options);

@@ -117,6 +117,8 @@ test_an_ordered_topic_pauses_without_a_quorum_and_outlives_all_agents() {
     matches '"messages":2,"position":2' sh -c 'seq 2 | spinglass send --ordered --json trades'
     eventually prints 'id: 0 id: 1 id: 2' followed
     eventually matches 'a.*b|b.*a' query 'SELECT holders FROM journals'
+    job reader spinglass recv --ordered trades
+    eventually sh -c 'spinglass send --ordered trades probe; grep -q probe reader.log'
     stop b KILL
     eventually matches '"paused"' cat stream.txt
     agent b --seeds 127.0.0.1
@@ -126,9 +128,12 @@ test_an_ordered_topic_pauses_without_a_quorum_and_outlives_all_agents() {
     stop b KILL
     agent a
     agent b --seeds 127.0.0.1
-    eventually matches '"position":3' curl -sS -d 3 "$api/ordered/trades"
+    local last
+    eventually curl -sSf -d last -o answer.txt "$api/ordered/trades"
+    last=$(grep -o '[0-9]\+' answer.txt)
+    eventually matches "^$last.last" cat reader.log
     follow -H 'Last-Event-ID: 1'
-    eventually prints 'id: 1 id: 2 id: 3' followed
+    eventually prints "$(seq -f 'id: %g' "$last" | xargs)" followed
     kill "$stream"
 }
 

@@ -116,6 +116,14 @@ scenarios! {
         a_replaced_reader_does_not_take_its_name_back
         the_demo_loses_a_holder_and_no_message
     }
+    queues ["curl", "psql"] {
+        failed_jobs_are_listed_retried_and_discarded_after_a_crash
+        a_reader_whose_pipe_is_closed_leaves_its_job_to_others
+        a_command_is_killed_at_its_deadline_and_retried
+        ordered_messages_reach_queue_groups
+        the_files_of_format_1_open
+        durable_jobs_outlive_their_publishers_disk
+    }
     messages ["curl", "nft", "psql"] {
         each_reader_gets_the_latest_value_of_each_key
         a_short_lived_sender_reaches_a_new_reader_after_many_departures

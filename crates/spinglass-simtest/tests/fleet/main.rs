@@ -23,6 +23,7 @@ mod lossless;
 mod member;
 mod network;
 mod plan;
+mod queues;
 mod remote_site;
 mod run;
 mod scenarios;

@@ -35,21 +35,23 @@ const ALL: &str = "sales/#";
 
 /// The servers come first. The other machines are clients of the store.
 #[derive(Debug, Clone, Copy)]
-struct Setup {
-    seed: u64,
-    servers: usize,
-    clients: usize,
+pub(crate) struct Setup {
+    pub(crate) seed: u64,
+    pub(crate) servers: usize,
+    pub(crate) clients: usize,
     /// Whether each client has a region of its own.
-    has_sites: bool,
-    message_bytes: usize,
+    pub(crate) has_sites: bool,
+    pub(crate) message_bytes: usize,
+    /// The size and the age of each member's history, if not the defaults.
+    pub(crate) history: Option<(usize, Duration)>,
 }
 
 impl Setup {
-    const fn new(servers: usize, clients: usize) -> Self {
-        Self { seed: 1, servers, clients, has_sites: false, message_bytes: 40 }
+    pub(crate) const fn new(servers: usize, clients: usize) -> Self {
+        Self { seed: 1, servers, clients, has_sites: false, message_bytes: 40, history: None }
     }
 
-    fn run(self, test: impl AsyncFnOnce(&mut Fleet) + 'static) {
+    pub(crate) fn run(self, test: impl AsyncFnOnce(&mut Fleet) + 'static) {
         println!("{self:?}");
         let _log = std::env::var_os("LOG").map(|_| crate::log::start());
         let (simulation, links) = (Simulation::new(self.seed), SharedLinks::default());
@@ -146,20 +148,20 @@ struct Replay {
     gaps: Vec<spinglass::JournalGap>,
 }
 
-struct Fleet {
+pub(crate) struct Fleet {
     setup: Setup,
     links: Rc<RefCell<Links>>,
-    running: BTreeMap<usize, (Process, Arc<Node>)>,
+    pub(crate) running: BTreeMap<usize, (Process, Arc<Node>)>,
     facts: Rc<Facts>,
 }
 
 impl Fleet {
-    async fn start(&mut self, machine: usize) {
+    pub(crate) async fn start(&mut self, machine: usize) {
         let Setup { servers, has_sites, .. } = self.setup;
         let address = |machine| SocketAddr::from((ip_of(machine), PORT));
         let is_server = machine < servers;
         let site = if has_sites && !is_server { machine } else { 0 };
-        let builder = Node::builder()
+        let mut builder = Node::builder()
             .name(format!("a{machine}"))
             .region(format!("/site{site}"))
             .group_key(GroupKeys::from_key([7; 32]))
@@ -167,6 +169,9 @@ impl Fleet {
             .seeds((0..servers.min(3)).map(address))
             .bind(address(machine))
             .state_file("/simulated/state");
+        if let Some((bytes, age)) = self.setup.history {
+            builder = builder.history_bytes_max(bytes).history_age_max(age);
+        }
         let process = Process::start(machine, Duration::ZERO, 1.0);
         crate::log::name(process, &format!("a{machine}"));
         let start = async move {
@@ -180,17 +185,17 @@ impl Fleet {
         self.running.insert(machine, (process, Arc::new(within(process, start).await.unwrap())));
     }
 
-    fn kill(&mut self, machine: usize) {
+    pub(crate) fn kill(&mut self, machine: usize) {
         self.running.remove(&machine).unwrap().0.kill();
     }
 
-    fn power_off(&mut self, machine: usize) {
+    pub(crate) fn power_off(&mut self, machine: usize) {
         self.with_disk(machine, Disk::power_off);
         self.kill(machine);
     }
 
     /// Works on a machine's disk, also while it is down.
-    fn with_disk<T>(&self, machine: usize, work: impl FnOnce(&mut Disk) -> T) -> T {
+    pub(crate) fn with_disk<T>(&self, machine: usize, work: impl FnOnce(&mut Disk) -> T) -> T {
         Process::start(machine, Duration::ZERO, 1.0).enter(|| simulated::with_disk(work))
     }
 
@@ -213,11 +218,11 @@ impl Fleet {
         }
     }
 
-    fn cut_off(&self, machines: &[usize]) {
+    pub(crate) fn cut_off(&self, machines: &[usize]) {
         self.links.borrow_mut().cut_off = machines.iter().copied().collect();
     }
 
-    fn spawn<T: 'static>(
+    pub(crate) fn spawn<T: 'static>(
         &self,
         machine: usize,
         work: impl AsyncFnOnce(&Node) -> T + 'static,
@@ -262,7 +267,7 @@ impl Fleet {
     }
 
     /// Waits until the journal has all its holders, and returns them, the leader first.
-    async fn holders(&self) -> Vec<usize> {
+    pub(crate) async fn holders(&self) -> Vec<usize> {
         let deadline = time() + PATIENCE;
         loop {
             let mut status = self.status().await;
@@ -278,7 +283,7 @@ impl Fleet {
         }
     }
 
-    fn has_alarm(&self, machine: usize, kind: &str) -> bool {
+    pub(crate) fn has_alarm(&self, machine: usize, kind: &str) -> bool {
         let (process, node) = &self.running[&machine];
         process.enter(|| node.alarms().iter().any(|alarm| alarm.kind == kind))
     }
@@ -325,6 +330,6 @@ impl Fleet {
     }
 }
 
-async fn finish<T>(task: oneshot::Receiver<T>) -> T {
+pub(crate) async fn finish<T>(task: oneshot::Receiver<T>) -> T {
     timeout(PATIENCE, task).await.expect("a task does not end").unwrap()
 }

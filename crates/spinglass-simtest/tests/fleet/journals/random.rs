@@ -201,6 +201,6 @@ fn every_promise_of_journals_holds_under_random_faults() {
         dice::reseed(seed);
         let servers = dice::pick(&[1, 2, 3, 3, 3, 4, 4, 5]).unwrap();
         let (has_sites, message_bytes) = (dice::chance(0.5), dice::count(10, 5000));
-        Setup { seed, servers, clients: 4, has_sites, message_bytes }.run(run);
+        Setup { seed, servers, clients: 4, has_sites, message_bytes, history: None }.run(run);
     });
 }
