@@ -164,27 +164,25 @@ function Label({ tile, hasName, valueLabel, isHighlighted }: LabelProps): VNode 
   const parent = zone.path.slice(0, zone.path.lastIndexOf("/")) || "/";
   const usedWidth = name.length * CHAR_WIDTH + 14 + (unhealthy ? (state === "down" ? 48 : 26) : 0);
   const value = valueLabel ?? formatCount(zone.total);
+  const hasValue = !others.length && usedWidth + value.length * CHAR_WIDTH + 6 < box.width;
+  const trouble =
+    state === "down" && box.width > usedWidth
+      ? `${unhealthy} down`
+      : `${state === "down" ? "×" : "▲"}${unhealthy}`;
+  // Voice control finds a link by its visible text, so its name begins with that.
+  const visible = [name, hasValue && value, unhealthy > 0 && trouble].filter(Boolean).join(" ");
   return (
     <a
       class={`label ${isHighlighted ? "pointed" : ""}`}
       href={zoneUrl(others.length ? parent : zone.path)}
       style={boxStyle(box)}
-      aria-label={describe(zones)}
+      aria-label={hasName ? `${visible}, ${describe(zones)}` : describe(zones)}
       title={describe(zones)}
     >
       {hasName && (
         <>
-          <span class="cut">{name}</span>
-          {!others.length && usedWidth + value.length * CHAR_WIDTH + 6 < box.width && (
-            <small>{value}</small>
-          )}
-          {unhealthy > 0 && (
-            <strong class={state}>
-              {state === "down" && box.width > usedWidth
-                ? `${unhealthy} down`
-                : `${state === "down" ? "×" : "▲"}${unhealthy}`}
-            </strong>
-          )}
+          <span class="cut">{name}</span> {hasValue && <small>{value}</small>}{" "}
+          {unhealthy > 0 && <strong class={state}>{trouble}</strong>}
         </>
       )}
     </a>
