@@ -129,8 +129,7 @@ fn a_list_is_incomplete_while_a_member_with_saved_jobs_is_down() {
             sleep(600 * S).await;
             assert!(!finish(fleet.spawn(0, list)).await);
             fleet.start(SHOP).await;
-            sleep(30 * S).await;
-            assert!(finish(fleet.spawn(0, list)).await);
+            until("the list is complete", async || finish(fleet.spawn(0, list)).await).await;
         });
     }
 }
