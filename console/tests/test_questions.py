@@ -32,7 +32,7 @@ class Questions(ConsoleTest):
         page = self.begin()
         page.get_by_role("group", name="Colour").get_by_role("button", name="Load").click()
         # The darkest tile, with the highest number.
-        tiles = page.get_by_role("link", name=re.compile(r"^\S+: \d+ machines"))
+        tiles = page.get_by_role("link", name=re.compile(r", \S+: \d+ machines"))
         expect(tiles.filter(has_text="%").first).to_be_visible()
         loads = [re.fullmatch(r"(\w+)\W+(\d+)\W%.*", text, re.DOTALL) for text in tiles.all_inner_texts()]
         _, highest = max((int(found[2]), found[1]) for found in loads if found)
