@@ -12,9 +12,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use clap::{Args, ValueEnum};
-use spinglass::internal::{as_agent, check_files, meeting_point, with_unsaved_key};
+use spinglass::internal::{
+    as_agent, check_files, meeting_point, with_attributes, with_unsaved_key,
+};
 use spinglass::{
-    Builder, MULTICAST_GROUP, Node, PORT, PathChoice, RelayUrl, ReplyPorts, Seed, StartError,
+    Builder, MULTICAST_GROUP, Node, PORT, PathChoice, RelayUrl, ReplyPorts, Seed, StartError, Value,
 };
 use spinglass_crypto::{SigningKey, beside};
 use spinglass_relay::proxy_for;
@@ -71,6 +73,9 @@ pub(crate) struct Join {
     /// Whether the member runs as an agent (daemon), which keeps its identity.
     #[arg(skip)]
     is_agent: bool,
+    /// An agent's attributes from its settings.
+    #[arg(skip)]
+    attributes: Vec<(String, Value)>,
     /// This member's certificate chain, from `spinglass ca issue`; members without a certificate
     /// are then ignored
     #[arg(long, value_name = "FILE", requires_all = ["trust", "identity"])]
@@ -338,7 +343,7 @@ impl Join {
             builder = builder.bind(address);
         }
         if self.is_agent {
-            builder = as_agent(builder);
+            builder = with_attributes(as_agent(builder), &self.attributes);
         }
         if self.wan {
             builder = builder.wan();

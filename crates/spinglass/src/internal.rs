@@ -15,7 +15,7 @@ pub use crate::rpc::failed::{FailedJob, FailedJobs, Selection};
 use crate::rpc::overview;
 pub use crate::rpc::overview::{Affected, QueueOverview, Removal};
 pub use crate::rpc::report::QueueGroup;
-use crate::{Builder, Group, Node, StartError, SyncError, Table, TableError};
+use crate::{Builder, Group, Name, Node, StartError, SyncError, Table, TableError, Value};
 use spinglass_node::account::key::UserKey;
 pub use spinglass_node::account::{
     create_private_directory, machine_directory, meeting_point, note_hardware, state_home,
@@ -109,6 +109,16 @@ pub fn with_unsaved_key(mut builder: Builder, key: SigningKey) -> Builder {
 /// Makes the member an agent, which does not rely on another agent of its machine as programs do.
 pub const fn as_agent(mut builder: Builder) -> Builder {
     builder.settings.is_agent = true;
+    builder
+}
+
+/// Puts attributes into the member's first row, so that no other member sees it without them.
+pub fn with_attributes(mut builder: Builder, attributes: &[(String, Value)]) -> Builder {
+    for (name, value) in attributes {
+        if let Some(name) = Name::new(name) {
+            builder.settings.attributes.push((name, value.clone()));
+        }
+    }
     builder
 }
 

@@ -63,7 +63,7 @@ impl AgentOptions {
         self.attributes.splice(..0, attributes);
         self.given = given;
         self.join.default_to_root_region();
-        self.join.run_as_agent();
+        self.join.run_as_agent(self.attributes.clone());
     }
 
     /// The checks that need neither files nor sockets. Every start begins with them.

@@ -1,6 +1,8 @@
 //! Checks whether options configure this command's own member. If so, the command does not go
 //! through this machine's agent.
 
+use spinglass::Value;
+
 use super::{Join, ReplyPortsMode};
 
 impl Join {
@@ -14,8 +16,9 @@ impl Join {
 
     /// Marks the member as an agent (daemon), which never gives up its port. An agent with
     /// persistent state also saves its identity key, which the store's log needs after a restart.
-    pub(crate) const fn run_as_agent(&mut self) {
+    pub(crate) fn run_as_agent(&mut self, attributes: Vec<(String, Value)>) {
         self.is_agent = true;
+        self.attributes = attributes;
     }
 
     /// Whether any join option is set, so that the command must start its own node instead of using
@@ -58,6 +61,7 @@ impl Join {
             keep_identity,
             in_memory: _,
             is_agent: _,
+            attributes: _,
         } = self;
         let files = [group_key, identity, state, data_dir, certificate, policy, record];
         let places =

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_core::crypto::{Crypto, Epoch, Salt};
-use spinglass_core::table::ZonePath;
+use spinglass_core::table::{Name, Value, ZonePath};
 use spinglass_core::{Config, Dissemination, Driver, Identity, Node as CoreNode};
 use spinglass_crypto::internal::{Mirror, Saved};
 use spinglass_crypto::{GroupKeys, KeyError, RealCrypto, SigningKey};
@@ -103,6 +103,8 @@ pub struct Settings {
     /// Whether the signing key has yet to be written beside the state file.
     pub is_key_unsaved: bool,
     pub is_agent: bool,
+    /// The attributes of the member's first row, with which others learn that it has joined.
+    pub attributes: Vec<(Name, Value)>,
     pub state: Option<PathBuf>,
     pub config: Config,
     pub datagram_bytes: Option<usize>,
@@ -136,6 +138,7 @@ impl Default for Settings {
             signing_key: None,
             is_key_unsaved: false,
             is_agent: false,
+            attributes: Vec::new(),
             state: None,
             config: Config::default(),
             datagram_bytes: None,
@@ -271,6 +274,10 @@ impl Settings {
         let (directive_file, directives_saved) = found
             .map(|(found, mirror)| found.restore((&mut driver, clock.now()), mirror, &alarms))
             .unzip();
+        if !self.attributes.is_empty() {
+            // The agent sets them again once it runs, and reports a refusal then.
+            let _ = driver.set_attributes(clock.now(), &self.attributes);
+        }
         let function_file = self
             .state
             .as_deref()
