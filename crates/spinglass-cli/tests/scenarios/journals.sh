@@ -62,7 +62,7 @@ test_a_journal_is_exported_deleted_and_imported() {
     spinglass journal delete sales --yes
     matches 'no export' fails spinglass journal import /etc/passwd
     head -c -1 sales.journal | matches 'cut short' fails spinglass journal import
-    spinglass journal delete sales --yes
+    matches 'there is no journal' spinglass journal
     spinglass journal import sales.journal
     matches 'sales .* 1 to 1000 .* of 50.0 GiB .* of 30d .*a \(leader\)' spinglass journal
     matches '"offset":11,.*"headers":\{"till":7\}' spinglass recv --json --durable ledger --count 1 'sales/#'

@@ -4,10 +4,12 @@
 //! by which a file that was cut short is recognized.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 use spinglass_core::MESSAGE_BYTES_MAX;
+use spinglass_node::env;
 use spinglass_node::storage::records;
 
 use super::journal::Journal;
@@ -23,6 +25,7 @@ use crate::wire::{LeaderCall, Reader};
 
 const FIRST_LINE: &[u8] = b"spinglass journal export 1\n";
 const FRAME_BYTES_MAX: usize = MESSAGE_BYTES_MAX + (2 << 20);
+const UNDO_PATIENCE: Duration = Duration::from_secs(8);
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
 struct Header {
@@ -167,8 +170,7 @@ fn not_an_export() -> JournalError {
 fn damaged(lsn: Lsn) -> JournalError {
     let place = lsn + FIRST_LINE.len() as u64;
     JournalError::Invalid(format!(
-        "the export is damaged or cut short after byte {place}: copy it again, and first delete \
-         any journal that this import has begun"
+        "the export is damaged or cut short after byte {place}: copy it again"
     ))
 }
 
@@ -181,7 +183,8 @@ pub(crate) fn parse_export(bytes: &[u8]) -> Option<(String, Vec<Bytes>)> {
 }
 
 /// Reads an export into the journal of its level, which must have had no message. Offsets and
-/// readers' places stay as they were. After an error, delete the journal before another attempt.
+/// readers' places stay as they were. An import that fails deletes the journal that it has created,
+/// unless other messages have entered it.
 #[derive(Debug)]
 pub struct JournalImport {
     journals: Journals,
@@ -201,6 +204,14 @@ impl JournalImport {
     /// # Errors
     /// The file is damaged, the level's journal has messages, or the rules deny it.
     pub async fn write(&mut self, bytes: &[u8]) -> Result<(), JournalError> {
+        let result = self.write_frames(bytes).await;
+        if result.is_err() {
+            self.undo().await;
+        }
+        result
+    }
+
+    async fn write_frames(&mut self, bytes: &[u8]) -> Result<(), JournalError> {
         for (kind, content) in self.parser.push(bytes)? {
             match (kind, &self.target) {
                 _ if self.is_complete => return Err(not_an_export()),
@@ -241,15 +252,32 @@ impl JournalImport {
     ///
     /// # Errors
     /// The file was cut short.
-    pub async fn finish(self) -> Result<Journal, JournalError> {
+    pub async fn finish(mut self) -> Result<Journal, JournalError> {
         let lsn = self.parser.lsn.ok_or_else(not_an_export)?;
-        let is_whole = self.is_complete && self.parser.buffer.is_empty();
-        let (journal, header) = self.target.filter(|_| is_whole).ok_or_else(|| damaged(lsn))?;
+        if !self.is_complete || !self.parser.buffer.is_empty() {
+            self.undo().await;
+        }
+        let (journal, header) = self.target.ok_or_else(|| damaged(lsn))?;
         for SavedCursor { name, filter, next } in header.cursors {
             let open = LeaderCall::Open { reader: Reader { name, token: 0 }, filter, from: next };
             journal.remote().call::<Offset>(open).await?;
         }
         Ok(journal)
+    }
+
+    /// Deletes a partial journal, which readers would take for the whole. If that fails, the next
+    /// import names the step.
+    async fn undo(&mut self) {
+        let Some((journal, _)) = self.target.take().filter(|(it, _)| it.is_new()) else { return };
+        let delete = async {
+            // No message enters a sealed journal, so none gets a receipt and is then deleted.
+            let (_, next) = journal.remote().call::<(u64, Offset)>(LeaderCall::Seal).await?;
+            if next == self.last.saturating_add(1) {
+                journal.delete().await?;
+            }
+            Ok::<(), JournalError>(())
+        };
+        env::timeout(UNDO_PATIENCE, delete).await;
     }
 }
 

@@ -135,17 +135,14 @@ fn a_deleted_journal_comes_back_from_its_export_with_offsets_names_and_ids() {
         let away = fleet.holders().await[2];
         fleet.kill(away);
         let restore = async move |node: &Node| {
-            let delete =
-                async || node.journals().open(LEVEL).await.unwrap().delete().await.unwrap();
             assert!(matches!(import(node, &file).await, Err(JournalError::Conflict(_))));
+            node.journals().open(LEVEL).await.unwrap().delete().await.unwrap();
             let mut damaged = file.clone();
             damaged[500] ^= 1;
             for bad in [&file[..file.len() - 1], &file[..file.len() - 23], &damaged, b"{}", b""] {
-                delete().await;
                 assert!(matches!(import(node, bad).await, Err(JournalError::Invalid(_))));
+                assert!(node.journals().find(LEVEL).await.unwrap().is_none());
             }
-            delete().await;
-            assert!(node.journals().find(LEVEL).await.unwrap().is_none());
             import(node, &file).await.unwrap();
         };
         finish(fleet.spawn(5, restore)).await;
