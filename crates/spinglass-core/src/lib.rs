@@ -63,7 +63,7 @@ pub use event::{
     Reject, Transmit,
 };
 pub use id::{Incarnation, MemberId, Sequence, StreamId, TopicId};
-pub use interest::demand::Demand;
+pub use interest::demand::{Demand, DemandKind};
 pub use interest::load::Load;
 pub use interest::pattern::{PATTERNS_MAX, Pattern, PatternError};
 pub use interest::share::{NoShare, Rating, Share, Sieve};

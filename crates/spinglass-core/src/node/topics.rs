@@ -16,6 +16,7 @@ use crate::time::{Instant, Now};
 use crate::wire::frame::types::Frame;
 use crate::wire::frame::{FRAME_HEADER_BYTES, WHAT_TOPIC_MAX};
 use crate::wire::origin::Peer;
+use crate::wire::table::row::Kind;
 
 /// Rounds between two updates of the subscriptions in this member's row.
 const INTEREST_ROUNDS: u32 = 10;
@@ -170,6 +171,20 @@ impl Node {
     #[must_use]
     pub fn is_taken_by_others(&self, topic: TopicId) -> bool {
         self.members.is_taken_by_others(topic, &self.table)
+    }
+
+    /// The subscriptions of each other agent of this member's region.
+    #[must_use]
+    pub fn near_demands(&self) -> Vec<(MemberId, Demand)> {
+        let mut demands = Vec::new();
+        for row in self.table.rows(self.table.region()).unwrap_or_default() {
+            if row.kind() == Kind::Agent && row.member() != self.id() {
+                let mut demand = Demand::default();
+                demand.add(row.attributes());
+                demands.push((row.member(), demand));
+            }
+        }
+        demands
     }
 
     /// Collects the subscriptions of this member and of all agents and zones in its table.

@@ -3,6 +3,9 @@
 //! No member knows who holds items, so the follower asks all for some time. The announcements that
 //! answer it may be late or lost, each on its own topic. So it also calls each holder from which
 //! one has come for its *inventory*: the digests of all matching sources.
+//!
+//! Silence may also mean that the link has just begun to delay everything. So if nobody answers, it
+//! calls the members of its region whose rows show that they follow the topics.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -31,6 +34,10 @@ const HOLDERS_MAX: usize = 256;
 /// The number of consecutive failed calls, with no message in between, after which a remote replica
 /// is considered gone.
 const FAILURES_MAX: u8 = 3;
+/// The most members that are called only because of their rows.
+const FOLLOWERS_MAX: usize = 8;
+/// How long they are called before they count as gone. A holder announces unprompted by then.
+const FOLLOWER_PATIENCE_MS: u64 = 6_000;
 
 /// Whether a node is in contact with other members.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -86,13 +93,15 @@ pub(super) struct Discovery {
     /// The milliseconds that discovery needs on the slowest network path observed since it began.
     path_ms: u64,
     hello_at: u64,
-    /// The time in milliseconds until which a failed call is not final, because congestion may have
-    /// caused it.
+    /// The time in milliseconds until which a failed call is not final, because congestion or a
+    /// stalled link may have caused it.
     retry_until: u64,
     holders: BTreeMap<MemberId, Holder>,
     /// Whether a digest list has arrived from a replica that itself knows every publisher of the
     /// topics.
     has_all_sources: bool,
+    /// Whether the table was searched for followers.
+    has_searched: bool,
 }
 
 impl Discovery {
@@ -117,8 +126,30 @@ impl Discovery {
         let is_settled = |it: &Holder| {
             it.call == Call::Done || it.call == Call::Failed && now_ms >= self.retry_until
         };
-        reach == Reach::Alone
-            || self.has_waited(reach, now_ms) && self.holders.values().all(is_settled)
+        if reach == Reach::Alone {
+            return true;
+        }
+        self.has_waited(reach, now_ms) && !self.is_blind() && self.holders.values().all(is_settled)
+    }
+
+    /// Whether neither an answer nor the table has shown who may hold items.
+    fn is_blind(&self) -> bool {
+        self.holders.is_empty() && !self.has_all_sources && !self.has_searched
+    }
+
+    /// Whether nobody has answered in half of the wait, so that the table must be searched.
+    pub(super) fn needs_search(&self, reach: Reach, now_ms: u64) -> bool {
+        self.is_blind() && now_ms.saturating_sub(self.since) >= reach.discovery_ms() / 2
+    }
+
+    /// Takes the members whose rows show that they follow `topics`.
+    pub(super) fn on_search(&mut self, topics: &str, followers: &[MemberId], now_ms: u64) {
+        self.has_searched = true;
+        self.retry_until = self.retry_until.max(now_ms + FOLLOWER_PATIENCE_MS);
+        for follower in followers.iter().take(FOLLOWERS_MAX) {
+            let new = || Holder { topic: topics.into(), call: Call::Due, failures: 0 };
+            self.holders.entry(*follower).or_insert_with(new);
+        }
     }
 
     /// Extends the time allowed for discovering a topic's publishers to suit `rtt`. It is capped at
@@ -137,9 +168,10 @@ impl Discovery {
         // A congested link also loses handshakes.
         let age_ms = now_ms.saturating_sub(self.since) + self.delay_ms;
         if is_congested && age_ms < CALLS_MAX_MS {
-            let failed = self.holders.values_mut().filter(|it| it.call == Call::Failed);
-            failed.for_each(|holder| holder.call = Call::Due);
-            self.retry_until = now_ms + Reach::Regions.discovery_ms();
+            self.retry_failed_calls();
+            self.retry_until = self.retry_until.max(now_ms + Reach::Regions.discovery_ms());
+        } else if self.has_searched && now_ms < self.retry_until {
+            self.retry_failed_calls();
         }
         if self.has_waited(reach, now_ms) {
             return;
@@ -149,6 +181,12 @@ impl Discovery {
         if is_congested && !self.has_all_sources && self.delay_ms < CONGESTION_DELAY_MAX_MS {
             self.delay_ms += now_ms.saturating_sub(self.since);
             self.since = now_ms;
+        }
+    }
+
+    fn retry_failed_calls(&mut self) {
+        for holder in self.holders.values_mut().filter(|it| it.call == Call::Failed) {
+            holder.call = Call::Due;
         }
     }
 
@@ -203,6 +241,8 @@ impl Discovery {
         holder.failures = holder.failures.saturating_add(1);
         holder.call = match result {
             Ok(_) => Call::Done,
+            // Its row may stand for the items of a gateway, which are in another index.
+            Err(CallError::Refused) if self.has_searched => Call::Done,
             Err(CallError::Timeout | CallError::Reset) if holder.failures < FAILURES_MAX => {
                 Call::Due
             }
@@ -233,6 +273,7 @@ mod tests {
             [(1, 500, 2_000), (250, 500, 4_000), (900, 500, 5_000), (250, 2_000, 2_000)]
         {
             let mut discovery = Discovery::new(0);
+            discovery.on_search("a", &[], 0);
             discovery.on_paths(REACH, Duration::from_millis(rtt_ms), false, seen_at);
             assert_eq!((0..9_000).find(|ms| discovery.is_over(REACH, *ms)), Some(expected_ms));
         }

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass_core::{MemberId, Pattern, PatternError};
+use spinglass_core::{Demand, DemandKind, MemberId, Pattern, PatternError};
 
 use super::discovery::{Discovery, Reach};
 use super::replica::Replica;
 use super::{FOLLOWS_MAX, ItemError, PATTERNS_MAX};
 use spinglass_node::connection::CallError;
+use spinglass_node::delivery::topics::id_of;
 use spinglass_node::env::Scoped;
 
 /// The reserved topic for control messages that every item replica receives, such as digest and
@@ -38,6 +39,22 @@ pub(super) fn parse(topics: &str) -> Result<Pattern, ItemError> {
             error => format!("invalid topic {topics:?}: {error}"),
         })
     })
+}
+
+/// The members that follow a topic, and then those with too many subscriptions to tell. Rows have
+/// only hashes, so for a pattern these are all that use items.
+fn followers(pattern: &Pattern, members: &[(MemberId, Demand)]) -> Vec<MemberId> {
+    let is_wide = Pattern::has_wildcards(pattern.as_str());
+    let topic = if is_wide { CONTROL_TOPIC.into() } else { carrier(pattern.as_str()) };
+    let (id, mut certain, mut possible) = (id_of(&topic), Vec::new(), Vec::new());
+    for (member, demand) in members {
+        match demand.kind(id, &topic) {
+            Some(DemandKind::Possible) => possible.push(*member),
+            Some(_) => certain.push(*member),
+            None => (),
+        }
+    }
+    [certain, possible].concat()
 }
 
 /// A reference-counted guard that keeps the node replicating the items of a topic pattern while it
@@ -173,6 +190,19 @@ impl Follows {
         for (pattern, Follow { discovery, .. }) in &mut self.follows {
             if !discovery.is_over(self.reach, now_ms) && pattern.matches(topic) {
                 discovery.on_message(from, topic, self.reach, now_ms);
+            }
+        }
+    }
+
+    pub(super) fn needs_search(&self, now_ms: u64) -> bool {
+        self.follows.values().any(|follow| follow.discovery.needs_search(self.reach, now_ms))
+    }
+
+    /// Gives the discoveries that nobody has answered the members that follow their topics.
+    pub(super) fn search(&mut self, members: &[(MemberId, Demand)], now_ms: u64) {
+        for (pattern, Follow { discovery, .. }) in &mut self.follows {
+            if discovery.needs_search(self.reach, now_ms) {
+                discovery.on_search(pattern.as_str(), &followers(pattern, members), now_ms);
             }
         }
     }

@@ -408,6 +408,10 @@ impl Service {
                 state.replica.is_full(now)
             });
             self.has_output.notify_one();
+            if self.with(|state, now| state.follows.needs_search(now.ms)).ok()? {
+                let members = self.shared.inspect(CoreNode::near_demands).await?;
+                self.with(|state, now| state.follows.search(&members, now.ms)).ok()?;
+            }
             while let Some(call) = self.with(|state, _| state.follows.poll_call()).ok()? {
                 env::spawn(Arc::clone(self).fetch_inventory(call));
             }
