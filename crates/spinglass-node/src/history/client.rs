@@ -439,14 +439,19 @@ impl Reader<'_> {
         for attempt in 0.. {
             let asked = Instant::now();
             match self.service.call(id, call, Priority::Normal, patience).await {
+                // It is busy, or unsure of this member's certificate.
+                Ok(answer) if answer.is_empty() => self.lease.set_connected(true),
                 Ok(answer) => {
                     self.has_answered = true;
                     self.lease.set_connected(true);
                     return Ok((answer, asked));
                 }
-                // It serves no history. One that is known to may have been busy, or unsure of this
-                // member's certificate.
-                Err(CallError::Refused) if !self.change(|it, _| it.has_history(id))? => break,
+                Err(CallError::Refused)
+                    if !self.has_answered && !self.change(|it, _| it.has_history(id))? =>
+                {
+                    self.change(|it, _| it.note_no_history(id))?;
+                    break;
+                }
                 Err(error) => self.lease.set_connected(error == CallError::Refused),
             }
             let waiting = self.change(|it, _| it.waiting(id))?.ok_or(Abandoned)?;

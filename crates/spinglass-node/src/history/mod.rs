@@ -17,7 +17,7 @@ use tokio::sync::{Semaphore, mpsc};
 use self::pages::Cache;
 use self::wire::Call;
 pub use self::wire::reencode;
-use crate::connection::{CallError, Incoming, Priority, Request, UNRESTRICTED};
+use crate::connection::{CallError, Incoming, Priority, Request, Responder, UNRESTRICTED};
 use crate::delivery::queue::Read;
 use crate::delivery::topics::id_of;
 use crate::env::{self, Ticks};
@@ -26,7 +26,7 @@ use crate::shared::Shared;
 
 /// The service at which members read a history.
 const SERVICE: &str = "&histories";
-/// Further calls are refused, and repeated by their callers.
+/// Further calls are declined, and repeated by their callers.
 const CALLS_MAX: usize = 4096;
 /// The number of calls that read the disk at once.
 const READS_MAX: usize = 8;
@@ -61,6 +61,14 @@ impl Service {
         };
         Arc::clone(&self.shared.connections).fetch(request, patience).await
     }
+
+    /// Refuses a call. A reader's first call is a hold, whose refusal means that there is no
+    /// history. So a member that has one answers with nothing instead.
+    fn decline(&self, call: &Call, responder: Responder) {
+        if matches!(call, Call::Hold(_)) && self.shared.history.limits().bytes() > 0 {
+            responder.respond(Priority::High, Bytes::new());
+        }
+    }
 }
 
 /// Serves this member's history, and reads those of others, until the node stops.
@@ -71,7 +79,10 @@ pub(crate) async fn run(shared: Arc<Shared>, mut reads: mpsc::UnboundedReceiver<
     let serve = async {
         while let Some(Incoming { caller, request, responder }) = calls.recv().await {
             let Ok(call) = Call::parse(&request) else { continue };
-            let Ok(permit) = Arc::clone(&permits).try_acquire_owned() else { continue };
+            let Ok(permit) = Arc::clone(&permits).try_acquire_owned() else {
+                service.decline(&call, responder);
+                continue;
+            };
             let service = Arc::clone(&service);
             env::spawn(async move {
                 let (answer, priority) = match &call {
@@ -81,8 +92,9 @@ pub(crate) async fn run(shared: Arc<Shared>, mut reads: mpsc::UnboundedReceiver<
                     Call::Hold(_) => (service.answer(caller, &call).await, Priority::High),
                     _ => (service.answer(caller, &call).await, Priority::Normal),
                 };
-                if let Some(answer) = answer {
-                    responder.respond(priority, answer);
+                match answer {
+                    Some(answer) => responder.respond(priority, answer),
+                    None => service.decline(&call, responder),
                 }
                 drop(permit);
             });

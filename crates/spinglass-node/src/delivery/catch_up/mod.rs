@@ -33,6 +33,8 @@ use crate::history_log::record::{Index, Source};
 
 /// A message may have been sent this long before it arrived, or was found missing.
 pub(crate) const TRANSIT_TIME: Duration = Duration::from_secs(10);
+/// A new subscription is known in all regions after this time.
+const ANNOUNCE_TIME: Duration = Duration::from_secs(10);
 /// Beyond this many positions or publishers, those that were used longest ago are forgotten.
 const POSITIONS_MAX: usize = 1 << 17;
 const PUBLISHERS_MAX: usize = 1 << 16;
@@ -228,6 +230,21 @@ impl CatchUp {
     pub(crate) fn has_history(&self, publisher: MemberId) -> bool {
         let history = self.publishers.get(&publisher).and_then(|it| it.history);
         history.is_some_and(|kind| kind != HistoryKind::None)
+    }
+
+    pub(crate) fn note_no_history(&mut self, publisher: MemberId) {
+        self.publishers.entry(publisher).or_default().history = Some(HistoryKind::None);
+    }
+
+    /// Whether a stream's missing packets lie before the subscription's start. Only a history has
+    /// the messages from before their publisher learned of the subscription. Without one, a new
+    /// subscription begins at the first message that arrives.
+    fn is_before_start(&self, stream: &StreamId) -> bool {
+        let Some(publisher) = self.publishers.get(&stream.sender) else { return false };
+        publisher.history == Some(HistoryKind::None)
+            && !publisher.streams.contains_key(&source_of(stream))
+            && !self.begins_in_past
+            && self.began.elapsed() < ANNOUNCE_TIME
     }
 
     /// The publishers whose reading must begin, each with the signal that it may answer now.
@@ -446,7 +463,7 @@ impl CatchUp {
         let Named { delivery, name } = item;
         let (Some(stream), Some(packets)) = (delivery.stream(), delivery.extent()) else { return };
         let is_owed = matches!(delivery, Delivery::One(Event::Gap(gap)) if gap.is_recoverable);
-        if !is_owed && self.is_superseded(&stream) {
+        if !is_owed && self.is_superseded(&stream) || is_owed && self.is_before_start(&stream) {
             return;
         }
         let position = self.position_mut(&stream, packets.start, passed);

@@ -449,6 +449,9 @@ impl CatchUp {
         }
         for (source, Missing { until, dropped, name }) in missing {
             let stream = stream_of(id, source);
+            if dropped.is_none() && self.is_before_start(&stream) {
+                continue;
+            }
             // The gaps among the held events report the rest.
             let (end, number) = match (self.first_held(&stream), dropped) {
                 (Some((packet, Some(number))), _) => (packet, Some(number)),

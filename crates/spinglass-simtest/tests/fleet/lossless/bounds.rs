@@ -1,5 +1,6 @@
 //! Beyond a history's size or age, or without its publisher, a loss is a gap.
 
+use spinglass::Wanted;
 use spinglass::env::sleep;
 
 use super::{Fleet, S, Setup, Topics};
@@ -90,4 +91,23 @@ fn a_publisher_that_cannot_be_called_does_not_stop_its_new_messages_for_long() {
             assert_eq!(missing.is_empty(), fleet.gaps(3).is_empty());
         });
     }
+}
+
+/// The sender names the packets from just before the subscription, which nobody can supply.
+#[test]
+fn a_new_subscription_to_a_busy_publisher_without_a_history_begins_without_a_gap() {
+    Setup { history_bytes: 0, ..Setup::new(4, 4) }.run(async |fleet| {
+        fleet.subscribe([1]).await;
+        fleet.talk(&[0], 5 * S).await;
+        // A member without any subscription would have been sent those packets.
+        drop(fleet.spawn(2, async |node| node.topic("other").subscribe().next().await));
+        fleet.talk(&[0], S).await;
+        fleet.burst(0, 200).await;
+        sleep(S / 5).await;
+        let before = fleet.sent.len() as u32;
+        fleet.begin_reading(2, Wanted::live());
+        fleet.talk(&[0], 5 * S).await;
+        assert_eq!(fleet.gaps(2), []);
+        assert_eq!(fleet.missing(2), Vec::from_iter(0..before));
+    });
 }
