@@ -173,23 +173,31 @@ fn a_lost_holder_is_replaced_and_its_copy_goes_when_it_returns() {
 
 #[test]
 fn a_holder_that_has_lost_its_copy_does_not_vote() {
-    SETUP.run(async |fleet| {
-        fleet.publish(SHOP, 0..10).await;
-        let [leader, witness, behind] = fleet.holders().await[..] else { unreachable!() };
-        fleet.kill(behind);
-        fleet.publish(SHOP, 10..20).await;
-        fleet.kill(SHOP);
-        fleet.kill(leader);
-        fleet.wipe(witness);
-        fleet.start(witness).await;
-        fleet.start(behind).await;
-        let read =
-            fleet.spawn_on_journal(3, async |it| it.read(ALL, JournalStart::New).await.is_ok());
-        assert!(timeout(120 * S, read).await.is_none(), "it goes on without its only whole copy");
-        assert!(fleet.has_alarm(behind, "journal_quorum"));
-        fleet.start(leader).await;
-        fleet.check().await;
-    });
+    // With the file that names the journal, it still answers candidates.
+    for keeps_name in [false, true] {
+        SETUP.run(async move |fleet| {
+            fleet.publish(SHOP, 0..10).await;
+            let [leader, witness, behind] = fleet.holders().await[..] else { unreachable!() };
+            fleet.kill(behind);
+            fleet.publish(SHOP, 10..20).await;
+            fleet.kill(SHOP);
+            fleet.kill(leader);
+            fleet.kill(witness);
+            let lost = if keeps_name { fleet.segments(witness) } else { fleet.files(witness) };
+            fleet.remove(witness, lost);
+            fleet.start(witness).await;
+            fleet.start(behind).await;
+            let read =
+                fleet.spawn_on_journal(3, async |it| it.read(ALL, JournalStart::New).await.is_ok());
+            assert!(
+                timeout(120 * S, read).await.is_none(),
+                "it goes on without its only whole copy"
+            );
+            assert!(fleet.has_alarm(behind, "journal_quorum"));
+            fleet.start(leader).await;
+            fleet.check().await;
+        });
+    }
 }
 
 #[test]

@@ -213,7 +213,11 @@ impl Fleet {
     /// Stops a machine, and deletes its copies of journals.
     fn wipe(&mut self, machine: usize) {
         self.kill(machine);
-        for path in self.files(machine) {
+        self.remove(machine, self.files(machine));
+    }
+
+    fn remove(&self, machine: usize, paths: Vec<PathBuf>) {
+        for path in paths {
             Process::start(machine, Duration::ZERO, 1.0).enter(|| env::fs::remove(&path).unwrap());
         }
     }
