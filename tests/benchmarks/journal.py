@@ -14,6 +14,7 @@ import struct
 import subprocess
 import sys
 import time
+import uuid
 from collections.abc import Callable
 from contextlib import ExitStack
 from pathlib import Path
@@ -135,13 +136,17 @@ class NatsClient:
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.answers = self.socket.makefile("rb", buffering=1 << 20)
         self.answers.readline()
-        self.socket.sendall(b'CONNECT {"verbose":false}\r\nSUB inbox 1\r\n')
+        self.inbox = b"inbox" + uuid.uuid4().hex[:8].encode()
+        self.socket.sendall(b'CONNECT {"verbose":false}\r\nSUB %s 1\r\n' % self.inbox)
         self.message, self.rest = b"", b""
+
+    def encode(self, subject: str, body: bytes) -> bytes:
+        """Returns a publication whose answers come to this client alone."""
+        return b"PUB %s %s %d\r\n%s\r\n" % (subject.encode(), self.inbox, len(body), body)
 
     def request(self, subject: str, body: object) -> Any:
         """Returns the answer, or an error if none comes within a second."""
-        text = json.dumps(body).encode()
-        self.socket.sendall(b"PUB %s inbox %d\r\n%s\r\n" % (subject.encode(), len(text), text))
+        self.socket.sendall(self.encode(subject, json.dumps(body).encode()))
         while not self.answers.readline().startswith(b"MSG"):
             self.socket.sendall(b"PONG\r\n")
         return json.loads(self.answers.readline())
@@ -164,7 +169,8 @@ class NatsClient:
 
 
 class JetStream:
-    def __init__(self, folder: Path, machines: list[Namespace]) -> None:
+    def __init__(self, folder: Path, machines: list[Namespace], retention: str = "limits") -> None:
+        self.retention = retention
         self.machine, routes = machines[0], ",".join(f"nats://{it}:6222" for it in ADDRESSES)
         for number, machine in enumerate(machines):
             log = folder / f"nats{number}.log"
@@ -180,12 +186,13 @@ class JetStream:
 
     def create(self, name: str) -> int:
         stream = {"name": name, "subjects": [name], "storage": "file", "num_replicas": 3}
+        stream["retention"] = self.retention
         wait(lambda: "error" not in self.api(f"STREAM.CREATE.{name}", stream))
         return int(wait(lambda: self.api(f"STREAM.INFO.{name}", {})["cluster"].get("leader")))
 
     def publisher(self, name: str, size: int) -> Publisher:
         client = NatsClient(self.machine, ADDRESSES[self.create(name)])
-        client.message = b"PUB %s inbox %d\r\n%s\r\n" % (name.encode(), size, b"x" * size)
+        client.message = client.encode(name, b"x" * size)
         return client
 
     def delete(self, name: str) -> None:
@@ -199,7 +206,7 @@ class JetStream:
         )
         assert "error" not in consumer, consumer
         client, batch = NatsClient(self.machine, ADDRESSES[0]), 4096
-        pull = b"PUB $JS.API.CONSUMER.MSG.NEXT.%s.r inbox 4\r\n%d\r\n" % (name.encode(), batch)
+        pull = client.encode(f"$JS.API.CONSUMER.MSG.NEXT.{name}.r", b"%d" % batch)
         began, asked, read = time.monotonic(), 0, 0
         while read < REPLAY_MESSAGES:
             while asked - read <= batch:
