@@ -84,6 +84,10 @@ impl Upgrade<'_, '_> {
             self.attach(index)?;
             self.check_progress().with_context(|| format!("after the restart of agent {index}"))?;
         }
+        if version == Version::Today {
+            let are_running = self.workers.iter_mut().all(Process::is_running);
+            ensure!(are_running, "a worker has not outlived the upgrade of its agent");
+        }
         Ok(())
     }
 

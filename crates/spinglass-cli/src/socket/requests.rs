@@ -32,12 +32,18 @@ pub(crate) struct Offer {
     pub(crate) topic: String,
     pub(crate) queue: Option<String>,
     /// Whether the queue group stands on a journal.
+    #[serde(default)]
     pub(crate) is_durable: bool,
-    /// The number of jobs that the agent holds for the worker, passed on or not.
-    pub(crate) capacity: usize,
-    /// The number of jobs that the worker runs concurrently. Only those count as begun.
+    /// The number of jobs that the worker runs concurrently. Only those count as begun. Workers
+    /// outlive the upgrade of their agent, and those of 0.1.4 use the other name. An agent of 0.1.4
+    /// refuses this one, instead of ignoring terms that it lacks.
+    #[serde(alias = "capacity")]
     pub(crate) concurrency: usize,
+    /// The number of further jobs that the agent holds for the worker.
+    #[serde(default)]
+    pub(crate) prefetch: usize,
     pub(crate) repeats: Option<u32>,
+    #[serde(default)]
     pub(crate) retries: u32,
     pub(crate) deadline: Option<Duration>,
 }

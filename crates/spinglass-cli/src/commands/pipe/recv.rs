@@ -153,9 +153,9 @@ impl Recv {
             bail!(Code::Invalid.with("--queue takes one topic or pattern"))
         };
         // It must not accept more messages than it will print.
-        let capacity = if count.is_some() { 1 } else { CAPACITY_DEFAULT };
+        let prefetch = if count.is_some() { 0 } else { CAPACITY_DEFAULT - 1 };
         // It gets one at a time, so that a job begins only when it is written.
-        let offer = Offer { capacity, ..group.offer(topic) };
+        let offer = Offer { prefetch, ..group.offer(topic) };
         let start = |job| print_job(job, form, format).map(ready);
         Work { offer, jobs_left: count.unwrap_or(u64::MAX), client, join, format, start }
             .run()

@@ -83,8 +83,7 @@ pub(crate) async fn serve(options: &Serve, format: Format) -> Result<Verdict> {
         Code::NotFound.with(format!("there is no executable program {program:?}"))
     );
     let (concurrency, retries, deadline) = ((*concurrency).into(), *retries, *deadline);
-    let offer =
-        Offer { capacity: concurrency, concurrency, retries, deadline, ..group.offer(topic) };
+    let offer = Offer { concurrency, retries, deadline, ..group.offer(topic) };
     let start = |job: JobInfo| {
         let mut command = Command::new(program);
         command.args(arguments);

@@ -68,14 +68,14 @@ pub(super) async fn count_jobs(
 
 /// Registers the client as a worker, and relays jobs and their outcomes until it disconnects.
 pub(super) async fn serve(agent: &Agent, offer: Offer, mut client: Client) -> Result<()> {
-    let Offer { topic, queue, is_durable, capacity, concurrency, repeats, retries, deadline } =
+    let Offer { topic, queue, is_durable, concurrency, prefetch, repeats, retries, deadline } =
         offer;
     let start = async {
         let mut worker = match queue.as_deref().filter(|_| is_durable) {
             Some(group) => agent.durable_worker(&Caller::owner(), &topic, group)?,
             None => agent.worker(&Caller::owner(), &topic, queue.as_deref())?,
         };
-        worker = worker.capacity(capacity).retries(retries);
+        worker = worker.capacity(concurrency.saturating_add(prefetch)).retries(retries);
         if let Some(repeats) = repeats {
             worker = worker.repeats(repeats);
         }
