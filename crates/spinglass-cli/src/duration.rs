@@ -12,6 +12,15 @@ pub(crate) fn parse(text: &str) -> Result<Duration> {
     spinglass_agent::duration::parse_whole_seconds(text).map_err(Error::msg)
 }
 
+/// Parses the age at which data is dropped. Other durations read `M` as minutes, but here it may
+/// well mean months.
+pub(crate) fn parse_retention(text: &str) -> Result<Duration> {
+    if text.split(|letter: char| !letter.is_ascii_alphabetic()).any(|unit| unit == "M") {
+        bail!("{text:?} may mean minutes or months: use m for minutes, or days, as in 180d");
+    }
+    parse(text)
+}
+
 /// Formats a duration using its two largest units, such as `29d 23h`.
 pub(crate) fn shown(time: Duration) -> String {
     let mut seconds = time.as_secs();
@@ -42,6 +51,12 @@ pub(crate) fn parse_rotation(text: &str) -> Result<Duration> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_retention_in_months_is_not_taken_for_minutes() {
+        assert!(parse_retention("6M").is_err() && parse_retention("1 M 2d").is_err());
+        assert_eq!(parse_retention("6 MIN").unwrap(), Duration::from_secs(360));
+    }
 
     #[test]
     fn durations_are_parsed_and_formatted() {

@@ -62,7 +62,7 @@ enum Action {
         #[arg(long, value_name = "BYTES", value_parser = size)]
         max: Option<u64>,
         /// The age at which its messages go; a new journal has 7d
-        #[arg(long, value_name = "TIME", value_parser = duration::parse)]
+        #[arg(long, value_name = "TIME", value_parser = duration::parse_retention)]
         age: Option<Duration>,
     },
     /// Remove a reader's name, with its place
