@@ -76,7 +76,7 @@ test_the_file_of_failed_machines_is_reported_if_damaged_and_written_again_if_ref
     mkdir -m 700 a
     echo '{"machines":[' >a/state.failed
     agent a --region /eu --data-dir a
-    eventually matches 'started without [^ ]*state.failed' alarms
+    eventually matches 'started without all or part of [^ ]*state.failed' alarms
     prints '{"machines":[' cat a/state.failed.damaged
     for name in b c; do agent $name --region /eu --seeds 127.0.0.1; done
     fleet_has 3

@@ -170,7 +170,7 @@ fn not_an_export() -> JournalError {
 fn damaged(lsn: Lsn) -> JournalError {
     let place = lsn + FIRST_LINE.len() as u64;
     JournalError::Invalid(format!(
-        "the export is damaged or cut short after byte {place}: copy it again"
+        "the export is damaged or cut short in the part from byte {place} on: copy it again"
     ))
 }
 

@@ -163,7 +163,10 @@ impl SavedFile {
         };
         let aside = fs::beside(&self.path, ".damaged");
         let kept = if fs::rename(&self.path, &aside).is_ok() { &aside } else { &self.path };
-        let says = format!("the member has started without {}: {cause}", self.path.display());
+        let says = format!(
+            "the member has started without all or part of {}: {cause}",
+            self.path.display()
+        );
         let advice = format!("check the disk, and repeat what is missing; see {}", kept.display());
         disk.alarms().raise(Alarm::new("file_damaged", says, advice).loss());
         None
