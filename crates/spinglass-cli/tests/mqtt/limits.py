@@ -126,8 +126,10 @@ def stalled_packets_take_bounded_memory():
 
 
 def a_subscriber_that_never_reads_costs_one_queue():
+    """The flood has 250 MiB. Beside the queues and the history, a write to a slow disk holds an
+    earlier state of the history in memory."""
     payload = bytes(64 << 10)
-    with watched_agent(128) as agent:
+    with watched_agent(192) as agent:
         for qos in (0, 1):
             agent.connect().subscribe("flood", options=qos)
         publisher, reader = agent.connect(), agent.connect().subscribe("flood")
