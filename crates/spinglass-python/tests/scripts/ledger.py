@@ -12,6 +12,8 @@ while True:
     # The database has the place, since a name also counts the lines that were left in a pipe.
     (last,) = db.execute("SELECT coalesce(max(offset), 0) FROM sales").fetchone()
     command = [program, "recv", "--json", "--from", str(last + 1), "sales/#", "--socket", socket]
+    # Once this script is killed, `recv` would wait for its agent for ever.
+    command = ["setpriv", "--pdeathsig", "KILL", *command]
     with subprocess.Popen(command, stdout=subprocess.PIPE) as recv:
         for event in map(json.loads, recv.stdout):
             if event["event"] == "message":
