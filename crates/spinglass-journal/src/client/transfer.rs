@@ -25,6 +25,7 @@ use crate::wire::{LeaderCall, Reader};
 
 const FIRST_LINE: &[u8] = b"spinglass journal export 1\n";
 const FRAME_BYTES_MAX: usize = MESSAGE_BYTES_MAX + (2 << 20);
+/// A failed import reports its error after this time, even if its journal is not deleted yet.
 const UNDO_PATIENCE: Duration = Duration::from_secs(8);
 
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -256,6 +257,7 @@ impl JournalImport {
         let lsn = self.parser.lsn.ok_or_else(not_an_export)?;
         if !self.is_complete || !self.parser.buffer.is_empty() {
             self.undo().await;
+            return Err(damaged(lsn));
         }
         let (journal, header) = self.target.ok_or_else(|| damaged(lsn))?;
         for SavedCursor { name, filter, next } in header.cursors {

@@ -41,8 +41,8 @@ pub(super) fn parse(topics: &str) -> Result<Pattern, ItemError> {
     })
 }
 
-/// The members that follow a topic, and then those with too many subscriptions to tell. Rows have
-/// only hashes, so for a pattern these are all that use items.
+/// The members that follow a topic, and then those whose rows cannot list all their subscriptions.
+/// Rows have only hashes, so for a pattern these are all that use items.
 fn followers(pattern: &Pattern, members: &[(MemberId, Demand)]) -> Vec<MemberId> {
     let is_wide = Pattern::has_wildcards(pattern.as_str());
     let topic = if is_wide { CONTROL_TOPIC.into() } else { carrier(pattern.as_str()) };

@@ -463,7 +463,10 @@ impl CatchUp {
         let Named { delivery, name } = item;
         let (Some(stream), Some(packets)) = (delivery.stream(), delivery.extent()) else { return };
         let is_owed = matches!(delivery, Delivery::One(Event::Gap(gap)) if gap.is_recoverable);
-        if !is_owed && self.is_superseded(&stream) || is_owed && self.is_before_start(&stream) {
+        if is_owed && self.is_before_start(&stream) {
+            return;
+        }
+        if !is_owed && self.is_superseded(&stream) {
             return;
         }
         let position = self.position_mut(&stream, packets.start, passed);
