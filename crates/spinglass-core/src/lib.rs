@@ -92,7 +92,8 @@ pub mod internal {
     use core::net::SocketAddr;
 
     pub use crate::multicast::history::{
-        Asked, GAPS_KEPT, HistoryEvent, HistoryMessage, SUBSCRIBERS as HISTORY_READERS, SentRuns,
+        Asked, GAPS_KEPT, HistoryEvent, HistoryMessage, NOTICE_TOPICS,
+        SUBSCRIBERS as HISTORY_READERS, SentRuns,
     };
     pub use crate::multicast::repair::gossip::as_heartbeat;
     pub use crate::multicast::subscription::start::START_MARGIN;

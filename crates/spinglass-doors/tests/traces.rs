@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use axum::Router;
 use axum::body::Bytes;
@@ -15,7 +16,7 @@ use opentelemetry_proto::tonic::collector::trace::v1::{
 };
 use opentelemetry_proto::tonic::trace::v1::Span;
 use prost::Message as _;
-use spinglass::{Event, Node};
+use spinglass::{Event, Node, Wanted};
 use spinglass_doors::traces::{self, Settings};
 use spinglass_testbed::{observe, wait_until};
 use tokio::net::TcpListener;
@@ -23,6 +24,7 @@ use tokio::task::JoinSet;
 
 const MEMBERS: usize = 5;
 const MESSAGES: usize = 3;
+const PAST: Duration = Duration::from_secs(60);
 
 /// The trace spans that the test collector received, each with the id of the member that exported
 /// it.
@@ -79,6 +81,8 @@ async fn a_trace_collector_receives_the_delivery_path_of_each_message() {
         // The node answers in order, so it has subscribed by now.
         node.stats().await;
     }
+    // The search for publishers is a notice to all members, and no application's message.
+    let _searching = nodes[1].group("other").subscribe_to(Wanted::live().since(PAST));
     for message in 0..MESSAGES {
         nodes[0].group("news").publish(vec![7; 100 * message]).await.unwrap();
         for subscription in &mut subscriptions {

@@ -19,6 +19,7 @@ use opentelemetry::KeyValue;
 use opentelemetry_otlp::{Protocol, SpanExporter, WithExportConfig as _, WithHttpConfig as _};
 use opentelemetry_sdk::Resource;
 use opentelemetry_sdk::trace::{SpanData, SpanExporter as _};
+use spinglass::internal::{NOTICE_TOPICS, topic_id};
 use spinglass::{Node, Sightings, Value};
 use tokio::sync::mpsc;
 use tokio::time::MissedTickBehavior;
@@ -110,8 +111,7 @@ async fn gather(mut sightings: Sightings, mut paths: Paths, batches: mpsc::Sende
     let mut tick = tokio::time::interval(SEND_EVERY);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
     // A member's notices after a pause are no application's messages. Their sightings have no name.
-    let notices =
-        ["&history/publishers", "&history/subscribers"].map(spinglass::internal::topic_id);
+    let notices = NOTICE_TOPICS.map(topic_id);
     loop {
         tokio::select! {
             sighting = sightings.next() => match sighting {

@@ -48,6 +48,8 @@ pub use crate::wire::multicast::history::HistoryMessage;
 const PUBLISHERS: &str = "&histories/publishers";
 /// The topic of notices to the members with subscriptions.
 pub const SUBSCRIBERS: &str = "&histories/subscribers";
+/// Both topics of notices.
+pub const NOTICE_TOPICS: [&str; 2] = [PUBLISHERS, SUBSCRIBERS];
 /// The number of the probes by which zones are watched.
 pub(crate) const ZONE_PROBE: u64 = u64::MAX - 1;
 /// Notices from subscribers that are handled per round.
@@ -196,7 +198,7 @@ fn notify(
 impl Multicast {
     /// Lets this member read others' histories, and keep one of this kind and age from now on.
     pub(crate) fn keep_history(&mut self, kind: HistoryKind, age_max: Duration, cx: &mut Cx<'_>) {
-        let [publishers, subscribers] = [PUBLISHERS, SUBSCRIBERS].map(|text| {
+        let [publishers, subscribers] = NOTICE_TOPICS.map(|text| {
             let topic = TopicId::of_text(text, cx.crypto);
             cx.members.name_text(topic, text);
             self.layers.insert(topic, Layer::History);
