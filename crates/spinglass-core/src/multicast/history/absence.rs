@@ -15,6 +15,9 @@ const ABSENCE_MIN: Duration = Duration::from_millis(1200);
 /// An absence is noticed up to this long after its start. Packets sent just before it may not have
 /// been repaired either.
 const NOTICED_WITHIN: Duration = Duration::from_secs(4);
+/// A member that is out of reach leaves the table within this time. By default, rows expire after
+/// a minute.
+const REMOVED_WITHIN: Duration = Duration::from_secs(120);
 /// A notice is repeated after 1, 2, 4 and 8 s: tables and trees take that long to include a member
 /// that has returned.
 pub(super) const REPEATS: u32 = 4;
@@ -76,16 +79,65 @@ pub(crate) enum Contact {
     Removed,
 }
 
-/// This member's own absences: pauses, and times without good contact.
+/// The number of members that this one can reach.
+///
+/// Each part of a partition works by itself, and then has good contact. So the smaller part must
+/// notice the end of it, by the return of as many members as it has. They come step by step, and
+/// some may have died, so growth by more than half counts.
+#[derive(Debug, Default)]
+struct Reach {
+    /// The lowest number since the last such growth, and the highest.
+    fewest: usize,
+    most: usize,
+    /// When the number fell far below the highest.
+    fell: Option<Instant>,
+}
+
+const fn is_far_above(high: usize, low: usize) -> bool {
+    2 * high > 3 * low
+}
+
+impl Reach {
+    const fn new(members: usize) -> Self {
+        Self { fewest: members, most: members, fell: None }
+    }
+
+    /// The time from which this member may have been in a part of the fleet.
+    fn apart_since(&self) -> Instant {
+        self.fell.map_or_default(|fell| ago(fell, REMOVED_WITHIN))
+    }
+
+    /// If the fleet has grown as at the end of a partition, returns the start of that.
+    fn update(&mut self, members: usize, now: Instant) -> Option<Instant> {
+        self.fewest = self.fewest.min(members);
+        self.most = self.most.max(members);
+        let is_reduced = is_far_above(self.most, members);
+        if is_reduced {
+            self.fell.get_or_insert(now);
+        }
+        if !is_far_above(members, self.fewest) {
+            return None;
+        }
+        let since = self.apart_since();
+        if is_reduced {
+            self.fewest = members;
+        } else {
+            *self = Self::new(self.most);
+        }
+        Some(since)
+    }
+}
+
+/// This member's own absences: pauses, times without good contact, and partitions.
 #[derive(Debug, Default)]
 pub(super) struct Absence {
     /// The last round with good contact, unless this member has just started.
     present: Option<Instant>,
     /// Counts the absences that have ended.
     ended: u32,
-    was_removed: bool,
-    /// The size of the fleet in the last round.
-    members: usize,
+    /// While it is removed, the start of the absence for which it was.
+    removed_since: Option<Instant>,
+    reach: Reach,
     pub(super) notice: Option<Notice>,
 }
 
@@ -112,26 +164,29 @@ impl Absence {
         (members, is_new): (usize, bool),
         now: Instant,
     ) -> Option<Instant> {
-        let has_found_fleet =
-            members >= 2 * core::mem::replace(&mut self.members, members) && !is_new;
-        let present = *self.present.get_or_insert(now);
-        let is_absent = now.since(present) >= ABSENCE_MIN;
-        let is_removed = contact == Contact::Removed;
-        let mut since = None;
-        if is_absent && (contact == Contact::Good || is_removed && !self.was_removed) {
-            since = Some(ago(present, NOTICED_WITHIN));
-        } else if (is_removed && !self.was_removed || has_found_fleet) && self.notice.is_none() {
-            // It was in a part of the fleet that worked by itself, for an unknown time.
-            since = Some(Instant::default());
+        if is_new {
+            self.reach = Reach::new(members);
         }
-        self.was_removed = is_removed;
-        if contact == Contact::Good {
-            self.ended += u32::from(is_absent);
+        let present = *self.present.get_or_insert(now);
+        let absent_since = self.current(now).map(|_| ago(present, NOTICED_WITHIN));
+        let mut since = None;
+        if contact == Contact::Removed && self.removed_since.is_none() {
+            since = Some(absent_since.unwrap_or_else(|| self.reach.apart_since()));
+            self.removed_since = since;
+        } else if contact == Contact::Good {
+            // The notices of a removed member may not have reached everybody.
+            since = earliest(absent_since, self.removed_since.take());
+            self.ended += u32::from(absent_since.is_some());
             self.present = Some(now);
         }
-        since
-            .inspect(|since| self.notice = Some(Notice::begin(self.notice, (*since, REPEATS), now)))
+        let since = earliest(since, self.reach.update(members, now))?;
+        self.notice = Some(Notice::begin(self.notice, (since, REPEATS), now));
+        Some(since)
     }
+}
+
+fn earliest(one: Option<Instant>, other: Option<Instant>) -> Option<Instant> {
+    one.into_iter().chain(other).min()
 }
 
 /// The zones beside this member's path. It probes those with publishers on behalf of its own zone.

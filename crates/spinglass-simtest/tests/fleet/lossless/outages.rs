@@ -318,3 +318,34 @@ fn a_publisher_that_reaches_nobody_is_not_slowed_by_the_silence() {
         });
     }
 }
+
+/// Each machine publishes during a partition only, so no later message reveals a loss.
+async fn publish_while_split(fleet: &mut Fleet, side: &[usize], time: Duration) {
+    let all = Vec::from_iter(0..fleet.setup.machines);
+    fleet.subscribe(all.clone()).await;
+    fleet.talk(&all, STEP).await;
+    sleep(30 * S).await;
+    fleet.cut_off(side);
+    for _ in 0..2 {
+        fleet.talk(&all, STEP).await;
+        sleep(time / 2).await;
+    }
+    fleet.heal();
+    fleet.complete(&all).await;
+}
+
+/// Each part reaches the other's zones through members of its own, and they merge step by step.
+#[test]
+fn a_partition_that_runs_through_regions_loses_nothing() {
+    for seed in sweep(0..6, 0..400) {
+        dice::reseed(seed);
+        let (machines, region) = (dice::count(6, 14), 2 + dice::index(8));
+        let side: Vec<_> = (0..machines).filter(|_| dice::chance(0.5)).collect();
+        let (time, delay) = (dice::seconds(4.0, 120.0), dice::seconds(0.001, 0.25));
+        println!("{side:?} for {time:?}, with a delay of {delay:?}");
+        Setup { seed, ..Setup::new(machines, region) }.run(async move |fleet| {
+            fleet.links.borrow_mut().delay = delay;
+            publish_while_split(fleet, &side, time).await;
+        });
+    }
+}
