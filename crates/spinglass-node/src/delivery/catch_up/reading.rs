@@ -90,6 +90,12 @@ impl Pass {
     pub(crate) const fn rewind_limit(&self, floor: Index) -> Index {
         if self.is_final { floor.saturating_sub(EARLY_NANOS) } else { floor }
     }
+
+    /// Whether it has read all that is owed, but not the time before that from which live messages
+    /// can come.
+    fn may_lack_early(&self, floor: Index) -> bool {
+        (self.rewind_limit(floor) + 1..=floor).contains(&self.read.start)
+    }
 }
 
 impl Position {
@@ -252,6 +258,13 @@ impl CatchUp {
         self.publishers.get(&id).and_then(|it| it.floor).unwrap_or(0)
     }
 
+    /// Whether a live event that starts before this packet was left to the history.
+    fn has_dropped(&self, stream: &StreamId, end: u64) -> bool {
+        let behind = self.publishers.get(&stream.sender).and_then(|it| it.behind.as_ref());
+        let missing = behind.and_then(|behind| behind.missing.get(&source_of(stream)));
+        missing.and_then(|it| it.dropped).is_some_and(|(dropped, _)| dropped.from.0 < end)
+    }
+
     fn push_run(
         &mut self,
         pass: &mut Pass,
@@ -266,11 +279,11 @@ impl CatchUp {
         let is_continuous = match known {
             Some(position) if end <= position.resume => return Ok(()),
             Some(position) => continued.is_some() || position.meets(run),
-            None if index < floor => return Ok(()),
+            None if index < floor && !self.has_dropped(&stream, end) => return Ok(()),
             None => run.first == 0 || pass.is_final,
         };
         let may_be_early = known.is_some_and(|it| matches!(it.passed, Passed::Live(_)))
-            && (pass.rewind_limit(floor) + 1..=floor).contains(&pass.read.start);
+            && pass.may_lack_early(floor);
         if !is_continuous && (!pass.is_final || may_be_early) {
             return Err(Rewind);
         }
@@ -359,22 +372,24 @@ impl CatchUp {
         running: Incarnation,
         out: Out<'_>,
     ) -> Result<(), Rewind> {
+        let may_lack_early = pass.may_lack_early(self.floor_of(pass.publisher));
         for Lack { source, until, number } in missing {
             let stream = stream_of(pass.publisher, source);
             let (position, is_running) = (self.position_of(&stream), source.incarnation == running);
             let behind = self.fall_behind(pass.publisher);
             let Some(missing) = behind.missing.get(&source).cloned() else { continue };
             let is_coming = |it: Position| it.resume >= until || is_running && it.next >= until;
+            let has_begun = position.is_some() || missing.dropped.is_some();
             if position.is_some_and(is_coming) {
                 continue;
-            } else if !pass.is_final {
+            } else if !pass.is_final || has_begun && may_lack_early {
                 return Err(Rewind);
             } else if missing.until == until {
                 behind.missing.remove(&source);
             }
             pass.open.remove(&source);
             // Otherwise the packets are older than the subscription, or belong to another topic.
-            let is_owed = position.is_some() || missing.dropped.is_some() || !is_running;
+            let is_owed = has_begun || !is_running;
             let first =
                 missing.dropped.map_or_else(|| until.saturating_sub(1), |(gap, _)| gap.from.0);
             let next = self.first_held(&stream).filter(|(packet, _)| *packet == until);

@@ -7,7 +7,7 @@ use spinglass::env::sleep;
 use spinglass::{ReaderState, Wanted};
 use spinglass_testbed::sweep;
 
-use super::{Fleet, NarrowLink, S, STEP, Setup};
+use super::{Fleet, NarrowLink, S, STEP, Setup, Topics};
 use crate::dice;
 
 /// A reader that takes this long for a message reads 100 KB a second.
@@ -163,4 +163,32 @@ fn a_slow_subscriber_loses_nothing_over_a_long_path_from_a_slow_disk_with_a_smal
             assert!(fleet.catch_ups(2).await > 0);
         });
     }
+}
+
+/// The message is older than the subscription, so reading what is owed does not find it.
+#[test]
+fn a_late_message_from_before_the_subscription_is_no_gap_at_a_full_queue() {
+    Setup { topics: Topics::Fresh, queue_bytes: 1000, ..Setup::new(3, 3) }.run(async |fleet| {
+        let _earlier = fleet.on(2, async |node| node.groups("orders/#").unwrap().subscribe()).await;
+        sleep(15 * S).await;
+        fleet.links.borrow_mut().delay = 2 * S;
+        fleet.burst(0, 1).await;
+        sleep(STEP / 10).await;
+        fleet.links.borrow_mut().delay = Duration::ZERO;
+        fleet.cut_off(&[0]);
+        sleep(S).await;
+        fleet.begin_reading(2, Wanted::live());
+        fleet.inboxes[&2].is_paused.set(true);
+        for _ in 0..3 {
+            sleep(STEP).await;
+            fleet.burst(1, 100).await;
+        }
+        sleep(8 * STEP).await;
+        fleet.heal();
+        sleep(5 * S).await;
+        fleet.inboxes[&2].is_paused.set(false);
+        sleep(30 * S).await;
+        assert_eq!(fleet.gaps(2), []);
+        assert!(fleet.missing(2).iter().all(|number| *number == 0));
+    });
 }
