@@ -16,7 +16,7 @@ use std::sync::LazyLock;
 
 use spinglass_core::crypto::{Domain, Hash};
 
-use self::side_by_side::SideBySide;
+use self::side_by_side::{Ending, SideBySide};
 
 const BLOCK_BYTES: usize = 64;
 /// The maximum padded input size for one SIMD lane: two BLAKE3 chunks, enough for an Ethernet
@@ -113,12 +113,31 @@ pub fn hash_many(domain: Domain, messages: &[&[u8]], hashes: &mut Vec<Hash>) {
         let is_short = run.iter().all(|message| message.len() < LANE_BYTES);
         for messages in run.chunks(side_by_side.lanes) {
             if is_short && messages.len() > 1 {
-                side_by_side.hash(&words, messages, hashes);
+                side_by_side.hash(&words, messages, Ending::Padded, hashes);
             } else {
                 one_by_one(messages, hashes);
             }
         }
     }
+}
+
+/// Returns the first 16 bytes of BLAKE3's keyed hash of each message, without padding. Consecutive
+/// messages of the same length are hashed in parallel with SIMD.
+pub(crate) fn keyed_hashes(key: &[u8; 32], messages: &[&[u8]]) -> Vec<Hash> {
+    let (side_by_side, mut hashes) = (SideBySide::detect(), Vec::with_capacity(messages.len()));
+    for run in messages.chunk_by(|a, b| a.len() == b.len()) {
+        for messages in run.chunks(side_by_side.map_or(1, |it| it.lanes)) {
+            match side_by_side {
+                Some(kernel) if messages.len() > 1 && messages[0].len() < LANE_BYTES => {
+                    kernel.hash(&words(key), messages, Ending::Plain, &mut hashes);
+                }
+                _ => hashes.extend(
+                    messages.iter().map(|it| truncate(blake3::keyed_hash(key, it).as_bytes())),
+                ),
+            }
+        }
+    }
+    hashes
 }
 
 #[cfg(test)]

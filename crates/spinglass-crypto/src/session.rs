@@ -7,6 +7,8 @@ use aws_lc_rs::constant_time::verify_slices_are_equal;
 use curve25519_dalek::MontgomeryPoint;
 use zeroize::Zeroizing;
 
+use crate::hash::keyed_hashes;
+
 /// The size of the tag that authenticates a datagram.
 pub const SESSION_TAG_BYTES: usize = 16;
 const CONTEXT: &str = "spinglass 2026-12 connection key";
@@ -44,18 +46,22 @@ impl KeyShare {
 pub struct SessionKey(Zeroizing<[u8; 32]>);
 
 impl SessionKey {
-    /// Computes the authentication tag (MAC) of `message` under this session key.
-    #[must_use]
-    pub fn tag(&self, message: &[u8]) -> [u8; SESSION_TAG_BYTES] {
-        let mut tag = [0; SESSION_TAG_BYTES];
-        blake3::Hasher::new_keyed(&self.0).update(message).finalize_xof().fill(&mut tag);
-        tag
+    /// Appends its authentication tag to each message. Many at once are several times faster.
+    pub fn append_tags(&self, messages: &mut [Vec<u8>]) {
+        let tags = keyed_hashes(&self.0, &Vec::from_iter(messages.iter().map(Vec::as_slice)));
+        for (message, tag) in messages.iter_mut().zip(tags) {
+            message.extend_from_slice(&tag.0);
+        }
     }
 
-    /// Whether a message has this tag, in constant time.
+    /// Whether each datagram ends with the tag of its other bytes. Tags are compared in constant
+    /// time.
     #[must_use]
-    pub fn verify(&self, message: &[u8], tag: &[u8; SESSION_TAG_BYTES]) -> bool {
-        verify_slices_are_equal(&self.tag(message), tag).is_ok()
+    pub fn verify(&self, datagrams: &[&[u8]]) -> Vec<bool> {
+        let split = |it: &&[u8]| it.len().saturating_sub(SESSION_TAG_BYTES);
+        let texts = Vec::from_iter(datagrams.iter().map(|it| &it[..split(it)]));
+        let pairs = datagrams.iter().zip(keyed_hashes(&self.0, &texts));
+        pairs.map(|(it, tag)| verify_slices_are_equal(&it[split(it)..], &tag.0).is_ok()).collect()
     }
 }
 
@@ -78,10 +84,25 @@ mod tests {
     #[test]
     fn a_session_mac_verifies_only_for_the_two_parties_of_the_key_exchange() {
         let [one, other, third] = [1, 2, 3].map(|byte| KeyShare::from_seed([byte; 32]));
-        let tag = one.session_key(&other.public()).tag(b"text");
-        assert!(other.session_key(&one.public()).verify(b"text", &tag));
-        assert!(!other.session_key(&one.public()).verify(b"next", &tag));
-        assert!(!third.session_key(&one.public()).verify(b"text", &tag));
-        assert!(!third.session_key(&other.public()).verify(b"text", &tag));
+        let mut tagged = [b"text".to_vec()];
+        one.session_key(&other.public()).append_tags(&mut tagged);
+        let (intact, altered) = (&tagged[0][..], [b"n", &tagged[0][1..]].concat());
+        let verdicts = other.session_key(&one.public()).verify(&[intact, &altered, intact, b""]);
+        assert_eq!(verdicts, [true, false, true, false]);
+        assert_eq!(third.session_key(&one.public()).verify(&[intact]), [false]);
+        assert_eq!(third.session_key(&other.public()).verify(&[intact]), [false]);
+    }
+
+    #[test]
+    fn a_tag_is_the_start_of_the_keyed_hash_however_many_are_made_at_once() {
+        let key = SessionKey(Zeroizing::new([7; 32]));
+        let lengths = [0, 0, 64, 64, 1400, 1400, 1400, 1399, 3000, 3000];
+        let mut messages =
+            Vec::from_iter((0..).zip(lengths).map(|(byte, bytes)| vec![byte; bytes]));
+        key.append_tags(&mut messages);
+        for (message, bytes) in messages.iter().zip(lengths) {
+            let hash = blake3::keyed_hash(&key.0, &message[..bytes]);
+            assert_eq!(message[bytes..], hash.as_bytes()[..SESSION_TAG_BYTES]);
+        }
     }
 }

@@ -15,18 +15,18 @@ use std::hint::black_box;
 use spinglass_core::crypto::Hash;
 
 use super::lanes::{IV, with_schedule};
-use super::side_by_side::{Block, Chaining, Run, SideBySide, hash};
+use super::side_by_side::{Block, Chaining, Ending, Run, SideBySide, hash};
 
 /// Returns the x86 SIMD hash kernels that this processor supports, widest first.
 #[expect(unsafe_code, reason = "functions compiled for certain processors are unsafe to call")]
 pub(super) fn detect() -> [Option<SideBySide>; 2] {
     // SAFETY: the kernel is returned only if the processor has the features it is compiled for.
-    let eight = |key: &[u32; 8], messages: &[&[u8]], hashes: &mut Vec<Hash>| unsafe {
-        eight(key, messages, hashes);
+    let eight = |key: &[u32; 8], messages: &[&[u8]], ending: Ending, hashes: &mut Vec<Hash>| unsafe {
+        eight(key, messages, ending, hashes);
     };
     // SAFETY: as above.
-    let sixteen = |key: &[u32; 8], messages: &[&[u8]], hashes: &mut Vec<Hash>| unsafe {
-        sixteen(key, messages, hashes);
+    let sixteen = |key: &[u32; 8], messages: &[&[u8]], ending: Ending, hashes: &mut Vec<Hash>| unsafe {
+        sixteen(key, messages, ending, hashes);
     };
     let has_eight = is_x86_feature_detected!("avx2");
     let has_sixteen =
@@ -38,14 +38,14 @@ pub(super) fn detect() -> [Option<SideBySide>; 2] {
 }
 
 #[target_feature(enable = "avx512f,avx512vl")]
-fn sixteen(key: &[u32; 8], messages: &[&[u8]], hashes: &mut Vec<Hash>) {
-    hash::<16>(key, messages, hashes);
+fn sixteen(key: &[u32; 8], messages: &[&[u8]], ending: Ending, hashes: &mut Vec<Hash>) {
+    hash::<16>(key, messages, ending, hashes);
 }
 
 #[target_feature(enable = "avx2")]
 #[expect(unsafe_code, reason = "the standard library has no other way from a vector to an array")]
-fn eight(key: &[u32; 8], messages: &[&[u8]], hashes: &mut Vec<Hash>) {
-    let Some(run) = Run::<8>::new(messages) else { return };
+fn eight(key: &[u32; 8], messages: &[&[u8]], ending: Ending, hashes: &mut Vec<Hash>) {
+    let Some(run) = Run::<8>::new(messages, ending) else { return };
     let mut state = Chaining::new(key.map(|word| _mm256_set1_epi32(word.cast_signed())));
     for at in 0..run.steps() {
         let words = if at <= run.whole { words(&run.blocks(at)) } else { state.parent() };
@@ -81,7 +81,7 @@ macro_rules! half_round {
 fn compress(
     chained: [__m256i; 8],
     words: [__m256i; 16],
-    (chunk, flags): (u32, u32),
+    (chunk, length, flags): (u32, u32, u32),
 ) -> [__m256i; 8] {
     // `black_box` hides the constants from the compiler, which would otherwise move part of the
     // work forward and add instructions.
@@ -90,7 +90,7 @@ fn compress(
     let same = |word: u32| _mm256_set1_epi32(word.cast_signed());
     let [a, b, c, d, e, f, g, h] = chained;
     let [i, j, k, l] = IV.map(same);
-    let (chunk, length) = (same(chunk), same(size_of::<Block>() as u32));
+    let (chunk, length) = (same(chunk), same(length));
     let mut state = [a, b, c, d, e, f, g, h, i, j, k, l, chunk, same(0), length, same(flags)];
     macro_rules! rounds {
         ($([$($at:literal)*])*) => {

@@ -33,7 +33,7 @@ pub(super) use with_schedule;
 pub(super) fn compress<const LANES: usize>(
     chained: &mut [[u32; LANES]; 8],
     words: &[[u32; LANES]; 16],
-    (chunk, flags): (u32, u32),
+    (chunk, length, flags): (u32, u32, u32),
 ) {
     let [a, b, c, d, e, f, g, h] = chained;
     for lane in 0..LANES {
@@ -42,7 +42,7 @@ pub(super) fn compress<const LANES: usize>(
         state[..8].copy_from_slice(&before);
         state[8..12].copy_from_slice(&IV);
         state[12] = chunk;
-        state[14] = size_of::<Block>() as u32;
+        state[14] = length;
         state[15] = flags;
         macro_rules! rounds {
             ($([$($at:literal)*])*) => {

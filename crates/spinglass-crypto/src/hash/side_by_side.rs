@@ -31,8 +31,17 @@ const PARENT: u32 = 4;
 const ROOT: u32 = 8;
 const KEYED_HASH: u32 = 16;
 
+/// What follows a message in its last block.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Ending {
+    /// The padding of [`super::hash`]. The messages of a run have the same number of blocks.
+    Padded,
+    /// Nothing, as in BLAKE3 itself. The messages of a run have the same length.
+    Plain,
+}
+
 /// Hashes messages under a key, given as eight words, and appends the hashes in order.
-type Kernel = fn(&[u32; 8], &[&[u8]], &mut Vec<Hash>);
+type Kernel = fn(&[u32; 8], &[&[u8]], Ending, &mut Vec<Hash>);
 
 /// The SIMD kernels that hash several messages in parallel on this processor, one message per lane.
 #[derive(Clone, Copy, Debug)]
@@ -69,17 +78,28 @@ impl SideBySide {
 
     /// Hashes up to `lanes` messages that have the same number of blocks and are shorter than two
     /// chunks. Appends to `hashes` in order.
-    pub(super) fn hash(self, key: &[u32; 8], messages: &[&[u8]], hashes: &mut Vec<Hash>) {
+    pub(super) fn hash(
+        self,
+        key: &[u32; 8],
+        messages: &[&[u8]],
+        ending: Ending,
+        hashes: &mut Vec<Hash>,
+    ) {
         let kernel = if messages.len() * 2 > self.lanes { self.kernel } else { self.narrow };
-        kernel(key, messages, hashes);
+        kernel(key, messages, ending, hashes);
     }
 }
 
 /// Hashes up to `LANES` messages in parallel with portable code that the compiler vectorizes, and
 /// appends the results to `hashes`.
 #[inline(always)]
-pub(super) fn hash<const LANES: usize>(key: &[u32; 8], messages: &[&[u8]], hashes: &mut Vec<Hash>) {
-    let Some(run) = Run::<LANES>::new(messages) else { return };
+pub(super) fn hash<const LANES: usize>(
+    key: &[u32; 8],
+    messages: &[&[u8]],
+    ending: Ending,
+    hashes: &mut Vec<Hash>,
+) {
+    let Some(run) = Run::<LANES>::new(messages, ending) else { return };
     let mut state = Chaining::new(key.map(|word| [word; LANES]));
     for at in 0..run.steps() {
         let words = if at <= run.whole { lanes::words(&run.blocks(at)) } else { state.parent() };
@@ -128,6 +148,8 @@ pub(super) struct Run<'a, const LANES: usize> {
     last: [Block; LANES],
     /// The number of full BLAKE3 blocks that precede each message's padded final block.
     pub(super) whole: usize,
+    /// The length of that final block.
+    last_bytes: usize,
     count: usize,
 }
 
@@ -137,17 +159,26 @@ impl<'a, const LANES: usize> Run<'a, LANES> {
     /// Assigns each message to a SIMD lane, and pads its last block. Returns `None` if there are no
     /// messages.
     #[inline(always)]
-    pub(super) fn new(messages: &[&'a [u8]]) -> Option<Self> {
+    pub(super) fn new(messages: &[&'a [u8]], ending: Ending) -> Option<Self> {
         let last = messages.last()?;
-        let parts: [(&[Block], &[u8]); LANES] =
-            from_fn(|lane| messages.get(lane).unwrap_or(last).as_chunks());
-        let whole = last.len() / BLOCK_BYTES;
-        debug_assert!(parts.iter().all(|(blocks, _)| blocks.len() == whole), "equally many blocks");
         debug_assert!(last.len() < LANE_BYTES, "two chunks at most");
+        let whole = match ending {
+            Ending::Padded => last.len() / BLOCK_BYTES,
+            Ending::Plain => last.len().saturating_sub(1) / BLOCK_BYTES,
+        };
+        let parts: [(&[u8], &[u8]); LANES] =
+            from_fn(|lane| messages.get(lane).unwrap_or(last).split_at(whole * BLOCK_BYTES));
+        let (last, last_bytes) = match ending {
+            Ending::Padded => (parts.map(|(_, rest)| padded(rest)), BLOCK_BYTES),
+            Ending::Plain => {
+                (parts.map(|(_, rest)| filled(rest)), last.len() - whole * BLOCK_BYTES)
+            }
+        };
         Some(Self {
-            messages: parts.map(|(blocks, _)| blocks),
-            last: parts.map(|(_, rest)| padded(rest)),
+            messages: parts.map(|(blocks, _)| blocks.as_chunks().0),
+            last,
             whole,
+            last_bytes,
             count: messages.len().min(LANES),
         })
     }
@@ -171,16 +202,17 @@ impl<'a, const LANES: usize> Run<'a, LANES> {
         self.whole + if self.whole < CHUNK_BLOCKS { 1 } else { 2 }
     }
 
-    /// BLAKE3's counter and flags for compression number `at`.
+    /// BLAKE3's counter, block length and flags for compression number `at`.
     #[inline(always)]
-    pub(super) const fn parameters(&self, at: usize) -> (u32, u32) {
+    pub(super) const fn parameters(&self, at: usize) -> (u32, u32, u32) {
         if at > self.whole {
-            return (0, KEYED_HASH | PARENT | ROOT);
+            return (0, BLOCK_BYTES as u32, KEYED_HASH | PARENT | ROOT);
         }
         let start = if at.is_multiple_of(CHUNK_BLOCKS) { CHUNK_START } else { 0 };
         let end = if at == self.whole || at == CHUNK_BLOCKS - 1 { CHUNK_END } else { 0 };
         let root = if at == self.steps() - 1 { ROOT } else { 0 };
-        ((at / CHUNK_BLOCKS) as u32, KEYED_HASH | start | end | root)
+        let bytes = if at == self.whole { self.last_bytes } else { BLOCK_BYTES };
+        ((at / CHUNK_BLOCKS) as u32, bytes as u32, KEYED_HASH | start | end | root)
     }
 
     /// Extracts each message's hash from the final chaining values, and appends it to `hashes`.
@@ -196,6 +228,14 @@ impl<'a, const LANES: usize> Run<'a, LANES> {
             Hash(hash)
         }));
     }
+}
+
+/// Fills the last bytes of a message up with zeros.
+#[inline(always)]
+fn filled(rest: &[u8]) -> Block {
+    let mut block = [0; BLOCK_BYTES];
+    block[..rest.len()].copy_from_slice(rest);
+    block
 }
 
 /// Pads the last bytes of a message, fewer than a block, to a whole block.
@@ -227,7 +267,7 @@ fn padded(rest: &[u8]) -> Block {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::hash::{hash_one, words};
+    use crate::hash::{hash_one, truncate, words};
 
     /// Compares the scalar hash with each SIMD kernel that this processor supports, and with the
     /// portable kernel at 1, 4, 8 and 16 lanes.
@@ -248,9 +288,15 @@ mod tests {
                     .map(|(lane, n)| &bytes[lane * 60..][..n])
                     .collect();
                 let mut hashes = Vec::new();
-                ways.hash(&words(&key), &messages, &mut hashes);
+                ways.hash(&words(&key), &messages, Ending::Padded, &mut hashes);
                 let wanted: Vec<Hash> = messages.iter().map(|m| hash_one(&key, m)).collect();
                 assert_eq!(hashes, wanted, "{count} of {length} bytes in {} lanes", ways.lanes);
+                let messages = Vec::from_iter((0..count).map(|lane| &bytes[lane * 60..][..length]));
+                hashes.clear();
+                ways.hash(&words(&key), &messages, Ending::Plain, &mut hashes);
+                let wanted =
+                    messages.iter().map(|it| truncate(blake3::keyed_hash(&key, it).as_bytes()));
+                assert_eq!(hashes, Vec::from_iter(wanted), "{count} of {length} plain bytes");
             }
         }
     }

@@ -60,6 +60,11 @@ pub struct Packet {
 }
 
 impl Packet {
+    /// The first segment about which it says nothing.
+    const fn covered(&self) -> u64 {
+        self.next.saturating_add(8 * self.received.len() as u64)
+    }
+
     fn acknowledges(&self, index: u64) -> bool {
         let byte = |bit: u64| self.received.get(usize::try_from(bit / 8).ok()?);
         let is_set = |bit| byte(bit).is_some_and(|byte| byte >> (bit % 8) & 1 == 1);
@@ -90,6 +95,8 @@ pub struct Channel {
     /// The highest packet number sent. `echo` is the highest one received.
     number: u64,
     echo: u64,
+    /// The number of the last packet that has repeated a segment.
+    last_repeat: u64,
     /// The sequence numbers and send times of the packets whose round trips are being measured.
     timed: VecDeque<(u64, Instant)>,
     /// The RTT estimate, initialized from the network path's and updated with samples that include
@@ -125,6 +132,7 @@ impl Channel {
             in_flight: 0,
             number: 0,
             echo: 0,
+            last_repeat: 0,
             timed: VecDeque::new(),
             rtt,
             blocked_at: None,
@@ -231,6 +239,13 @@ impl Channel {
         let mut has_progressed = false;
         for place in 0..self.sent.len() {
             let state = self.sent[place].1;
+            // Segments after a first transmission have left later, and the packet is silent on them.
+            if let State::InFlight(number, _) = state
+                && number > packet.echo.max(self.last_repeat)
+                && self.first + place as u64 >= packet.covered()
+            {
+                break;
+            }
             if state != State::Acknowledged && packet.acknowledges(self.first + place as u64) {
                 self.set_state(place, State::Acknowledged);
                 has_progressed = true;
@@ -297,12 +312,16 @@ impl Channel {
     /// Returns the next packet to send, of at most `packet_bytes`. Data segments need `room`, the
     /// path's remaining byte budget, and are deducted from it.
     pub fn poll(&mut self, packet_bytes: usize, room: &mut usize, now: Instant) -> Option<Packet> {
+        let known = self.sent.len();
         let place = self.next_segment(packet_bytes - self.limits.header_bytes, *room > 0, now);
         if place.is_none() && self.ack_at.is_none_or(|at| at > now) {
             return None;
         }
         self.number += 1;
         let segment = place.map(|place| {
+            if place < known {
+                self.last_repeat = self.number;
+            }
             if self.timed.len() >= self.limits.window {
                 self.timed.pop_front();
             }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use spinglass_core::transport::Rtt;
 use spinglass_core::{Instant, MemberId, Prng};
-use spinglass_crypto::KeyShare;
+use spinglass_crypto::{KeyShare, SessionKey};
 
 use super::channel::retransmission_timeout;
 use super::endpoint::{Cx, Path};
@@ -219,13 +219,17 @@ impl Client {
         }
     }
 
-    pub(super) fn on_data(&mut self, from: MemberId, data: Data, datagram: &[u8], now: Instant) {
+    pub(super) fn key_of(&self, server: MemberId, connection: u64) -> Option<&SessionKey> {
+        let peer = self.peers.get(&server).filter(|it| it.connection == connection)?;
+        let State::Open(session) = &peer.state else { return None };
+        Some(session.key())
+    }
+
+    /// Takes an authentic datagram.
+    pub(super) fn on_data(&mut self, from: MemberId, data: Data, now: Instant) {
         let peer = self.peers.get_mut(&from).filter(|it| it.connection == data.connection);
         let Some(peer) = peer else { return };
         let State::Open(session) = &mut peer.state else { return };
-        if !session.is_authentic(datagram) {
-            return;
-        }
         let lane = data.lane;
         match session.receive(data, now) {
             Ok(frames) => {

@@ -10,7 +10,7 @@ use spinglass_crypto::SigningKey;
 use super::Priority;
 use super::client::Client;
 use super::server::Server;
-use super::wire::{Datagram, Handshake, Role, Step};
+use super::wire::{Data, Datagram, Handshake, PREFIX_BYTES, Role, Step, Tagged};
 
 /// The network path to a member: its address and, if measured, the round-trip time.
 #[derive(Debug, Clone, Copy)]
@@ -64,20 +64,57 @@ impl Endpoint {
         Self { client: Client::new(Prng::new(seed)), server: Server::default() }
     }
 
-    /// Parses a datagram and passes it to the client or server side. `from` is not yet
-    /// authenticated: any member could have forged it.
-    pub(super) fn receive(&mut self, from: MemberId, bytes: &Bytes, cx: &mut Cx<'_>) {
-        match Datagram::parse(bytes) {
-            Ok(Datagram::Handshake(hello @ Handshake { step: Step::Hello, .. })) => {
-                self.server.on_hello(from, &hello, cx);
+    /// Passes datagrams to the client or the server. Their senders are not authenticated yet: any
+    /// member could have forged them.
+    pub(super) fn receive(&mut self, datagrams: &[(MemberId, Bytes)], cx: &mut Cx<'_>) {
+        let is_alike = |(one, a): &(MemberId, Bytes), (other, b): &(MemberId, Bytes)| {
+            one == other && a.get(..PREFIX_BYTES) == b.get(..PREFIX_BYTES)
+        };
+        for run in datagrams.chunk_by(is_alike) {
+            self.receive_run(run, cx);
+        }
+    }
+
+    /// Takes datagrams of one sender, kind and connection, whose tags are checked together.
+    fn receive_run(&mut self, run: &[(MemberId, Bytes)], cx: &mut Cx<'_>) {
+        let from = run[0].0;
+        let (mut parsed, mut tagged) =
+            (Vec::with_capacity(run.len()), Vec::with_capacity(run.len()));
+        for (_, bytes) in run {
+            match Datagram::parse(bytes) {
+                Ok(Datagram::Handshake(hello @ Handshake { step: Step::Hello, .. })) => {
+                    self.server.on_hello(from, &hello, cx);
+                }
+                Ok(Datagram::Handshake(answer)) => self.client.on_handshake(from, &answer, cx),
+                Ok(datagram) => {
+                    parsed.push(datagram);
+                    tagged.push(&bytes[..]);
+                }
+                Err(_) => (),
             }
-            Ok(Datagram::Handshake(answer)) => self.client.on_handshake(from, &answer, cx),
-            Ok(Datagram::Data(data)) => match data.sender {
-                Role::Client => self.server.on_data(from, data, bytes, cx.now),
-                Role::Server => self.client.on_data(from, data, bytes, cx.now),
-            },
-            Ok(Datagram::Tagged(tagged)) => self.server.on_tagged(from, tagged, bytes, cx.now),
-            Err(_) => (),
+        }
+        let key = match parsed.first() {
+            Some(Datagram::Data(Data { sender: Role::Server, connection, .. })) => {
+                self.client.key_of(from, *connection)
+            }
+            Some(
+                Datagram::Data(Data { connection, .. })
+                | Datagram::Tagged(Tagged { connection, .. }),
+            ) => self.server.key_of(from, *connection),
+            Some(Datagram::Handshake(_)) | None => None,
+        };
+        let Some(verdicts) = key.map(|key| key.verify(&tagged)) else { return };
+        for (datagram, _) in
+            parsed.into_iter().zip(verdicts).filter(|(_, is_authentic)| *is_authentic)
+        {
+            match datagram {
+                Datagram::Data(data) => match data.sender {
+                    Role::Client => self.server.on_data(from, data, cx.now),
+                    Role::Server => self.client.on_data(from, data, cx.now),
+                },
+                Datagram::Tagged(tagged) => self.server.on_tagged(from, tagged, cx.now),
+                Datagram::Handshake(_) => (),
+            }
         }
     }
 

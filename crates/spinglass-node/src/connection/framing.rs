@@ -91,7 +91,11 @@ impl Assembler {
     /// Buffers a segment for reassembly if it lies within the receive `window`. Returns whether it
     /// arrived in order.
     pub(super) fn push(&mut self, index: u64, segment: Bytes, window: usize) -> bool {
-        let is_in_order = index == self.next && self.early.is_empty();
+        if index == self.next && self.early.is_empty() {
+            self.buffer.extend_from_slice(&segment);
+            self.next += 1;
+            return true;
+        }
         if (self.next..self.next + window as u64).contains(&index) {
             self.early.insert(index, segment);
         }
@@ -99,7 +103,7 @@ impl Assembler {
             self.buffer.extend_from_slice(&segment);
             self.next += 1;
         }
-        is_in_order
+        false
     }
 
     pub(super) fn pop(&mut self, bytes_max: usize) -> Result<Option<Bytes>, Malformed> {

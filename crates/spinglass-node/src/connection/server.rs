@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use spinglass_core::wire::Malformed;
 use spinglass_core::{Instant, MemberId, TopicId};
-use spinglass_crypto::KeyShare;
+use spinglass_crypto::{KeyShare, SessionKey};
 
 use super::endpoint::Cx;
 use super::session::{INTERLEAVED, Session};
@@ -165,32 +165,33 @@ impl Server {
         oldest.into_iter().for_each(|(.., id)| drop(self.connections.remove(&id)));
     }
 
-    /// Returns a datagram's connection if the datagram is authentic. An unknown one will be reset.
-    fn admit(
-        &mut self,
-        id: ConnectionId,
-        datagram: &[u8],
-        now: Instant,
-    ) -> Option<&mut Connection> {
-        let Some(connection) = self.connections.get_mut(&id) else {
-            self.unknown.insert(id);
+    /// The key of a connection on which a datagram has come. An unknown one will be reset.
+    pub(super) fn key_of(&mut self, client: MemberId, connection: u64) -> Option<&SessionKey> {
+        let Some(known) = self.connections.get(&(client, connection)) else {
+            self.unknown.insert((client, connection));
             return None;
         };
-        connection.session.is_authentic(datagram).then(|| {
-            (connection.welcome, connection.last_seen) = (None, now);
-            connection
-        })
+        Some(known.session.key())
     }
 
-    pub(super) fn on_tagged(&mut self, from: MemberId, it: Tagged, datagram: &[u8], now: Instant) {
-        if self.admit((from, it.connection), datagram, now).is_some() {
+    /// Returns the connection of an authentic datagram.
+    fn admit(&mut self, id: ConnectionId, now: Instant) -> Option<&mut Connection> {
+        let connection = self.connections.get_mut(&id)?;
+        (connection.welcome, connection.last_seen) = (None, now);
+        Some(connection)
+    }
+
+    /// Takes an authentic datagram.
+    pub(super) fn on_tagged(&mut self, from: MemberId, it: Tagged, now: Instant) {
+        if self.admit((from, it.connection), now).is_some() {
             self.tagged.push((from, it.payload));
         }
     }
 
-    pub(super) fn on_data(&mut self, from: MemberId, data: Data, datagram: &[u8], now: Instant) {
+    /// Takes an authentic datagram.
+    pub(super) fn on_data(&mut self, from: MemberId, data: Data, now: Instant) {
         let (id, mut requests) = ((from, data.connection), Vec::new());
-        let Some(connection) = self.admit(id, datagram, now) else { return };
+        let Some(connection) = self.admit(id, now) else { return };
         let handled = connection.session.receive(data, now).and_then(|frames| {
             frames.into_iter().try_for_each(|frame| {
                 let ticket = Ticket { connection: id, call: frame.call };

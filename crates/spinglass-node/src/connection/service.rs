@@ -168,9 +168,8 @@ impl ConnectionLayer {
         }
         let (now, signer) = (self.connections.clock.monotonic(), &*self.signer);
         let mut cx = Cx { now, signer, network, is_blocked: false, out: Vec::new() };
-        for (sender, payload) in received {
-            state.endpoint.receive(sender, &payload.into(), &mut cx);
-        }
+        let received = Vec::from_iter(received.into_iter().map(|(from, it)| (from, it.into())));
+        state.endpoint.receive(&received, &mut cx);
         self.due = state.endpoint.poll(&mut cx);
         self.is_blocked = cx.is_blocked;
         self.connections.dispatch(state, network);

@@ -13,7 +13,7 @@ use spinglass_crypto::SessionKey;
 use super::Priority;
 use super::channel::{Channel, Limits};
 use super::endpoint::Cx;
-use super::wire::{self, Data, Frame, HEADER_BYTES_MAX, Kind, Role, Tagged};
+use super::wire::{Data, Frame, HEADER_BYTES_MAX, Kind, Role, Tagged};
 
 /// The maximum size of a high-priority message. Larger ones get normal priority, so that they do
 /// not delay small ones.
@@ -139,8 +139,8 @@ impl Session {
         Tagged { connection: self.connection, payload }.authenticate(&self.key)
     }
 
-    pub(super) fn is_authentic(&self, datagram: &[u8]) -> bool {
-        wire::is_authentic(datagram, &self.key)
+    pub(super) const fn key(&self) -> &SessionKey {
+        &self.key
     }
 
     /// Processes an already authenticated data packet, and returns the frames that are now fully
@@ -157,6 +157,7 @@ impl Session {
     /// messages have fully left the queue.
     pub(super) fn transmit(&mut self, to: SocketAddr, cx: &mut Cx<'_>) -> Vec<u64> {
         let (mut complete, packet_bytes) = (Vec::new(), cx.network.packet_bytes());
+        let (mut datagrams, mut urgencies) = (Vec::new(), Vec::new());
         for (lane, priority) in self.lanes.iter_mut().zip([Priority::High, Priority::Normal]) {
             let mut room = cx.network.room(to, priority, lane.channel.in_flight());
             loop {
@@ -168,9 +169,14 @@ impl Session {
                 let urgency = if packet.segment.is_some() { priority } else { Priority::High };
                 let (sender, connection) = (self.role, self.connection);
                 let data = Data { sender, lane: priority, connection, packet };
-                cx.out.push((to, urgency, data.authenticate(&self.key)));
+                datagrams.push(data.encode());
+                urgencies.push(urgency);
             }
             cx.is_blocked |= lane.channel.is_blocked();
+        }
+        self.key.append_tags(&mut datagrams);
+        for (urgency, datagram) in urgencies.into_iter().zip(datagrams) {
+            cx.out.push((to, urgency, datagram));
         }
         complete
     }

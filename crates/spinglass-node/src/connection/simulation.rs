@@ -161,7 +161,9 @@ impl World {
         let (now, from, member) = (self.now, self.members[1 - at].id, &mut self.members[at]);
         let (signer, network) = (&member.signer, &View(member.id, self.link, 1 - at));
         let mut cx = Cx { now, signer, network, is_blocked: false, out: Vec::new() };
-        datagram.into_iter().for_each(|bytes| member.endpoint.receive(from, bytes, &mut cx));
+        datagram
+            .into_iter()
+            .for_each(|bytes| member.endpoint.receive(&[(from, bytes.clone())], &mut cx));
         for (ticket, _, request) in std::mem::take(&mut member.endpoint.server.requests) {
             let word = |at: usize| u64::from_le_bytes(*request[at..].first_chunk().unwrap());
             assert!(self.executed.insert(word(0)), "a request has arrived twice");

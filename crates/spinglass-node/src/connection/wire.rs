@@ -87,7 +87,8 @@ pub(super) struct Data {
 }
 
 impl Data {
-    fn encode(&self) -> Vec<u8> {
+    /// Returns the datagram without its tag, and with room for that.
+    pub(super) fn encode(&self) -> Vec<u8> {
         let Packet { number, echo, next, received, segment } = &self.packet;
         let bytes = segment.as_ref().map_or(received.len(), |(_, bytes)| bytes.len());
         let mut out = Vec::with_capacity(HEADER_BYTES_MAX + bytes);
@@ -102,10 +103,6 @@ impl Data {
             out.put(bytes);
         }
         out
-    }
-
-    pub(super) fn authenticate(&self, key: &SessionKey) -> Vec<u8> {
-        with_tag(self.encode(), key)
     }
 }
 
@@ -122,20 +119,14 @@ impl Tagged {
     }
 
     pub(super) fn authenticate(&self, key: &SessionKey) -> Vec<u8> {
-        with_tag(self.encode(), key)
+        let mut datagram = self.encode();
+        key.append_tags(std::slice::from_mut(&mut datagram));
+        datagram
     }
 }
 
-fn with_tag(mut text: Vec<u8>, key: &SessionKey) -> Vec<u8> {
-    let tag = key.tag(&text);
-    text.put(&tag);
-    text
-}
-
-/// Whether the authentication tag at the end of a data datagram is valid under the session `key`.
-pub(super) fn is_authentic(datagram: &[u8], key: &SessionKey) -> bool {
-    datagram.split_last_chunk().is_some_and(|(text, tag)| key.verify(text, tag))
-}
+/// The bytes at the start of each datagram that name its kind and its connection.
+pub(super) const PREFIX_BYTES: usize = 9;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Datagram {
