@@ -229,6 +229,12 @@ impl Driver {
         self.call(now, Call::Stretch { topic, times });
     }
 
+    /// Notes that a publisher has got answers to all its messages. Its next ones then do not wait
+    /// for others to share their signature.
+    pub fn on_answered(&mut self, now: Now) {
+        self.call(now, Call::Answered);
+    }
+
     /// Sets attributes of this agent's row: see [`Node::set_attributes`].
     ///
     /// # Errors

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use spinglass_core::crypto::Domain;
 use spinglass_core::table::Value;
-use spinglass_core::{Draft, TopicId};
+use spinglass_core::{Draft, Driver, TopicId};
 use spinglass_node::delivery::counter_header::JOURNAL_HEADER;
 use spinglass_node::env;
 use spinglass_node::error::PublishError;
@@ -187,6 +187,8 @@ impl Session {
                     }
                     if runs.is_empty() {
                         pending.awaited.retain(|_, awaited| !awaited.result.is_closed());
+                    } else if pending.awaited.is_empty() {
+                        self.remote.link().shared().tell(Driver::on_answered);
                     }
                     pending.cursor = cursor;
                 }

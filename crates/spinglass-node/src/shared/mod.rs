@@ -149,6 +149,12 @@ impl Shared {
         outcome.await.ok()
     }
 
+    /// Runs `act` like [`act`](Self::act), without waiting for it.
+    pub fn tell(&self, act: impl FnOnce(&mut Driver, Now) + Send + 'static) {
+        // A node that has stopped needs to know nothing.
+        let _ = self.inbox.command(Command::Act(Act(Box::new(act))));
+    }
+
     /// Brings the names of this region's members up to date. `None` if the node has stopped.
     pub async fn refresh_member_names(&self) -> Option<()> {
         let names = Arc::clone(&self.member_names);

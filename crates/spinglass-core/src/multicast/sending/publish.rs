@@ -66,6 +66,10 @@ impl Multicast {
         self.configure(topic, |settings| settings.stretch = times.clamp(1, STRETCH_MAX));
     }
 
+    pub(crate) fn on_answered(&mut self, now: Instant) {
+        self.pacer.on_answered(now);
+    }
+
     pub(in crate::multicast) fn configure(
         &mut self,
         topic: TopicId,

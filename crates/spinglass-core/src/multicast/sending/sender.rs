@@ -349,6 +349,8 @@ pub(in crate::multicast) struct Pacer {
     /// Consecutive signatures for which a message was delayed for batching but no other message
     /// came.
     alone: u32,
+    /// Until this time, no message waits for others.
+    eager_until: Instant,
     /// When the next small message may overtake a backlog.
     overtakes_at: Instant,
 }
@@ -394,6 +396,7 @@ impl Pacer {
             messages: 0,
             has_waited: false,
             alone: 0,
+            eager_until: now,
             overtakes_at: now,
         }
     }
@@ -492,9 +495,15 @@ impl Pacer {
         self.times > 1 && self.signed > now
     }
 
+    /// Lets the messages of the next signing interval leave at once, as Nagle's algorithm does when
+    /// nothing is unacknowledged. Their publisher would otherwise wait for the timer in each round.
+    pub(in crate::multicast) fn on_answered(&mut self, now: Instant) {
+        self.eager_until = now + SIGNATURE_TIME * self.times;
+    }
+
     /// How long messages wait for others to share their signature.
     pub(in crate::multicast) fn gather(&mut self, now: Instant) -> Option<Duration> {
-        if self.alone >= ALONE_MAX {
+        if self.alone >= ALONE_MAX || now < self.eager_until {
             return None;
         }
         let ahead = self.signed.since(now);
@@ -604,6 +613,8 @@ mod tests {
         }
         pacer.came();
         assert_eq!(pacer.gather(Instant::START), Some(SIGNATURE_TIME * TIMES_MAX));
+        pacer.on_answered(Instant::START);
+        assert_eq!(pacer.gather(Instant::START), None);
     }
 
     #[test]
