@@ -94,6 +94,12 @@ impl Node {
         self.multicast.unsent_age(self.longest_rtt(), now)
     }
 
+    /// The topics with messages that wait to be sent.
+    #[doc(hidden)]
+    pub fn unsent_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
+        self.multicast.unsent_topics()
+    }
+
     /// How far the sending of a topic's messages has come.
     #[doc(hidden)]
     #[must_use]

@@ -5,6 +5,8 @@ use spinglass_core::{Draft, Message};
 
 /// The header by which a publisher asks a journal for a receipt. Other subscribers do not see it.
 pub const JOURNAL_HEADER: &str = "&j";
+/// The id of a message as a job of queue groups. Only its publisher reads it, from its history.
+pub const JOB_HEADER: &str = "&q";
 
 /// Reads the header `name` as a non-negative integer; `None` if it is missing or invalid.
 pub fn count_of(message: &Message, name: &str) -> Option<u64> {
@@ -12,7 +14,7 @@ pub fn count_of(message: &Message, name: &str) -> Option<u64> {
 }
 
 /// Removes the integer header `name` from a message, and returns its value.
-pub(crate) fn take_count(message: &mut Message, name: &str) -> Option<u64> {
+pub fn take_count(message: &mut Message, name: &str) -> Option<u64> {
     let count = count_of(message, name)?;
     take(&mut message.headers, name);
     Some(count)

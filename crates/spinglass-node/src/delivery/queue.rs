@@ -14,7 +14,7 @@ use tokio::sync::{Notify, mpsc};
 
 use crate::delivery::buffer::Buffer;
 use crate::delivery::catch_up::{Arrival, CatchUp, Out};
-use crate::delivery::counter_header::{self, JOURNAL_HEADER};
+use crate::delivery::counter_header::{self, JOB_HEADER, JOURNAL_HEADER};
 use crate::delivery::event::Event;
 use crate::delivery::item::{Delivery, Named};
 use crate::delivery::names::Name;
@@ -464,10 +464,11 @@ impl Stages<'_> {
             self.dropped += self.buffer.skip(item, &self.queue.wanted);
             return;
         }
-        if let Delivery::One(Event::Message(message)) = &mut item.delivery
-            && !self.queue.wanted.keeps_journal_header
-        {
-            counter_header::take(&mut message.headers, JOURNAL_HEADER);
+        if let Delivery::One(Event::Message(message)) = &mut item.delivery {
+            counter_header::take(&mut message.headers, JOB_HEADER);
+            if !self.queue.wanted.keeps_journal_header {
+                counter_header::take(&mut message.headers, JOURNAL_HEADER);
+            }
         }
         let number = take_number(&mut item.delivery);
         match self.sequencer.take() {

@@ -3,6 +3,7 @@
 
 mod client;
 mod lease;
+pub mod own;
 mod pages;
 mod server;
 mod wire;

@@ -182,6 +182,11 @@ impl History {
         self.first_index + nanos(self.started.elapsed())
     }
 
+    /// Earlier processes have made the records before this index.
+    pub const fn process_start(&self) -> Index {
+        self.first_index
+    }
+
     /// The index of `age` ago.
     pub fn ago(&self, age: Duration) -> Index {
         self.now().saturating_sub(nanos(age))
@@ -245,6 +250,16 @@ impl History {
             |it: &record::Record<'_>| it.topic().is_none_or(|(id, name)| wants(id, name));
         log.segments.values().rev().any(|segment| segment.summary().may_have(from, wants))
             || log.evicted.records(&(from..Index::MAX)).iter().any(is_wanted)
+    }
+
+    /// Whether it may have or remember records on some topics from before an index.
+    pub fn has_before(&self, until: Index, wants: &Wants) -> bool {
+        let log = &self.lock().log;
+        let mut summaries = log.segments.values().map(|segment| segment.summary());
+        let is_wanted =
+            |it: &record::Record<'_>| it.topic().is_none_or(|(id, name)| wants(id, name));
+        summaries.any(|summary| summary.first() < until && summary.may_have(0, wants))
+            || log.evicted.records(&(0..until)).iter().any(is_wanted)
     }
 
     pub fn renew_lease(&self, reader: ReaderId, lease: Lease) {

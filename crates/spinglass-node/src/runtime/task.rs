@@ -770,6 +770,12 @@ impl Task {
         }
     }
 
+    /// The topics with messages that have left the inbox, and are not sent yet.
+    pub(crate) fn unsent_topics(&self) -> impl Iterator<Item = TopicId> {
+        let between = self.messages.iter().map(|(topic, _)| *topic).chain(self.parked.topics());
+        between.chain(self.driver.node().unsent_topics())
+    }
+
     fn finish_topic_flushes(&mut self) {
         let between = |topic| {
             let queued = self.messages.iter().filter(|(it, _)| *it == topic).count();

@@ -361,8 +361,9 @@ impl Directory {
         staffed_first.map_or_else(|| Entry::new(topic, group), |(entry, _)| *entry)
     }
 
-    pub(super) fn first_worker(&self, entry: Entry) -> Option<(MemberId, SocketAddr)> {
-        self.members.get(&entry)?.first().map(|it| (it.member.id, it.address))
+    /// The members with workers for an entry, the nearest first.
+    pub(super) fn members_of(&self, entry: Entry) -> impl Iterator<Item = (MemberId, SocketAddr)> {
+        self.members.get(&entry).into_iter().flatten().map(|it| (it.member.id, it.address))
     }
 
     /// One entry for each queue group to which a publisher sends a topic's messages.

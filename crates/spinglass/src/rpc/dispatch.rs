@@ -78,7 +78,12 @@ pub(crate) fn dispatch(
         return multicast(draft);
     }
     let Some(permit) = shared.rpc.reserve(topic) else { return Err(Refused::Full(draft)) };
-    multicast(draft.clone())?;
+    if let Err(refused) = multicast(permit.for_history(draft.clone())) {
+        return Err(match refused {
+            Refused::Full(_) => Refused::Full(draft),
+            Refused::Closed => Refused::Closed,
+        });
+    }
     counter_header::take(&mut draft.headers, JOURNAL_HEADER);
     permit.send(draft, for_transient, tracker);
     Ok(())

@@ -18,6 +18,7 @@
 //! A job can run twice, but all attempts after one that may have run are marked [`Job::again`].
 
 mod announcement;
+mod backfill;
 mod channel;
 mod client;
 mod completion;

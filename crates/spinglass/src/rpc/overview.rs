@@ -74,6 +74,7 @@ enum Call {
     Report,
     Failed { selection: Selection, limit: usize },
     Apply { remedy: Remedy, selection: Selection },
+    Age(Entry),
 }
 
 #[derive(Debug, Serialize, Deserialize)]
@@ -81,6 +82,7 @@ enum Answer {
     Report(Report),
     Failed(Vec<FailedJob>),
     Applied(u64),
+    Age(Duration),
 }
 
 /// Parses bytes as a call, an answer and a stored record, for the fuzzer.
@@ -107,6 +109,13 @@ async fn answer(shared: &Arc<Shared>, caller: MemberId, call: Call) -> Option<An
                 report
             });
             return allowed.await.map(Answer::Report);
+        }
+        Call::Age(entry) => {
+            let (groups, now_ms) = (&shared.rpc.lock().jobs.groups, unix_ms());
+            let group = groups.get(entry).filter(|_| groups.is_alive(entry, now_ms / 1000))?;
+            return Some(Answer::Age(Duration::from_millis(
+                now_ms.saturating_sub(group.began_ms()),
+            )));
         }
         Call::Failed { selection, limit } => {
             lists.list(&selection, limit).await.map(Answer::Failed)
@@ -164,9 +173,22 @@ async fn ask(shared: &Arc<Shared>, member: Remote, call: &Call) -> Option<Answer
         body: to_bytes(call).into(),
         answer_bytes_max: ANSWER_BYTES_MAX,
     };
-    let patience = if matches!(call, Call::Report) { PATIENCE } else { DISK_PATIENCE };
+    let patience =
+        if matches!(call, Call::Report | Call::Age(_)) { PATIENCE } else { DISK_PATIENCE };
     let bytes = Arc::clone(&shared.connections).fetch(request, patience).await.ok()?;
     postcard::from_bytes(&bytes).ok()
+}
+
+/// Asks a member how long ago a group began.
+pub(super) async fn ask_age(
+    shared: &Arc<Shared>,
+    member: Remote,
+    entry: Entry,
+) -> Option<Duration> {
+    match ask(shared, member, &Call::Age(entry)).await? {
+        Answer::Age(age) => Some(age),
+        _ => None,
+    }
 }
 
 /// Returns the answers, and whether all members have given one.
@@ -248,7 +270,7 @@ async fn ask_about(shared: &Arc<Shared>, entries: Vec<Entry>) -> Vec<Report> {
 
 impl State {
     fn source_of_name(&self, entry: Entry) -> Option<Remote> {
-        let worker = self.endpoint.client.directory.first_worker(entry);
+        let worker = self.endpoint.client.directory.members_of(entry).next();
         worker.or_else(|| self.jobs.groups.get(entry)?.witness)
     }
 }

@@ -3,9 +3,11 @@
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, MutexGuard};
 
+use spinglass_node::delivery::counter_header::{JOB_HEADER, with_count};
+
 use super::completion::Tracker;
 use super::directory::{Entry, GroupId, QueuePolicy};
-use super::jobs::{Routing, StoredJob, unix_ms};
+use super::jobs::{Routing, StoredJob, has_room_for_id, unix_ms};
 use super::service::{Service, State};
 use crate::Draft;
 
@@ -16,6 +18,9 @@ pub(crate) struct Permit<'a> {
     state: MutexGuard<'a, State>,
     topic: &'a Arc<str>,
     entries: Vec<Entry>,
+    id: u64,
+    /// Whether other regions must be asked for their groups first.
+    awaits_far: bool,
 }
 
 impl Service {
@@ -67,27 +72,45 @@ impl Service {
             state.is_publisher_waiting = true;
             return None;
         }
-        Some(Permit { service: self, state, topic, entries })
+        let State { discovery, endpoint, jobs, .. } = &mut *state;
+        let awaits_far =
+            discovery.has_far_queues && (!endpoint.client.is_complete || jobs.has_unrouted());
+        let id = jobs.new_id();
+        Some(Permit { service: self, state, topic, entries, id, awaits_far })
     }
 }
 
 impl Permit<'_> {
+    /// Returns the message as it goes into the history: with its id, if a backfill may read it.
+    pub(crate) fn for_history(&self, draft: Draft) -> Draft {
+        let State { jobs, is_starting, .. } = &*self.state;
+        let needs_id = self.awaits_far || self.entries.iter().any(|entry| jobs.needs_ids(*entry));
+        if needs_id && !is_starting && has_room_for_id(&draft.headers) {
+            return with_count(draft, JOB_HEADER, self.id);
+        }
+        draft
+    }
+
     pub(crate) fn send(
         self,
         draft: Draft,
         for_transient: Option<Draft>,
         tracker: Option<&Tracker>,
     ) {
-        let Self { service, mut state, topic, entries } = self;
+        let Self { service, mut state, topic, entries, id, awaits_far } = self;
         let State { discovery, endpoint, jobs, is_starting, .. } = &mut *state;
         let (client, now) = (&mut endpoint.client, service.clock.monotonic());
         client.wants_far |= discovery.has_far_queues;
-        let awaits_far = discovery.has_far_queues && (!client.is_complete || jobs.has_unrouted());
+        if *is_starting {
+            jobs.note_early(id);
+        } else if !awaits_far && !jobs.has_unrouted() {
+            jobs.note_routed(id);
+        }
         if entries.is_empty() && !awaits_far && !*is_starting {
             return;
         }
         let job = StoredJob {
-            id: jobs.new_id(),
+            id,
             queued_ms: unix_ms(),
             topic: Arc::clone(topic),
             tracker: tracker.map_or(0, |tracker| tracker.id),

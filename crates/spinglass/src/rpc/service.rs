@@ -1,6 +1,6 @@
 //! Connects the endpoint to a node. Handles change it under a lock, and the node's task drives it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Waker};
@@ -11,8 +11,9 @@ use spinglass_core::rules::Action;
 use spinglass_core::{Driver, Instant, Now};
 use tokio::sync::{oneshot, watch};
 
+use super::backfill;
 use super::client::CallId;
-use super::directory::GroupId;
+use super::directory::{Entry, GroupId};
 use super::discovery::{self, Discovery};
 use super::endpoint::{Cx, Endpoint, Remote};
 use super::jobs::{Jobs, unix_ms, writer};
@@ -59,6 +60,8 @@ pub(super) struct State {
     pub(super) has_notices: bool,
     /// When this node may next ask for the names of groups.
     pub(super) ask_names_at: Instant,
+    /// The groups for which a task reads the history.
+    pub(super) backfills: BTreeSet<Entry>,
     pub(super) review_at: Instant,
     pub(super) is_publisher_waiting: bool,
     /// The count of lost queue group messages when the loss alarm was last raised.
@@ -86,7 +89,7 @@ pub(crate) struct Service {
 impl Service {
     fn new(clock: Clock, seed: u64, mut jobs: Jobs) -> Self {
         let mut endpoint = Endpoint::new(seed);
-        jobs.update_groups(&mut endpoint.client);
+        jobs.update_groups(&mut endpoint.client, true);
         if jobs.has_transient() {
             endpoint.client.await_workers(clock.monotonic());
         }
@@ -104,6 +107,7 @@ impl Service {
             shown_backlog: Value::Null,
             has_notices: false,
             ask_names_at: Instant::START,
+            backfills: BTreeSet::new(),
             review_at: Instant::START,
             is_publisher_waiting: false,
             reported: 0,
@@ -185,7 +189,7 @@ impl Service {
         directory.into_iter().for_each(|directory| client.set_directory(directory, now));
         let is_due = now >= state.review_at;
         if is_changed || is_due || !notices.is_empty() {
-            state.jobs.update_groups(client);
+            state.jobs.update_groups(client, state.is_starting);
             state.is_changed |= is_changed;
         }
         client.is_complete = state.discovery.is_complete(now);
@@ -267,6 +271,7 @@ impl Service {
         if is_review {
             state.advertise_backlog(shared, driver, now);
             overview::ask_for_names(shared, &mut state);
+            backfill::begin(shared, &mut state);
         }
         drop(state);
         if is_asking {

@@ -160,9 +160,11 @@ impl IntoFuture for WorkerBuilder {
             let start = move |driver: &mut Driver, now: Now| {
                 let mut state = shared.rpc.lock();
                 let id = state.endpoint.server.add(self.topics.name(), entry, self.terms());
+                let is_new = entry.group.needs_claims()
+                    && !entry.is_durable()
+                    && !state.jobs.groups.is_alive(entry, jobs::unix_ms() / 1000);
                 if let Some(name) = self.group.as_ref().filter(|_| entry.group.needs_claims()) {
-                    let is_new = !state.jobs.groups.is_alive(entry, jobs::unix_ms() / 1000);
-                    if is_new && !entry.is_durable() {
+                    if is_new {
                         let news =
                             TopicHandle::new(Arc::clone(&shared.node), NEWS_TOPIC).subscribe();
                         state.news = Some((news, now.monotonic + NEWS_TIME));
@@ -173,11 +175,14 @@ impl IntoFuture for WorkerBuilder {
                 state.endpoint.server.name_group(id, self.group);
                 drop(state);
                 let worker = Worker { shared, id };
-                advertise(&worker.shared, driver, now).map(|()| worker)
+                advertise(&worker.shared, driver, now).map(|()| (worker, is_new))
             };
             let started = node.act(start).await.filter(|_| !node.inbox.is_closing());
-            let worker = started.ok_or(RpcError::Closed)??;
+            let (worker, is_new) = started.ok_or(RpcError::Closed)??;
             wait_until_known(&node, entry).await;
+            if is_new {
+                node.rpc.lock().jobs.groups.begin(entry, jobs::unix_ms());
+            }
             Ok(worker)
         })
     }

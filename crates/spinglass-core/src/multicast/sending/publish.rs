@@ -258,6 +258,10 @@ impl Multicast {
         self.queue.topics().filter_map(age).max().unwrap_or_default()
     }
 
+    pub(crate) fn unsent_topics(&self) -> impl Iterator<Item = TopicId> + '_ {
+        self.queue.topics()
+    }
+
     pub(crate) fn is_stalled(&self, topic: TopicId) -> bool {
         self.queue.stalled_bytes(topic).is_some()
     }

@@ -150,7 +150,7 @@ struct Replay {
 
 pub(crate) struct Fleet {
     setup: Setup,
-    links: Rc<RefCell<Links>>,
+    pub(crate) links: Rc<RefCell<Links>>,
     pub(crate) running: BTreeMap<usize, (Process, Arc<Node>)>,
     facts: Rc<Facts>,
 }

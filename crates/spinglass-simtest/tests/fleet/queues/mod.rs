@@ -2,6 +2,7 @@
 //! of its runs lacks the mark `again`.
 
 mod failed_lists;
+mod late_groups;
 mod outages;
 mod random;
 

@@ -81,13 +81,16 @@ async fn run(fleet: &mut Fleet, is_durable: bool) {
     let work = Work { is_durable, time: seconds(0.001, 0.5), fails: |it| it % 97 == 50, options };
     let (ledger, next, is_on) = (Rc::default(), Cell::new(0), Cell::new(true));
     let load = Rc::new(Load { ledger, work, next, is_on });
+    // A publisher may meet faults before it has learned the group.
+    if !is_durable && chance(0.5) {
+        fleet.cut_off(&[PUBLISHERS[2]]);
+    }
     for machine in WORKERS {
         fleet.start_worker(machine, &load.ledger, work).await;
     }
     for machine in PUBLISHERS {
         load.attach_publisher(fleet, machine);
     }
-    // Each publisher learns the group.
     sleep(10 * S).await;
     let mut machine = 0;
     for _ in 0..40 {

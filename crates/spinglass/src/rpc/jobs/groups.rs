@@ -8,11 +8,12 @@ use std::collections::BTreeMap;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
+use super::coverage::{Backfill, Coverage, End};
 use super::record;
 use crate::rpc::directory::{Directory, Entry, GROUPS_MAX, Notice};
 use crate::rpc::endpoint::Remote;
 
-/// Times are in seconds since 1970.
+/// Times are since 1970, in seconds unless their names say otherwise.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::rpc) struct Group {
     /// Empty until a member that knows it has answered.
@@ -25,6 +26,11 @@ pub(in crate::rpc) struct Group {
     removed_at: u64,
     /// Whether this member has served or removed it.
     is_own: bool,
+    /// When this member learned of it, or its own first worker was ready.
+    known_ms: u64,
+    /// When it began, according to other members.
+    reported_ms: Option<u64>,
+    coverage: Coverage,
     /// Whether it has a worker in this region, whose end is noticed at once.
     #[serde(skip)]
     is_near: bool,
@@ -41,8 +47,20 @@ pub(in crate::rpc) enum Ending {
 }
 
 impl Group {
-    pub(super) const fn is_own(&self) -> bool {
+    pub(in crate::rpc) const fn is_own(&self) -> bool {
         self.is_own
+    }
+
+    pub(in crate::rpc) const fn known_ms(&self) -> u64 {
+        self.known_ms
+    }
+
+    pub(in crate::rpc) fn began_ms(&self) -> u64 {
+        self.reported_ms.map_or(self.known_ms, |reported| reported.min(self.known_ms))
+    }
+
+    pub(in crate::rpc) const fn coverage(&self) -> Coverage {
+        self.coverage
     }
 
     /// The seconds for which it has had no worker.
@@ -56,6 +74,8 @@ pub(in crate::rpc) struct Groups {
     all: BTreeMap<Entry, Group>,
     /// A group ends after this many seconds without a worker.
     age: u64,
+    /// Messages until this time may have gone to groups that this member has not remembered.
+    unknown_until_ms: u64,
     /// Whether the file lacks a change.
     pub(super) is_dirty: bool,
 }
@@ -67,10 +87,16 @@ impl Groups {
 
     /// Reads the file. Returns whether it is intact.
     pub(super) fn load(&mut self, file: &Bytes, now: u64) -> bool {
-        let Some(body) = record::record_of(file) else { return false };
-        let Ok(all) = postcard::from_bytes::<Vec<(Entry, Group)>>(&body) else { return false };
+        let parse = |body: Bytes| postcard::from_bytes::<Vec<(Entry, Group)>>(&body).ok();
+        let Some(all) = record::record_of(file).and_then(parse) else {
+            self.unknown_until_ms = now * 1000;
+            return false;
+        };
         for (entry, mut group) in all {
             group.vacant_since.get_or_insert(now);
+            if let Coverage::Partial(Backfill { end: end @ End::Open, .. }) = &mut group.coverage {
+                *end = End::ProcessStart;
+            }
             self.all.insert(entry, group);
         }
         true
@@ -84,13 +110,14 @@ impl Groups {
         self.all.get(&entry)
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = (Entry, &Group)> {
+    pub(in crate::rpc) fn iter(&self) -> impl Iterator<Item = (Entry, &Group)> {
         self.all.iter().map(|(entry, group)| (*entry, group))
     }
 
     /// Changes a group, and adds it as one that has been vacant since `since` if it is unknown.
     fn update(&mut self, entry: Entry, since: u64, change: impl FnOnce(&mut Group)) {
         if self.all.len() >= GROUPS_MAX && !self.all.contains_key(&entry) {
+            self.unknown_until_ms = self.unknown_until_ms.max(since.saturating_mul(1000));
             return;
         }
         let before = self.all.get(&entry).cloned();
@@ -109,6 +136,45 @@ impl Groups {
     pub(in crate::rpc) fn name(&mut self, entry: Entry, name: &str, topic: &str) {
         if self.all.contains_key(&entry) {
             self.update(entry, 0, |group| (group.name, group.topic) = (name.into(), topic.into()));
+        }
+    }
+
+    /// Notes that the group's first worker is ready, so that nothing earlier is owed to it.
+    pub(in crate::rpc) fn begin(&mut self, entry: Entry, now_ms: u64) {
+        self.update(entry, now_ms / 1000, |group| group.known_ms = now_ms);
+    }
+
+    pub(in crate::rpc) fn report_beginning(&mut self, entry: Entry, began_ms: u64) {
+        if self.all.contains_key(&entry) {
+            self.update(entry, 0, |group| group.reported_ms = Some(began_ms));
+        }
+    }
+
+    pub(in crate::rpc) fn set_coverage(&mut self, entry: Entry, coverage: Coverage) {
+        if self.all.contains_key(&entry) {
+            self.update(entry, 0, |group| group.coverage = coverage);
+        }
+    }
+
+    /// Notes which groups get this member's messages from now on. `new` is the backfill for those
+    /// that have not until now.
+    pub(super) fn update_coverage(&mut self, new: Backfill, now_ms: u64) {
+        let entries: Vec<Entry> = self.all.keys().copied().filter(|it| !it.is_durable()).collect();
+        let unknown_until_ms = self.unknown_until_ms;
+        for entry in entries {
+            let is_alive = self.is_alive(entry, now_ms / 1000);
+            let Some(group) = self.all.get_mut(&entry) else { continue };
+            group.coverage = match (group.coverage, is_alive) {
+                (Coverage::None { since_ms }, true) => {
+                    (group.known_ms, group.reported_ms) = (now_ms, None);
+                    Coverage::Partial(Backfill { floor_ms: since_ms.max(unknown_until_ms), ..new })
+                }
+                (Coverage::Partial(_) | Coverage::Whole, false) => {
+                    Coverage::None { since_ms: now_ms }
+                }
+                _ => continue,
+            };
+            self.is_dirty = true;
         }
     }
 

@@ -9,6 +9,7 @@
 //! Messages whose groups are not known yet wait in the queue [`Entry::UNROUTED`]. This state does
 //! no I/O; [`writer`] does it in rounds. `docs/internals/jobs.md` has the design.
 
+mod coverage;
 mod files;
 mod groups;
 mod import;
@@ -28,6 +29,7 @@ use spinglass_node::env;
 use spinglass_node::history_log::Limits;
 use tokio::sync::mpsc;
 
+pub(super) use self::coverage::{Backfill, Coverage, End, has_room_for_id};
 pub(super) use self::files::FailedFile;
 use self::files::Folder;
 pub(super) use self::groups::Ending;
@@ -71,6 +73,9 @@ pub(super) struct Jobs {
     newly_used: BTreeSet<Entry>,
     pub(super) tally: Tally,
     last_id: u64,
+    /// The last message that has got its groups, and the last from this member's start.
+    routed_id: u64,
+    startup_id: u64,
     /// The file of 0.1.4 to remove once its jobs are synced.
     imported: Option<PathBuf>,
     phase: Phase,
@@ -123,6 +128,10 @@ fn failure(reason: impl Into<String>, progress: Progress) -> Failure {
 impl Jobs {
     pub(super) const fn is_durable(&self) -> bool {
         self.folder.is_durable()
+    }
+
+    pub(super) fn is_running(&self) -> bool {
+        self.phase == Phase::Running
     }
 
     pub(super) const fn new_id(&mut self) -> u64 {
@@ -219,6 +228,7 @@ impl Jobs {
             let may_route = queue.is_staffed && queue.may_offer() && routed < ROUTED_MAX;
             let Some((job, progress)) = may_route.then(|| queue.take()).flatten() else { break };
             let routing = job.routing.clone().unwrap_or(Routing::All);
+            self.note_routed(job.id);
             self.route(client, &StoredJob { again: progress.again, ..job }, &routing, now);
             routed += 1;
         }

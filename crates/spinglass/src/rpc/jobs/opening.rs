@@ -20,6 +20,8 @@ impl Jobs {
     /// # Errors
     /// A file cannot be read. A node that started without it would overwrite it.
     pub(in crate::rpc) fn open(state_file: Option<&Path>, limits: Limits) -> io::Result<Self> {
+        // Ids differ between runs, and fit the numbers of JSON.
+        let last_id = env::random() >> 12;
         let mut jobs = Self {
             folder: Folder::beside(state_file),
             limits,
@@ -33,8 +35,9 @@ impl Jobs {
             groups: Groups::new(limits.age.as_secs()),
             newly_used: Default::default(),
             tally: Default::default(),
-            // Ids differ between runs, and fit the numbers of JSON.
-            last_id: env::random() >> 12,
+            last_id,
+            routed_id: last_id,
+            startup_id: 0,
             imported: None,
             phase: Phase::Running,
             revision: 0,

@@ -47,8 +47,9 @@ impl Raised {
 
 impl Jobs {
     /// Makes the directory list the groups that have not ended, also those without workers.
-    pub(in crate::rpc) fn update_groups(&mut self, client: &mut Client) {
-        let now = unix_ms() / 1000;
+    pub(in crate::rpc) fn update_groups(&mut self, client: &mut Client, is_starting: bool) {
+        let now_ms = unix_ms();
+        let now = now_ms / 1000;
         self.groups.observe(&client.directory, now);
         let in_use =
             |entry| self.queues.contains_key(&entry) || self.journal_backlogs.contains_key(&entry);
@@ -58,6 +59,7 @@ impl Jobs {
             }
         }
         self.groups.apply(&mut client.directory, in_use, now);
+        self.groups.update_coverage(self.new_backfill(is_starting), now_ms);
     }
 
     /// Moves jobs to the failed list that are too old, or whose group has ended.
