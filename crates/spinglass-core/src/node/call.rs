@@ -181,7 +181,7 @@ calls! {
         21 OfferHistory { subscriber: MemberId, age: Duration }
             => |node, now| node.offer_history(now, subscriber, age),
         22 AnnounceClosing => |node, now| node.announce_closing(now),
-        23 Answered => |node, now| node.multicast.on_answered(now.monotonic),
+        23 Answered => |node, _| node.multicast.on_answered(),
         30 RestoreFunctions { saved: Cow<'a, [u8]> }
             => |node, now| node.restore_functions(now, &saved),
         60 SealSignal { bytes: usize, payload: Cow<'a, [u8]> }

@@ -229,8 +229,8 @@ impl Driver {
         self.call(now, Call::Stretch { topic, times });
     }
 
-    /// Notes that a publisher has got answers to all its messages. Its next ones then do not wait
-    /// for others to share their signature.
+    /// Notes that a publisher has got answers to its messages. The next burst then does not wait
+    /// for further ones to share its signature.
     pub fn on_answered(&mut self, now: Now) {
         self.call(now, Call::Answered);
     }

@@ -187,7 +187,7 @@ impl Session {
                     }
                     if runs.is_empty() {
                         pending.awaited.retain(|_, awaited| !awaited.result.is_closed());
-                    } else if pending.awaited.is_empty() {
+                    } else {
                         self.remote.link().shared().tell(Driver::on_answered);
                     }
                     pending.cursor = cursor;

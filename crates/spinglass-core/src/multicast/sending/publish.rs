@@ -66,8 +66,8 @@ impl Multicast {
         self.configure(topic, |settings| settings.stretch = times.clamp(1, STRETCH_MAX));
     }
 
-    pub(crate) fn on_answered(&mut self, now: Instant) {
-        self.pacer.on_answered(now);
+    pub(crate) const fn on_answered(&mut self) {
+        self.pacer.on_answered();
     }
 
     pub(in crate::multicast) fn configure(

@@ -349,8 +349,8 @@ pub(in crate::multicast) struct Pacer {
     /// Consecutive signatures for which a message was delayed for batching but no other message
     /// came.
     alone: u32,
-    /// Until this time, no message waits for others.
-    eager_until: Instant,
+    /// Whether an answer has come since the last signature.
+    is_answered: bool,
     /// When the next small message may overtake a backlog.
     overtakes_at: Instant,
 }
@@ -396,7 +396,7 @@ impl Pacer {
             messages: 0,
             has_waited: false,
             alone: 0,
-            eager_until: now,
+            is_answered: false,
             overtakes_at: now,
         }
     }
@@ -487,7 +487,7 @@ impl Pacer {
         } else if self.has_waited || self.alone >= ALONE_MAX {
             self.alone = (self.alone + 1) % ALONE_AGAIN;
         }
-        (self.messages, self.has_waited) = (0, false);
+        (self.messages, self.has_waited, self.is_answered) = (0, false, false);
     }
 
     /// Whether the sender is currently busy enough that several messages share each signature.
@@ -495,15 +495,15 @@ impl Pacer {
         self.times > 1 && self.signed > now
     }
 
-    /// Lets the messages of the next signing interval leave at once, as Nagle's algorithm does when
-    /// nothing is unacknowledged. Their publisher would otherwise wait for the timer in each round.
-    pub(in crate::multicast) fn on_answered(&mut self, now: Instant) {
-        self.eager_until = now + SIGNATURE_TIME * self.times;
+    /// Lets the next burst leave at once, as an acknowledgment does in Nagle's algorithm. A publisher
+    /// with a window of messages would otherwise wait for the timer in each round.
+    pub(in crate::multicast) const fn on_answered(&mut self) {
+        self.is_answered = true;
     }
 
     /// How long messages wait for others to share their signature.
     pub(in crate::multicast) fn gather(&mut self, now: Instant) -> Option<Duration> {
-        if self.alone >= ALONE_MAX || now < self.eager_until {
+        if self.alone >= ALONE_MAX || self.is_answered {
             return None;
         }
         let ahead = self.signed.since(now);
@@ -613,8 +613,10 @@ mod tests {
         }
         pacer.came();
         assert_eq!(pacer.gather(Instant::START), Some(SIGNATURE_TIME * TIMES_MAX));
-        pacer.on_answered(Instant::START);
+        pacer.on_answered();
         assert_eq!(pacer.gather(Instant::START), None);
+        pacer.sign(Instant::START);
+        assert!(pacer.gather(Instant::START).is_some());
     }
 
     #[test]
