@@ -96,7 +96,7 @@ pub mod internal {
         SUBSCRIBERS as HISTORY_READERS, SentRuns,
     };
     pub use crate::multicast::repair::gossip::as_heartbeat;
-    pub use crate::multicast::subscription::start::START_MARGIN;
+    pub use crate::multicast::subscription::start::{KNOWN_EVERYWHERE, START_MARGIN};
     pub use crate::node::Source;
     pub use crate::node::history::Audience;
     pub use crate::node::saved::{directives_revision, restore_directives, save_directives};

@@ -16,6 +16,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use spinglass_core::internal::KNOWN_EVERYWHERE;
 use spinglass_core::multicast::HistoryKind;
 use spinglass_core::{DownReason, Gap, Incarnation, MemberId, StreamId};
 use tokio::sync::Notify;
@@ -33,8 +34,6 @@ use crate::history_log::record::{Index, Source};
 
 /// A message may have been sent this long before it arrived, or was found missing.
 pub(crate) const TRANSIT_TIME: Duration = Duration::from_secs(10);
-/// A new subscription is known in all regions after this time.
-const ANNOUNCE_TIME: Duration = Duration::from_secs(10);
 /// Beyond this many positions or publishers, those that were used longest ago are forgotten.
 const POSITIONS_MAX: usize = 1 << 17;
 const PUBLISHERS_MAX: usize = 1 << 16;
@@ -244,7 +243,7 @@ impl CatchUp {
         publisher.history == Some(HistoryKind::None)
             && !publisher.streams.contains_key(&source_of(stream))
             && !self.begins_in_past
-            && self.began.elapsed() < ANNOUNCE_TIME
+            && self.began.elapsed() < KNOWN_EVERYWHERE
     }
 
     /// The publishers whose reading must begin, each with the signal that it may answer now.

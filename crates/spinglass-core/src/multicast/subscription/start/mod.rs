@@ -48,10 +48,11 @@ pub const START_MARGIN: Duration = Duration::from_millis(300);
 /// On other topics, messages published at least this long after a subscription began must be
 /// delivered or reported as lost.
 const OWED_AFTER: Duration = Duration::from_secs(1);
-/// The time for a subscription to become known in its region (`KNOWN_EVERYWHERE`: in all regions).
-/// Until then it is normal to join a stream in the middle.
+/// The time for a subscription to become known in its region. Until then it is normal to join a
+/// stream in the middle.
 const KNOWN_IN_REGION: Duration = Duration::from_secs(3);
-const KNOWN_EVERYWHERE: Duration = Duration::from_secs(10);
+/// The time for a subscription to become known in all regions.
+pub const KNOWN_EVERYWHERE: Duration = Duration::from_secs(10);
 /// If a topic has more subscribers than this, only a random sample of this size asks the sender for
 /// its start position.
 const REQUESTERS_MAX: usize = 128;
