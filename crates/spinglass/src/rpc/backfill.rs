@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use spinglass_node::delivery::counter_header::{self, JOB_HEADER, JOURNAL_HEADER};
+use spinglass_node::delivery::past::stream_key;
 use spinglass_node::env;
 use spinglass_node::history::own::{self, OwnMessage, Reader};
 use spinglass_node::history_log::Wants;
@@ -18,7 +19,7 @@ use super::endpoint::Remote;
 use super::jobs::{Backfill, Coverage, End, StoredJob, has_room_for_id, unix_ms};
 use super::overview::ask_age;
 use super::service::{POLL_INTERVAL, Shared, State};
-use crate::Draft;
+use crate::{Draft, Message};
 
 /// Time for a publisher that has just found no groups to queue its message, which needs no lock.
 const GRACE: Duration = Duration::from_millis(500);
@@ -174,12 +175,18 @@ impl Task<'_> {
             }
             self.with(|state, backfill| {
                 state.endpoint.client.stats.queued_lost += page.lost;
+                let mut copied_until = backfill.copied_until;
                 for own in page.messages {
-                    if !others.iter().any(|(it, from)| own.index >= *from && it.matches(&own.topic))
-                    {
+                    let has_it = |(other, from): &(Entry, Index)| {
+                        own.index >= *from && other.matches(&own.topic)
+                    };
+                    copied_until = copied_until.max(own.index + 1);
+                    if own.index >= backfill.copied_until && !others.iter().any(has_it) {
                         self.queue(state, own, backfill.first_id);
                     }
                 }
+                let backfill = Backfill { copied_until, ..backfill };
+                state.jobs.groups.set_coverage(self.entry, Coverage::Partial(backfill));
             })?;
             self.shared.rpc.change(|_, _| ());
         }
@@ -195,10 +202,16 @@ impl Task<'_> {
         }
         let again = is_earlier_process || !has_room_for_id(&message.headers);
         counter_header::take(&mut message.headers, JOURNAL_HEADER);
+        let (id, queued_ms) = (id.unwrap_or_else(|| id_of(&message)), unix_ms());
         let content = Draft { headers: message.headers, payload: message.payload };
-        let (id, queued_ms) = (state.jobs.new_id(), unix_ms());
         let job = StoredJob { id, queued_ms, topic, again, content, ..StoredJob::default() };
         let now = self.shared.rpc.clock.monotonic();
         state.jobs.add(&mut state.endpoint.client, self.entry, &job, now);
     }
+}
+
+/// An id that is the same if a crash makes a message a job again. It fits the numbers of JSON.
+fn id_of(message: &Message) -> u64 {
+    let number = message.stamp.and_then(|stamp| stamp.number()).unwrap_or(message.first.0);
+    (stream_key(&message.stream) >> 12).wrapping_add(number)
 }

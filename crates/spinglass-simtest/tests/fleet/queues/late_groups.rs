@@ -1,6 +1,7 @@
 //! A publisher that learns of a group late gives it all messages since its beginning.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
+use std::collections::BTreeMap;
 use std::rc::Rc;
 use std::time::Duration;
 
@@ -135,5 +136,37 @@ fn a_late_group_with_two_matching_patterns_gets_each_job_once() {
         fleet.send_jobs(SHOP, &ledger, 10..20, 8).await;
         fleet.cut_off(&[]);
         expect_exactly(&ledger, 0..20).await;
+    });
+}
+
+#[test]
+fn a_crash_while_a_late_group_gets_its_jobs_repeats_few_and_keeps_their_ids() {
+    SETUP.run(async |fleet| {
+        let (ledger, ids) = (Rc::<Ledger>::default(), Rc::new(RefCell::new(BTreeMap::new())));
+        sleep(20 * S).await;
+        fleet.cut_off(&[SHOP]);
+        let (runs, known) = (Rc::clone(&ledger), Rc::clone(&ids));
+        drop(fleet.spawn(WORKER, async move |node: &Node| {
+            let mut worker = node.topic(TOPIC).subscribe_queue(GROUP).await.unwrap();
+            while let Some(job) = worker.next().await {
+                let number = number_of(&job.payload);
+                assert_eq!(*known.borrow_mut().entry(number).or_insert(job.id), job.id);
+                runs.begin(number, job.again);
+                runs.done.borrow_mut().insert(number);
+            }
+        }));
+        sleep(10 * S).await;
+        fleet.send_jobs(SHOP, &ledger, 0..10_000, 1_000).await;
+        sleep(5 * S).await;
+        fleet.with_disk(SHOP, |disk| disk.sync_time = Some(20 * MS));
+        fleet.cut_off(&[]);
+        while ledger.done.borrow().len() < 100 {
+            sleep(MS).await;
+        }
+        fleet.kill(SHOP);
+        fleet.start(SHOP).await;
+        ledger.until_done(10_000).await;
+        sleep(30 * S).await;
+        assert!(ledger.run_count() < 12_000, "{}", ledger.run_count());
     });
 }

@@ -39,6 +39,8 @@ pub(in crate::rpc) struct Backfill {
     pub(in crate::rpc) floor_ms: u64,
     /// It gets this process's jobs from this id on directly.
     pub(in crate::rpc) first_id: u64,
+    /// The messages that end before this index are copied. It is saved right after their jobs.
+    pub(in crate::rpc) copied_until: Index,
     pub(in crate::rpc) end: End,
 }
 
@@ -61,7 +63,7 @@ impl Jobs {
         // While a member starts, all its messages wait for their groups.
         let has_all = is_starting || self.routed_id < self.startup_id;
         let end = if has_all { End::ProcessStart } else { End::Open };
-        Backfill { floor_ms: 0, first_id: self.routed_id + 1, end }
+        Backfill { floor_ms: 0, first_id: self.routed_id + 1, copied_until: 0, end }
     }
 
     /// Whether a group's messages must carry their ids.
