@@ -179,6 +179,7 @@ fn hash_as(shape: u16, topic: &str) -> u32 {
 pub(super) struct Notice {
     pub(super) entry: Entry,
     pub(super) staffed_at: u64,
+    pub(super) opened_at: u64,
     pub(super) removed_at: u64,
     /// The member whose row has it.
     #[serde(skip)]

@@ -371,10 +371,12 @@ pub(crate) async fn remove_group(
     }
     shared.rpc.change(|state, now| {
         for (entry, group) in vacant {
-            state.jobs.groups.remove(*entry, unix_ms() / 1000);
+            state.jobs.remove_group(*entry);
             state.jobs.groups.name(*entry, name, &group.topic);
         }
         state.review_at = now;
     });
+    // A failure raises an alarm, and the other members still learn of the removal.
+    let _ = shared.rpc.confirm().await;
     Ok(Removal::Removed)
 }

@@ -164,6 +164,30 @@ fn a_removed_group_gets_no_more_jobs_and_its_backlog_is_kept_as_failed() {
 }
 
 #[test]
+fn a_removal_holds_despite_a_crash_right_after_it_and_a_member_that_saw_the_worker_longer() {
+    SETUP.run(async |fleet| {
+        let ledger = Rc::<Ledger>::default();
+        fleet.start_worker(WORKER, &ledger, SOUND).await;
+        fleet.cut_off(&[SHOP]);
+        fleet.stop(WORKER).await;
+        fleet.start(WORKER).await;
+        fleet.send_jobs(SHOP, &ledger, 0..3, 8).await;
+        let remove = async |node: &spinglass::Node| remove_queue_group(node, GROUP).await.unwrap();
+        until("the group is removed", async || {
+            finish(fleet.spawn(0, remove)).await == Removal::Removed
+        })
+        .await;
+        fleet.kill(0);
+        fleet.start(0).await;
+        sleep(90 * S).await;
+        fleet.cut_off(&[]);
+        sleep(60 * S).await;
+        let reasons: Vec<_> = fleet.failed(0).await.into_iter().map(|it| it.reason).collect();
+        assert_eq!(reasons, ["its queue group was removed"; 3]);
+    });
+}
+
+#[test]
 fn a_full_queue_makes_its_publisher_wait_and_loses_nothing() {
     Setup { history: Some((4 << 20, 86_400 * S)), ..SETUP }.run(async |fleet| {
         let ledger = Rc::<Ledger>::default();

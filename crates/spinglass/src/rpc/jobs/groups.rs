@@ -13,6 +13,9 @@ use super::record;
 use crate::rpc::directory::{Directory, Entry, GROUPS_MAX, Notice};
 use crate::rpc::endpoint::Remote;
 
+/// A worker that is still seen this many seconds after its group's removal has opened it again.
+const REOPENED_AFTER: u64 = 120;
+
 /// Times are since 1970, in seconds unless their names say otherwise.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(in crate::rpc) struct Group {
@@ -23,6 +26,9 @@ pub(in crate::rpc) struct Group {
     vacant_since: Option<u64>,
     /// The last time at which it certainly had a worker.
     staffed_at: u64,
+    /// When it last got a worker after having none. It has ended if its removal is later. The end
+    /// of a worker cannot decide that, since a member that is cut off notices it late.
+    opened_at: u64,
     removed_at: u64,
     /// Whether this member has served or removed it.
     is_own: bool,
@@ -61,6 +67,10 @@ impl Group {
 
     pub(in crate::rpc) const fn coverage(&self) -> Coverage {
         self.coverage
+    }
+
+    fn open(&mut self, now: u64) {
+        (self.staffed_at, self.opened_at) = (now, now.max(self.removed_at.saturating_add(1)));
     }
 
     /// The seconds for which it has had no worker.
@@ -121,7 +131,13 @@ impl Groups {
             return;
         }
         let before = self.all.get(&entry).cloned();
-        let new = || Group { vacant_since: Some(since), staffed_at: since, ..Group::default() };
+        // Without a known removal, any opening is later than that.
+        let new = || Group {
+            vacant_since: Some(since),
+            staffed_at: since,
+            opened_at: 1,
+            ..Group::default()
+        };
         let group = self.all.entry(entry).or_insert_with(new);
         change(group);
         self.is_dirty |= before.as_ref() != Some(group);
@@ -185,25 +201,27 @@ impl Groups {
     /// Owns a group that is wanted now, whether or not it has ended before.
     pub(in crate::rpc) fn adopt(&mut self, entry: Entry, now: u64) {
         self.update(entry, now, |group| {
-            (group.is_own, group.staffed_at) = (true, now.max(group.removed_at.saturating_add(1)));
+            group.open(now);
+            group.is_own = true;
             group.vacant_since = group.vacant_since.map(|_| now);
         });
     }
 
     pub(in crate::rpc) fn remove(&mut self, entry: Entry, now: u64) {
         self.update(entry, now, |group| {
-            // The workers' members notice a vacancy a little earlier or later than this one.
-            group.removed_at = now.max(group.staffed_at).saturating_add(1);
+            // Other members have first seen its worker a little earlier or later than this one.
+            group.removed_at = now.max(group.opened_at).saturating_add(1);
             group.is_own = true;
         });
     }
 
     pub(in crate::rpc) fn learn(&mut self, notice: Notice, now: u64) {
-        let Notice { entry, staffed_at, removed_at, source } = notice;
+        let Notice { entry, staffed_at, opened_at, removed_at, source } = notice;
         if now < staffed_at.max(removed_at).saturating_add(self.age) {
             self.update(entry, staffed_at, |group| {
                 group.vacant_since = group.vacant_since.map(|since| since.max(staffed_at));
                 group.staffed_at = group.staffed_at.max(staffed_at);
+                group.opened_at = group.opened_at.max(opened_at);
                 group.removed_at = group.removed_at.max(removed_at);
             });
             self.all.entry(entry).and_modify(|group| group.witness = source);
@@ -215,8 +233,10 @@ impl Groups {
         let staffed: BTreeMap<Entry, bool> = directory.staffed_groups().collect();
         for (entry, is_near) in &staffed {
             self.update(*entry, now, |group| {
-                if group.vacant_since.take().is_some() {
-                    group.staffed_at = now.max(group.removed_at.saturating_add(1));
+                let has_outlived_removal = group.removed_at >= group.opened_at
+                    && now > group.removed_at.saturating_add(REOPENED_AFTER);
+                if group.vacant_since.take().is_some() || has_outlived_removal {
+                    group.open(now);
                 }
                 group.is_near = *is_near;
             });
@@ -224,7 +244,7 @@ impl Groups {
         for (entry, group) in &mut self.all {
             if group.vacant_since.is_none() && !staffed.contains_key(entry) {
                 if std::mem::take(&mut group.is_near) {
-                    group.staffed_at = now.max(group.removed_at.saturating_add(1));
+                    group.staffed_at = now;
                 }
                 (group.vacant_since, self.is_dirty) = (Some(now), true);
             }
@@ -234,7 +254,7 @@ impl Groups {
     pub(in crate::rpc) fn ending(&self, entry: Entry, now: u64) -> Option<Ending> {
         let group = self.all.get(&entry)?;
         let vacancy = group.vacancy(now)?;
-        if group.removed_at >= group.staffed_at {
+        if group.removed_at >= group.opened_at {
             Some(Ending::Removed)
         } else {
             // A journal keeps the jobs of a durable group until an operator removes it.
@@ -247,8 +267,8 @@ impl Groups {
     }
 
     pub(super) fn notice(&self, entry: Entry) -> Option<Notice> {
-        let Group { staffed_at, removed_at, .. } = *self.all.get(&entry)?;
-        Some(Notice { entry, staffed_at, removed_at, source: None })
+        let Group { staffed_at, opened_at, removed_at, .. } = *self.all.get(&entry)?;
+        Some(Notice { entry, staffed_at, opened_at, removed_at, source: None })
     }
 
     /// Makes the directory list the groups that have not ended, and forgets those that ended long

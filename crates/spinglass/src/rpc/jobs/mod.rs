@@ -130,6 +130,12 @@ impl Jobs {
         self.folder.is_durable()
     }
 
+    /// Removes a queue group, which the next confirmation includes.
+    pub(super) fn remove_group(&mut self, entry: Entry) {
+        self.groups.remove(entry, unix_ms() / 1000);
+        self.revision += 1;
+    }
+
     pub(super) fn is_running(&self) -> bool {
         self.phase == Phase::Running
     }
