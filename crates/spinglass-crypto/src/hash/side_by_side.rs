@@ -31,7 +31,7 @@ const PARENT: u32 = 4;
 const ROOT: u32 = 8;
 const KEYED_HASH: u32 = 16;
 
-/// What follows a message in its last block.
+/// The bytes that follow a message in its last block.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Ending {
     /// The padding of [`super::hash`]. The messages of a run have the same number of blocks.

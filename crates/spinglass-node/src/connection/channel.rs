@@ -239,7 +239,7 @@ impl Channel {
         let mut has_progressed = false;
         for place in 0..self.sent.len() {
             let state = self.sent[place].1;
-            // Segments after a first transmission have left later, and the packet is silent on them.
+            // Segments after a first transmission have left later, so the packet omits them.
             if let State::InFlight(number, _) = state
                 && number > packet.echo.max(self.last_repeat)
                 && self.first + place as u64 >= packet.covered()
