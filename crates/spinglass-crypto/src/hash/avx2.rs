@@ -15,18 +15,18 @@ use std::hint::black_box;
 use spinglass_core::crypto::Hash;
 
 use super::lanes::{IV, with_schedule};
-use super::side_by_side::{Block, Chaining, Ending, Run, SideBySide, hash};
+use super::side_by_side::{Block, Chaining, Ending, Kernel, Run, SideBySide, hash};
 
 /// Returns the x86 SIMD hash kernels that this processor supports, widest first.
 #[expect(unsafe_code, reason = "functions compiled for certain processors are unsafe to call")]
 pub(super) fn detect() -> [Option<SideBySide>; 2] {
-    // SAFETY: the kernel is returned only if the processor has the features it is compiled for.
-    let eight = |key: &[u32; 8], messages: &[&[u8]], ending: Ending, hashes: &mut Vec<Hash>| unsafe {
-        eight(key, messages, ending, hashes);
+    let eight: Kernel = |key, messages, ending, hashes| {
+        // SAFETY: the kernel is returned only if the processor has the features it is compiled for.
+        unsafe { eight(key, messages, ending, hashes) }
     };
-    // SAFETY: as above.
-    let sixteen = |key: &[u32; 8], messages: &[&[u8]], ending: Ending, hashes: &mut Vec<Hash>| unsafe {
-        sixteen(key, messages, ending, hashes);
+    let sixteen: Kernel = |key, messages, ending, hashes| {
+        // SAFETY: as above.
+        unsafe { sixteen(key, messages, ending, hashes) }
     };
     let has_eight = is_x86_feature_detected!("avx2");
     let has_sixteen =

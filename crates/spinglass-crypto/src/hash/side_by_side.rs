@@ -41,7 +41,7 @@ pub(super) enum Ending {
 }
 
 /// Hashes messages under a key, given as eight words, and appends the hashes in order.
-type Kernel = fn(&[u32; 8], &[&[u8]], Ending, &mut Vec<Hash>);
+pub(super) type Kernel = fn(&[u32; 8], &[&[u8]], Ending, &mut Vec<Hash>);
 
 /// The SIMD kernels that hash several messages in parallel on this processor, one message per lane.
 #[derive(Clone, Copy, Debug)]

@@ -495,8 +495,8 @@ impl Pacer {
         self.times > 1 && self.signed > now
     }
 
-    /// Lets the next burst leave at once, as an acknowledgment does in Nagle's algorithm. A publisher
-    /// with a window of messages would otherwise wait for the timer in each round.
+    /// Lets the next burst leave at once, as an acknowledgment does in Nagle's algorithm. A
+    /// publisher with a window of messages would otherwise wait for the timer in each round.
     pub(in crate::multicast) const fn on_answered(&mut self) {
         self.is_answered = true;
     }
