@@ -6,7 +6,7 @@ mod late_groups;
 mod outages;
 mod random;
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
@@ -29,6 +29,9 @@ const GROUP: &str = "billing";
 #[derive(Debug, Default)]
 struct Ledger {
     accepted: RefCell<BTreeSet<u64>>,
+    /// Whether a publisher may not know the group. Only its history has the jobs then, and a mere
+    /// write does not sync that.
+    is_group_late: Cell<bool>,
     /// The time and the mark of each job's runs.
     runs: RefCell<BTreeMap<u64, Vec<(Duration, bool)>>>,
     done: RefCell<BTreeSet<u64>>,
@@ -115,7 +118,9 @@ async fn publish(node: &Node, ledger: &Ledger, numbers: Vec<u64>, bytes: usize) 
             return;
         }
     }
-    if topic.confirm(Durability::Written).await.is_ok() {
+    let durability =
+        if ledger.is_group_late.get() { Durability::Synced } else { Durability::Written };
+    if topic.confirm(durability).await.is_ok() {
         ledger.accepted.borrow_mut().extend(numbers);
     }
 }

@@ -84,6 +84,7 @@ async fn run(fleet: &mut Fleet, is_durable: bool) {
     // A publisher may meet faults before it has learned the group.
     if !is_durable && chance(0.5) {
         fleet.cut_off(&[PUBLISHERS[2]]);
+        load.ledger.is_group_late.set(true);
     }
     for machine in WORKERS {
         fleet.start_worker(machine, &load.ledger, work).await;
