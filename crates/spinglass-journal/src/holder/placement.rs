@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures_util::future::join_all;
+use spinglass_core::MemberId;
 use spinglass_node::env::{self, Instant};
 
 use crate::entry::Id;
@@ -23,6 +24,9 @@ const PROBE_TIME_MAX: Duration = Duration::from_secs(1);
 /// The results of probes stay valid for these times.
 const WIDE_FOR: Duration = Duration::from_secs(3600);
 const NARROW_FOR: Duration = Duration::from_millis(40);
+/// Probes of a long path take many round trips, and each attempt to found a journal would repeat
+/// them. So their result also lasts for this many.
+const NARROW_ROUND_TRIPS: u32 = 100;
 const NARROW_FOR_MAX: Duration = Duration::from_secs(3600);
 
 /// A member that has offered to hold journals.
@@ -98,12 +102,14 @@ impl Survey {
             return width.is_wide;
         }
         let is_wide = self.probe(member).await == Some(true);
+        let shortest = self.link.shared().inspect(move |node| node.rtt(MemberId(member)));
+        let shortest = shortest.await.flatten().map_or_default(|rtt| rtt.min());
         // Probes cost most where they fail, so they become rare there.
         let valid_for = match known {
             _ if is_wide => WIDE_FOR,
             Some(earlier) if !earlier.is_wide => (earlier.valid_for * 8).min(NARROW_FOR_MAX),
             // A first failure may come from a busy processor.
-            _ => NARROW_FOR,
+            _ => NARROW_FOR.max(shortest * NARROW_ROUND_TRIPS),
         };
         lock(&self.widths).insert(member, Width { is_wide, measured: Instant::now(), valid_for });
         is_wide

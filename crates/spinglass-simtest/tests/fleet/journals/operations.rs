@@ -233,3 +233,21 @@ fn a_list_after_the_restart_of_all_holders_shows_no_false_outage() {
         assert!(list.unwrap()[0].is_available);
     });
 }
+
+/// Each candidate finds its links narrow, by probes of many round trips.
+#[test]
+fn a_journal_is_founded_within_a_minute_over_long_lossy_paths() {
+    Setup::new(3, 1).run(async |fleet| {
+        fleet.links.borrow_mut().delay = S * 3 / 10;
+        fleet.links.borrow_mut().loss = 0.01;
+        // Members remember the shortest round trip.
+        for machine in 0..=SHOP {
+            fleet.kill(machine);
+        }
+        for machine in 0..=SHOP {
+            fleet.start(machine).await;
+        }
+        sleep(120 * S).await;
+        assert!(timeout(60 * S, fleet.on_journal(SHOP, async |_| ())).await.is_some());
+    });
+}
