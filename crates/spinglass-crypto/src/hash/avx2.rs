@@ -15,7 +15,7 @@ use std::hint::black_box;
 use spinglass_core::crypto::Hash;
 
 use super::lanes::{IV, with_schedule};
-use super::side_by_side::{Block, Chaining, Ending, Kernel, Run, SideBySide, hash};
+use super::side_by_side::{Block, Chaining, Ending, Kernel, Parameters, Run, SideBySide, hash};
 
 /// Returns the x86 SIMD hash kernels that this processor supports, widest first.
 #[expect(unsafe_code, reason = "functions compiled for certain processors are unsafe to call")]
@@ -81,7 +81,7 @@ macro_rules! half_round {
 fn compress(
     chained: [__m256i; 8],
     words: [__m256i; 16],
-    (chunk, length, flags): (u32, u32, u32),
+    Parameters { chunk, block_bytes, flags }: Parameters,
 ) -> [__m256i; 8] {
     // `black_box` hides the constants from the compiler, which would otherwise move part of the
     // work forward and add instructions.
@@ -90,7 +90,7 @@ fn compress(
     let same = |word: u32| _mm256_set1_epi32(word.cast_signed());
     let [a, b, c, d, e, f, g, h] = chained;
     let [i, j, k, l] = IV.map(same);
-    let (chunk, length) = (same(chunk), same(length));
+    let (chunk, length) = (same(chunk), same(block_bytes));
     let mut state = [a, b, c, d, e, f, g, h, i, j, k, l, chunk, same(0), length, same(flags)];
     macro_rules! rounds {
         ($([$($at:literal)*])*) => {

@@ -6,7 +6,7 @@
 
 use std::array::from_fn;
 
-use super::side_by_side::Block;
+use super::side_by_side::{Block, Parameters};
 
 /// The first words of SHA-256's initial state, as in BLAKE3's specification, section 2.2.
 pub(super) const IV: [u32; 4] = [0x6A09_E667, 0xBB67_AE85, 0x3C6E_F372, 0xA54F_F53A];
@@ -33,7 +33,7 @@ pub(super) use with_schedule;
 pub(super) fn compress<const LANES: usize>(
     chained: &mut [[u32; LANES]; 8],
     words: &[[u32; LANES]; 16],
-    (chunk, length, flags): (u32, u32, u32),
+    Parameters { chunk, block_bytes, flags }: Parameters,
 ) {
     let [a, b, c, d, e, f, g, h] = chained;
     for lane in 0..LANES {
@@ -42,7 +42,7 @@ pub(super) fn compress<const LANES: usize>(
         state[..8].copy_from_slice(&before);
         state[8..12].copy_from_slice(&IV);
         state[12] = chunk;
-        state[14] = length;
+        state[14] = block_bytes;
         state[15] = flags;
         macro_rules! rounds {
             ($([$($at:literal)*])*) => {

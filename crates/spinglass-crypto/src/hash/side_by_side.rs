@@ -40,6 +40,14 @@ pub(super) enum Ending {
     Plain,
 }
 
+/// The inputs of one compression that all lanes share.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Parameters {
+    pub(super) chunk: u32,
+    pub(super) block_bytes: u32,
+    pub(super) flags: u32,
+}
+
 /// Hashes messages under a key, given as eight words, and appends the hashes in order.
 pub(super) type Kernel = fn(&[u32; 8], &[&[u8]], Ending, &mut Vec<Hash>);
 
@@ -204,15 +212,20 @@ impl<'a, const LANES: usize> Run<'a, LANES> {
 
     /// BLAKE3's counter, block length and flags for compression number `at`.
     #[inline(always)]
-    pub(super) const fn parameters(&self, at: usize) -> (u32, u32, u32) {
+    pub(super) const fn parameters(&self, at: usize) -> Parameters {
         if at > self.whole {
-            return (0, BLOCK_BYTES as u32, KEYED_HASH | PARENT | ROOT);
+            let flags = KEYED_HASH | PARENT | ROOT;
+            return Parameters { chunk: 0, block_bytes: BLOCK_BYTES as u32, flags };
         }
         let start = if at.is_multiple_of(CHUNK_BLOCKS) { CHUNK_START } else { 0 };
         let end = if at == self.whole || at == CHUNK_BLOCKS - 1 { CHUNK_END } else { 0 };
         let root = if at == self.steps() - 1 { ROOT } else { 0 };
         let bytes = if at == self.whole { self.last_bytes } else { BLOCK_BYTES };
-        ((at / CHUNK_BLOCKS) as u32, bytes as u32, KEYED_HASH | start | end | root)
+        Parameters {
+            chunk: (at / CHUNK_BLOCKS) as u32,
+            block_bytes: bytes as u32,
+            flags: KEYED_HASH | start | end | root,
+        }
     }
 
     /// Extracts each message's hash from the final chaining values, and appends it to `hashes`.
