@@ -188,7 +188,7 @@ impl Session {
                     if runs.is_empty() {
                         pending.awaited.retain(|_, awaited| !awaited.result.is_closed());
                     } else {
-                        self.remote.link().shared().tell(Driver::on_answered);
+                        self.remote.link().shared().act_detached(Driver::on_answered);
                     }
                     pending.cursor = cursor;
                 }

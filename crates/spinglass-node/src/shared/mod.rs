@@ -150,7 +150,7 @@ impl Shared {
     }
 
     /// Runs `act` like [`act`](Self::act), without waiting for it.
-    pub fn tell(&self, act: impl FnOnce(&mut Driver, Now) + Send + 'static) {
+    pub fn act_detached(&self, act: impl FnOnce(&mut Driver, Now) + Send + 'static) {
         // A node that has stopped needs to know nothing.
         let _ = self.inbox.command(Command::Act(Act(Box::new(act))));
     }

@@ -25,6 +25,7 @@ use crate::{Draft, Message};
 const GRACE: Duration = Duration::from_millis(500);
 /// The pause after a failure, which doubles while nobody answers.
 const PAUSE: Range<Duration> = Duration::from_secs(1)..Duration::from_secs(60);
+/// The members that are asked for a group's age in one attempt. The oldest answer counts.
 const ASKED_MAX: usize = 4;
 
 /// Starts a task for each group that may lack messages.

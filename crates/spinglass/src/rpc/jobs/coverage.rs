@@ -1,8 +1,8 @@
 //! Which of this member's messages a queue group has got.
 //!
 //! A member that learns of a group late, as after an outage, owes it the messages since its
-//! beginning. They are in the history, followed by those that went to the group directly. To tell
-//! the two apart, messages near that boundary carry their job's id in a header.
+//! beginning. They are in the history, followed by those that went to the group directly. Messages
+//! near that boundary carry their job's id in a header, which distinguishes the two.
 
 use serde::{Deserialize, Serialize};
 use spinglass_core::HEADERS_BYTES_MAX;
