@@ -153,7 +153,11 @@ export class SimulatedAgent {
     this.topics = new Topics(this.fleet);
     this.store = new SimulatedStore(this.fleet);
     const brokers = this.fleet.hostsIn(this.fleet.own.zone).slice(0, 2);
-    brokers.forEach(({ attributes }, index) => (attributes.mqtt_clients = 1 + 40 * index));
+    brokers.forEach(({ attributes }, index) => {
+      attributes.mqtt_clients = 1 + 40 * index;
+      attributes.mqtt_queued = 3 + 7 * index;
+      attributes.mqtt_retained = 25;
+    });
     const sampleCount = Math.min(
       SAMPLES,
       Math.floor((Date.now() - this.fleet.startedAt.getTime()) / 1000 / INTERVAL_S),

@@ -18,7 +18,8 @@ class Mqtt(ConsoleTest):
     def test_the_brokers_of_the_fleet_are_listed_with_their_clients(self) -> None:
         page = self.open("#/mqtt")
         expect(page.get_by_role("table", name="MQTT brokers").get_by_role("link")).to_have_count(2)
-        expect(page.get_by_text("42 clients at 2 brokers in the fleet")).to_be_visible()
+        summary = "42 clients at 2 brokers in the fleet, with 13 queued messages and 25 retained messages"
+        expect(page.get_by_text(summary)).to_be_visible()
 
     def test_a_session_without_a_connection_has_no_protocol(self) -> None:
         page = self.open("#/mqtt")
@@ -28,7 +29,7 @@ class Mqtt(ConsoleTest):
     def test_a_phone_labels_the_brokers_figures(self) -> None:
         page = self.open("#/mqtt", viewport=PHONE)
         row = page.get_by_role("table", name="MQTT brokers").get_by_role("row").last
-        expect(row).to_have_text("Broker web-2 Region /eu/paris 41 clients", use_inner_text=True)
+        expect(row).to_have_text("Broker web-2 Region /eu/paris 41 clients 10 queued", use_inner_text=True)
 
     def test_a_search_without_a_match_says_where_it_looked(self) -> None:
         page = self.open("#/mqtt?q=fridge")

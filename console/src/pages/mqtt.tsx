@@ -63,9 +63,11 @@ interface Broker {
   name: string;
   zone: string;
   clients: number;
+  queued: number;
+  retained: number;
 }
 
-const BROKERS_SQL = `SELECT id, zone, mqtt_clients FROM hosts WHERE mqtt_clients IS NOT NULL ORDER BY zone, id LIMIT ${ROWS_MAX}`;
+const BROKERS_SQL = `SELECT id, zone, mqtt_clients, mqtt_queued, mqtt_retained FROM hosts WHERE mqtt_clients IS NOT NULL ORDER BY zone, id LIMIT ${ROWS_MAX}`;
 const BROKER_COLUMNS: readonly Column<Broker>[] = [
   {
     name: "name",
@@ -101,6 +103,18 @@ const BROKER_COLUMNS: readonly Column<Broker>[] = [
       </>
     ),
   },
+  {
+    name: "queued",
+    title: "Queued messages",
+    isNumber: true,
+    narrow: "below-end",
+    cell: ({ queued }) => (
+      <>
+        {formatCount(queued)}
+        <span class="noun"> queued</span>
+      </>
+    ),
+  },
 ];
 
 function Brokers(): VNode | null {
@@ -112,7 +126,12 @@ function Brokers(): VNode | null {
     name: asText(row.id) ?? "",
     zone: asText(row.zone) ?? "",
     clients: asNumber(row.mqtt_clients) ?? 0,
+    queued: asNumber(row.mqtt_queued) ?? 0,
+    retained: asNumber(row.mqtt_retained) ?? 0,
   }));
+  const queued = brokers.reduce((sum, broker) => sum + broker.queued, 0);
+  // Every broker holds all of them.
+  const retained = Math.max(...brokers.map((broker) => broker.retained));
   const clients = brokers.reduce((sum, broker) => sum + broker.clients, 0);
   return (
     <>
@@ -124,7 +143,8 @@ function Brokers(): VNode | null {
         empty={<></>}
       />
       <p class="second">
-        {pluralise(clients, "client")} at {pluralise(brokers.length, "broker")} in the fleet.
+        {pluralise(clients, "client")} at {pluralise(brokers.length, "broker")} in the fleet, with{" "}
+        {pluralise(queued, "queued message")} and {pluralise(retained, "retained message")}.
         {!value.whole && " Some regions did not answer."}
       </p>
     </>

@@ -98,7 +98,8 @@ fn mqtt_clients_and_the_connection_limit_appear_in_http_sql_metrics_and_doctor()
         assert!(metrics.contains(line), "{line}");
     }
     assert!(agent.run(&["doctor"]).contains("local clients: 2"));
-    let query = "/v1/query?sql=SELECT+mqtt_clients+FROM+hosts";
-    wait_for("the row has the count", || agent.json(query)["rows"][0]["mqtt_clients"] == 2);
+    let query = "/v1/query?sql=SELECT+mqtt_clients,mqtt_queued,mqtt_retained+FROM+hosts";
+    let counts = json!({ "mqtt_clients": 2, "mqtt_queued": 0, "mqtt_retained": 0 });
+    wait_for("the row has the counts", || agent.json(query)["rows"][0] == counts);
     wait_for("the alarm", || agent.run(&["doctor"]).contains("limit of 2 connections"));
 }

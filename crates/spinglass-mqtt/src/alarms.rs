@@ -18,6 +18,7 @@ pub(super) enum Problem {
     WillLost,
     NoPatterns,
     Replication,
+    OtherVersion,
     Disk,
     Incomplete,
 }
@@ -43,7 +44,7 @@ impl Problem {
             Self::Gap => (
                 "mqtt_gap",
                 format!("MQTT subscribers may have missed messages from member {detail}."),
-                "Check the network between the two machines, and raise --mqtt-history there.",
+                "Check the network between the two machines, and raise --history-max there.",
             ),
             Self::RetainedFull => (
                 "mqtt_retained_full",
@@ -67,6 +68,11 @@ impl Problem {
                 format!("MQTT messages or wills do not reach other agents: {detail}"),
                 "Check the fleet's rules, and the number of clients and retained messages.",
             ),
+            Self::OtherVersion => (
+                "mqtt_version",
+                format!("MQTT messages and sessions are not exchanged: {detail}."),
+                "Upgrade all agents that serve MQTT.",
+            ),
             Self::Incomplete => (
                 "mqtt_incomplete",
                 "MQTT clients are served before all retained messages have arrived.".into(),
@@ -74,13 +80,13 @@ impl Problem {
             ),
             Self::Disk => (
                 "mqtt_disk",
-                format!("Retained messages or sessions are not saved: {detail}"),
+                format!("MQTT messages or sessions are not saved: {detail}"),
                 "Free space on the disk of --data-dir, or repair it.",
             ),
         };
         let alarm = Alarm::new(kind, says, advice);
         match self {
-            Self::Limit | Self::Disk | Self::Incomplete => alarm,
+            Self::Limit | Self::OtherVersion | Self::Disk | Self::Incomplete => alarm,
             _ => alarm.loss(),
         }
     }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use spinglass::env;
+use spinglass::gateway::Unconfirmed;
 
 use crate::host::{File, Host};
 use crate::native::Outgoing;
@@ -38,7 +39,12 @@ struct Batch {
     /// The byte offset in the broker's outgoing queue at which this batch's messages end; 0 if the
     /// client need not wait for them to be sent.
     position: u64,
-    needs_disk: bool,
+    /// Whether it has a message that is acknowledged, and whether such a one is retained.
+    needs_write: bool,
+    needs_retained_file: bool,
+    unconfirmed: Unconfirmed,
+    /// Whether the queues wait for the disk.
+    is_congested: bool,
     unforwarded: Vec<Outgoing>,
     fan_out: usize,
 }
@@ -73,24 +79,27 @@ impl Client {
     /// The topic is invalid or denied, a limit is reached, or the connection has been ended.
     pub fn publish(&mut self, message: Message, packet_id: Option<u16>) -> Result<(), Refusal> {
         let batch = &mut self.batch;
-        batch.needs_disk |= message.retain && message.qos > 0;
+        batch.needs_write |= message.qos > 0;
+        batch.needs_retained_file |= message.retain && message.qos > 0;
         let published = self.host.with(|state| {
-            let before = state.outbox.added;
-            if state.outbox.taken >= self.unsent.0 {
+            let before = state.outbox.added_bytes();
+            if state.outbox.sent_bytes() >= self.unsent.0 {
                 self.unsent = (before, 0);
             }
             let published = state.publish(&self.link, message, packet_id);
-            self.unsent.1 += state.outbox.added - before;
+            self.unsent.1 += state.outbox.added_bytes() - before;
             let is_heavy =
-                self.unsent.1 > LIGHT_BYTES_MAX || state.outbox.bytes() > SHARED_BYTES_MAX;
+                self.unsent.1 > LIGHT_BYTES_MAX || state.outbox.unsent_bytes() > SHARED_BYTES_MAX;
             if is_heavy && state.agent_count() > 1 {
-                batch.position = state.outbox.added;
+                batch.position = state.outbox.added_bytes();
             }
+            batch.is_congested = state.is_spool_congested();
             batch.fan_out += state.last_fan_out();
             published
         })?;
         if let Some(message) = published.map(|it| Outgoing(it, self.host.agent))
-            && !(batch.unforwarded.is_empty() && self.host.gateway.try_forward(&message))
+            && !(batch.unforwarded.is_empty()
+                && self.host.gateway.try_forward(&message, &mut batch.unconfirmed))
         {
             batch.unforwarded.push(message);
         }
@@ -108,28 +117,38 @@ impl Client {
     /// sent or saved. Await it before acknowledging them or reading more packets. Dropping the
     /// future loses no messages.
     pub fn commit(&mut self) -> Option<BoxFuture<'static, ()>> {
-        let Batch { position, needs_disk, unforwarded, .. } = std::mem::take(&mut self.batch);
-        if !needs_disk && unforwarded.is_empty() && (position == 0 || self.host.is_sent(position)) {
+        let mut batch = std::mem::take(&mut self.batch);
+        let is_sent = batch.position == 0 || self.host.is_sent(batch.position);
+        if !batch.needs_write && !batch.is_congested && batch.unforwarded.is_empty() && is_sent {
             return None;
         }
-        let (host, saved) =
-            (Arc::clone(&self.host), needs_disk.then(|| self.host.save(File::Retained)));
-        let forwarded = (!unforwarded.is_empty()).then(|| {
-            let gateway = host.gateway.clone();
+        let host = Arc::clone(&self.host);
+        let retained = batch.needs_retained_file.then(|| host.save(File::Retained));
+        let spilled = batch.is_congested.then(|| host.save(File::Sessions));
+        let forwarded = (!batch.unforwarded.is_empty()).then(|| {
+            let (gateway, messages) =
+                (host.gateway.clone(), std::mem::take(&mut batch.unforwarded));
+            let mut unconfirmed = std::mem::take(&mut batch.unconfirmed);
             env::spawn_with_result(async move {
-                for message in unforwarded {
-                    gateway.forward(&message).await;
+                for message in messages {
+                    gateway.forward(&message, &mut unconfirmed).await;
                 }
+                unconfirmed
             })
         });
         Some(Box::pin(async move {
-            host.sent(position).await;
-            if let Some(saved) = saved {
-                saved.await;
-            }
             if let Some(forwarded) = forwarded {
                 // It is cancelled only when the runtime stops.
-                let _ = forwarded.await;
+                batch.unconfirmed = forwarded.await.unwrap_or_default();
+            }
+            if batch.needs_write {
+                host.confirm(batch.unconfirmed).await;
+            }
+            if !is_sent {
+                host.sent(batch.position).await;
+            }
+            for saved in [retained, spilled].into_iter().flatten() {
+                saved.await;
             }
         }))
     }
@@ -167,6 +186,7 @@ impl Client {
         &mut self,
         filters: &[(String, SubscribeOptions)],
     ) -> Vec<Result<u8, Refusal>> {
+        self.host.await_retained().await;
         let mut results = Vec::new();
         for (filter, options) in filters {
             let options = SubscribeOptions { qos: options.qos.min(self.qos_max), ..*options };

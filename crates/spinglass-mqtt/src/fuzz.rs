@@ -61,9 +61,9 @@ pub fn exercise(input: &[u8]) {
                 drop((state.take_retained_writes(), state.take_unsaved(small > 0), state.stats()));
             }
             (2, _) => {
-                Heartbeat::parse(body)
-                    .into_iter()
-                    .for_each(|it| state.receive_heartbeat(agent, it));
+                if let Ok(heartbeat) = Heartbeat::from_message(body) {
+                    state.receive_heartbeat(agent, heartbeat);
+                }
                 state.receive_batch(agent, body, &|_| true);
                 while state.deliver_next().is_some() {}
             }
@@ -120,14 +120,20 @@ fn exchange(state: &mut State, (operation, agent, client): (u8, u64, u64), body:
     let may_publish = &|_: &str| agent > 0;
     match operation % 6 {
         0 => match Call::parse(body) {
-            Ok(Call::Fetch(fetch)) => drop(patched(&state.page(fetch), &[])),
+            Ok(Call::Fetch(fetch)) => drop(patched(&state.page(&fetch), &[])),
             Ok(Call::Copy(client, wanted)) => drop(state.copy_session(client, wanted)),
             _ => state.receive_positions(&Vec::parse(body).unwrap_or_default()),
         },
         1 => {
             for (holder, call) in state.take_catch_up_calls() {
                 let Call::Fetch(fetch) = call else { continue };
-                state.receive_page(holder, fetch, Page::parse(body).ok(), may_publish);
+                state.receive_page(holder, &fetch, Page::parse(body).ok(), may_publish);
+            }
+            for (holder, fetch) in state.take_backfills() {
+                state.receive_backfill(holder, &fetch, Page::parse(body).ok(), may_publish);
+            }
+            for request in state.take_chunk_requests() {
+                state.receive_chunk(request, Vec::parse(body).ok(), may_publish);
             }
         }
         2 => {
@@ -142,7 +148,7 @@ fn exchange(state: &mut State, (operation, agent, client): (u8, u64, u64), body:
             let login =
                 Connect { id: agent.to_string(), rights: Rights::all(), ..Connect::default() };
             if kind == 4 {
-                state.import((client, 1), Answer { copy, may_publish }, true);
+                state.import((client, 1), Answer { copy, may_publish });
             } else if let Some(search) = state.begin_search(&login) {
                 state.finish_search(search, &login, vec![Answer { copy, may_publish }], true);
             }
@@ -150,7 +156,7 @@ fn exchange(state: &mut State, (operation, agent, client): (u8, u64, u64), body:
         _ => {
             let own: Option<Vec<SessionRecord>> = patched(&state.take_unsaved_sessions(true), body);
             let mut restarted = start(Vec::new());
-            restarted.restore_sessions(own.unwrap_or_default());
+            restarted.restore_sessions(own.unwrap_or_default(), &mut |_| 0);
             restarted.tick();
         }
     }

@@ -82,6 +82,11 @@ impl Broker {
         self.limits
     }
 
+    /// Waits until the broker can accept clients, which needs no other agent.
+    pub async fn loaded(&self) {
+        self.host.recover().await;
+    }
+
     /// Waits until the other agents' retained messages are fetched, for at most two minutes.
     pub async fn ready(&self) {
         // The sender lives as long as `self`.

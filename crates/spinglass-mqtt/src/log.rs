@@ -17,7 +17,9 @@ use crate::protocol::wire::{self, ClientKey, Envelope};
 pub(super) trait Format: Codec + Send + 'static {
     /// The file's first line, which identifies its format and version.
     const MAGIC: &[u8];
-    /// The first line of version 1, which has the same records in another framing.
+    /// The first line of version 2, whose records are all valid in later versions.
+    const MAGIC_V2: &[u8];
+    /// The first line of version 1, which has those records in another framing.
     const MAGIC_V1: &[u8];
     /// A new snapshot is due when the appended changes exceed the size of the last snapshot by this
     /// many bytes.
@@ -25,7 +27,7 @@ pub(super) trait Format: Codec + Send + 'static {
 }
 
 /// Records are encoded and written in slices of about this size, so that a write needs no second
-/// copy of the history and the queues in memory.
+/// copy of the queues in memory.
 const SLICE_BYTES: usize = 3 << 20;
 
 const RETAINED: u8 = 1;
@@ -43,15 +45,17 @@ pub(super) enum Record {
 
 impl Format for Record {
     const MAGIC: &[u8] = b"spinglass mqtt 2\n";
+    const MAGIC_V2: &[u8] = Self::MAGIC;
     const MAGIC_V1: &[u8] = b"spinglass mqtt 1\n";
     const SLACK_BYTES: usize = 4 << 20;
 }
 
 impl Format for SessionRecord {
-    const MAGIC: &[u8] = b"spinglass mqtt sessions 2\n";
+    const MAGIC: &[u8] = b"spinglass mqtt sessions 3\n";
+    const MAGIC_V2: &[u8] = b"spinglass mqtt sessions 2\n";
     const MAGIC_V1: &[u8] = b"spinglass mqtt sessions 1\n";
     /// The bytes by which the sessions file may exceed twice its last snapshot's size before a new
-    /// snapshot is written. It is large because each snapshot rewrites the message history.
+    /// snapshot is written. It is large because each snapshot rewrites all queues.
     const SLACK_BYTES: usize = 32 << 20;
 }
 
@@ -82,7 +86,7 @@ impl Codec for Record {
 
 /// Returns the intact records of a file, and whether any was damaged; `None` for an unknown format.
 pub(super) fn parse<R: Format>(file: &[u8]) -> Option<(Vec<R>, bool)> {
-    if !file.starts_with(R::MAGIC) {
+    if !file.starts_with(R::MAGIC) && !file.starts_with(R::MAGIC_V2) {
         return file.strip_prefix(R::MAGIC_V1).map(parse_v1);
     }
     let recovered = records::read(file, R::MAGIC.len());
@@ -124,8 +128,13 @@ pub(super) struct Log {
 }
 
 impl Log {
+    /// A log whose first write replaces the file.
+    pub(super) fn new(path: &Path) -> Self {
+        Self { file: LogFile::new(path, 0, 0), size_limit: None, damaged: None }
+    }
+
     pub(super) fn open<R: Format>(path: &Path) -> io::Result<(Self, Vec<R>)> {
-        let mut log = Self { file: LogFile::new(path, 0, 0), size_limit: None, damaged: None };
+        let mut log = Self::new(path);
         let Some(bytes) = fs::read(path)? else { return Ok((log, Vec::new())) };
         let unknown = || io::Error::other("its format is unknown: restore it, or move it away");
         let (records, is_damaged) = parse(&bytes).ok_or_else(unknown)?;
@@ -141,6 +150,11 @@ impl Log {
     /// startup and after an error.
     pub(super) const fn needs_snapshot(&self) -> bool {
         self.size_limit.is_none()
+    }
+
+    /// Makes the next write a snapshot, since changes were left out.
+    pub(super) const fn want_snapshot(&mut self) {
+        self.size_limit = None;
     }
 
     pub(super) fn write<R: Format>(&mut self, records: &[R]) -> io::Result<()> {

@@ -8,7 +8,7 @@ use spinglass::rpc::Job;
 use spinglass::{Draft, MemberId, Name, Row, Value};
 
 use crate::protocol::topic;
-use crate::protocol::wire::{self, AgentId, Envelope};
+use crate::protocol::wire::{self, AgentId, Cause, Envelope, Version};
 use crate::{Message, Properties, USER_PROPERTIES_MAX};
 use spinglass::internal::to_json;
 
@@ -52,6 +52,13 @@ impl Forward for Outgoing {
             }
         }
         draft
+    }
+
+    fn presumed_loss(&self) -> Option<u64> {
+        let Version { cause: Cause::AgentLost(run), agent, .. } = self.0.version else {
+            return None;
+        };
+        Some(wire::run_token((agent, run)))
     }
 
     fn encoded(&self) -> Draft {

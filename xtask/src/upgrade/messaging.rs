@@ -144,10 +144,20 @@ impl Upgrade<'_, '_> {
     fn check_arrival(&self) -> Result<()> {
         let History { items, live, retained, .. } = self.recorder.history();
         for (index, Users { subscriber, since, .. }) in &self.users {
-            let Member { door, settings: Settings { name, .. }, .. } = self.fleet.at(*index)?;
-            let live = live.iter().filter(|(number, _)| number >= since);
-            let live: Vec<String> = live.map(|(_, topic)| topic.clone()).collect();
-            until(&format!("MQTT messages at {name}"), ARRIVAL, || subscriber.has(&live))?;
+            let Member { door, version, settings: Settings { name, .. }, .. } =
+                self.fleet.at(*index)?;
+            // Brokers of different versions share only their retained messages.
+            let mut owed = Vec::new();
+            for (other, users) in &self.users {
+                let publisher = self.fleet.at(*other)?;
+                let is_owed = |(number, topic): &&(usize, String)| {
+                    publisher.version == *version
+                        && *number >= users.since.max(*since)
+                        && topic.contains(&publisher.settings.name)
+                };
+                owed.extend(live.iter().filter(is_owed).map(|(_, topic)| topic.clone()));
+            }
+            until(&format!("MQTT messages at {name}"), ARRIVAL, || subscriber.has(&owed))?;
             until(&format!("retained messages at {name}"), ARRIVAL, || subscriber.has(&retained))?;
             until(&format!("items at {name}"), ARRIVAL, || {
                 let listing = door.json(&format!("/v1/items?topic={ITEMS}"))?;

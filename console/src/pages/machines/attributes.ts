@@ -43,6 +43,8 @@ const BUILT_IN: Readonly<Record<string, AttributeFormat>> = {
   alarms: { title: "Alarms" },
   services: { title: "Services", format: (value) => formatValue(value).replaceAll(" ?", ": ") },
   mqtt_clients: { title: "MQTT clients" },
+  mqtt_queued: { title: "Queued MQTT messages" },
+  mqtt_retained: { title: "Retained MQTT messages" },
   capped: { title: "Receive limit", format: (value) => (value === 1 ? "yes" : formatValue(value)) },
 };
 

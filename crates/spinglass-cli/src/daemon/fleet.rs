@@ -14,6 +14,7 @@ use std::time::Duration;
 use spinglass::{Node, Table, TableError, Value, ZonePath};
 use spinglass_agent::Agent;
 use spinglass_agent::history::Recorder;
+use spinglass_mqtt::{Broker, BrokerStats};
 
 use super::facts::publish_fact;
 
@@ -38,8 +39,11 @@ const ALARMS: &str = "alarms";
 /// The name of the attribute that holds the region's number of failed machines. Only the agents
 /// that represent the region publish it.
 const DOWN: &str = "down";
-/// The attribute with the number of connected clients, at an agent that serves MQTT.
+/// The attributes of an agent that serves MQTT: its connected clients, the messages that its
+/// sessions have queued, and the fleet's retained messages that it holds.
 const MQTT_CLIENTS: &str = "mqtt_clients";
+const MQTT_QUEUED: &str = "mqtt_queued";
+const MQTT_RETAINED: &str = "mqtt_retained";
 /// How long a failed machine counts as down. After that, it is assumed to have been decommissioned.
 const DOWN_FOR: Duration = Duration::from_secs(3600);
 
@@ -48,16 +52,17 @@ const DOWN_FOR: Duration = Duration::from_secs(3600);
 #[derive(Debug)]
 pub(crate) struct Fleet {
     recorder: Recorder,
-    published: [(&'static str, Value); 3],
+    published: [(&'static str, Value); 5],
 }
 
 impl Fleet {
     pub(crate) fn new(recorder: Recorder) -> Self {
-        Self { recorder, published: [ALARMS, DOWN, MQTT_CLIENTS].map(|name| (name, Value::Null)) }
+        let names = [ALARMS, DOWN, MQTT_CLIENTS, MQTT_QUEUED, MQTT_RETAINED];
+        Self { recorder, published: names.map(|name| (name, Value::Null)) }
     }
 
     /// Proposes the default fleet-wide summary function for installation, and publishes this
-    /// agent's counts of alarms, failed machines and MQTT clients if they have changed.
+    /// agent's counts of alarms, failed machines and MQTT's figures if they have changed.
     pub(crate) async fn publish(&mut self, node: &Node, agent: &Agent) {
         let table = node.table();
         // The group's rules may forbid both.
@@ -65,9 +70,17 @@ impl Fleet {
             tracing::debug!(%error, "the summary {NAME} is not offered");
         }
         let down = self.down(node, &table).await.unwrap_or(Value::Null);
-        let clients = agent.broker().and_then(|it| i64::try_from(it.stats().clients).ok());
-        let clients = clients.map_or(Value::Null, Value::Int);
-        let now = [(ALARMS, count(node.alarms().len())), (DOWN, down), (MQTT_CLIENTS, clients)];
+        let stats = agent.broker().map(Broker::stats);
+        let of_mqtt = |figure: fn(BrokerStats) -> u64| {
+            stats.and_then(|it| i64::try_from(figure(it)).ok()).map_or(Value::Null, Value::Int)
+        };
+        let now = [
+            (ALARMS, count(node.alarms().len())),
+            (DOWN, down),
+            (MQTT_CLIENTS, of_mqtt(|it| it.clients)),
+            (MQTT_QUEUED, of_mqtt(|it| it.queued)),
+            (MQTT_RETAINED, of_mqtt(|it| it.retained)),
+        ];
         for (now, published) in now.iter().zip(&self.published) {
             if now != published {
                 publish_fact(agent, now.0, now.1.clone()).await;

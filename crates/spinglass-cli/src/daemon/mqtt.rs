@@ -18,8 +18,8 @@ use super::mqtt_options::{Listener, MqttOptions};
 /// The TCP listen backlog, sized so that all MQTT clients can reconnect at once. The system may
 /// lower it (`net.core.somaxconn`).
 const BACKLOG: u32 = 32_768;
-/// How long agent startup waits for the MQTT ports to accept connections. An agent with peers must
-/// sync with them first, so its ports open after startup.
+/// How long agent startup waits for the MQTT ports to accept connections. After a crash, its sessions
+/// may first have to get messages from the history, so the ports can open later.
 const OPEN_TIMEOUT: Duration = Duration::from_millis(300);
 /// The file descriptors that MQTT leaves to the rest of the agent.
 const RESERVED_FILES: usize = 2048;
@@ -74,8 +74,7 @@ impl Bound {
         Ok(Some(Self { endpoint, sockets, options }))
     }
 
-    /// Spawns the MQTT server. An agent without peers is listening when this returns; otherwise the
-    /// ports may open later.
+    /// Spawns the MQTT server. It is usually listening when this returns.
     pub(super) async fn serve(self, agent: Agent) -> Running {
         let (stop, stopped) = oneshot::channel();
         let stopped = async { _ = stopped.await };

@@ -109,8 +109,8 @@ pub(super) struct MqttOptions {
     #[arg(help_heading = heading::MQTT)]
     #[arg(value_parser = RangedU64ValueParser::<usize>::new().range(0..=64))]
     mqtt_max_shared: usize,
-    /// How much of its MQTT clients' latest messages this agent keeps for agents that it cannot
-    /// reach; it keeps as much of theirs
+    /// How much of the other agents' latest MQTT messages this agent keeps in memory, for when they
+    /// are down
     #[arg(long, value_name = "BYTES", default_value = "32MiB", help_heading = heading::MQTT,
           value_parser = history_size)]
     mqtt_history: usize,

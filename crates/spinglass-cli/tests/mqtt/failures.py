@@ -252,7 +252,7 @@ def a_connected_device_is_online_again_after_the_heal():
 
 def lost_messages_are_reported():
     with Network() as network:
-        a, b = network.fleet(2, ANONYMOUS + " --mqtt-history 4MiB")
+        a, b = network.fleet(2, ANONYMOUS + " --mqtt-history 4MiB --history-max 16MiB")
         publisher, subscriber = a.connect(), b.connect().subscribe("data")
         notices = b.connect().subscribe("$SYS/broker/gaps")
         equal(notices.drain(publisher), [])
@@ -323,6 +323,63 @@ def a_new_agent_is_ready_only_with_all_retained_messages():
         wait(lambda: '"ready"' in b.get("/readyz"))
         a.kill()
         equal(len(b.retained()), 250)
+
+
+def a_new_agent_serves_clients_while_it_fetches_retained_messages():
+    with Network() as network:
+        (a,) = network.fleet(1)
+        retain(a, **{f"t{number}": "x" * 20_000 for number in range(250)})
+        # They need 80 s.
+        run(f"tc -n {a.name} qdisc add dev lan root tbf rate 500kbit burst 32k latency 200ms")
+        b = network.add().start(ANONYMOUS)
+        subscriber = b.connect("display", clean=False, session_expiry=600).subscribe("local", "t7")
+        b.connect().publish("local", "first")
+        assert "first" in texts(subscriber.drain())
+        assert b.is_fetching()
+        run(f"tc -n {a.name} qdisc del dev lan root")
+        wait(b.is_fetching, False)
+        equal(len(b.retained()), 250)
+
+
+def acknowledged_messages_outlast_a_kill_in_a_partition():
+    with Network() as network:
+        a, b = network.fleet(2, DURABLE)
+        session = {"clean": False, "session_expiry": 600}
+        far = a.connect().subscribe("sales")
+        b.connect("near", **session).subscribe("sales").disconnect()
+        native = a.recv("sales")
+        wait(lambda: b.connect().publish("sales", "", 0) or bool(native()))
+        b.cut()
+        sent = [str(number) for number in range(150)]
+        for start in range(0, 150, 50):
+            b.connect("").publish_all(("sales", text) for text in sent[start : start + 50])
+            b.kill()
+            b.start()
+        b.heal()
+        wait_for_fleet(a, b)
+        for subscriber in (far, b.connect("near", **session)):
+            equal([it for it in texts(subscriber.drain(b.connect())) if it], sent)
+        wait(lambda: [it["text"] for it in native() if it["text"]], sent)
+
+
+def other_clients_get_no_will_of_a_device_that_has_stayed():
+    with Network() as network:
+        a, b = network.fleet(2)
+        received = a.recv("will/+")
+        wait(lambda: b.connect().publish("will/probe", "probe") or bool(received()))
+        a.connect(will=p.Will("will/stayed"))
+        witness = b.connect().subscribe("will/stayed")
+        # Its item follows that of the will.
+        retain(a, marker="1")
+        agree([b], marker="1")
+        time.sleep(2)
+        b.cut()
+        equal(witness.message().topic, "will/stayed")
+        b.heal()
+        wait_for_fleet(a, b)
+        b.connect().publish("will/stayed", "after")
+        wait(lambda: received()[-1]["text"], "after")
+        equal({it["text"] for it in received()}, {"probe", "after"})
 
 
 def a_light_publisher_does_not_wait_behind_a_heavy_one():

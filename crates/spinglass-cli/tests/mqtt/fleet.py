@@ -1,5 +1,7 @@
 """Several agents as one broker: takeover, shared subscriptions, native clients and rules."""
 
+import json
+import os
 import signal
 from pathlib import Path
 from unittest.mock import ANY
@@ -213,14 +215,52 @@ def five_hundred_filters_match_both_kinds_of_messages():
         wait(lambda: plain.send("other/a probe") or bool(received()))
 
 
-def ten_thousand_topics_cross_agents():
+def devices_with_a_first_level_each_cross_regions():
+    """DEVICES=100000 tries the full size."""
+    count = int(os.environ.get("DEVICES", "10000"))
+    with Network() as network:
+        a, b = (network.add().start(f"{ANONYMOUS} --region /{it}") for it in ("eu", "us"))
+        wait_for_fleet(a, b)
+        publisher, subscribers = a.connect(), [b.connect().subscribe(it) for it in ("+/status", "#")]
+        for start in range(0, count, 1000):
+            topics = [f"{number}/status" for number in range(start, start + 1000)]
+            publisher.publish_all((topic, "x") for topic in topics)
+            for subscriber in subscribers:
+                equal([it.topic for it in subscriber.drain(publisher)], topics)
+
+
+def a_region_gets_only_the_levels_that_its_clients_want():
+    def received_bytes():
+        (link,) = json.loads(run(f"ip -n {other.name} -s -j link show lan"))
+        return link["stats64"]["rx"]["bytes"]
+
+    with Network() as network:
+        names = ("centre", "shop", "other")
+        centre, shop, other = (network.add().start(f"{ANONYMOUS} --region /{it}") for it in names)
+        wait_for_fleet(centre, shop, other)
+        ledger = centre.connect("ledger", clean=False, session_expiry=600).subscribe("sales/#")
+        display, till = other.connect().subscribe("prices/#"), shop.connect()
+        before = received_bytes()
+        for number in range(50):
+            till.publish_all([("sales/1", "x" * 10_000)] * 19 + [("prices/1", str(number))])
+            ledger.messages(19)
+        equal(texts(display.drain(till)), [str(number) for number in range(50)])
+        assert received_bytes() - before < 2_000_000, "of 9.5 MB"
+
+
+def other_clients_read_past_mqtt_messages_and_journals_keep_them():
     with Network() as network:
         a, b = network.fleet(2)
-        publisher, subscriber = a.connect(), b.connect().subscribe("device/+/state")
-        for start in range(0, 10_000, 1000):
-            topics = [f"device/{number}/state" for number in range(start, start + 1000)]
-            publisher.publish_all((topic, "x") for topic in topics)
-            equal([it.topic for it in subscriber.drain(publisher)], topics)
+        sent = [(f"home/{number % 3}", str(number)) for number in range(30)]
+        publisher = a.connect()
+        publisher.publish_all(sent[:20])
+        readers = [agent.recv("--since 5m home/#") for agent in (a, b)]
+        publisher.publish_all(sent[20:])
+        for received in readers:
+            wait(lambda: sorted((it["topic"], it["text"]) for it in received()), sorted(sent))
+        b.agent.run("send --ack quorum till/0 first")
+        publisher.publish_all(("till/1", str(number)) for number in range(30))
+        wait(lambda: '"next_offset":31' in b.agent.run("journal --json").replace(" ", ""))
 
 
 def native_subscribers_receive_any_number_of_topics():

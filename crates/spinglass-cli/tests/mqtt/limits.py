@@ -9,7 +9,7 @@ from contextlib import closing, contextmanager, suppress
 import packets as p
 from client import texts
 from runner import equal, isolate, run_all, scenarios_in, wait
-from testbed import ANONYMOUS, Network
+from testbed import ANONYMOUS, Network, wait_for_fleet
 
 MIB = 1 << 20
 PACKET_MAX = 8 * MIB
@@ -153,7 +153,7 @@ def a_client_that_ignores_answers_takes_bounded_memory():
 
 
 def a_full_queue_keeps_its_oldest_messages():
-    with watched_agent(96) as agent:
+    with watched_agent(96, "--in-memory") as agent:
         session = {"clean": False, "session_expiry": 600}
         agent.connect("away", **session).subscribe("flood").disconnect()
         agent.connect().publish_all(("flood", p.short(n) + bytes(64 << 10)) for n in range(320))
@@ -162,6 +162,23 @@ def a_full_queue_keeps_its_oldest_messages():
         found = client.messages(240) + client.drain()
         assert len(found) <= 256, len(found)
         equal([it.payload[:2] for it in found], [p.short(n) for n in range(len(found))])
+
+
+def a_long_queue_lies_on_disk_and_follows_its_client():
+    with Network() as network:
+        a, b = network.fleet(2, ANONYMOUS + " --data-dir {name}")
+        session = {"clean": False, "session_expiry": 600}
+        a.connect("away", **session).subscribe("flood").disconnect()
+        a.connect().publish_all(("flood", p.short(n) + bytes(64 << 10)) for n in range(640))
+        wait(lambda: b.metric("mqtt_fleet_queued"), 640)
+        wait(lambda: a.metric("mqtt_queued_disk_bytes") > 20 * MIB > a.metric("mqtt_queued_bytes"))
+        a.kill()
+        wait_for_fleet(a.start(), b)
+        client = b.connect("away", **session)
+        found = client.messages(640) + client.drain()
+        equal([it.payload[:2] for it in found], [p.short(n) for n in range(640)])
+        wait(lambda: [it.metric("mqtt_queued_disk_bytes") for it in (a, b)], [0, 0])
+        assert not a.has_mqtt_alarm() and not b.has_mqtt_alarm()
 
 
 def connections_are_limited():

@@ -124,14 +124,6 @@ def statistics_answer_at_once_and_follow_changes():
         wait(lambda: watcher.message().text, "1")
 
 
-def the_port_is_closed_until_the_agent_serves():
-    with Network() as network:
-        network.fleet(1)
-        # This waits for the port.
-        newcomer = network.add().start(ANONYMOUS)
-        assert "MQTT" not in newcomer.get("/readyz")
-
-
 if __name__ == "__main__":
     SCENARIOS = scenarios_in(__name__)
     ARGUMENTS = isolate(__doc__, SCENARIOS)

@@ -70,13 +70,16 @@ cases! {
         a_full_disk_raises_an_alarm_and_is_written_again_later
         a_light_publisher_does_not_wait_behind_a_heavy_one
         a_new_agent_is_ready_only_with_all_retained_messages
+        a_new_agent_serves_clients_while_it_fetches_retained_messages
         a_quick_restart_does_not_swallow_wills
         a_resumed_agent_does_not_act_for_a_device_that_has_moved
         a_stopping_agent_notifies_clients_and_publishes_wills
+        acknowledged_messages_outlast_a_kill_in_a_partition
         an_old_disk_does_not_bring_back_a_deleted_message
         each_will_goes_out_once_after_a_kill
         light_traffic_outlasts_a_partition
         lost_messages_are_reported
+        other_clients_get_no_will_of_a_device_that_has_stayed
         retained_messages_agree_after_a_partition
         retained_messages_outlive_their_agent_without_disks
         retained_messages_survive_a_restart_of_all
@@ -95,12 +98,15 @@ cases! {
         one_of_two_simultaneous_connections_survives
         native_subscribers_receive_any_number_of_topics
         takeover_moves_the_session_and_a_clean_start_discards_it
-        ten_thousand_topics_cross_agents
+        devices_with_a_first_level_each_cross_regions
+        a_region_gets_only_the_levels_that_its_clients_want
+        other_clients_read_past_mqtt_messages_and_journals_keep_them
         unacknowledged_jobs_go_to_a_member_at_another_agent
     }
     limits [] {
         a_client_that_ignores_answers_takes_bounded_memory
         a_full_queue_keeps_its_oldest_messages
+        a_long_queue_lies_on_disk_and_follows_its_client
         a_subscriber_that_never_reads_costs_one_queue
         announced_sizes_reserve_no_memory
         connections_are_limited
@@ -117,7 +123,6 @@ cases! {
         clients_that_keep_taking_one_id_from_each_other_are_logged
         clients_log_in_by_password_by_certificate_or_anonymously
         statistics_answer_at_once_and_follow_changes
-        the_port_is_closed_until_the_agent_serves
     }
     sessions ["haproxy", "mosquitto_passwd", "openssl"] {
         a_crashed_agent_fetches_what_its_sessions_have_missed

@@ -105,6 +105,14 @@ class AgentHost(Host):
         found = re.search(rf"(?m)^spinglass_{name} (\S+)", self.get("/metrics"))
         return found and float(found[1])
 
+    def is_fetching(self):
+        """Whether the broker has yet to get the other agents' retained messages."""
+        return "MQTT's retained" in self.get("/readyz")
+
+    def retained(self, pattern="#"):
+        wait(lambda: not self.is_fetching())
+        return super().retained(pattern)
+
     def agents_heard(self):
         return self.metric("mqtt_agents")
 
@@ -157,6 +165,7 @@ def wait_for_fleet(*agents):
     """Waits until these agents hear each other and no others, and accept clients."""
     wait(lambda: [agent.agents_heard() for agent in agents], [len(agents)] * len(agents))
     for agent in agents:
+        wait(agent.is_fetching, False)
         agent.connect().disconnect()
 
 

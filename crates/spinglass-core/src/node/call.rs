@@ -182,6 +182,8 @@ calls! {
             => |node, now| node.offer_history(now, subscriber, age),
         22 AnnounceClosing => |node, now| node.announce_closing(now),
         23 Answered => |node, _| node.multicast.on_answered(),
+        24 NoteRecorded { offered: Option<Duration> }
+            => |node, now| node.multicast.note_recorded(offered, now.monotonic),
         30 RestoreFunctions { saved: Cow<'a, [u8]> }
             => |node, now| node.restore_functions(now, &saved),
         60 SealSignal { bytes: usize, payload: Cow<'a, [u8]> }

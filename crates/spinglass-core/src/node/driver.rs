@@ -377,6 +377,13 @@ impl Driver {
         self.call(now, Call::RestoreHistory { has_earlier });
     }
 
+    /// Notes that the host has put messages into the history that were never multicast. Those of
+    /// the last `offered` are offered to all subscribers.
+    #[doc(hidden)]
+    pub fn note_recorded(&mut self, now: Now, offered: Option<Duration>) {
+        self.call(now, Call::NoteRecorded { offered });
+    }
+
     /// Answers [`HistoryEvent::Asked`]: the history has messages for this subscriber.
     #[doc(hidden)]
     pub fn offer_history(&mut self, now: Now, subscriber: MemberId, age: Duration) {

@@ -56,6 +56,9 @@ pub(super) fn register_metrics(registry: &mut Registry, stats: &BrokerStats) {
         ("mqtt_sessions", "MQTT sessions, including those of disconnected clients", stats.sessions),
         ("mqtt_subscriptions", "Subscriptions of MQTT sessions", stats.subscriptions),
         ("mqtt_queued_bytes", "Memory of the queues of MQTT sessions", stats.queued_bytes),
+        ("mqtt_queued_disk_bytes", "Size of the MQTT queues on disk", stats.queued_disk_bytes),
+        ("mqtt_queued", "Messages in the queues of this agent's MQTT sessions", stats.queued),
+        ("mqtt_fleet_queued", "Queued MQTT messages at all reachable agents", stats.fleet_queued),
         ("mqtt_retained", "Retained MQTT messages", stats.retained),
         ("mqtt_retained_bytes", "Size of the retained MQTT messages", stats.retained_bytes),
     ];

@@ -58,7 +58,7 @@ pub(super) async fn run(
     server: &Arc<Server>,
     connections: &mut JoinSet<()>,
 ) -> Infallible {
-    server.broker.ready().await;
+    server.broker.loaded().await;
     let mut listeners = VecDeque::from(listeners.await);
     let mut handshakes = JoinSet::new();
     let mut started = VecDeque::<Started>::new();

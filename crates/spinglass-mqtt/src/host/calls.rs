@@ -4,16 +4,17 @@ use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use futures_util::StreamExt as _;
+use futures_util::future::Either;
 use futures_util::stream::FuturesUnordered;
 use spinglass::MemberId;
 use spinglass::gateway::IncomingCall;
 
 use super::{Host, MESSAGES};
 use crate::native::agent_id;
-use crate::protocol::calls::Call;
+use crate::protocol::calls::{Call, Fetch};
 use crate::protocol::codec::Codec;
-use crate::protocol::wire::AgentId;
-use crate::state::State;
+use crate::protocol::wire::{AgentId, ClientKey};
+use crate::state::{SegmentId, State};
 
 /// How long a call to another broker may make no progress, in addition to a few timeouts of its
 /// network path.
@@ -23,6 +24,8 @@ const PATIENCE: Duration = Duration::from_secs(1);
 const LONG_PATIENCE: Duration = Duration::from_secs(5);
 /// The maximum number of concurrent session handovers that this agent accepts from stopping agents.
 const HANDOVERS_MAX: usize = 16;
+/// The most calls that wait for the disk. Further ones are refused, and their callers retry.
+const READS_MAX: usize = 32;
 
 /// Another broker's response, and the name in that agent's certificate if the fleet has access
 /// rules.
@@ -50,12 +53,36 @@ impl Host {
         Some((answer, self.gateway.certified_name(member).await))
     }
 
+    /// Returns the check of the topics on which `agent`, whose certificate has this name, may
+    /// publish. This agent's own messages were checked when it accepted them.
+    pub(super) fn publish_check(
+        &self,
+        agent: AgentId,
+        name: Option<String>,
+    ) -> impl Fn(&str) -> bool {
+        move |topic| agent == self.agent || self.gateway.publish_check(name.as_deref())(topic)
+    }
+
+    async fn answer_fetch(&self, call: IncomingCall, fetch: Fetch) {
+        if let Some(page) = self.page(&fetch).await {
+            call.respond(page.to_bytes(), false);
+        }
+    }
+
+    async fn answer_chunk(&self, call: IncomingCall, client: ClientKey, segment: SegmentId) {
+        if let Some(records) = self.read_chunk(client, segment).await {
+            call.respond(records.to_bytes(), false);
+        }
+    }
+
     pub(super) async fn answer_calls(self: Arc<Self>) {
         let (mut calls, mut handovers) = (self.gateway.listen(MESSAGES), FuturesUnordered::new());
+        let mut reads = FuturesUnordered::new();
         loop {
             let call: IncomingCall = tokio::select! {
                 biased;
                 Some(()) = handovers.next() => continue,
+                Some(()) = reads.next() => continue,
                 Some(call) = calls.next() => call,
                 else => return,
             };
@@ -65,8 +92,11 @@ impl Host {
             }
             match Call::parse(call.request()) {
                 Ok(Call::List) => call.respond(self.with(State::positions).to_bytes(), false),
-                Ok(Call::Fetch(fetch)) => {
-                    call.respond(self.with(|state| state.page(fetch)).to_bytes(), false);
+                Ok(Call::Fetch(fetch)) if reads.len() < READS_MAX => {
+                    reads.push(Either::Left(self.answer_fetch(call, fetch)));
+                }
+                Ok(Call::Chunk(client, segment)) if reads.len() < READS_MAX => {
+                    reads.push(Either::Right(self.answer_chunk(call, client, segment)));
                 }
                 Ok(Call::Copy(client, wanted)) => {
                     call.respond(self.with(|it| it.copy_session(client, wanted)).to_bytes(), true);
@@ -83,7 +113,7 @@ impl Host {
                 Ok(Call::HandOver(sessions)) if handovers.len() < HANDOVERS_MAX => {
                     handovers.push(Arc::clone(&self).take_over(call, sessions));
                 }
-                Ok(Call::HandOver(_)) | Err(_) => (),
+                Ok(Call::HandOver(_) | Call::Fetch(_) | Call::Chunk(..)) | Err(_) => (),
             }
         }
     }

@@ -9,7 +9,7 @@ use spinglass::env::sleep;
 
 use super::receive::Turn;
 use super::{Host, TICK};
-use crate::protocol::calls::{Call, Fetch};
+use crate::protocol::calls::{Call, Fetch, Page};
 use crate::protocol::wire::AgentId;
 use crate::state::State;
 
@@ -36,11 +36,33 @@ impl Host {
         }
     }
 
+    /// Returns this agent's answer to a fetch; `None` if its history cannot be read just now.
+    pub(super) async fn page(&self, fetch: &Fetch) -> Option<Page> {
+        self.with(State::seal_batch);
+        let mut read = self.lock().read_for(fetch);
+        if let Some(read) = &mut read {
+            self.batches.read(read.from, |record| read.take(record)).await.ok()?;
+        }
+        Some(self.with(|state| {
+            if let Some(read) = read {
+                state.finish_read(read);
+            }
+            state.page(fetch)
+        }))
+    }
+
+    /// Asks a holder for a page, which may be this agent. Also returns the check of its rights.
+    async fn ask(&self, agent: AgentId, fetch: &Fetch) -> (Option<Page>, impl Fn(&str) -> bool) {
+        let (page, name) = match agent == self.agent {
+            true => (self.page(fetch).await, None),
+            false => self.call(agent, &Call::Fetch(fetch.clone())).await.unzip(),
+        };
+        (page, self.publish_check(agent, name.flatten()))
+    }
+
     async fn backfill(&self, agent: AgentId, fetch: Fetch) {
-        let (page, name) = self.call(agent, &Call::Fetch(fetch)).await.unzip();
-        let name = name.flatten();
-        let may_publish = self.gateway.publish_check(name.as_deref());
-        self.with(|state| state.receive_backfill(fetch, page, &may_publish));
+        let (page, may_publish) = self.ask(agent, &fetch).await;
+        self.with(|state| state.receive_backfill(agent, &fetch, page, &may_publish));
     }
 
     async fn fetch(&self, agent: AgentId, call: Call) {
@@ -54,11 +76,9 @@ impl Host {
                 None => self.lock().on_list_failed(agent),
             };
         };
-        let (page, name) = self.call(agent, &call).await.unzip();
+        let (page, may_publish) = self.ask(agent, &fetch).await;
         self.let_subscribers_drain().await;
-        let name = name.flatten();
-        let may_publish = self.gateway.publish_check(name.as_deref());
-        self.with(|state| state.receive_page(agent, fetch, page, &may_publish));
+        self.with(|state| state.receive_page(agent, &fetch, page, &may_publish));
     }
 
     /// Waits while subscribers' backlogs shrink. Missed messages are fetched faster than they were

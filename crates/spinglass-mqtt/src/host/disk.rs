@@ -1,6 +1,7 @@
 //! Saves the broker's two files. Each has a task of its own, so that a retained message's
 //! acknowledgement does not wait for a large write of sessions.
 
+use std::io;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,7 +16,7 @@ use super::Host;
 use crate::alarms::Problem;
 use crate::error::StartError;
 use crate::log::{Format, Log};
-use crate::state::State;
+use crate::state::{SegmentChanges, State};
 
 /// The delay before the broker retries a failed write to disk.
 const SAVE_BACKOFF: Duration = Duration::from_secs(2);
@@ -61,17 +62,26 @@ impl Host {
         async move {
             if timeout(limit, finished.wait_for(|it| *it >= number)).await.is_none() {
                 host.report(Problem::Disk, format!("a write takes more than {limit:.0?}"));
+                if matches!(file, File::Sessions) {
+                    // Queues must not grow, nor publishers wait, until it has ended.
+                    host.lock().set_free_bytes(None);
+                }
             }
         }
     }
 
     pub(super) async fn save_retained(self: Arc<Self>, log: Option<Log>, disk: Disk) {
-        self.keep_saving(File::Retained, log, disk, State::take_unsaved).await;
+        let take = |state: &mut State, all| (state.take_unsaved(all), SegmentChanges::default());
+        self.keep_saving(File::Retained, log, disk, take).await;
     }
 
     pub(super) async fn save_sessions(self: Arc<Self>, log: Option<Log>, disk: Disk) {
         if log.is_some() {
-            self.keep_saving(File::Sessions, log, disk, State::take_unsaved_sessions).await;
+            let take = |state: &mut State, all| {
+                state.spill();
+                (state.take_unsaved_sessions(all), state.segment_changes())
+            };
+            self.keep_saving(File::Sessions, log, disk, take).await;
         }
         self.saves[File::Sessions as usize].finished.send_replace(u64::MAX);
     }
@@ -83,7 +93,7 @@ impl Host {
         file: File,
         mut log: Option<Log>,
         disk: Disk,
-        take_unsaved: fn(&mut State, bool) -> Vec<R>,
+        take_unsaved: fn(&mut State, bool) -> (Vec<R>, SegmentChanges),
     ) {
         let Saves { requested, finished, last_write } = &self.saves[file as usize];
         let (mut requests, mut retry_at) = (requested.subscribe(), Instant::now());
@@ -91,16 +101,23 @@ impl Host {
             let (number, started) = (*requests.borrow_and_update(), Instant::now());
             let may_write = retry_at <= started || self.lock().is_stopping;
             let is_snapshot = may_write && log.as_ref().is_some_and(Log::needs_snapshot);
-            let records = self.with(|state| take_unsaved(state, is_snapshot));
-            if let Some(mut open) =
-                log.take_if(|_| may_write && (is_snapshot || !records.is_empty()))
+            let (records, segments) = self.with(|state| take_unsaved(state, is_snapshot));
+            let has_changes = is_snapshot || !records.is_empty() || !segments.is_empty();
+            if let Some(mut open) = log.take_if(|_| may_write && has_changes)
+                && let Some(spool) = self.spool.clone()
             {
-                let write = disk.run(move || (open.write(&records), open));
+                let write = disk.run(move || {
+                    let written = spool.save(&segments, || open.write(&records));
+                    if written.is_err() {
+                        open.want_snapshot();
+                    }
+                    (written.map(|()| (segments, spool.free_bytes())), open)
+                });
                 let Ok((written, open)) = write.await else { return };
                 log = Some(open);
                 last_write.send_replace(started.elapsed());
                 if matches!(file, File::Sessions) {
-                    self.lock().set_durable(written.is_ok());
+                    self.with(|state| on_sessions_written(state, &written));
                 }
                 if let Err(error) = written {
                     if self.lock().is_stopping {
@@ -116,6 +133,15 @@ impl Host {
     }
 }
 
+/// Tells the state the result of a write of the sessions, which includes the disk's free space.
+fn on_sessions_written(state: &mut State, written: &io::Result<(SegmentChanges, Option<u64>)>) {
+    if let Ok((segments, _)) = written {
+        state.on_segments_saved(segments);
+    }
+    state.set_free_bytes(written.as_ref().ok().and_then(|(_, free)| *free));
+    state.set_durable(written.is_ok());
+}
+
 pub(super) async fn open_log<R: Format>(
     file: Option<PathBuf>,
     gateway: &Gateway,
@@ -124,7 +150,7 @@ pub(super) async fn open_log<R: Format>(
     let name = file.display().to_string();
     let opened = env::blocking(move || Log::open(&file)).await;
     let (log, records) = opened
-        .unwrap_or_else(|error| Err(std::io::Error::other(error)))
+        .unwrap_or_else(|error| Err(io::Error::other(error)))
         .map_err(|reason| StartError::Unreadable { name: name.to_string(), reason })?;
     if let Some(copy) = &log.damaged {
         let says = format!("{name} was damaged, so messages may be missing or out of date.");

@@ -103,12 +103,14 @@ impl Host {
             // The smallest step, so that a connection of the client anywhere is later.
             let session = (client, connection.saturating_add(1));
             host.with_copy(agent, session, move |state, answer| {
-                state.import(session, answer, false).then_some(client)
+                state.import(session, answer).then_some(client)
             })
         };
         let taken = join_all(sessions.into_iter().map(copy)).await;
-        let taken: Vec<_> = taken.into_iter().flatten().collect();
+        let mut taken: Vec<_> = taken.into_iter().flatten().collect();
         self.start_shares(taken.iter().copied()).await;
+        // The caller offers the others again, and so stays while their chunks are fetched.
+        taken.retain(|client| self.lock().has_whole_session(*client));
         self.save(File::Sessions).await;
         call.respond(taken.to_bytes(), true);
     }

@@ -9,6 +9,7 @@ mod readiness;
 mod receive;
 mod send;
 mod shares;
+mod spool;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -18,23 +19,27 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use futures_util::future::join;
 use spinglass::env::{self, Instant, Scoped, Ticks, sleep, timeout};
-use spinglass::gateway::{Gateway, ItemSpace, PatternSet};
-use spinglass::{Group, MemberId, Node};
+use spinglass::gateway::{Gateway, GatewayRecord, ItemSpace, PatternSet, Records, Unconfirmed};
+use spinglass::{Durability, MemberId, Node};
 use tokio::sync::{Notify, watch};
 
 pub(super) use self::disk::File;
 use self::disk::{Saves, open_log};
 use self::moves::Searches;
+use self::spool::SpoolFolder;
 use super::Limits;
 use super::alarms::{Alarms, Problem};
 use super::native::agent_id;
 use super::state::{Rules, State, TICK_MS};
 use crate::error::StartError;
+use crate::protocol::records::SessionRecord;
 use crate::protocol::wire::{self, AgentId};
 
-/// The internal topic on which MQTT brokers exchange message batches and heartbeats. Their
-/// replicated records use the topics `RETAINED` and `CLIENTS`.
+/// The internal topic of the brokers' heartbeats and calls. Each region's batches have one below it.
 const MESSAGES: &str = "&mqtt/messages";
+/// The topic of this agent's batches in its history.
+const BATCHES: &str = "&mqtt/batches";
+/// The topics of the brokers' items.
 const RETAINED: &str = "&mqtt/retained";
 const CLIENTS: &str = "&mqtt/clients";
 /// The maximum size of one of the broker's replicated items: the largest MQTT packet plus message
@@ -63,11 +68,15 @@ pub(super) struct Host {
     pub(super) agent: AgentId,
     started: Instant,
     state: Mutex<State>,
-    topic: Group,
+    batches: Records,
+    /// `None` if sessions are not saved.
+    spool: Option<SpoolFolder>,
     patterns: Mutex<Option<PatternSet>>,
     /// Wakes the task that multicasts the broker's outgoing message batches.
     has_batches: Notify,
+    has_heartbeat: Notify,
     has_presences: Notify,
+    has_chunk_requests: Notify,
     has_arrivals: Notify,
     has_forwards: Notify,
     /// The byte position up to which the outbox has been passed to the node for multicast.
@@ -110,6 +119,7 @@ impl Host {
             return Err(StartError::Denied);
         }
         let sessions_file = file.as_deref().map(|it| env::fs::beside(it, ".sessions"));
+        let spool = file.as_deref().map(SpoolFolder::beside);
         let (log, saved) = open_log(file, &gateway).await?;
         let (sessions_log, sessions) = open_log(sessions_file, &gateway).await?;
         let retained = gateway.items().watch(RETAINED, None).await?;
@@ -119,7 +129,11 @@ impl Host {
         let mut state = State::new(agent, rules, limits, wall_ms(&gateway), saved);
         state.address = wire::hash(&[node.local_addr().to_string().as_bytes()]) as u32;
         state.region = wire::hash(&[region.as_str().as_bytes()]) as u32;
-        state.restore_sessions(sessions);
+        if let Some(spool) = &spool {
+            spool.open(&mut state).await?;
+        }
+        let batches = gateway.records(BATCHES);
+        restore(&mut state, sessions, &batches, &gateway).await;
         if log.is_none() {
             tracing::warn!("MQTT's retained messages and sessions are not saved: set --data-dir");
             state.set_durable(false);
@@ -129,10 +143,13 @@ impl Host {
             agent,
             started: Instant::now(),
             state: Mutex::new(state),
-            topic: node.topic(MESSAGES),
+            batches,
+            spool,
             patterns: Mutex::default(),
             has_batches: Notify::new(),
+            has_heartbeat: Notify::new(),
             has_presences: Notify::new(),
+            has_chunk_requests: Notify::new(),
             has_arrivals: Notify::new(),
             has_forwards: Notify::new(),
             sent: watch::Sender::new(0),
@@ -147,12 +164,15 @@ impl Host {
         let tasks = vec![
             Scoped::spawn(it().fetch_retained()),
             Scoped::spawn(it().keep_time()),
+            Scoped::spawn(it().receive_heartbeats()),
             Scoped::spawn(it().receive_batches()),
             Scoped::spawn(it().receive_native()),
             Scoped::spawn(it().receive_items(retained, RETAINED)),
             Scoped::spawn(it().receive_items(clients, CLIENTS)),
             Scoped::spawn(it().send_batches()),
+            Scoped::spawn(it().send_heartbeats()),
             Scoped::spawn(it().send_presences()),
+            Scoped::spawn(it().load_chunks()),
             Scoped::spawn(it().send_retained()),
             Scoped::spawn(it().forward_wills()),
             Scoped::spawn(it().settle_arrivals()),
@@ -178,9 +198,21 @@ impl Host {
         let mut state = self.lock();
         let now_ms = self.started.elapsed().as_millis() as u64;
         self.note_stall(now_ms, std::mem::replace(&mut state.clock.ms, now_ms));
+        let sent_bytes = state.outbox.sent_bytes();
         let result = call(&mut state);
-        if state.outbox.bytes() > 0 {
+        // Under the lock, so that the history has the batches in order, and before any is sent.
+        state.record_batches(|bytes| self.batches.append(bytes));
+        if state.outbox.sent_bytes() > sent_bytes {
+            self.sent.send_replace(state.outbox.sent_bytes());
+        }
+        if state.outbox.has_batches() {
             self.has_batches.notify_one();
+        }
+        if state.heartbeat.is_some() {
+            self.has_heartbeat.notify_one();
+        }
+        if state.has_new_chunk_requests() {
+            self.has_chunk_requests.notify_one();
         }
         if !state.presences.is_empty() {
             self.has_presences.notify_one();
@@ -212,6 +244,15 @@ impl Host {
         let _ = self.sent.subscribe().wait_for(|sent| sent + UNSENT_BYTES_MAX >= position).await;
     }
 
+    /// Waits until a crash of the agent cannot lose the messages that were accepted so far. If the
+    /// disk fails, the history keeps them in memory, and clients are served with an alarm.
+    pub(super) async fn confirm(&self, unconfirmed: Unconfirmed) {
+        self.with(State::seal_batch);
+        if let Err(error) = self.gateway.confirm(unconfirmed, Durability::Written).await {
+            self.report(Problem::Disk, error);
+        }
+    }
+
     pub(super) async fn stop(self: &Arc<Self>) {
         self.with(State::stop);
         // Jobs whose workers stop at the same time are saved, and must not be given up first.
@@ -224,7 +265,7 @@ impl Host {
             state.presences.is_empty()
                 && state.heartbeat.is_none()
                 && state.forwards.is_empty()
-                && (*self.sent.borrow() == state.outbox.added || state.agent_count() == 1)
+                && state.outbox.is_flushed()
         };
         let flush = async {
             while !self.with(is_flushed) {
@@ -240,23 +281,54 @@ impl Host {
 
     async fn keep_time(self: Arc<Self>) {
         let (mut interval, mut alarms) = (Ticks::every(TICK), Alarms::default());
-        // These overtake a backlog, and do not wait for the repair of batches.
-        let heartbeats = self.topic.for_all();
         loop {
             interval.tick().await;
-            let (heartbeat, problems, now_ms) = self.with(|state| {
+            let oldest = self.batches.oldest();
+            let (problems, now_ms) = self.with(|state| {
                 let (wall_ms, machine_ms) = (wall_ms(&self.gateway), unix_ms(env::wall()));
                 state.clock.epoch_ms = wall_ms.saturating_sub(state.clock.ms);
                 state.clock.correction_ms = wall_ms.cast_signed() - machine_ms.cast_signed();
                 state.tick();
-                let problems = std::mem::take(&mut state.problems);
-                (state.heartbeat.take(), problems, state.clock.ms)
+                state.forget_records_before(oldest);
+                (std::mem::take(&mut state.problems), state.clock.ms)
             });
-            // The next heartbeat replaces one that is refused.
-            let _ = heartbeat.map(|it| heartbeats.try_publish(it));
             self.update_patterns();
             alarms.update(problems, now_ms, &self.gateway);
         }
+    }
+}
+
+/// The topic of the batches for the brokers of a region.
+fn feed_topic(region: u32) -> String {
+    format!("{MESSAGES}/{region:08x}")
+}
+
+/// Restores the saved sessions, and finds the batches that the history has beyond them.
+async fn restore(
+    state: &mut State,
+    sessions: Vec<SessionRecord>,
+    batches: &Records,
+    gateway: &Gateway,
+) {
+    let mut has_imported = false;
+    state.restore_sessions(sessions, &mut |bytes| {
+        has_imported = true;
+        batches.append(bytes)
+    });
+    // The next write of the sessions file drops the batches that a release has saved in it.
+    if has_imported
+        && let Err(error) = gateway.confirm(Unconfirmed::default(), Durability::Synced).await
+    {
+        state.problems.insert(Problem::Disk, error);
+    }
+    let from = state.recovery_index();
+    let recover = |record: GatewayRecord| {
+        state.recover_batch(&record, batches.age_of(record.made).as_millis() as u64);
+        true
+    };
+    if let Err(error) = batches.read(from, recover).await {
+        state.problems.insert(Problem::Disk, error.to_string());
+        state.report_gap(state.agent(), None);
     }
 }
 

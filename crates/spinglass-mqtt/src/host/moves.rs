@@ -62,7 +62,8 @@ impl Host {
         login: Connect,
     ) -> Result<(), Refusal> {
         let (deadline, login) = (Instant::now() + CONNECT_TIMEOUT, Arc::new(login));
-        let rejoin_deadline = Instant::now() + REJOIN_TIMEOUT;
+        self.meet_fleet().await;
+        let rejoin_deadline = deadline - (CONNECT_TIMEOUT - REJOIN_TIMEOUT);
         while !login.clean_start
             && self.lock().may_soon_learn_of(client)
             && Instant::now() < rejoin_deadline
@@ -144,8 +145,7 @@ impl Host {
             let returns = self.lock().take_returns();
             let take_back = |(client, owner): (ClientKey, Owner)| async move {
                 let session = (client, owner.epoch.saturating_add(1));
-                let import =
-                    |state: &mut State, it: Answer<'_>| Some(state.import(session, it, false));
+                let import = |state: &mut State, it: Answer<'_>| Some(state.import(session, it));
                 host.with_copy(owner.run.0, session, import).await;
             };
             stream::iter(returns).for_each_concurrent(COPIES_MAX, take_back).await;

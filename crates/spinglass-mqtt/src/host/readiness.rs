@@ -1,4 +1,4 @@
-//! When a starting broker may serve clients, and whether their input may be old.
+//! What a starting broker waits for, and whether its clients' input may be old.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -7,13 +7,19 @@ use std::time::Duration;
 use super::{Host, TICK};
 use crate::alarms::Problem;
 
-use spinglass::env::sleep;
+use spinglass::env::{sleep, timeout_at};
 
-/// How long a starting broker waits for other agents' retained messages before it serves clients
+/// How long a starting broker waits for other agents' retained messages before it counts as ready
 /// anyway.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long a starting broker waits for its restored sessions to be announced and up to date.
 const CATCH_UP_MS: u64 = 15_000;
+/// How long after its start a broker has heard all that it can reach, once it has heard any, and
+/// how long it waits for the first.
+const MET_AFTER: Duration = Duration::from_secs(3);
+const ALONE_AFTER: Duration = Duration::from_secs(6);
+/// How long after its start a broker delays subscriptions for the retained messages.
+const RETAINED_WITHIN: Duration = Duration::from_secs(4);
 /// The broker counts as stalled if more milliseconds than this pass between two updates of its
 /// state's clock.
 const STALL_MS: u64 = 1_000;
@@ -48,8 +54,37 @@ impl Host {
             }
             sleep(TICK / 2).await;
         }
-        self.note_stall(self.started.elapsed().as_millis() as u64, 0);
         self.is_ready.send_replace(true);
+    }
+
+    /// Waits until sessions have the messages that were acknowledged before a crash, which new ones
+    /// must not overtake.
+    pub(crate) async fn recover(&self) {
+        while self.lock().is_recovering() && self.started.elapsed() < ALONE_AFTER {
+            sleep(TICK / 10).await;
+        }
+        self.note_stall(self.started.elapsed().as_millis() as u64, 0);
+    }
+
+    /// Gives a starting broker a moment to fetch the retained messages for a new subscription. If
+    /// that takes longer, the subscription gets them as they arrive.
+    pub(crate) async fn await_retained(&self) {
+        if !*self.is_ready.borrow() {
+            let mut is_ready = self.is_ready.subscribe();
+            timeout_at(self.started + RETAINED_WITHIN, is_ready.wait_for(|it| *it)).await;
+        }
+    }
+
+    /// Waits until a starting broker knows whom to ask for a client's session and earlier messages.
+    pub(super) async fn meet_fleet(&self) {
+        loop {
+            let has_clients = self.is_complete.borrow()[1].is_some();
+            let limit = if self.lock().agent_count() > 1 { MET_AFTER } else { ALONE_AFTER };
+            if has_clients || self.started.elapsed() >= limit {
+                return;
+            }
+            sleep(TICK / 2).await;
+        }
     }
 
     pub(super) fn note_stall(&self, now_ms: u64, since_ms: u64) {

@@ -8,7 +8,7 @@ use spinglass::items::{Item, ItemEvent, ItemWatch};
 use spinglass::{Event, Gap, Lagged};
 use tokio::task::{consume_budget, yield_now};
 
-use super::{Host, RETAINED};
+use super::{File, Host, MESSAGES, RETAINED, feed_topic};
 use crate::alarms::Problem;
 use crate::native::{self, agent_id};
 use crate::protocol::limits::FAN_OUT_MAX;
@@ -30,31 +30,50 @@ pub(super) struct Turn {
 }
 
 impl Turn {
-    async fn spend(&mut self, bytes: usize, fan_out: usize) {
+    async fn spend(&mut self, host: &Arc<Host>, bytes: usize, fan_out: usize) {
         (self.bytes, self.fan_out) = (self.bytes + bytes, self.fan_out + fan_out);
         if self.bytes >= TURN_BYTES_MAX || self.fan_out >= FAN_OUT_MAX {
             *self = Self::default();
             yield_now().await;
+            if host.lock().is_spool_congested() {
+                host.save(File::Sessions).await;
+            }
         }
     }
 }
 
 impl Host {
-    /// Receives other brokers' message batches and heartbeats, and applies them to this broker's
-    /// state. Multicast loss notices are ignored, since the next batch header reveals which
-    /// messages to fetch.
+    /// Receives other brokers' heartbeats, also while batches wait for the disk.
+    pub(super) async fn receive_heartbeats(self: Arc<Self>) {
+        let mut subscription = self.gateway.internal_topic(MESSAGES).subscribe();
+        while let Some(event) = subscription.next().await {
+            let Event::Message(message) = event else { continue };
+            let (member, agent) = (message.stream.sender, agent_id(message.stream.sender));
+            let Ok(heartbeat) = Heartbeat::from_message(&message.payload) else {
+                let detail = format!("the broker of member {agent:016x} has another version");
+                self.report(Problem::OtherVersion, detail);
+                continue;
+            };
+            let is_new = self.with(|state| {
+                let agents = state.agent_count();
+                state.receive_heartbeat(agent, heartbeat);
+                state.agent_count() > agents
+            });
+            self.remember_member(member);
+            if is_new {
+                self.update_living();
+            }
+        }
+    }
+
+    /// Receives the batches for this agent's region. Multicast loss notices are ignored, since the
+    /// next batch header reveals which messages to fetch.
     pub(super) async fn receive_batches(self: Arc<Self>) {
-        let (mut subscription, mut turn) = (self.topic.subscribe(), Turn::default());
+        let topic = self.gateway.internal_topic(&feed_topic(self.lock().region));
+        let (mut subscription, mut turn) = (topic.subscribe(), Turn::default());
         while let Some(event) = subscription.next().await {
             let Event::Message(batch) = event else { continue };
             let agent = agent_id(batch.stream.sender);
-            if batch.stream.topic.is_for_all() {
-                if let Ok(heartbeat) = Heartbeat::parse(&batch.payload) {
-                    self.with(|state| state.receive_heartbeat(agent, heartbeat));
-                    self.remember_member(batch.stream.sender);
-                }
-                continue;
-            }
             let name = self.gateway.certified_name(batch.stream.sender).await;
             let may_publish = self.gateway.publish_check(name.as_deref());
             self.with(|state| state.receive_batch(agent, &batch.payload, &may_publish));
@@ -64,11 +83,11 @@ impl Host {
 
     /// Delivers to local subscribers all messages from other agents that are ready in sequence
     /// order, yielding to other tasks regularly.
-    pub(super) async fn deliver(&self, turn: &mut Turn) {
+    pub(super) async fn deliver(self: &Arc<Self>, turn: &mut Turn) {
         while let Some((bytes, fan_out)) =
             self.with(|state| Some((state.deliver_next()?, state.last_fan_out())))
         {
-            turn.spend(bytes, fan_out).await;
+            turn.spend(self, bytes, fan_out).await;
         }
     }
 
@@ -96,7 +115,7 @@ impl Host {
                     state.receive_native(message);
                     state.last_fan_out()
                 });
-                turn.spend(bytes, fan_out).await;
+                turn.spend(&self, bytes, fan_out).await;
             }
             // The subscription also ends with the node, and then nobody needs an alarm.
             env::sleep(RESUBSCRIBE_DELAY).await;

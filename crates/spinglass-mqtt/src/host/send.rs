@@ -1,17 +1,22 @@
 //! The tasks that pass the state's output to the node.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::StreamExt as _;
+use futures_util::stream::FuturesUnordered;
 use spinglass::PublishError;
 use spinglass::env::sleep;
+use spinglass::gateway::Unconfirmed;
 use spinglass::items::{ItemError, TTL_MAX};
 use tokio::task::{consume_budget, yield_now};
 
-use super::{CLIENTS, File, Host, RETAINED, TICK};
+use super::{CLIENTS, File, Host, MESSAGES, RETAINED, TICK, feed_topic};
 use crate::alarms::Problem;
 use crate::native::Outgoing;
 use crate::protocol::topic;
+use crate::protocol::wire::run_token;
 use crate::state::State;
 
 /// The size of a replicated record above which the publishing task yields after writing it, because
@@ -19,18 +24,47 @@ use crate::state::State;
 const LARGE_ITEM_BYTES: usize = 16 << 10;
 
 impl Host {
+    /// Sends each region's batches in order. A region that is slow delays no other.
     pub(super) async fn send_batches(self: Arc<Self>) {
+        let (mut topics, mut sending) = (BTreeMap::new(), FuturesUnordered::new());
         loop {
-            self.has_batches.notified().await;
-            while let Some(batch) = self.with(State::take_batch) {
-                let bytes = batch.len() as u64;
-                match self.topic.publish(batch).await {
-                    Ok(()) | Err(PublishError::Closed) => (),
-                    Err(error) => self.report(Problem::Replication, error),
+            while let Some((region, batch)) = self.with(State::take_batch) {
+                let open = || self.gateway.internal_topic(&feed_topic(region));
+                let topic = topics.entry(region).or_insert_with(open).clone();
+                sending.push(async move { (region, topic.publish(batch).await) });
+            }
+            tokio::select! {
+                biased;
+                Some((region, result)) = sending.next() => {
+                    match result {
+                        Ok(()) | Err(PublishError::Closed) => (),
+                        Err(error) => self.report(Problem::Replication, error),
+                    }
+                    self.with(|state| state.outbox.on_sent(region));
                 }
-                self.sent.send_modify(|position| *position += bytes);
+                () = self.has_batches.notified() => (),
             }
         }
+    }
+
+    pub(super) async fn send_heartbeats(self: Arc<Self>) {
+        // These overtake a backlog, and do not wait for the repair of batches.
+        let topic = self.gateway.internal_topic(MESSAGES).for_all();
+        loop {
+            self.update_living();
+            self.has_heartbeat.notified().await;
+            let heartbeat = self.lock().heartbeat.take();
+            if let Some(heartbeat) = heartbeat {
+                // The next heartbeat replaces one that is refused.
+                let _ = topic.try_publish(heartbeat.to_message());
+            }
+        }
+    }
+
+    /// Tells the node which wills of other agents' making are false.
+    pub(super) fn update_living(&self) {
+        let runs: Vec<_> = self.lock().living_runs().collect();
+        self.gateway.set_living(runs.into_iter().map(run_token).collect());
     }
 
     pub(super) async fn send_presences(self: Arc<Self>) {
@@ -92,7 +126,9 @@ impl Host {
         loop {
             self.has_forwards.notified().await;
             while let Some(will) = self.with(State::take_forward) {
-                self.gateway.forward(&Outgoing(will, self.agent)).await;
+                self.gateway
+                    .forward(&Outgoing(will, self.agent), &mut Unconfirmed::default())
+                    .await;
                 consume_budget().await;
             }
         }

@@ -6,6 +6,7 @@ use bytes::Bytes;
 use spinglass::gateway::{Malformed, Put as _, Reader};
 
 use super::codec::{Codec, codec};
+use super::levels::Levels;
 use super::records::{Head, SessionRecord};
 use super::replica::ReplicaPage;
 use super::wire::{ClientKey, MessageId, RunId, Stamp};
@@ -27,6 +28,9 @@ pub(crate) enum Call {
     Connect(ClientKey, Range<Stamp>, bool),
     /// Asks for a [`ReplicaPage`].
     Changes(Changes),
+    /// Asks for the records of a client's [`Chunk`](super::records::Chunk) in this segment. They
+    /// are empty if the agent does not have it.
+    Chunk(ClientKey, u64),
 }
 
 impl Codec for Call {
@@ -40,6 +44,7 @@ impl Codec for Call {
                 ((*client, *is_clean), (wanted.start, wanted.end)).encode_as(4, out);
             }
             Self::Changes(changes) => changes.encode_as(5, out),
+            Self::Chunk(client, segment) => (*client, *segment).encode_as(6, out),
         }
     }
 
@@ -54,6 +59,7 @@ impl Codec for Call {
                 Ok(Self::Connect(client, start..end, is_clean))
             }
             5 => Codec::read(reader).map(Self::Changes),
+            6 => Ok(Self::Chunk(Codec::read(reader)?, Codec::read(reader)?)),
             _ => Err(Malformed),
         }
     }
@@ -84,7 +90,7 @@ codec!(Position { run, next, age_ms });
 
 /// A request for a range of sequence numbers that the caller has missed in one broker's message
 /// stream.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Fetch {
     pub(crate) run: RunId,
     pub(crate) from: u64,
@@ -93,8 +99,9 @@ pub(crate) struct Fetch {
     /// age in milliseconds. An age is used instead of a timestamp so that clock skew does not
     /// matter.
     pub(crate) age_ms: Option<u64>,
+    pub(crate) levels: Levels,
 }
-codec!(Fetch { run, from, until, age_ms });
+codec!(Fetch { run, from, until, age_ms, levels });
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Page {

@@ -16,8 +16,8 @@ pub struct Limits {
     pub subscriptions: usize,
     /// The maximum number of distinct shared subscriptions at this agent.
     pub shared_subscriptions: usize,
-    /// How many bytes of its clients' latest messages the agent keeps so that other agents can
-    /// catch up. It keeps the same amount of the other agents' messages.
+    /// How many bytes of the other agents' latest messages this one keeps in memory, for the time
+    /// when they are down. It caches as much of its own.
     pub history_bytes: usize,
 }
 

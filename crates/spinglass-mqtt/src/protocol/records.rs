@@ -8,8 +8,8 @@ use spinglass::gateway::{Malformed, Put as _, Reader};
 
 use super::calls::Position;
 use super::codec::{Codec, codec};
-use super::replica::{Filters, ReplicaPage, Stamps};
-use super::wire::{AgentId, ClientKey, Envelope, FirstMessage, MessageId, Positions, Stamp};
+use super::replica::{Filters, Open, ReplicaPage, Stamps};
+use super::wire::{AgentId, ClientKey, Envelope, FirstMessage, MessageId, Positions, RunId, Stamp};
 use crate::{RetainHandling, Rights, SubscribeOptions, UserLimits};
 
 /// The largest subscription identifier that a packet can have.
@@ -22,12 +22,15 @@ pub(crate) enum SessionRecord {
     Message(u64, Option<MessageId>, Envelope),
     Queue(Box<QueueChange>),
     Ended(ClientKey),
-    /// A message batch from the history: the publishing agent, the wall-clock time of publication
-    /// in milliseconds, and the encoded batch.
+    /// A batch that a release up to 0.1.4 has saved: the publishing agent, the wall-clock time of
+    /// publication in milliseconds, and the encoded batch. A start moves it into the history.
     Batch(AgentId, u64, Bytes),
     /// Marks the end of a write. Records that no commit follows are ignored, because queues are
     /// valid only with the matching stream positions.
     Commit(Commit),
+    Bookmark(Bookmark),
+    /// Follows the head of a session that is behind its agent.
+    Lag(ClientKey, LagRecord),
 }
 
 impl Codec for SessionRecord {
@@ -45,6 +48,11 @@ impl Codec for SessionRecord {
                 bytes.encode(out);
             }
             Self::Commit(commit) => commit.encode_as(6, out),
+            Self::Bookmark(bookmark) => bookmark.encode_as(7, out),
+            Self::Lag(client, lag) => {
+                client.encode_as(8, out);
+                lag.encode(out);
+            }
         }
     }
 
@@ -56,10 +64,50 @@ impl Codec for SessionRecord {
             4 => Self::Ended(Codec::read(it)?),
             5 => Self::Batch(Codec::read(it)?, Codec::read(it)?, Codec::read(it)?),
             6 => Self::Commit(Codec::read(it)?),
+            7 => Self::Bookmark(Codec::read(it)?),
+            8 => Self::Lag(Codec::read(it)?, Codec::read(it)?),
             _ => return Err(Malformed),
         })
     }
 }
+
+/// The place of one of this agent's batches in the node's history.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Bookmark {
+    pub(crate) run: RunId,
+    /// The batch's first sequence number.
+    pub(crate) first: u64,
+    pub(crate) index: u64,
+    pub(crate) wall_ms: u64,
+}
+codec!(Bookmark { run, first, index, wall_ms });
+
+/// What a session has yet to read from the histories.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct LagRecord {
+    /// Its next message in each stream in which it is behind.
+    pub(crate) next: Positions,
+    /// The open deliveries among the messages from there on.
+    pub(crate) open: Vec<Open>,
+}
+codec!(LagRecord { next, open });
+
+/// Consecutive messages of a queue that lie in a segment on a disk.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct Chunk {
+    /// The agent that has the segment, unless that is the one with this queue.
+    pub(crate) agent: Option<AgentId>,
+    pub(crate) segment: u64,
+    pub(crate) messages: usize,
+    pub(crate) bytes: usize,
+    /// The first message of each stream that it has. Earlier ones are no longer owed.
+    pub(crate) first: Positions,
+    /// Whether it has messages that are in no stream.
+    pub(crate) has_local_messages: bool,
+    /// When the last of its messages expires, if all do.
+    pub(crate) expires_ms: Option<u64>,
+}
+codec!(Chunk { agent, segment, messages, bytes, first, has_local_messages, expires_ms });
 
 /// The ancestry of a session, as its file has it. Only `created` is read.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -126,7 +174,7 @@ codec!(HeadExtension { stamps, is_copied, owed_age_ms });
 
 /// A session's delivery queue, as a delta from its previous saved record. Lists of [`Entry`] stay
 /// encoded, since they can be long.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct QueueChange {
     pub(crate) client: ClientKey,
     /// The encoded entries that this delta prepends to a session's saved queue. They are followed
@@ -156,7 +204,14 @@ pub(crate) enum Entry {
         options: SubscribeOptions,
         last: Option<Arc<str>>,
     },
+    Chunk(Chunk),
 }
+
+/// The flags of the entries that are no messages. A message's lowest two bits are its `QoS`.
+const REPLAY: u8 = 3;
+const CHUNK: u8 = 7;
+/// Far more than a chunk has, even one that ends with the largest message.
+const CHUNK_BYTES_MAX: usize = 64 << 20;
 
 impl Codec for Entry {
     fn encode(&self, out: &mut Vec<u8>) {
@@ -166,16 +221,22 @@ impl Codec for Entry {
                 identifiers.encode(out);
             }
             Self::Replay { filter, options, last } => {
-                filter.encode_as(3, out);
+                filter.encode_as(REPLAY, out);
                 options.encode(out);
                 last.encode(out);
             }
+            Self::Chunk(chunk) => chunk.encode_as(CHUNK, out),
         }
     }
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         let flags = reader.u8()?;
-        if flags & 3 == 3 {
+        if flags == CHUNK {
+            let chunk = Chunk::read(reader)?;
+            // Queues add these up.
+            let is_plausible = chunk.bytes <= CHUNK_BYTES_MAX && chunk.messages <= chunk.bytes;
+            return is_plausible.then_some(Self::Chunk(chunk)).ok_or(Malformed);
+        } else if flags & REPLAY == REPLAY {
             let (filter, options) = Codec::read(reader)?;
             return Ok(Self::Replay { filter, options, last: Codec::read(reader)? });
         }

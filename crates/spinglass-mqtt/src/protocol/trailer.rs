@@ -7,6 +7,7 @@
 use spinglass::gateway::{Gateway, Malformed, Put as _, Reader};
 
 use super::codec::Codec;
+use super::levels::Levels;
 use super::wire::{ClientKey, MessageId, Stamp};
 
 /// The byte that starts a message batch's trailer, which lists the queue groups that its messages
@@ -69,6 +70,8 @@ pub(crate) struct Trailer {
     pub(crate) after: Vec<MessageId>,
     /// When the batch was sealed, on its agent's monotonic clock.
     pub(crate) sealed_ms: Option<i64>,
+    /// The levels of which an excerpt has all messages; `None` for a whole batch.
+    pub(crate) levels: Option<Levels>,
 }
 
 impl Trailer {
@@ -90,6 +93,7 @@ impl Trailer {
         self.authors.encode(out);
         self.after.encode(out);
         self.sealed_ms.encode(out);
+        self.levels.encode(out);
     }
 
     /// Returns `None` if the reader is not at a trailer.
@@ -97,6 +101,8 @@ impl Trailer {
         (reader.u8().ok()? == MARKER).then_some(())?;
         let served = Served(Codec::read(&mut reader).ok()?);
         let ((authors, after), sealed_ms) = Codec::read(&mut reader).unwrap_or_default();
-        Some(Self { served, authors, after, sealed_ms })
+        // The batches in files of releases end before this.
+        let levels = Codec::read(&mut reader).unwrap_or_default();
+        Some(Self { served, authors, after, sealed_ms, levels })
     }
 }

@@ -203,6 +203,12 @@ pub struct BrokerStats {
     pub subscriptions: u64,
     /// The memory used by the delivery queues of all sessions, in bytes.
     pub queued_bytes: u64,
+    /// The size of the parts of queues that lie on disk, in bytes.
+    pub queued_disk_bytes: u64,
+    /// The number of messages in the queues of this agent's sessions.
+    pub queued: u64,
+    /// The number of queued messages at all reachable agents.
+    pub fleet_queued: u64,
     /// The number of retained messages.
     pub retained: u64,
     /// The size of all retained messages, in bytes.

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use spinglass::gateway::{Malformed, Put as _, Reader};
 
 use super::codec::{Codec, codec};
+use super::levels::Levels;
 use super::topic::{self, NAME_BYTES_MAX};
 use crate::USER_PROPERTIES_MAX;
 use crate::{Message, Properties};
@@ -32,6 +33,8 @@ pub(crate) type FirstMessage = (TopicKey, Published);
 pub(crate) type Positions = BTreeMap<RunId, u64>;
 
 const FORMAT: u8 = 1;
+/// Brokers of 0.1.4 have the format 1. They and later ones ignore each other.
+const HEARTBEAT_FORMAT: u8 = 2;
 
 const QOS: u8 = 3;
 const RETAIN: u8 = 4;
@@ -257,7 +260,7 @@ impl Header {
 
 /// A broker's periodic liveness message, which also shows how many messages other agents should
 /// have from it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Heartbeat {
     pub(crate) run: Stamp,
     pub(crate) stamp: Stamp,
@@ -270,7 +273,10 @@ pub(crate) struct Heartbeat {
     pub(crate) status: Status,
     /// The revision of the sender's last change to a replica.
     pub(crate) revision: u64,
+    /// The levels that the sender's filters want.
+    pub(crate) levels: Levels,
 }
+codec!(Heartbeat { run, stamp, replicated, oldest_pending, status, revision, levels });
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Status {
@@ -287,30 +293,26 @@ pub(crate) struct Status {
     /// Whether the sender saves its sessions and message history to disk.
     pub(crate) is_durable: bool,
     pub(crate) is_stopping: bool,
+    /// The number of messages in the queues of the sender's sessions.
+    pub(crate) queued: u64,
 }
-codec!(Status { sent, orphans, is_durable, is_stopping, address, region });
+codec!(Status { sent, orphans, is_durable, is_stopping, address, region, queued });
 
 impl Heartbeat {
-    pub(crate) fn to_bytes(self) -> Vec<u8> {
-        let mut out = vec![FORMAT];
-        let fields = [self.run, self.stamp, self.replicated, self.oldest_pending];
-        fields.into_iter().for_each(|it| out.put_u64(it));
-        self.status.encode(&mut out);
-        self.revision.encode(&mut out);
+    pub(crate) fn to_message(&self) -> Vec<u8> {
+        let mut out = vec![HEARTBEAT_FORMAT];
+        self.encode(&mut out);
         out
     }
 
-    pub(crate) fn parse(bytes: &[u8]) -> Result<Self, Malformed> {
-        let mut reader = Reader::new(bytes.strip_prefix(&[FORMAT]).ok_or(Malformed)?);
-        Ok(Self {
-            run: reader.u64()?,
-            stamp: reader.u64()?,
-            replicated: reader.u64()?,
-            oldest_pending: reader.u64()?,
-            status: Status::read(&mut reader)?,
-            revision: reader.varint()?,
-        })
+    pub(crate) fn from_message(bytes: &[u8]) -> Result<Self, Malformed> {
+        Self::parse(bytes.strip_prefix(&[HEARTBEAT_FORMAT]).ok_or(Malformed)?)
     }
+}
+
+/// Identifies a run towards the node, which drops the wills of a run that is alive.
+pub(crate) fn run_token((agent, run): RunId) -> u64 {
+    hash(&[&agent.to_le_bytes(), &run.to_le_bytes()]) >> 1
 }
 
 /// The replicated record of a client's latest connection at one agent, including its will.

@@ -63,6 +63,8 @@ pub(super) struct Usage {
     pub(super) subscriptions: Account,
     pub(super) shared_subscriptions: Account,
     pub(super) queued_bytes: Account,
+    /// The size of the segments that hold its queues' chunks.
+    pub(super) disk_bytes: Account,
     /// The cached size in bytes of the user's retained messages, and when that cached value
     /// expires.
     pub(super) retained_bytes: (usize, u64),

@@ -1,4 +1,5 @@
-//! Fetches the messages that the multicast has not brought from the history of another agent.
+//! Fetches the messages that the multicast has not brought, from their agent's history or from the
+//! cache of another agent.
 //!
 //! A stream's own agent is asked first, and then a few others. A heartbeat shows how long its own
 //! stream is. For the streams of unreachable runs it has a digest, and if that differs from this
@@ -16,23 +17,22 @@ use crate::protocol::wire::{AgentId, RunId};
 /// may still arrive by multicast, since heartbeats can overtake them.
 const MULTICAST_TICKS: u64 = 20;
 /// The cap, in ticks, on the exponential backoff between failed fetches of missed messages.
-const BACKOFF_TICKS_MAX: u64 = 50;
+pub(super) const BACKOFF_TICKS_MAX: u64 = 50;
 /// The maximum number of agents that are asked in turn for the missed messages of one stream.
 const HOLDERS_MAX: usize = 4;
 /// The interval in ticks for polling the agent that fetches missed messages on behalf of this
 /// region, while that agent has not yet received them.
 const POLL_TICKS: u64 = 3;
 const FETCHES_MAX: usize = 4;
-const PAGE_BYTES: usize = 256 << 10;
 /// The number of ticks without progress after which the broker stops fetching a reachable agent's
 /// missed messages. It exceeds a connection's maximum backoff.
-const PATIENCE_TICKS: u64 = 450;
+pub(super) const PATIENCE_TICKS: u64 = 450;
 /// The number of ticks after which missed messages that only an unreachable agent holds are
 /// reported as possibly lost. The broker still waits for them.
 pub(super) const NOTICE_TICKS: u64 = 3_000;
 /// How long, in ticks (one hour), to wait for an unreachable agent's missing messages before
 /// skipping them, when they block later messages that another agent can supply.
-const ORPHANED_TICKS_MAX: u64 = 36_000;
+pub(super) const ORPHANED_TICKS_MAX: u64 = 36_000;
 /// The margin added to the maximum message age in a catch-up request, since messages keep ageing
 /// while the request is in transit.
 const AGE_MARGIN_MS: u64 = 1_000;
@@ -61,10 +61,14 @@ impl Attempts {
         let (is_running, multicast_until_tick) = (self.is_running, ticks + MULTICAST_TICKS);
         *self = Self { is_running, multicast_until_tick, ..Self::default() };
     }
+
+    pub(super) const fn stop_awaiting_multicast(&mut self) {
+        self.multicast_until_tick = 0;
+    }
 }
 
 impl Stream {
-    fn expects_more(&self) -> bool {
+    pub(super) fn expects_more(&self) -> bool {
         self.is_behind() && self.attempts.failures == 0
     }
 }
@@ -88,7 +92,9 @@ impl State {
     /// Whether all agents have been asked in vain for messages that precede the rest of a stream.
     pub(super) fn is_stuck(&self, run: RunId) -> bool {
         let mut behind = self.streams.range((run.0, 0)..=run).filter(|(_, it)| it.is_behind());
-        behind.any(|(run, it)| it.attempts.failures >= self.holders(*run).len())
+        // A starting agent has yet to hear of the holders.
+        let holders = |run| self.holders(run).len().max(self.is_starting().into());
+        behind.any(|(run, it)| it.attempts.failures >= holders(*run))
     }
 
     pub(super) fn watch_streams(&mut self) {
@@ -113,9 +119,15 @@ impl State {
     /// publisher.
     pub(super) fn holders(&self, run: RunId) -> Vec<AgentId> {
         let mut agents = self.callable_agents();
-        // The stream's own agent is the most likely to have the messages. Each agent shuffles the
-        // others by its own id, which spreads the load when all miss the same messages.
-        agents.sort_by_key(|it| (*it != run.0, it.wrapping_mul(self.agent | 1)));
+        if run.0 == self.agent {
+            agents.push(self.agent);
+        }
+        // The stream's own agent is the most likely to have the messages, and then its region. Each
+        // agent shuffles the others by its own id, which spreads the load when all miss the same.
+        let neighbours = self.agents_in_region_of(run.0);
+        agents.sort_by_key(|it| {
+            (*it != run.0, !neighbours.contains(it), it.wrapping_mul(self.agent | 1))
+        });
         agents.truncate(HOLDERS_MAX);
         agents
     }
@@ -128,14 +140,18 @@ impl State {
         calls.extend(self.take_replication_calls());
         let running = self.streams.values().filter(|it| it.attempts.is_running).count();
         let due = self.streams.keys().filter_map(|run| self.due_fetch(*run));
-        for fetch in due.take(FETCHES_MAX.saturating_sub(running)).collect::<Vec<_>>() {
+        for mut fetch in due.take(FETCHES_MAX.saturating_sub(running)).collect::<Vec<_>>() {
             let (holders, regional) = (self.holders(fetch.run), self.regional_holder(fetch.run.0));
+            let for_region = self.levels_to_fetch(fetch.run.0);
             let Some(stream) = self.streams.get_mut(&fetch.run) else { continue };
             let it = &mut stream.attempts;
             let regional = regional.filter(|_| it.regional_ticks < PATIENCE_TICKS);
             match regional.or_else(|| Some(holders[it.failures.checked_rem(holders.len())?])) {
                 Some(holder) => {
                     (it.is_running, it.is_regional) = (true, regional.is_some());
+                    if holder == fetch.run.0 {
+                        fetch.levels = for_region;
+                    }
                     calls.push((holder, Call::Fetch(fetch)));
                 }
                 None => self.on_fetch_failed(fetch.run),
@@ -159,38 +175,13 @@ impl State {
             from: stream.next.or(stream.owed_from).unwrap_or(u64::MAX),
             until: stream.first_pending().unwrap_or(stream.end),
             age_ms: stream.next.is_none().then(|| self.owed_age_ms() + AGE_MARGIN_MS),
+            levels: self.levels.clone(),
         })
     }
 
     /// The maximum age of the messages that local sessions need from a newly discovered stream.
     pub(super) fn owed_age_ms(&self) -> u64 {
         self.clock.age(self.owed_since_ms)
-    }
-
-    /// Answers a fetch with consecutive batches from this agent's history.
-    pub(crate) fn page(&mut self, fetch: Fetch) -> Page {
-        let Fetch { run, from, until, age_ms } = fetch;
-        let mut page = Page { start: from, positions: self.positions(), ..Page::default() };
-        page.positions.retain(|it| ((run.0, 0)..=run).contains(&it.run));
-        page.is_pending =
-            self.streams.get(&run).is_some_and(|it| it.expects_more() && it.next <= Some(from));
-        if let Some(age_ms) = age_ms {
-            let (start, previous_ms) =
-                self.history.start_since(run, self.clock.before(age_ms), self.position(run));
-            page.start = start.min(from);
-            page.previous_age_ms = previous_ms.map(|it| self.clock.age(it));
-        }
-        let (mut bytes, mut end) = (0, None);
-        for batch in self.history.range(run, page.start) {
-            // Stop at a hole in the history, so that the caller can try another agent for it.
-            if batch.first >= until || bytes >= PAGE_BYTES || end.is_some_and(|it| it < batch.first)
-            {
-                break;
-            }
-            (bytes, end) = (bytes + batch.bytes.len(), Some(batch.end));
-            page.batches.push((self.clock.age(batch.published_ms), batch.bytes.clone()));
-        }
-        page
     }
 
     /// Updates the known ends of streams from another agent's delivery positions, so that missed
@@ -217,7 +208,7 @@ impl State {
     /// `first`. `published_ms` is the preceding message's publication time.
     fn begin_stream(&mut self, run: RunId, first: u64, published_ms: i64) {
         self.streams.entry(run).or_default().advance(first, published_ms);
-        self.history.missing_ms.insert(run, published_ms);
+        self.cache.note_missing(run, published_ms);
     }
 
     /// Applies a fetched page of missed messages, or schedules a retry if it brings no progress.
@@ -225,7 +216,7 @@ impl State {
     pub(crate) fn receive_page(
         &mut self,
         holder: AgentId,
-        fetch: Fetch,
+        fetch: &Fetch,
         page: Option<Page>,
         may_publish: &dyn Fn(&str) -> bool,
     ) {
@@ -253,7 +244,7 @@ impl State {
     fn apply_page(
         &mut self,
         holder: AgentId,
-        Fetch { run, until, age_ms, .. }: Fetch,
+        &Fetch { run, until, age_ms, .. }: &Fetch,
         mut page: Page,
         may_publish: &dyn Fn(&str) -> bool,
     ) -> Option<()> {
@@ -264,7 +255,7 @@ impl State {
         let mut batches: Vec<_> = page.batches.into_iter().map_while(parse).collect();
         let (is_origin, is_running) = (holder == run.0, !self.is_orphaned(run));
         // Another agent may have fewer rights than the one that published a message.
-        batches.retain(|it| it.batch.run == run && (is_origin || it.is_allowed()));
+        batches.retain(|it| it.batch.run == run && (is_origin || it.is_allowed));
         let available = batches.first().map_or_else(|| held.min(until), |it| it.batch.first);
         let stream = self.streams.get_mut(&run)?;
         let next =
@@ -285,7 +276,8 @@ impl State {
             }
             return None;
         } else if (is_truncated || available > next)
-            && !(is_origin || stream.attempts.failing_ticks >= PATIENCE_TICKS / 2)
+            && !is_origin
+            && (stream.attempts.failing_ticks < PATIENCE_TICKS / 2 || batches.is_empty())
         {
             // The page begins after a hole. Skipping it cannot be undone, and another holder may
             // still have the messages, so only the stream's own agent is believed at once. If this

@@ -5,9 +5,11 @@ use std::ops::RangeInclusive;
 use std::sync::Arc;
 
 use super::catch_up::NOTICE_TICKS;
+use super::outbox::Audience;
 use super::publish::Origin;
 use super::sessions::PRESENCE_TTL_MS;
 use super::{State, TICK_MS};
+use crate::protocol::levels::Levels;
 use crate::protocol::wire::{
     AgentId, Cause, ClientKey, Envelope, Heartbeat, Presence, RunId, Stamp, Status,
 };
@@ -34,6 +36,7 @@ pub(super) struct Peer {
     /// last alive.
     pub(super) last_alive: Stamp,
     status: Option<Status>,
+    levels: Levels,
     /// The peer's digest of how far it has delivered unreachable brokers' messages, as of the last
     /// request for those positions. `has_other_orphans` is set if the digest has changed since.
     listed: u32,
@@ -74,6 +77,84 @@ impl State {
     fn count_agents(&mut self) {
         let agents = self.reachable().map(|(_, agent)| agent).chain([&self.agent]);
         self.stats.agents = agents.collect::<BTreeSet<_>>().len() as u64;
+        self.outbox.set_audiences(self.audiences());
+    }
+
+    /// The last known run of each other agent, with its status.
+    fn latest_peers(&self) -> BTreeMap<AgentId, (Stamp, &Peer, Status)> {
+        let known = self.peers.iter();
+        known.filter_map(|((run, agent), it)| Some((*agent, (*run, it, it.status?)))).collect()
+    }
+
+    /// What the other brokers of each region want. The levels of one that is down still count,
+    /// since its clients will continue at its neighbours.
+    fn audiences(&self) -> BTreeMap<u32, Audience> {
+        let mut audiences = BTreeMap::<u32, Audience>::new();
+        for (agent, (run, peer, status)) in self.latest_peers() {
+            let audience = audiences.entry(status.region).or_default();
+            audience.levels.add(&peer.levels);
+            audience.agents += usize::from(self.is_reachable(run, agent));
+        }
+        if let Some(own) = audiences.get_mut(&self.region) {
+            own.levels = Levels::All;
+        } else if audiences.len() == 1
+            && let Some(mut other) = audiences.first_entry()
+        {
+            // This agent's sessions can continue only there.
+            other.get_mut().levels.add(&self.persistent_levels);
+        }
+        audiences
+    }
+
+    /// The levels to fetch from a stream's own agent: those that its feed to this region has.
+    pub(super) fn levels_to_fetch(&self, origin: AgentId) -> Levels {
+        let (mut levels, peers) = (self.levels.clone(), self.latest_peers());
+        if peers.get(&origin).is_some_and(|(.., status)| status.region == self.region) {
+            return Levels::All;
+        }
+        for (_, peer, _) in peers.values().filter(|(.., status)| status.region == self.region) {
+            levels.add(&peer.levels);
+        }
+        levels
+    }
+
+    /// The other agents in the region of an agent, as far as that is known.
+    pub(super) fn agents_in_region_of(&self, agent: AgentId) -> BTreeSet<AgentId> {
+        let peers = self.latest_peers();
+        let region = peers.get(&agent).map_or(self.region, |(.., status)| status.region);
+        peers.into_iter().filter(|(_, (.., it))| it.region == region).map(|it| it.0).collect()
+    }
+
+    /// Makes the other regions send the levels of a new filter.
+    pub(super) fn want_levels(&mut self, filter: &str, is_persistent: bool) {
+        if is_persistent && self.persistent_levels.add_filter(filter) {
+            self.outbox.set_audiences(self.audiences());
+        }
+        let is_far = |peer: &Peer| peer.status.is_some_and(|it| it.region != self.region);
+        if self.levels.add_filter(filter) && self.peers.values().any(is_far) {
+            self.send_heartbeat();
+        }
+    }
+
+    /// Whether this agent still reaches half of the agents that it did when a run fell silent.
+    /// Otherwise it is probably itself cut off.
+    pub(super) fn has_kept_contact_since_loss(&self, (agent, run): RunId) -> bool {
+        let Some(lost) = self.peers.get(&(run, agent)) else { return true };
+        let mut earlier = self.latest_peers();
+        earlier.retain(|_, (_, peer, status)| {
+            !status.is_stopping && peer.last_seen_tick + REACHABLE_TICKS >= lost.last_seen_tick
+        });
+        2 * self.agent_count() > earlier.len()
+    }
+
+    /// The runs that are known to be alive, including this one.
+    pub(crate) fn living_runs(&self) -> impl Iterator<Item = RunId> {
+        self.reachable().map(|(run, agent)| (*agent, *run)).chain([(self.agent, self.run)])
+    }
+
+    /// The number of messages that the other reachable agents have queued.
+    pub(super) fn queued_elsewhere(&self) -> u64 {
+        self.statuses().values().map(|it| it.queued).fold(0, u64::saturating_add)
     }
 
     /// Whether the broker process that publishes this stream is unreachable, so that none of its
@@ -126,7 +207,8 @@ impl State {
         let mut agents = self.statuses();
         agents.retain(|_, it| it.region == self.region && !it.is_stopping);
         let first = *agents.keys().next()?;
-        (first < self.agent && !agents.contains_key(&origin)).then_some(first)
+        let is_near = origin == self.agent || agents.contains_key(&origin);
+        (first < self.agent && !is_near).then_some(first)
     }
 
     /// Returns the agents that can take over this agent's MQTT sessions. If any of them save
@@ -152,19 +234,22 @@ impl State {
         let oldest_pending = pending.map(|it| it.version.stamp).min().unwrap_or(Stamp::MAX);
         let replicated =
             self.retained.count().saturating_sub(self.retained.unreplicated().count()) as u64;
+        self.outbox.flush_feeds();
         let status = Status {
-            sent: self.outbox.sent(),
+            sent: self.outbox.sent_messages(),
             orphans: self.orphans_digest(),
             address: self.address,
             region: self.region,
             is_durable: self.is_durable,
             is_stopping: self.is_stopping,
+            queued: self.queued_messages(),
         };
         let (run, stamp) = (self.run, self.clock.after(0));
         self.heartbeat_revision = self.replicas.announced();
         let revision = self.heartbeat_revision;
-        let heartbeat = Heartbeat { run, stamp, replicated, oldest_pending, status, revision };
-        self.heartbeat = Some(heartbeat.to_bytes());
+        let levels = self.levels.clone();
+        self.heartbeat =
+            Some(Heartbeat { run, stamp, replicated, oldest_pending, status, revision, levels });
     }
 
     pub(super) fn watch_peers(&mut self) {
@@ -227,7 +312,8 @@ impl State {
     /// Updates a peer's liveness, status and stream length from its heartbeat, which may overtake
     /// its messages.
     pub(crate) fn receive_heartbeat(&mut self, agent: AgentId, heartbeat: Heartbeat) {
-        let Heartbeat { run, stamp, replicated, oldest_pending, status, revision } = heartbeat;
+        let Heartbeat { run, stamp, replicated, oldest_pending, status, revision, levels } =
+            heartbeat;
         let (was_reachable, orphans) = (self.is_reachable(run, agent), self.orphans_digest());
         self.mark_alive(agent, run, stamp);
         if oldest_pending < self.run {
@@ -237,11 +323,16 @@ impl State {
         let Some(peer) = self.peers.get_mut(&(run, agent)) else { return };
         let last = peer.status.replace(status);
         peer.replicated = replicated;
+        let has_new_levels = peer.levels != levels;
+        peer.levels = levels;
         // Agents notice a loss at different times, so only a lasting difference counts.
         let differs = ![0, orphans, peer.listed].contains(&status.orphans);
         if std::mem::replace(&mut peer.has_other_orphans, differs) && differs {
             peer.listed = status.orphans;
             self.wanted_lists.insert(agent);
+        }
+        if has_new_levels || last.is_none() {
+            self.outbox.set_audiences(self.audiences());
         }
         let is_first_run = self.streams.range((agent, 0)..(agent, run)).next().is_none();
         if let Some(stream) = self.extend_stream((agent, run), status.sent) {

@@ -2,21 +2,25 @@
 //! other agents send, and takes out what has to be sent or saved.
 
 mod account;
+mod backfills;
+mod bookmarks;
+mod cache;
 mod catch_up;
 mod clock;
 mod cover;
 mod eviction;
+mod excerpts;
 mod fleet;
-mod history;
 mod index;
 mod invariants;
+mod lag;
 mod moves;
 mod order;
 mod orphans;
 mod outbox;
+mod pages;
 mod publish;
 mod queue;
-mod rebuild;
 mod replicas;
 mod replication;
 mod retained;
@@ -25,6 +29,7 @@ mod shares;
 #[cfg(test)]
 mod simulation;
 mod snapshot;
+mod spool;
 mod statistics;
 mod streams;
 mod subscribe;
@@ -39,30 +44,35 @@ use std::sync::{Arc, Weak};
 use spinglass::Pattern;
 
 use self::account::{Account, Usage};
+use self::backfills::Backfills;
+use self::bookmarks::Bookmarks;
+use self::cache::Cache;
 use self::clock::Clock;
 pub(super) use self::cover::pattern_for;
 use self::fleet::{Peer, Remote};
-use self::history::History;
 use self::index::{Index, Match};
 pub(super) use self::moves::{Answer, Search};
 use self::order::Publishers;
 use self::orphans::Orphans;
 use self::outbox::Outbox;
 use self::queue::{Held, QUEUE_BYTES_MAX};
-use self::rebuild::Backfill;
 use self::replicas::Replicas;
 use self::replication::Replication;
 use self::retained::Retained;
 pub(super) use self::sessions::Link;
 use self::sessions::Session;
 use self::snapshot::Saved;
+use self::spool::Spool;
+pub(super) use self::spool::{ChunkRequest, SegmentChanges, SegmentId, chunk_records};
 use self::streams::Stream;
 use super::alarms::Problem;
 use super::log::Record;
 use super::{BrokerStats, ClientInfo, Limits, Message};
+use crate::protocol::levels::Levels;
 use crate::protocol::replica::Owner;
 use crate::protocol::wire::{
-    AgentId, ClientKey, Envelope, MessageId, Positions, Presence, Published, RunId, Stamp,
+    AgentId, ClientKey, Envelope, Heartbeat, MessageId, Positions, Presence, Published, RunId,
+    Stamp,
 };
 
 /// The interval at which the host calls [`State::tick`].
@@ -126,7 +136,12 @@ pub(super) struct State {
     /// precede the broker's start, for sessions that subscribed at another agent or before a
     /// restart.
     owed_since_ms: i64,
-    history: History,
+    cache: Cache,
+    bookmarks: Bookmarks,
+    spool: Spool,
+    /// The levels that the filters here want, and those of persistent sessions.
+    levels: Levels,
+    persistent_levels: Levels,
     /// The agents that still have to be asked for their stream positions with `Call::List`.
     wanted_lists: BTreeSet<AgentId>,
 
@@ -142,7 +157,9 @@ pub(super) struct State {
     arrivals: BTreeMap<ClientKey, u64>,
     /// The sessions to fetch back from the agents that they were handed to.
     returns: BTreeMap<ClientKey, Owner>,
-    backfills: BTreeMap<RunId, Backfill>,
+    /// The sessions that are behind this agent.
+    lagging: BTreeSet<ClientKey>,
+    backfills: Backfills,
     publishers: Publishers,
     /// The message that each connecting client has last published at another agent.
     awaited: BTreeMap<ClientKey, Published>,
@@ -163,7 +180,7 @@ pub(super) struct State {
 
     /// Batches of local clients' messages that wait to be multicast to the other agents.
     pub(super) outbox: Outbox,
-    pub(super) heartbeat: Option<Vec<u8>>,
+    pub(super) heartbeat: Option<Heartbeat>,
     /// Client connection records that wait to be published as replicated items, with their TTLs in
     /// milliseconds.
     pub(super) presences: BTreeMap<ClientKey, (Presence, u64)>,
@@ -217,7 +234,11 @@ impl State {
             deliverable: BTreeSet::new(),
             pending_bytes: Account::default(),
             owed_since_ms: 0,
-            history: History::new(agent, limits.history_bytes),
+            cache: Cache::new(agent, limits.history_bytes),
+            bookmarks: Bookmarks::default(),
+            spool: Spool::default(),
+            levels: Levels::default(),
+            persistent_levels: Levels::default(),
             wanted_lists: BTreeSet::new(),
             saved: Saved::default(),
             loaded: BTreeMap::new(),
@@ -226,7 +247,8 @@ impl State {
             heartbeat_revision: 0,
             arrivals: BTreeMap::new(),
             returns: BTreeMap::new(),
-            backfills: BTreeMap::new(),
+            lagging: BTreeSet::new(),
+            backfills: Backfills::default(),
             publishers: Publishers::default(),
             awaited: BTreeMap::new(),
             unchecked: BTreeMap::new(),
@@ -258,6 +280,10 @@ impl State {
         state
     }
 
+    pub(super) const fn agent(&self) -> AgentId {
+        self.agent
+    }
+
     pub(super) fn tick(&mut self) {
         self.ticks += 1;
         self.run_session_timers();
@@ -266,6 +292,8 @@ impl State {
         self.watch_peers();
         self.release_hold();
         self.watch_streams();
+        let has_given_up = self.watch_backfills();
+        self.read_on_all(has_given_up || self.ticks.is_multiple_of(SWEEP_TICKS));
         self.resume_order_checks();
         while let Some((agent, messages)) = self.unreported_gaps.pop_first() {
             self.report_gap(agent, messages);
@@ -304,6 +332,14 @@ impl State {
             self.patterns.clear();
             let filters = self.sessions.values().flat_map(|session| session.filters.keys());
             filters.for_each(|filter| cover::add(&mut self.patterns, filter));
+            (self.levels, self.persistent_levels) = Default::default();
+            for session in self.sessions.values() {
+                let levels = Levels::of_filters(session.all_filters().keys());
+                self.levels.add(&levels);
+                if session.expiry > 0 {
+                    self.persistent_levels.add(&levels);
+                }
+            }
         }
     }
 
@@ -337,14 +373,26 @@ impl State {
     }
 
     /// Returns the total bytes queued for connected clients that are falling behind, meaning that
-    /// their queue is over a quarter full.
+    /// their queue is over a quarter full and cannot continue on disk.
     pub(super) fn backlog_bytes(&self) -> usize {
         let connected = self.sessions.values().filter(|it| it.link.is_some());
+        let connected = connected.filter(|it| !it.queue.has_disk_room());
         connected.map(|it| it.queue.bytes()).filter(|bytes| *bytes > QUEUE_BYTES_MAX / 4).sum()
     }
 
+    /// The number of queued messages, except in copies that another agent has taken over.
+    fn queued_messages(&self) -> u64 {
+        let queuing = self.sessions.iter().filter(|(_, it)| it.queue.len() > 0);
+        let owned = queuing.filter(|(client, it)| !self.is_superseded(**client, it));
+        owned.map(|(_, session)| session.queue.len() as u64).sum()
+    }
+
     pub(super) fn stats(&self) -> BrokerStats {
+        let queued = self.queued_messages();
         BrokerStats {
+            queued,
+            fleet_queued: queued.saturating_add(self.queued_elsewhere()),
+            queued_disk_bytes: self.spool.bytes() as u64,
             sessions: self.sessions.len() as u64,
             subscriptions: self.sessions.values().map(|it| it.subscriptions() as u64).sum(),
             queued_bytes: self.account.total() as u64,

@@ -1,18 +1,23 @@
 //! Finds the session of a client that connects, and moves it here.
 //!
-//! A reachable agent hands over a copy with the whole queue. Otherwise the session is rebuilt from
-//! its replica. Either way `rebuild.rs` then brings it to this agent's position in each stream.
+//! A reachable agent hands over a copy with its queue. Otherwise the session begins from its
+//! replica, with an empty one. Either way it then [reads on](super::lag) from its positions.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
+use std::sync::Arc;
 
 use super::State;
 use super::fleet::at_any_agent;
+use super::lag::Lag;
 use super::order::Author;
+use super::queue::Held;
 use super::sessions::{Session, Standing};
 use crate::protocol::calls::{Call, Context, SessionCopy};
-use crate::protocol::replica::{Owner, Phase};
-use crate::protocol::wire::{AgentId, ClientKey, Stamp, client_key};
+use crate::protocol::records::LagRecord;
+use crate::protocol::replica::{Owner, Phase, Replica};
+use crate::protocol::topic;
+use crate::protocol::wire::{AgentId, ClientKey, MessageId, Stamp, client_key};
 use crate::{Connect, Refusal};
 
 /// The minimum will delay in seconds for a connection closed because its session is moving, so that
@@ -105,6 +110,12 @@ impl State {
             }
             self.yield_session(client);
         }
+        // The new agent and its region wait for the client's last message, also if it is not for
+        // them.
+        if self.publishers.last_message(client).is_some() {
+            self.seal_batch();
+            self.outbox.flush_feeds();
+        }
         let start = if is_clean { wanted.end } else { wanted.start };
         let copy = self.copy_session(client, start..wanted.end);
         SessionCopy { is_current: was_current && !copy.records.is_empty(), ..copy }
@@ -172,8 +183,9 @@ impl State {
             self.drop_copy(client);
         }
         // An agent that has only stalled may have a copy that is newer than its replica.
-        let is_undecided =
-            !answers.iter().any(|it| it.copy.is_current) && self.awaits_answers(&failed);
+        let is_undecided = !answers.iter().any(|it| it.copy.is_current)
+            && self.awaits_answers(&failed)
+            && self.may_have_session_at(client, &failed);
         let own = self.sessions.get(&client).map(|it| (it.epoch, it.standing));
         let replica = self.replica(client).filter(|it| it.summary.owner.epoch >= ended);
         let is_replaced = |copy: &SessionCopy| {
@@ -201,9 +213,10 @@ impl State {
         }
         epoch = epoch.max(owner.map_or(0, |it| it.epoch.saturating_add(1)));
         let has_arrived = match (best, replica) {
-            (Some(best), _) => self.import((client, epoch), best, is_last_attempt),
+            (Some(best), _) => self.import((client, epoch), best),
             (None, Some(replica)) if own.is_none() && replica.is_rebuildable() => {
-                self.rebuild((client, epoch), login, replica, is_last_attempt)
+                self.rebuild((client, epoch), login, replica);
+                true
             }
             _ => {
                 let session = self.sessions.get_mut(&client).filter(|it| it.link.is_none());
@@ -224,7 +237,6 @@ impl State {
         &mut self,
         (client, epoch): (ClientKey, Stamp),
         Answer { copy, may_publish }: Answer<'_>,
-        accepts_gaps: bool,
     ) -> bool {
         let own = self.sessions.get(&client).map(|it| (it.epoch, it.stamps.connected));
         if own.map(|it| it.0) >= copy.epoch() {
@@ -233,31 +245,89 @@ impl State {
         let Some((mut session, since_ms)) = self.load_copy(client, copy.records) else {
             return false;
         };
-        let mut gaps = self.verify_queue(&mut session, may_publish);
-        if !self.replay_history((client, since_ms), &mut session, accepts_gaps, &mut gaps) {
-            return false;
-        }
+        let mut is_genuine = self.verifier(may_publish);
+        let mut gaps = BTreeSet::new();
+        session.queue.retain(|held| is_genuine(held, &mut gaps));
+        drop(is_genuine);
         let checkpoint = self.checkpoint();
         self.announce(client, &checkpoint);
         self.discard_copy(client, own.is_some_and(|it| it.1 < session.stamps.connected));
-        self.arrive((client, epoch), session, gaps);
+        self.arrive((client, epoch), session, since_ms);
+        for agent in gaps {
+            self.report_gap_soon(agent, None);
+        }
         self.repeat_loss_notices(client);
         true
     }
 
-    pub(super) fn arrive(
+    /// Creates a session from its replica.
+    fn rebuild(&mut self, (client, epoch): (ClientKey, Stamp), login: &Connect, replica: Replica) {
+        let mut session = self.new_session(login.user.as_deref());
+        (session.info.id, session.info.user) = (login.id.clone(), login.user.clone());
+        (session.rights, session.ahead) = (login.rights.clone(), replica.positions());
+        let Replica { summary, filters, .. } = replica;
+        (session.stamps, session.expiry) = (summary.stamps, summary.expiry);
+        session.filters = Arc::unwrap_or_clone(filters);
+        session.owed_since_ms = summary.owed_since_ms;
+        if summary.progress.has_local_messages {
+            self.report_gap_soon(summary.owner.run.0, None);
+        }
+        let open = session.queue.resume(summary.progress);
+        session.lag = Some(Lag::new(LagRecord { open, ..LagRecord::default() }, i64::MIN));
+        self.arrive((client, epoch), session, summary.streams_since_ms);
+    }
+
+    /// Prepares a session whose latest copy, at `agent`, is out of reach. That copy may have had
+    /// messages and subscriptions of which nobody else knows.
+    fn recover(&mut self, client: ClientKey, agent: AgentId) {
+        let Some(session) = self.sessions.get_mut(&client) else { return };
+        session.was_restored = true;
+        session.queue.abandon_packet_ids();
+        self.report_gap_to(client, agent);
+    }
+
+    /// Returns the check of a queued message from another agent against the access rules. It fails
+    /// if that agent may not publish it, unless the cache confirms it, and then adds a gap.
+    pub(super) fn verifier<'a>(
+        &'a self,
+        may_publish: &'a dyn Fn(&str) -> bool,
+    ) -> impl FnMut(&Held, &mut BTreeSet<AgentId>) -> bool {
+        let mut batch = BTreeMap::new();
+        let mut find = move |(run, sequence): MessageId| {
+            if !batch.contains_key(&(run, sequence)) {
+                let messages = self.cache.delivered(run, sequence).next()?.messages().into_iter();
+                batch = messages.map(|it| ((run, it.sequence), it.envelope.message)).collect();
+            }
+            batch.get(&(run, sequence)).cloned()
+        };
+        move |Held { message, id, .. }, gaps| {
+            let is_genuine = may_publish(&message.topic)
+                || topic::is_reserved(&message.topic)
+                || self.retained.get(&message.topic).is_some_and(|it| it.message == *message)
+                || id.and_then(&mut find).as_ref() == Some(message);
+            if !is_genuine {
+                gaps.insert(id.map_or(self.agent, |(run, _)| run.0));
+            }
+            is_genuine && self.rules.may_subscribe(&message.topic)
+        }
+    }
+
+    /// Installs a session from another agent, which is owed the streams in which it has no position
+    /// from `streams_since_ms` on.
+    fn arrive(
         &mut self,
         (client, epoch): (ClientKey, Stamp),
         mut session: Box<Session>,
-        gaps: BTreeSet<AgentId>,
+        streams_since_ms: i64,
     ) {
         session.epoch = epoch;
         session.set_standing(Standing::Unverified);
+        self.begin_lag(&mut session, streams_since_ms);
         let passed = session.ahead.clone();
         self.install(client, session);
+        self.read_on(client);
         self.check_order(client, passed);
         self.reconcile([client]);
-        gaps.into_iter().for_each(|agent| self.report_gap_soon(agent, None));
         self.bound_queues();
     }
 
@@ -281,6 +351,11 @@ impl State {
         if let Some(session) = self.sessions.get_mut(&client) {
             session.changed.mark();
         }
+    }
+
+    /// Whether a session is here with all of its queue.
+    pub(crate) fn has_whole_session(&self, client: ClientKey) -> bool {
+        self.sessions.get(&client).is_some_and(|it| !it.queue.has_remote_chunks())
     }
 
     /// Takes the sessions to fetch back from the agents that they were handed to.

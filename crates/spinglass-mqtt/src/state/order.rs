@@ -11,8 +11,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::State;
+use super::cache::Batch;
 use super::clock::{Clock, SKEW};
-use super::history::Batch;
+use crate::protocol::batch::Numbered;
 pub(super) use crate::protocol::trailer::Author;
 use crate::protocol::wire::{
     ClientKey, FirstMessage, MessageId, Positions, Published, Stamp, TopicKey,
@@ -63,6 +64,14 @@ fn is_later((connection, _): Published, author: Author, clock: &Clock) -> bool {
 impl Publishers {
     pub(super) fn last_message(&self, client: ClientKey) -> Option<Published> {
         self.last.get(client)
+    }
+
+    /// Takes another agent's knowledge of a client's last message, whose level may be unwanted here.
+    fn note_last(&mut self, client: ClientKey, message: Published, clock: &Clock) {
+        if clock.is_plausible(message.0) {
+            let last = self.last.entry(client);
+            *last = message.max(*last);
+        }
     }
 
     /// Whether the client has published on a later connection.
@@ -161,6 +170,7 @@ impl State {
 
     /// Notes a message that a connecting client has published at another agent.
     pub(super) fn await_message(&mut self, client: ClientKey, message @ (_, id): Published) {
+        self.publishers.note_last(client, message, &self.clock);
         if self.is_coming(id) {
             self.awaited.entry(client).and_modify(|it| *it = message.max(*it)).or_insert(message);
         }
@@ -216,13 +226,15 @@ impl State {
             let later = held
                 .author
                 .and_then(|it| self.publishers.overtaker(it, &held.message.topic, &self.clock));
-            let batch = later.and(held.id).and_then(|(run, it)| self.history.range(run, it).next());
+            let batch =
+                later.and(held.id).and_then(|(run, it)| self.cache.delivered(run, it).next());
             since = batch.map_or(since, |it| since.min(it.stamp.saturating_sub(SKEW)));
         }
         for (run, next) in passed.iter().filter(|_| since < Stamp::MAX) {
-            let batches = self.history.range(*run, 0).rev().skip_while(|it| it.first >= *next);
+            let batches = self.cache.delivered(*run, 0).rev().skip_while(|it| it.first >= *next);
             let messages = batches.take_while(|it| it.stamp >= since).flat_map(Batch::messages);
-            for (sequence, envelope, author) in messages.filter(|it| it.0 < *next) {
+            for Numbered { sequence, envelope, author } in messages.filter(|it| it.sequence < *next)
+            {
                 if let Some(author) = author {
                     seen.admit(author, &envelope.message.topic, (*run, sequence), &self.clock);
                 }

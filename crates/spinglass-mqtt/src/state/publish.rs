@@ -63,6 +63,15 @@ impl Session {
             && origin.id.is_none_or(|(run, sequence)| self.ahead.get(&run) <= Some(&sequence))
     }
 
+    /// Whether the session leaves a message to a later read of the histories.
+    pub(super) fn defers(&mut self, origin: Origin) -> bool {
+        let (Some(lag), Some(id)) = (&mut self.lag, origin.id) else { return false };
+        if lag.include(id) {
+            self.changed.mark();
+        }
+        lag.has_stream(id.0)
+    }
+
     /// Queues a matching message for this session if its rights allow, or counts it as dropped if a
     /// queue limit is reached.
     pub(super) fn offer(
@@ -80,7 +89,7 @@ impl Session {
         // not silence the others.
         let user_limit = self.rights.limits.queued_bytes;
         let user_limit = user_limit.filter(|_| self.link.is_none() || self.queue.len() > 0);
-        if self.queue.has_room(*bytes, wall_ms)
+        if (self.queue.has_room(*bytes, wall_ms) || queued.qos > 0 && self.queue.has_disk_room())
             && user_limit.is_none_or(|it| self.queue.user_bytes.account().total() + bytes <= it)
         {
             self.queue.push(queued);
@@ -110,7 +119,7 @@ impl State {
             return Ok(None);
         }
         check(&message, &session.rights, &*self.rules)?;
-        if self.outbox.bytes() > OUTBOX_BYTES_MAX {
+        if self.outbox.unsent_bytes() > OUTBOX_BYTES_MAX {
             return Err(Refusal::Quota("messages that wait for the network (128 MiB)"));
         }
         let author = Author { client: link.client, connection: session.connected };
@@ -150,7 +159,7 @@ impl State {
         }
         let envelope = Envelope { version, ..Envelope::new(message, self.clock.wall_ms()) };
         self.stats.received += 1;
-        let id = self.broadcast(&envelope, author);
+        let id = self.broadcast(&envelope, author, true);
         self.accept(&envelope, Origin { author, ..Origin::local(Some(link.client), Some(id)) });
         self.bound_queues();
         Ok(Some(envelope))
@@ -319,6 +328,7 @@ impl State {
         for matches in self.matches.chunk_by(|one, other| one.0 == other.0) {
             if let Some(session) = self.sessions.get_mut(&matches[0].0)
                 && session.is_owed(origin)
+                && !session.defers(origin)
             {
                 let queued = Queued::new(Arc::clone(&held), matches.iter().map(|it| it.1));
                 session.offer(queued, wall_ms, &mut self.stats, &mut self.problems);

@@ -14,7 +14,7 @@ use super::sessions::{Session, Standing};
 use crate::Refusal;
 use crate::alarms::Problem;
 use crate::protocol::calls::{Call, Changes};
-use crate::protocol::replica::{Checkpoint, Owner, Phase, Replica, ReplicaPage, Summary};
+use crate::protocol::replica::{Checkpoint, Owner, Phase, Progress, Replica, ReplicaPage, Summary};
 use crate::protocol::wire::{AgentId, ClientKey, RunId, Stamp};
 
 /// The longest time without a page for which messages are held. An agent that is reachable only
@@ -72,6 +72,29 @@ impl Replication {
     }
 }
 
+impl Session {
+    fn progress(&self) -> Progress {
+        let mut progress = self.queue.progress(&self.ahead);
+        if let Some(lag) = &self.lag {
+            lag.hold_back(&mut progress);
+        }
+        progress
+    }
+
+    /// Applies the change that a merge has made to the session's progress.
+    fn skip_acknowledged(&mut self, before: &Progress, after: &Progress) {
+        for (run, next) in &after.ahead {
+            self.ahead.entry(*run).and_modify(|it| *it = *next.max(it)).or_insert(*next);
+        }
+        if let Some(lag) = &mut self.lag {
+            lag.skip_to(&after.ahead);
+        }
+        self.queue.skip_before(&after.ahead);
+        self.queue.reopen(after.open.iter().filter(|it| !before.open.contains(it)));
+        self.wake();
+    }
+}
+
 impl State {
     const fn owner_of(&self, session: &Session) -> Owner {
         Owner { epoch: session.epoch, run: (self.agent, self.run) }
@@ -91,7 +114,9 @@ impl State {
         let phase = match session.standing {
             _ if session.expiry == 0 => Phase::Ended,
             Standing::Copied | Standing::Lent => Phase::Copied,
-            _ if self.arrivals.contains_key(&client) => Phase::Arriving,
+            _ if self.arrivals.contains_key(&client) || session.queue.has_remote_chunks() => {
+                Phase::Arriving
+            }
             _ => Phase::Settled,
         };
         let filters = match known.filter(|it| it.is_rebuildable()) {
@@ -110,7 +135,7 @@ impl State {
             closed_ms: is_closed.then_some(session.closed_ms.cast_signed()),
             owed_since_ms: session.owed_since_ms,
             streams_since_ms: self.owed_since_ms,
-            progress: session.queue.progress(&session.ahead),
+            progress: session.progress(),
         };
         Some(Replica { summary, filters, checkpoint: Arc::clone(checkpoint) })
     }
@@ -180,6 +205,18 @@ impl State {
             may_answer |= since.is_some_and(|it| self.ticks < it + REACHABLE_TICKS);
         }
         may_answer
+    }
+
+    /// Whether one of these agents may have a session of the client. Its connection shows at other
+    /// agents within moments, and its replica within about a second.
+    pub(super) fn may_have_session_at(&self, client: ClientKey, agents: &[AgentId]) -> bool {
+        let is_unfetched = |((agent, _), it): (&RunId, &Source)| {
+            agents.contains(agent) && it.completed < Some(it.announced)
+        };
+        self.replicas.peek(client).is_some()
+            || self.sessions.contains_key(&client)
+            || self.latest_connection(client) > 0
+            || self.replication.sources.iter().any(is_unfetched)
     }
 
     /// Whether a client may have used its session at agents that are about to be heard again. A

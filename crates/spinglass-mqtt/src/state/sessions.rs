@@ -9,6 +9,7 @@ use spinglass::rpc::Job;
 
 use super::State;
 use super::account::{Charges, Usage};
+use super::lag::Lag;
 use super::queue::Queue;
 use super::shares::Share;
 use super::snapshot::Changed;
@@ -97,6 +98,8 @@ pub(super) struct Session {
     /// The stream positions that the session reached at its previous agent, where they are ahead of
     /// this agent's. Earlier messages are skipped.
     pub(super) ahead: Positions,
+    /// What it has yet to read of the streams in which it is behind this agent.
+    pub(super) lag: Option<Box<Lag>>,
     /// Whether the session comes from a disk or a replica, and so may lack its last changes.
     pub(super) was_restored: bool,
     /// Whether the session has been written to the sessions file.
@@ -224,7 +227,7 @@ impl State {
             waker: None,
             filters: BTreeMap::new(),
             shares: Vec::new(),
-            queue: Queue::new(&self.account, &usage.queued_bytes),
+            queue: Queue::new(&self.account, usage, self.spool.share()),
             will: None,
             will_delay: 0,
             last_alive: 0,
@@ -237,6 +240,7 @@ impl State {
             standing: Standing::Unverified,
             stamps: Stamps::default(),
             ahead: Positions::new(),
+            lag: None,
             was_restored: false,
             is_saved: false,
             changed: Changed::ALL,

@@ -82,6 +82,9 @@ impl State {
         self.rules.may_subscribe(&envelope.message.topic).then_some(())?;
         let members = self.shares.get(filter)?.iter().filter_map(|client| {
             let session = self.sessions.get(client).filter(|it| it.is_owed(origin))?;
+            if session.lag.as_ref().zip(origin.id).is_some_and(|(lag, id)| lag.has_stream(id.0)) {
+                return None;
+            }
             let share = session.shares.iter().find(|it| *it.filter == *filter)?;
             let rank = (session.standing.is_copied(), session.link.is_none(), session.queue.len());
             (share.owed_since_ms <= origin.published_ms).then_some((rank, *client, share.options))

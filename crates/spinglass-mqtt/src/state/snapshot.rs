@@ -4,14 +4,19 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Arc, Weak};
 
+use bytes::Bytes;
+use spinglass::gateway::Index;
+
 use super::State;
+use super::bookmarks::Place;
+use super::cache::Batch;
 use super::clock::Clock;
-use super::history::Batch;
+use super::lag::Lag;
 use super::order::Author;
 use super::queue::{Held, Numbering};
 use super::sessions::{EXPIRY_MAX, Session, Standing};
 use crate::protocol::calls::Position;
-use crate::protocol::records::{Commit, Head, HeadExtension, Lineage, SessionRecord};
+use crate::protocol::records::{Bookmark, Commit, Head, HeadExtension, Lineage, SessionRecord};
 use crate::protocol::replica::Stamps;
 use crate::protocol::wire::{self, ClientKey, Envelope, MessageId, Version};
 
@@ -60,8 +65,9 @@ impl Session {
         HeadExtension { stamps, is_copied, owed_age_ms: clock.age(self.owed_since_ms) }
     }
 
-    fn head(&self, epoch_ms: u64) -> SessionRecord {
-        SessionRecord::Head(Box::new(Head {
+    /// Adds the records of all but its queue.
+    fn write_head(&self, client: ClientKey, epoch_ms: u64, records: &mut Vec<SessionRecord>) {
+        records.push(SessionRecord::Head(Box::new(Head {
             id: self.info.id.clone(),
             user: self.info.user.clone(),
             rights: self.rights.clone(),
@@ -74,7 +80,10 @@ impl Session {
             ahead: self.ahead.clone(),
             subscribed_at: None,
             was_restored: self.was_restored,
-        }))
+        })));
+        if let Some(lag) = &self.lag {
+            records.push(SessionRecord::Lag(client, lag.record()));
+        }
     }
 
     /// Copies the fields of a saved `Head` record into the session. Until the session is installed,
@@ -91,6 +100,7 @@ impl Session {
         let (created, connected, subscribed) = (head.lineage.created, head.epoch, head.epoch);
         self.stamps = Stamps { created, connected, subscribed, unsubscribed: 0 };
         self.standing = Standing::Unverified;
+        self.lag = None;
     }
 }
 
@@ -106,10 +116,11 @@ impl State {
         }
     }
 
-    /// Returns the records to save for persistent sessions and the message history: the changes
+    /// Returns the records to save for persistent sessions and the bookmarks: the changes
     /// since the last call, or a full snapshot if `all` is set.
     pub(crate) fn take_unsaved_sessions(&mut self, all: bool) -> Vec<SessionRecord> {
-        let mut needs_positions = self.has_unretained_wills();
+        let (mut needs_positions, is_recovering) =
+            (self.has_unretained_wills(), self.is_recovering());
         let (mut commit, saved) = (self.commit(), &mut self.saved);
         let pages = self.replication.unsaved.replace(Vec::new()).filter(|_| !all);
         commit.extension.replicas = pages.unwrap_or_else(|| {
@@ -131,17 +142,19 @@ impl State {
             }
             needs_positions = true;
             if session.changed.take_for_file() {
-                records.push(session.head(self.clock.epoch_ms));
+                session.write_head(*client, self.clock.epoch_ms, &mut records);
                 commit.extension.heads.push((*client, session.head_extension(&self.clock)));
             }
             if session.queue.changed.take_for_file() {
                 session.queue.write(*client, Numbering::File(&mut saved.numbers), &mut records);
             }
         }
-        records.extend(self.history.take_unsaved(all).map(|batch| {
-            let wall_ms = self.clock.epoch_ms.saturating_add_signed(batch.published_ms);
-            SessionRecord::Batch(batch.run.0, wall_ms, batch.bytes.clone())
-        }));
+        for ((run, first), Place { index, published_ms }) in
+            self.bookmarks.take_unsaved(all, is_recovering)
+        {
+            let wall_ms = self.clock.epoch_ms.saturating_add_signed(published_ms);
+            records.push(SessionRecord::Bookmark(Bookmark { run, first, index, wall_ms }));
+        }
         let positions = commit.positions.iter().fold(1, |sum, it| it.next.wrapping_add(sum));
         let has_advanced = (needs_positions || self.is_stopping) && positions != saved.positions;
         if has_advanced || !records.is_empty() || !commit.extension.replicas.is_empty() {
@@ -162,15 +175,20 @@ impl State {
         let mut commit = self.commit();
         let Some(session) = self.sessions.get_mut(&client) else { return Vec::new() };
         commit.extension.heads.push((client, session.head_extension(&self.clock)));
-        let mut records = vec![session.head(self.clock.epoch_ms)];
-        session.queue.write(client, Numbering::Copy, &mut records);
+        let mut records = Vec::new();
+        session.write_head(client, self.clock.epoch_ms, &mut records);
+        session.queue.write(client, Numbering::Copy(self.agent), &mut records);
         records.push(SessionRecord::Commit(commit));
         records
     }
 
-    /// Restores the sessions, stream positions and message history that were saved before the
-    /// restart.
-    pub(crate) fn restore_sessions(&mut self, mut records: Vec<SessionRecord>) {
+    /// Restores the sessions, stream positions and bookmarks that were saved before the restart.
+    /// `append` adds a batch to the history, and returns its index.
+    pub(crate) fn restore_sessions(
+        &mut self,
+        mut records: Vec<SessionRecord>,
+        append: &mut dyn FnMut(Bytes) -> Index,
+    ) {
         let Some(commit) = last_commit(&mut records) else { return };
         // The fleet has not corrected this machine's clock yet, which may still be wrong or may
         // have been set. In doubt, messages and sessions are young, and much is owed.
@@ -189,11 +207,14 @@ impl State {
                     self.replicas.read(page, wall_ms.saturating_sub(it.wall_ms), &self.clock);
                 }
             }
+            if let SessionRecord::Bookmark(Bookmark { run, first, index, wall_ms: at }) = *record {
+                let published_ms = self.clock.before(wall_ms.saturating_sub(at));
+                self.bookmarks.insert((run, first), Place { index, published_ms });
+            }
             let SessionRecord::Batch(agent, at, bytes) = record else { continue };
             let published_ms = self.clock.before(wall_ms.saturating_sub(*at));
             if let Some((batch, _)) = Batch::parse(*agent, bytes.clone(), published_ms) {
-                self.history.missing_ms.entry(batch.run).or_insert(published_ms);
-                self.history.add(batch);
+                self.import_batch(&batch, append);
             }
         }
         let mut sessions = self.load(records, wall_ms);
@@ -211,7 +232,7 @@ impl State {
             }
             let published_ms = self.clock.before(age_ms.saturating_add(downtime_ms));
             self.streams.entry(run).or_default().advance(next, published_ms);
-            self.history.missing_ms.entry(run).or_insert(published_ms);
+            self.cache.note_missing(run, published_ms);
         }
         for (client, mut session) in sessions {
             (session.was_restored, session.owed_since_ms) = (true, i64::MIN);
@@ -257,13 +278,17 @@ impl State {
                     session.or_insert_with(|| self.new_session(user)).apply(*head, wall_ms);
                 }
                 SessionRecord::Message(number, id, envelope) => {
-                    let Version { client, connection, .. } = envelope.version;
-                    let author = (connection > 0).then_some(Author { client, connection });
-                    messages.insert(number, self.hold_once(&envelope, (id, author)));
+                    messages.insert(number, self.hold_saved(&envelope, id));
                 }
                 SessionRecord::Queue(change) => {
                     if let Some(session) = sessions.get_mut(&change.client) {
-                        session.queue.apply(*change, &messages, self.retained.revision);
+                        let attach = |chunk, user: &_| self.spool.attach(chunk, self.agent, user);
+                        session.queue.apply(*change, &messages, self.retained.revision, attach);
+                    }
+                }
+                SessionRecord::Lag(client, record) => {
+                    if let Some(session) = sessions.get_mut(&client) {
+                        session.lag = Some(Lag::new(record, i64::MIN));
                     }
                 }
                 SessionRecord::Ended(client) => drop(sessions.remove(&client)),
@@ -277,10 +302,17 @@ impl State {
                             self.clock.no_later_than(it.owed_age_ms, commit.wall_ms);
                     }
                 }
-                SessionRecord::Batch(..) => (),
+                SessionRecord::Batch(..) | SessionRecord::Bookmark(_) => (),
             }
         }
         sessions
+    }
+
+    /// Returns the message of a record, whose version stands for its author.
+    pub(super) fn hold_saved(&mut self, envelope: &Envelope, id: Option<MessageId>) -> Arc<Held> {
+        let Version { client, connection, .. } = envelope.version;
+        let author = (connection > 0).then_some(Author { client, connection });
+        self.hold_once(envelope, (id, author))
     }
 
     /// Returns a shared `Held` for a message, reusing one with the same id, so that sessions
@@ -305,6 +337,12 @@ impl State {
     pub(super) fn install(&mut self, client: ClientKey, mut session: Box<Session>) {
         session.closed_ms = self.clock.ms;
         let filters = std::mem::take(&mut session.filters);
+        if session.lag.is_some() {
+            self.lagging.insert(client);
+        }
+        if session.queue.has_remote_chunks() {
+            self.spool.want(client);
+        }
         self.sessions.insert(client, session);
         self.arrivals.insert(client, self.replicas.next_revision());
         self.expect_positions(client);

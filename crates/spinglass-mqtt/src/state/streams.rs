@@ -1,25 +1,25 @@
 //! Delivers the messages of each run of another agent once, and in order.
 //!
-//! Invariant: every message before a stream's position has been offered to all sessions here, or
-//! has been reported as a gap. So the positions say exactly what a session still has to get, after
+//! Invariant: every message before a stream's position has been offered to all sessions here that
+//! do not [lag](super::lag), or has been reported as a gap. So the positions say exactly what a session still has to get, after
 //! a restart or at another agent.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Arc;
 
 use bytes::Bytes;
 
 use super::State;
 use super::account::Charge;
+use super::cache::Batch;
 use super::catch_up::Attempts;
-use super::history::{Batch, Content};
-use super::order::Author;
 use super::publish::Origin;
 use super::queue::{Held, Queued};
 use crate::Message;
 use crate::alarms::Problem;
+use crate::protocol::batch::{BatchWriter, Content, Numbered};
 use crate::protocol::calls::Position;
 use crate::protocol::topic;
+use crate::protocol::trailer::Trailer;
 use crate::protocol::wire::{AgentId, ClientKey, Envelope, MessageId, RunId};
 
 /// The memory limit for buffered out-of-order batches. Batches beyond it are dropped and fetched
@@ -37,9 +37,10 @@ const GAPS_TOPIC: &str = "$SYS/broker/gaps";
 #[derive(Debug)]
 pub(super) struct Pending {
     pub(super) batch: Batch,
-    /// The batch's undelivered messages, with `None` in place of those that the fleet's access
-    /// rules deny.
-    pub(super) messages: VecDeque<Option<(Envelope, Option<Author>)>>,
+    /// The batch's undelivered messages, without those that the fleet's access rules deny.
+    messages: VecDeque<Numbered>,
+    /// Whether they deny none.
+    pub(super) is_allowed: bool,
     /// The messages of other streams that it still waits for.
     after: Vec<MessageId>,
     sealed_ms: Option<i64>,
@@ -48,8 +49,21 @@ pub(super) struct Pending {
 }
 
 impl Pending {
-    pub(super) fn is_allowed(&self) -> bool {
-        self.messages.iter().all(Option::is_some)
+    /// Returns the batch without the messages that the rules deny.
+    pub(super) fn into_allowed_batch(self) -> Batch {
+        let Self { mut batch, messages, is_allowed, .. } = self;
+        if !is_allowed {
+            let mut writer = BatchWriter::new(batch.run.1, batch.first);
+            for Numbered { sequence, envelope, author } in messages {
+                writer.skip_to(sequence);
+                writer.push(&envelope, author);
+            }
+            writer.skip_to(batch.end);
+            writer.trailer.served = batch.served.clone().unwrap_or_default();
+            writer.trailer.levels = Some(batch.levels.clone());
+            batch.bytes = writer.finish(batch.stamp).0;
+        }
+        batch
     }
 }
 
@@ -73,6 +87,8 @@ pub(super) struct Stream {
     pub(super) owed_from: Option<u64>,
     /// The number of messages that the stream is known to contain, whether received or not.
     pub(super) end: u64,
+    /// For an earlier run of this agent, the end of what the start has found in the history.
+    pub(super) recovered: u64,
     /// When the last delivered message was published, on this agent's monotonic clock.
     pub(super) published_ms: i64,
     pub(super) pending: BTreeMap<u64, Pending>,
@@ -116,7 +132,7 @@ impl State {
         bytes: &[u8],
         may_publish: &dyn Fn(&str) -> bool,
     ) -> Option<()> {
-        // A copy, so that the history does not hold on to the node's buffers.
+        // A copy, so that the cache does not hold on to the node's buffers.
         let pending = self.parse_batch(agent, Bytes::copy_from_slice(bytes), 0, may_publish)?;
         let Batch { run, first, end, stamp, .. } = pending.batch;
         self.mark_alive(agent, run.1, stamp);
@@ -142,15 +158,17 @@ impl State {
         age_ms: u64,
         may_publish: &dyn Fn(&str) -> bool,
     ) -> Option<Pending> {
-        let (batch, Content { messages, after, sealed_ms }) =
-            Batch::parse(agent, bytes, self.clock.before(age_ms))?;
-        let bytes = messages.iter().map(|(it, _)| it.message.bytes()).sum::<usize>();
-        let messages =
-            messages.into_iter().map(|it| may_publish(&it.0.message.topic).then_some(it));
+        let (batch, content) = Batch::parse(agent, bytes, self.clock.before(age_ms))?;
+        let Content { mut messages, trailer, .. } = content;
+        let count = messages.len();
+        messages.retain(|it| may_publish(&it.envelope.message.topic));
+        let bytes = messages.iter().map(|it| it.envelope.message.bytes()).sum::<usize>();
+        let Trailer { after, sealed_ms, .. } = trailer.unwrap_or_default();
         Some(Pending {
             _charge: self.pending_bytes.charge(size_of::<Pending>() + batch.bytes.len() + bytes),
             batch,
-            messages: messages.collect(),
+            is_allowed: messages.len() == count,
+            messages: messages.into(),
             after,
             sealed_ms,
             is_begun: false,
@@ -160,7 +178,9 @@ impl State {
     pub(super) fn add_pending(&mut self, pending: Pending) {
         let Batch { run, first, end, .. } = pending.batch;
         if let Some(stream) = self.streams.get_mut(&run).filter(|it| it.next < Some(end))
-            && stream.pending.get(&first).is_none_or(|it| it.batch.end < end)
+            && stream.pending.get(&first).is_none_or(|it| {
+                it.batch.end < end || !it.batch.levels.covers(&pending.batch.levels)
+            })
         {
             stream.end = stream.end.max(end);
             stream.pending.insert(first, pending);
@@ -205,35 +225,41 @@ impl State {
         if is_held || stream.next < Some(first) || self.awaits_predecessor(run).is_some() {
             return None;
         }
+        self.matches.clear();
         let stream = self.streams.get_mut(&run)?;
-        let mut entry = stream.pending.first_entry()?;
-        let Pending { batch, messages, is_begun, sealed_ms, .. } = entry.get_mut();
+        let (next, mut entry) = (stream.next?, stream.pending.first_entry()?);
+        let Pending { batch, messages, is_allowed, is_begun, sealed_ms, .. } = entry.get_mut();
+        if batch.end <= next {
+            entry.remove();
+            return Some(0);
+        } else if !batch.levels.covers(&self.levels) {
+            // It was made before its agent knew of a filter here, and nothing else will come.
+            entry.remove();
+            stream.attempts.stop_awaiting_multicast();
+            return Some(0);
+        }
         // After an outage, the multicast brings batches that are much older than their arrival.
         let sealed_by_ms =
             sealed_ms.take().and_then(|it| self.replication.latest_local_ms(run, it));
         batch.published_ms = batch.published_ms.min(sealed_by_ms.unwrap_or(i64::MAX));
         // Other agents trust this one, so it must not pass a denied message on.
-        if !std::mem::replace(is_begun, true) && messages.iter().all(Option::is_some) {
-            self.history.add(batch.clone());
+        if !std::mem::replace(is_begun, true) && *is_allowed {
+            self.cache.add(batch.clone());
         }
-        let (sequence, published_ms) = (batch.end - messages.len() as u64, batch.published_ms);
-        let message = messages.pop_front();
-        let is_missed = |filter: &&Arc<str>| {
-            message
-                .iter()
-                .flatten()
-                .any(|(it, _)| batch.has_missed(filter, sequence, &it.message.topic))
-        };
-        let missed: Vec<_> = self.shares.keys().filter(is_missed).cloned().collect();
-        if messages.is_empty() {
-            entry.remove();
+        while messages.pop_front_if(|it| it.sequence < next).is_some() {}
+        let (message, published_ms) = (messages.pop_front(), batch.published_ms);
+        let mut missed = Vec::new();
+        if let Some(Numbered { sequence, envelope, .. }) = &message {
+            let topic = &envelope.message.topic;
+            let filters = self.shares.keys().filter(|it| batch.has_missed(it, *sequence, topic));
+            missed.extend(filters.cloned());
         }
-        self.matches.clear();
-        let Some(message) = message.filter(|_| stream.next == Some(sequence)) else {
-            return Some(0);
+        let next = match &message {
+            Some(message) if !messages.is_empty() => message.sequence + 1,
+            _ => entry.remove().batch.end,
         };
-        stream.advance(sequence + 1, published_ms);
-        let Some((envelope, author)) = message else { return Some(0) };
+        stream.advance(next, published_ms);
+        let Some(Numbered { sequence, envelope, author }) = message else { return Some(0) };
         let origin = Origin { client: None, id: Some((run, sequence)), author, published_ms };
         self.receive(&envelope, origin, &missed);
         Some(envelope.message.bytes())
@@ -247,7 +273,7 @@ impl State {
         };
         let missed = stream.next.or(stream.owed_from).map(|it| next.saturating_sub(it));
         stream.advance(next, self.clock.before(0));
-        self.history.missing_ms.insert(run, stream.published_ms);
+        self.cache.note_missing(run, stream.published_ms);
         self.deliverable.insert(run);
         if missed > Some(0) {
             self.replication.inherited_from = None;
@@ -309,6 +335,6 @@ impl State {
                 self.owed_since_ms = self.owed_since_ms.max(published_ms + 60_000);
             }
         }
-        self.history.missing_ms.retain(|run, _| self.streams.contains_key(run));
+        self.cache.forget_streams(|run| self.streams.contains_key(run));
     }
 }

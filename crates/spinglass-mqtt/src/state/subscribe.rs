@@ -124,6 +124,7 @@ impl State {
         worker: Option<Worker>,
     ) {
         let Some(session) = self.sessions.get_mut(&client) else { return };
+        let wanted = Arc::clone(&filter);
         // Saved and replicated options lack this one, and are compared with these.
         let options = SubscribeOptions { retain_handling: RetainHandling::default(), ..options };
         if let Some(share) = session.shares.iter_mut().find(|it| it.filter == filter) {
@@ -141,6 +142,8 @@ impl State {
             session.filters.insert(filter, options);
         }
         session.on_subscriptions_changed();
+        let is_persistent = session.expiry > 0;
+        self.want_levels(&wanted, is_persistent);
     }
 
     /// Restores the subscriptions that a session had before a restart or at another agent, without
@@ -292,6 +295,9 @@ impl State {
         let source = Source { retained: &self.retained, may_receive, wall_ms };
         let (before, has_more) = (out.len(), queue.poll(&source, out));
         self.stats.sent += (out.len() - before) as u64;
+        if queue.next_chunk().is_some() {
+            self.spool.want(link.client);
+        }
         if out.len() > before {
             return Poll::Ready(Ok(()));
         } else if has_more {

@@ -10,6 +10,7 @@ use super::clock::STEP;
 use super::order::Author;
 use super::publish::{OUTBOX_BYTES_MAX, Origin};
 use crate::alarms::Problem;
+use crate::protocol::topic;
 use crate::protocol::wire::{Cause, ClientKey, Envelope, Stamp, Version};
 
 /// The maximum bytes of wills waiting to be forwarded to non-MQTT subscribers.
@@ -48,13 +49,28 @@ impl State {
         client: Option<ClientKey>,
         author: Option<Author>,
     ) {
-        let id =
-            (self.outbox.bytes() < 2 * OUTBOX_BYTES_MAX).then(|| self.broadcast(&will, author));
+        // An agent that is cut off takes all others for lost. Brokers can tell later that it was
+        // wrong, but the readers of its history and the workers of its jobs cannot.
+        let is_trusted = match will.version.cause {
+            Cause::AgentLost(run) => self.has_kept_contact_since_loss((will.version.agent, run)),
+            _ => true,
+        };
+        let has_room = self.outbox.unsent_bytes() < 2 * OUTBOX_BYTES_MAX;
+        let id = has_room.then(|| self.broadcast(&will, author, is_trusted));
         if id.is_none() {
             self.problems.insert(Problem::WillLost, will.message.topic.to_string());
         }
-        self.accept(&will, Origin { author, ..Origin::local(client, id) });
-        self.forward_will(will);
+        let origin = Origin { author, ..Origin::local(client, id) };
+        self.accept(&will, origin);
+        if is_trusted {
+            return self.forward_will(will);
+        }
+        self.stats.wills += 1;
+        let is_match =
+            |it: &&Arc<str>| topic::covers(topic::split_share(it).1, &will.message.topic);
+        for filter in Vec::from_iter(self.shares.keys().filter(is_match).cloned()) {
+            self.offer_to_member(&filter, &will, origin);
+        }
     }
 
     /// Timestamps a will for publication. Returns `None` if the topic's retained message shows that

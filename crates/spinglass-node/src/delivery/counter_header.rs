@@ -7,6 +7,12 @@ use spinglass_core::{Draft, Message};
 pub const JOURNAL_HEADER: &str = "&j";
 /// The id of a message as a job of queue groups. Only its publisher reads it, from its history.
 pub const JOB_HEADER: &str = "&q";
+/// Marks the first multicast message after [direct records](crate::history_log::is_direct) of its
+/// topic, with the milliseconds for which subscribers have to read those.
+pub const AFTER_DIRECT_HEADER: &str = "&d";
+/// Marks a message that reports the loss of a gateway, with a token for that gateway. A member
+/// that still hears from it drops the message.
+pub const PRESUMED_HEADER: &str = "&p";
 
 /// Reads the header `name` as a non-negative integer; `None` if it is missing or invalid.
 pub fn count_of(message: &Message, name: &str) -> Option<u64> {

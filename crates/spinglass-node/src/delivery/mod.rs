@@ -6,6 +6,7 @@ pub(crate) mod causes;
 pub mod counter_header;
 pub mod event;
 pub(crate) mod item;
+pub mod living;
 pub mod loss;
 pub mod names;
 pub mod options;

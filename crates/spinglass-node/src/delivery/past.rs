@@ -39,13 +39,17 @@ pub fn stream_key(stream: &StreamId) -> u64 {
 pub(crate) enum Topics {
     One(TopicId),
     Matching(Vec<Pattern>),
+    /// The patterns of a gateway. It needs no direct records, since only gateways make those.
+    Passive(Vec<Pattern>),
 }
 
 impl Topics {
     pub(crate) fn contains(&self, topic: TopicId, name: &str) -> bool {
         match self {
             Self::One(one) => *one == topic.plain(),
-            Self::Matching(patterns) => patterns.iter().any(|pattern| pattern.matches(name)),
+            Self::Matching(patterns) | Self::Passive(patterns) => {
+                patterns.iter().any(|pattern| pattern.matches(name))
+            }
         }
     }
 
@@ -53,7 +57,9 @@ impl Topics {
     pub(crate) fn id(&self) -> TopicId {
         match self {
             Self::One(topic) => *topic,
-            Self::Matching(patterns) => id_of(patterns.first().map_or("", Pattern::as_str)),
+            Self::Matching(patterns) | Self::Passive(patterns) => {
+                id_of(patterns.first().map_or("", Pattern::as_str))
+            }
         }
     }
 }

@@ -14,9 +14,12 @@ use tokio::sync::{Notify, mpsc};
 
 use crate::delivery::buffer::Buffer;
 use crate::delivery::catch_up::{Arrival, CatchUp, Out};
-use crate::delivery::counter_header::{self, JOB_HEADER, JOURNAL_HEADER};
+use crate::delivery::counter_header::{
+    self, AFTER_DIRECT_HEADER, JOB_HEADER, JOURNAL_HEADER, PRESUMED_HEADER,
+};
 use crate::delivery::event::Event;
 use crate::delivery::item::{Delivery, Named};
+use crate::delivery::living::LivingGateways;
 use crate::delivery::names::Name;
 use crate::delivery::options::{Recovery, Wanted};
 use crate::delivery::order::{Sequencer, Wait, take_number, takes_whole_levels};
@@ -72,11 +75,12 @@ pub(crate) struct Read {
 pub(crate) struct Link {
     reads: mpsc::UnboundedSender<Read>,
     gaps: Mutex<Vec<Gap>>,
+    living: Arc<LivingGateways>,
 }
 
 impl Link {
-    pub(crate) fn new(reads: mpsc::UnboundedSender<Read>) -> Self {
-        Self { reads, gaps: Mutex::default() }
+    pub(crate) fn new(reads: mpsc::UnboundedSender<Read>, living: Arc<LivingGateways>) -> Self {
+        Self { reads, gaps: Mutex::default(), living }
     }
 
     /// The gaps that subscribers have got since the last call, in place of messages of histories.
@@ -292,7 +296,7 @@ impl Queue {
         let age = Duration::from_millis(now_ms.saturating_sub(buffer.oldest_ms()?));
         let topics = match catch_up.as_ref()?.topics() {
             Topics::One(_) => self.name.as_ref()?.text().to_string(),
-            Topics::Matching(patterns) => {
+            Topics::Matching(patterns) | Topics::Passive(patterns) => {
                 patterns.iter().map(Pattern::as_str).collect::<Vec<_>>().join(" ")
             }
         };
@@ -466,6 +470,7 @@ impl Stages<'_> {
         }
         if let Delivery::One(Event::Message(message)) = &mut item.delivery {
             counter_header::take(&mut message.headers, JOB_HEADER);
+            counter_header::take(&mut message.headers, AFTER_DIRECT_HEADER);
             if !self.queue.wanted.keeps_journal_header {
                 counter_header::take(&mut message.headers, JOURNAL_HEADER);
             }
@@ -484,6 +489,12 @@ impl Stages<'_> {
     fn admit(&mut self, mut item: Named, times: usize) {
         let Queue { limits, wanted, link, .. } = self.queue;
         if !self.repeats.admit(&mut item.delivery, wanted) {
+            return;
+        }
+        if let Delivery::One(Event::Message(message)) = &mut item.delivery
+            && let Some(token) = counter_header::take_count(message, PRESUMED_HEADER)
+            && link.get().is_some_and(|(link, _)| link.living.contains(token))
+        {
             return;
         }
         let mut is_bounded = self.is_lossless && item.delivery.is_recorded();

@@ -14,6 +14,7 @@ use crate::delivery::counter_header::{take_count, with_count};
 use crate::delivery::event::Event;
 use crate::delivery::item::Delivery;
 use crate::delivery::options::Wanted;
+use crate::history_log::is_direct;
 
 const HEADER: &str = "&r";
 /// Beyond this many senders' topics, a subscription forgets some, and can get their repeats.
@@ -54,6 +55,9 @@ impl Repeats {
         let (Some(stream), Some(stamp)) = (delivery.stream(), delivery.stamp()) else {
             return true;
         };
+        if is_direct(stream.incarnation) {
+            return true;
+        }
         if self.seen.len() >= STREAMS_MAX {
             self.seen.pop_first();
         }

@@ -288,7 +288,7 @@ impl Reader<'_> {
         let stale = pages.partition_point(|page| reading.age_of(page.end) > age);
         if pages.drain(..stale.saturating_sub(1)).count() > 0 {
             pass.is_final = true;
-            if matches!(self.topics, Topics::Matching(_)) {
+            if !matches!(self.topics, Topics::One(_)) {
                 self.change(|it, out| it.report_unknown(self.publisher, out))?;
             }
         }

@@ -15,8 +15,7 @@ use crate::delivery::order::take_number;
 use crate::env;
 use crate::history_log::Wants;
 use crate::history_log::record::{Index, Record, Source};
-use crate::runtime::flush::TopicFlush;
-use crate::runtime::inbox::Command;
+use crate::runtime::flush::flush_topic;
 use crate::shared::Shared;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -33,9 +32,7 @@ pub async fn flush(shared: &Shared, wants: Arc<Wants>) -> Option<()> {
         task.unsent_topics().filter(is_wanted).collect::<BTreeSet<_>>()
     });
     for topic in topics.await? {
-        let (flush, flushed) = TopicFlush::new(topic, &shared.inbox);
-        shared.inbox.command(Command::FlushTopic(flush)).ok()?;
-        flushed.await.ok()?;
+        flush_topic(&shared.inbox, topic).await?;
     }
     Some(())
 }

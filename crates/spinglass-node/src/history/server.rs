@@ -14,13 +14,17 @@ use super::wire::{Call, Clock, Cursor, Hold, Page, Read, encode_answer};
 use crate::connection::CALL_TIMEOUTS;
 use crate::delivery::past::{Topics, stream_key};
 use crate::history_log::record::{Record, Source};
-use crate::history_log::{Lease, Wants};
+use crate::history_log::{Lease, Wants, is_direct};
 
 /// A lease ends after this time without a renewal, and a few of its path's timeouts.
 const LEASE_TIME: Duration = Duration::from_secs(3);
 
 /// Says whether the access rules let a member subscribe to the topic with this name.
 pub(super) type MayRead = Arc<dyn Fn(&str) -> bool + Send + Sync>;
+
+fn is_direct_run(body: &Bytes) -> bool {
+    matches!(Record::parse(body), Ok(Record::Run { source, .. }) if is_direct(source.incarnation))
+}
 
 impl Service {
     /// Returns `None` if the call is refused.
@@ -41,9 +45,12 @@ impl Service {
                 let (clock, _) = self.clock(caller).await?;
                 let (sender, positions) =
                     (self.shared.id(), BTreeMap::from_iter(positions.clone()));
+                let is_passive = matches!(topics, Topics::Passive(_));
                 let position = move |Source { incarnation, topic }| {
                     let key = || stream_key(&StreamId { topic, sender, incarnation });
-                    if positions.is_empty() {
+                    if is_passive && is_direct(incarnation) {
+                        u64::MAX
+                    } else if positions.is_empty() {
                         0
                     } else {
                         positions.get(&key()).copied().unwrap_or(0)
@@ -64,7 +71,7 @@ impl Service {
         let (clock, timeout) = self.clock(caller).await?;
         let topics = match &hold.topics {
             Topics::One(topic) => history.name_of(*topic).unwrap_or_default().to_string(),
-            Topics::Matching(patterns) => {
+            Topics::Matching(patterns) | Topics::Passive(patterns) => {
                 patterns.iter().map(|pattern| pattern.as_str()).collect::<Vec<_>>().join(" ")
             }
         };
@@ -120,6 +127,9 @@ impl Service {
         let turn = self.reads.acquire().await.ok()?;
         let mut bodies = history.read(read.page.clone(), &wants).await.ok()?;
         drop(turn);
+        if matches!(read.topics, Topics::Passive(_)) {
+            bodies.retain(|body| !is_direct_run(body));
+        }
         let (all, mut packets) = (bodies.len(), 0);
         bodies.retain(|body| {
             let Ok(record) = Record::parse(body) else { return false };

@@ -17,6 +17,8 @@ use crate::history_log::{Listing, PAGES_MAX, ReaderState, reencode_file};
 /// Maximum number of positions in a request. A publisher lists other streams in full.
 pub(super) const POSITIONS_MAX: usize = 1 << 16;
 const TEXT_BYTES_MAX: usize = 255;
+/// The flag in the number of patterns that marks [`Topics::Passive`].
+const PASSIVE: u8 = 0x80;
 const SIGNING_DOMAIN: &[u8] = b"spinglass history page\0";
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -92,21 +94,24 @@ fn put_topics(topics: &Topics, bytes: &mut Vec<u8>) {
             bytes.put_u8(0);
             bytes.put(&topic.0);
         }
-        Topics::Matching(patterns) => {
-            bytes.put_u8(patterns.len() as u8 + 1);
+        Topics::Matching(patterns) | Topics::Passive(patterns) => {
+            let flag = if matches!(topics, Topics::Passive(_)) { PASSIVE } else { 0 };
+            bytes.put_u8((patterns.len() as u8 + 1) | flag);
             patterns.iter().for_each(|pattern| bytes.put_text(pattern.as_str()));
         }
     }
 }
 
 fn read_topics(reader: &mut Reader<'_>) -> Result<Topics, Malformed> {
-    let count = match reader.u8()?.checked_sub(1) {
-        None => return Ok(Topics::One(TopicId(reader.array()?))),
+    let head = reader.u8()?;
+    let count = match (head & !PASSIVE).checked_sub(1) {
+        None if head == 0 => return Ok(Topics::One(TopicId(reader.array()?))),
         Some(count) if usize::from(count) <= PATTERNS_MAX => count,
-        Some(_) => return Err(Malformed),
+        _ => return Err(Malformed),
     };
     let pattern = |_| Pattern::new(reader.text(TEXT_BYTES_MAX)?).map_err(|_| Malformed);
-    Ok(Topics::Matching((0..count).map(pattern).collect::<Result<_, _>>()?))
+    let patterns = (0..count).map(pattern).collect::<Result<_, _>>()?;
+    Ok(if head & PASSIVE == 0 { Topics::Matching(patterns) } else { Topics::Passive(patterns) })
 }
 
 impl Read {

@@ -8,9 +8,11 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use spinglass_core::internal::{GAPS_KEPT, SentRuns};
+use spinglass_core::multicast::Run;
 use spinglass_core::{Incarnation, MemberId, TopicId};
 
 use super::busy::BusyTopics;
+use super::direct;
 use super::evicted::{Cause, Evicted};
 use super::file::SegmentFile;
 use super::folder::{Folder, Found};
@@ -148,7 +150,8 @@ impl Log {
         let topic = topic.plain();
         if self.lossy.contains(&topic) {
             Lane::Lossy
-        } else if self.open.contains_key(&Lane::Busy(topic))
+        } else if topic == direct::LANE_TOPIC
+            || self.open.contains_key(&Lane::Busy(topic))
             || self.open.len() < LANES_MAX
                 && self.busy.bytes(topic) >= self.segment_bytes() / BUSY_PART
         {
@@ -171,20 +174,32 @@ impl Log {
         if std::mem::replace(&mut self.incarnation, source.incarnation) != source.incarnation {
             self.seal_all();
         }
-        let (name, lane) = (sent.text.unwrap_or_default(), self.lane_of(source.topic));
+        self.append_runs(source.topic, source, &sent.text.unwrap_or_default(), sent.runs, now)
+    }
+
+    /// Adds records of one stream to the lane of `lane_topic`. Returns the same as `append`.
+    pub(super) fn append_runs(
+        &mut self,
+        lane_topic: TopicId,
+        source: Source,
+        name: &Arc<str>,
+        runs: Vec<Run>,
+        now: Index,
+    ) -> bool {
+        let lane = self.lane_of(lane_topic);
         let is_skipped = lane == Lane::Lossy && self.unwritten_bytes() > UNWRITTEN_BYTES_MAX;
         let mut needs_sync = false;
-        for run in sent.runs {
+        for run in runs {
             self.last = now.max(self.last + 1);
             let index = self.last;
             if is_skipped {
-                self.evicted.add(source, Cause::SKIPPED, &Span::of(index, Arc::clone(&name), &run));
+                self.evicted.add(source, Cause::SKIPPED, &Span::of(index, Arc::clone(name), &run));
                 continue;
             }
             if lane == Lane::Quiet {
                 self.busy.add(source.topic.plain(), run.content.len() as u64);
             }
-            needs_sync |= self.segment_for(lane, index).append(index, source, &name, run);
+            needs_sync |= self.segment_for(lane, index).append(index, source, name, run);
         }
         needs_sync
     }

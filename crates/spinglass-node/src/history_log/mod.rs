@@ -5,6 +5,7 @@
 //! `docs/internals/history.md` has the design.
 
 mod busy;
+mod direct;
 mod evicted;
 mod file;
 mod folder;
@@ -28,6 +29,8 @@ use spinglass_core::internal::{Asked, SentRuns};
 use spinglass_core::{Incarnation, MemberId, TopicId};
 use tokio::sync::{Notify, watch};
 
+use self::direct::DirectStreams;
+pub use self::direct::is_direct;
 pub use self::folder::reencode_file;
 use self::folder::{Folder, Found};
 pub use self::leases::{Lease, ReaderId, ReaderState};
@@ -93,6 +96,7 @@ pub struct Counters {
 struct State {
     log: Log,
     schedule: Schedule,
+    direct: DirectStreams,
 }
 
 #[derive(Debug)]
@@ -147,7 +151,7 @@ impl History {
         let log = Log::new(limits, folder.clone(), found);
         let first_index = nanos(env::unix_time()).max(log.last() + 1);
         let history = Self {
-            state: Mutex::new(State { log, schedule }),
+            state: Mutex::new(State { log, schedule, direct: DirectStreams::default() }),
             limits,
             folder,
             first_index,
@@ -205,7 +209,7 @@ impl History {
         if self.is_full.swap(is_full, Ordering::Relaxed) != is_full {
             self.has_room.notify_one();
         }
-        let State { log, schedule } = &mut *state;
+        let State { log, schedule, .. } = &mut *state;
         if schedule.on_change(log, self.is_durable(), now) {
             self.has_writes.notify_one();
         }
@@ -213,7 +217,7 @@ impl History {
     }
 
     pub(crate) fn append(&self, bursts: impl Iterator<Item = SentRuns>) {
-        self.change(|State { log, schedule }, now| {
+        self.change(|State { log, schedule, .. }, now| {
             for burst in bursts {
                 schedule.on_append(log.append(burst, now));
             }
@@ -233,6 +237,11 @@ impl History {
     /// Whether a message may be published on a topic now.
     pub fn admits(&self, topic: TopicId) -> bool {
         !self.is_full.load(Ordering::Relaxed) || self.lock().log.admits(topic)
+    }
+
+    /// No record precedes this index.
+    pub fn oldest(&self) -> Index {
+        self.lock().log.segments.keys().next().copied().unwrap_or_else(|| self.now())
     }
 
     /// The name of a topic on which this member has published.
@@ -307,7 +316,7 @@ impl History {
         if !self.is_durable() || durability == Durability::Sent {
             return Ok(());
         }
-        let (appends, durability) = self.change(|State { log, schedule }, _| {
+        let (appends, durability) = self.change(|State { log, schedule, .. }, _| {
             // A power failure after this sync then shows no gap.
             if durability == Durability::Synced && log.settle_all() {
                 schedule.on_append(false);
@@ -329,7 +338,7 @@ impl History {
     /// Completes the files of a member that stops.
     pub(crate) async fn finish(&self) {
         if self.is_durable() && self.has_records() {
-            self.change(|State { log, schedule }, _| {
+            self.change(|State { log, schedule, .. }, _| {
                 log.seal_all();
                 schedule.on_append(true);
             });

@@ -6,6 +6,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
+
 use super::folder::Folder;
 use super::log::Log;
 use super::record::Index;
@@ -23,6 +25,7 @@ const WRITE_DELAY: Duration = Duration::from_millis(100);
 const SYNC_DELAY: Duration = Duration::from_millis(700);
 /// A temporary history stays in memory up to this size, so most programs never touch the disk.
 const TEMPORARY_BYTES: u64 = 8 << 20;
+const SMALL_WRITE_BYTES: usize = 16 << 10;
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// A disk that has not answered for this long counts as failed.
 const HUNG_AFTER: Duration = Duration::from_secs(10);
@@ -67,6 +70,8 @@ pub(super) struct Schedule {
     traceless: u64,
     write_at: Option<Index>,
     sync_at: Option<Index>,
+    /// When a small write next looks at the free space.
+    free_space_at: Index,
     /// The revision of the evicted records that is saved.
     saved_revision: u64,
     /// Whether the file that marks failing writes may exist.
@@ -171,13 +176,17 @@ impl Writer<'_> {
 
     async fn write(&self) -> bool {
         let (appends, writes, dropped) = {
-            let State { log, schedule } = &mut *self.history.lock();
+            let State { log, schedule, .. } = &mut *self.history.lock();
             schedule.write_at = None;
             let segments = log.segments.iter_mut();
             let writes = segments.filter_map(|(first, it)| Some((*first, it.begin_write()?)));
             (schedule.appends, writes.collect::<Vec<_>>(), std::mem::take(&mut log.dropped))
         };
-        let folder = self.folder();
+        // One message in flight makes a write for each, and the free space changes slowly.
+        let written_bytes: usize =
+            writes.iter().flat_map(|(_, it)| &it.chunks).map(Bytes::len).sum();
+        let folder =
+            self.is_free_space_due(written_bytes, !dropped.is_empty()).then(|| self.folder());
         let work = move || {
             for file in dropped {
                 if let Err(error) = file.remove() {
@@ -188,7 +197,7 @@ impl Writer<'_> {
             for (first, write) in writes {
                 ends.push((first, write.run()?));
             }
-            Ok((ends, shared_file::free_bytes(&folder).ok()))
+            Ok((ends, folder.and_then(|it| shared_file::free_bytes(&it).ok())))
         };
         let done = self.attempt(Step::Write, work).await;
         let is_done = done.is_some();
@@ -196,7 +205,7 @@ impl Writer<'_> {
             self.mark_failure().await;
         }
         // After a failure, this only schedules the next attempt.
-        self.history.change(|State { log, schedule }, now| {
+        self.history.change(|State { log, schedule, .. }, now| {
             let Some((ends, free)) = done else { return };
             for (first, end) in ends {
                 log.segments.entry(first).and_modify(|segment| segment.on_written(end));
@@ -213,6 +222,16 @@ impl Writer<'_> {
             self.history.has_syncs.notify_one();
         }
         is_done
+    }
+
+    /// Whether a write of so many bytes should also look at the disk's free space.
+    fn is_free_space_due(&self, bytes: usize, frees_space: bool) -> bool {
+        let (now, schedule) = (self.history.now(), &mut self.history.lock().schedule);
+        let is_due = frees_space || bytes >= SMALL_WRITE_BYTES || schedule.free_space_at <= now;
+        if is_due {
+            schedule.free_space_at = now + nanos(WRITE_DELAY);
+        }
+        is_due
     }
 
     /// Leaves a trace of the records in memory, so that a restart reports their loss as a gap.
@@ -252,7 +271,7 @@ impl Writer<'_> {
 
     async fn sync(&self, evicted_path: &Path) -> bool {
         let (written, revision, evicted, unsynced) = {
-            let State { log, schedule } = &mut *self.history.lock();
+            let State { log, schedule, .. } = &mut *self.history.lock();
             schedule.sync_at = None;
             let revision = log.evicted.revision();
             let evicted = (revision != schedule.saved_revision).then(|| log.evicted.encode());
@@ -278,7 +297,7 @@ impl Writer<'_> {
         };
         let Some(synced) = self.attempt(Step::Sync, work).await else { return false };
         {
-            let State { log, schedule } = &mut *self.history.lock();
+            let State { log, schedule, .. } = &mut *self.history.lock();
             for (first, _, end, _) in synced {
                 log.segments.entry(first).and_modify(|segment| segment.on_synced(end));
             }

@@ -14,7 +14,7 @@ use crate::delivery::subscription::{Queue, Subscription};
 use crate::delivery::topics::id_of;
 use crate::error::{Closed, PublishError, SyncError, TryPublishError};
 use crate::history_log::Durability;
-use crate::runtime::flush::TopicFlush;
+use crate::runtime::flush::flush_topic;
 use crate::runtime::inbox::{Caller, Command, Refused};
 use crate::shared::Shared;
 
@@ -173,9 +173,7 @@ impl TopicHandle {
     /// Waits until the messages that were published on this topic are sent, and safe in the
     /// history.
     pub async fn confirm(&self, durability: Durability) -> Result<(), SyncError> {
-        let (flush, flushed) = TopicFlush::new(self.topic, &self.shared.inbox);
-        self.shared.inbox.command(Command::FlushTopic(flush)).map_err(|_| SyncError::Closed)?;
-        flushed.await.map_err(|_| SyncError::Closed)?;
+        flush_topic(&self.shared.inbox, self.topic).await.ok_or(SyncError::Closed)?;
         self.shared.history.confirm(durability).await.map_err(SyncError::Disk)
     }
 

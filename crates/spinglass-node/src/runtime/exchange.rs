@@ -8,6 +8,7 @@ use spinglass_core::rules::Action;
 use super::inbox::Inbox;
 use crate::alarms::Alarms;
 use crate::delivery::event::Event;
+use crate::delivery::living::LivingGateways;
 use crate::delivery::loss::Loss;
 use crate::delivery::names::Names;
 use crate::member_names::MemberNames;
@@ -28,6 +29,7 @@ pub struct Exchange {
     /// The active alarms.
     pub alarms: Arc<Alarms>,
     pub member_names: Arc<MemberNames>,
+    pub living_gateways: Arc<LivingGateways>,
     /// When the certificate in use expires, in seconds since 1970; 0 without one.
     pub certificate_expiry: AtomicU64,
 }
@@ -40,6 +42,7 @@ impl Exchange {
             rules,
             names,
             member_names: Arc::clone(&alarms.member_names),
+            living_gateways: Arc::default(),
             certificate_expiry: AtomicU64::new(0),
             alarms,
         }

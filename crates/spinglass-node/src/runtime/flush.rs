@@ -3,7 +3,15 @@
 use spinglass_core::{Node as CoreNode, TopicId};
 use tokio::sync::oneshot;
 
-use super::inbox::{Inbox, Mark};
+use super::inbox::{Command, Inbox, Mark};
+
+/// Waits until the messages that were published on a topic are sent. `None` if the node has
+/// stopped.
+pub async fn flush_topic(inbox: &Inbox, topic: TopicId) -> Option<()> {
+    let (flush, flushed) = TopicFlush::new(topic, inbox);
+    inbox.command(Command::FlushTopic(flush)).ok()?;
+    flushed.await.ok()
+}
 
 #[derive(Debug)]
 pub struct TopicFlush {
@@ -21,7 +29,7 @@ enum Stage {
 }
 
 impl TopicFlush {
-    pub(crate) fn new(topic: TopicId, inbox: &Inbox) -> (Self, oneshot::Receiver<()>) {
+    fn new(topic: TopicId, inbox: &Inbox) -> (Self, oneshot::Receiver<()>) {
         let (done, flushed) = oneshot::channel();
         (Self { topic, stage: Stage::Inbox(inbox.mark()), done }, flushed)
     }

@@ -4,7 +4,7 @@ pub mod clock;
 pub(crate) mod directive_file;
 pub mod exchange;
 pub mod faults;
-pub(crate) mod flush;
+pub mod flush;
 pub(crate) mod function_file;
 pub(crate) mod host;
 pub(crate) mod hub;

@@ -311,7 +311,8 @@ impl Settings {
         let (reads, wanted_reads) = tokio::sync::mpsc::unbounded_channel();
         let open = |state: &Path| TemporaryStreams::open(state, Disk::new(&shared.alarms));
         let temporary = self.state.as_deref().map(open).unwrap_or_default();
-        host.hub = Hub::new(exchange.names.clone()).with_histories(Link::new(reads), temporary);
+        let link = Link::new(reads, Arc::clone(&exchange.living_gateways));
+        host.hub = Hub::new(exchange.names.clone()).with_histories(link, temporary);
         let (alarms, publishers) = (Arc::clone(&shared.alarms), Arc::clone(&exchange));
         let wake_publishers = move || publishers.inbox.wake_publishers();
         let mut background = vec![

@@ -2,12 +2,15 @@
 //! not a stable API.
 //!
 //! Devices use far more topics than a node has streams. So gateways exchange their clients'
-//! messages on one topic, and [forward](Gateway::try_forward) to the topic itself only on demand.
+//! messages in batches. Each message [enters the history](Gateway::try_forward) under its own
+//! topic, but is multicast there only on demand.
 
 mod calls;
+mod records;
 mod routes;
 mod subscription;
 
+use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -16,13 +19,15 @@ use spinglass_core::rules::Action;
 pub use spinglass_core::wire::{Malformed, Put, Reader};
 
 pub use self::calls::{Calls, IncomingCall};
-use self::routes::{DemandFeed, Routes};
+pub use self::records::{GatewayRecord, Index, Records, Unconfirmed};
+use self::routes::{DemandFeed, Route, Routes};
 pub use self::subscription::PatternSet;
 pub use crate::items::ItemSpace;
 use crate::items::Items;
-use crate::rpc::{Outgoing, QueuePolicy, Service, Shared, WorkerBuilder, dispatch};
+use crate::rpc::{Outgoing, QueuePolicy, Service, Shared, Way, WorkerBuilder, dispatch};
 use crate::{Alarm, Draft, MemberId, Subscription, TopicId};
-use spinglass_node::pubsub::topic::TopicHandle;
+use spinglass_node::delivery::counter_header::{PRESUMED_HEADER, with_count};
+pub use spinglass_node::pubsub::topic::TopicHandle as InternalTopic;
 use spinglass_node::runtime::inbox::{Caller, Command, Refused};
 
 /// A node's API for a gateway to another messaging protocol, such as MQTT. It is cheap to clone,
@@ -44,13 +49,17 @@ pub trait Forward {
     /// Returns the message in the gateway's own encoding, for queue groups whose workers are
     /// gateways.
     fn encoded(&self) -> Draft;
+    /// The [token](Gateway::set_living) of another gateway, if the message holds only if that one
+    /// is lost.
+    fn presumed_loss(&self) -> Option<u64>;
 }
 
 impl Gateway {
     pub(crate) fn new(shared: Arc<Shared>, items: Items) -> Self {
         let routes = Arc::default();
+        let feed = DemandFeed::new(&routes, Arc::clone(&shared.history));
         // A stopped node has no subscribers.
-        let _ = shared.inbox.command(Command::AddLayer(Box::new(DemandFeed::new(&routes))));
+        let _ = shared.inbox.command(Command::AddLayer(Box::new(feed)));
         Self { shared, items, routes }
     }
 
@@ -71,29 +80,64 @@ impl Gateway {
         self.items.flush(limit).await;
     }
 
-    /// Publishes a gateway client's message to the matching subscribers and queue groups. The
-    /// caller must have checked the access rules. Returns `false`, and publishes nothing, if a
-    /// queue is full.
-    pub fn try_forward(&self, message: &impl Forward) -> bool {
-        let topic = message.topic();
-        let route = self.routes().route(topic, &self.shared.node);
-        let stream = route.as_ref().map(|name| name.topic());
-        let is_queued = self.shared.rpc.may_queue(topic);
-        if stream.is_none() && !is_queued {
-            return true;
+    /// Publishes a gateway client's message to the history, and to the matching subscribers and
+    /// queue groups, and adds it to `unconfirmed`. The caller must have checked the access rules.
+    /// Returns `false`, and publishes nothing, if a queue or the history is full.
+    pub fn try_forward(&self, message: &impl Forward, unconfirmed: &mut Unconfirmed) -> bool {
+        let (topic, history) = (message.topic(), &self.shared.history);
+        let mut draft = message.plain();
+        if let Some(token) = message.presumed_loss() {
+            let marked = with_count(draft.clone(), PRESUMED_HEADER, token);
+            if marked.check().is_ok() {
+                draft = marked;
+            }
         }
-        let (draft, for_transient) = (message.plain(), is_queued.then(|| message.encoded()));
-        let outgoing = Outgoing { topic, stream, draft, for_transient, tracker: None };
-        !matches!(dispatch(&self.shared, outgoing, Caller::Blocking), Err(Refused::Full(_)))
+        // The lock keeps a direct record from slipping in behind a change of the demand.
+        let mut routes = self.routes();
+        let route = routes.route(topic, &self.shared.node);
+        let way = match &route {
+            Route::Multicast(name) if history.admits(name.topic()) => {
+                draft = history.mark_after_direct(name.topic(), draft);
+                Way::Multicast(name.topic())
+            }
+            Route::Direct(id) if history.admits_direct() => {
+                routes.note_direct(&self.shared.node);
+                Way::Direct(*id)
+            }
+            _ => return false,
+        };
+        let is_queued = self.shared.rpc.may_queue(topic);
+        let for_transient = is_queued.then(|| message.encoded());
+        let outgoing = Outgoing { topic, way, draft, for_transient, tracker: None };
+        if matches!(dispatch(&self.shared, outgoing, Caller::Blocking), Err(Refused::Full(_))) {
+            return false;
+        }
+        if let Way::Multicast(id) = way {
+            history.end_direct(id);
+        }
+        unconfirmed.add(way, is_queued);
+        true
     }
 
-    /// Publishes a message like `try_forward`, but waits while a queue is full.
-    pub async fn forward(&self, message: &impl Forward) {
-        self.shared.inbox.retry(|| self.try_forward(message).then_some(())).await;
+    /// Publishes a message like `try_forward`, but waits for room.
+    pub async fn forward(&self, message: &impl Forward, unconfirmed: &mut Unconfirmed) {
+        self.shared.inbox.retry(|| self.try_forward(message, unconfirmed).then_some(())).await;
+    }
+
+    /// Names the gateways that are known to be alive, by tokens below 2⁶³ that all gateways agree
+    /// on. This member's subscribers get no message that presumes the loss of one of them.
+    pub fn set_living(&self, tokens: BTreeSet<u64>) {
+        self.shared.living_gateways.set(tokens);
     }
 
     pub(crate) fn shared(&self) -> &Shared {
         &self.shared
+    }
+
+    /// Returns a handle to an internal topic, on which gateways exchange their own messages.
+    #[must_use]
+    pub fn internal_topic(&self, name: &str) -> InternalTopic {
+        InternalTopic::new(Arc::clone(&self.shared.node), name)
     }
 
     /// Creates a subscription whose topic patterns can be changed, and which does not trigger
@@ -112,7 +156,7 @@ impl Gateway {
     /// Joins a queue group of gateways. Such a group never slows its publishers, ends when its last
     /// worker withdraws, and passes the jobs of a lost worker to another one.
     pub fn subscribe_queue(&self, topics: &str, group: &str) -> WorkerBuilder {
-        let topics = TopicHandle::unregistered(Arc::clone(&self.shared.node), topics);
+        let topics = InternalTopic::unregistered(Arc::clone(&self.shared.node), topics);
         WorkerBuilder::new(&self.shared, topics).queue_group(group).policy(QueuePolicy::Transient)
     }
 

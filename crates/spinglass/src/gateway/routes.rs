@@ -1,12 +1,16 @@
-//! Decides which of a gateway's topics get a stream of their own.
+//! Decides which of a gateway's messages are multicast, and which only enter the history.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::time::Duration;
 
-use spinglass_core::Demand;
+use spinglass_core::internal::KNOWN_EVERYWHERE;
+use spinglass_core::{Demand, TopicId};
 
 use spinglass_node::delivery::names::Name;
 use spinglass_node::delivery::topics::id_of;
+use spinglass_node::env::Instant;
+use spinglass_node::history_log::History;
 use spinglass_node::runtime::layer::{Layer, Next, Turn};
 use spinglass_node::shared::Shared;
 
@@ -14,25 +18,47 @@ use spinglass_node::shared::Shared;
 /// full.
 const CACHE_MAX: usize = 16_384;
 
+/// The core's notices allow for a far greater error in the time of the last record.
+const NOTE_INTERVAL: Duration = Duration::from_secs(1);
+
+#[derive(Debug, Clone)]
+pub(super) enum Route {
+    /// Some member may subscribe to the topic, whose name stays registered.
+    Multicast(Name),
+    Direct(TopicId),
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Routes {
     demand: Demand,
-    /// `None` for a topic that no member subscribes to.
-    cache: HashMap<Arc<str>, Option<Name>>,
+    cache: HashMap<Arc<str>, Route>,
+    /// When the core was last told of direct records.
+    noted: Option<Instant>,
 }
 
 impl Routes {
-    /// Returns the topic's stream, if some member may subscribe to it.
-    pub(super) fn route(&mut self, topic: &Arc<str>, shared: &Arc<Shared>) -> Option<Name> {
+    pub(super) fn route(&mut self, topic: &Arc<str>, shared: &Arc<Shared>) -> Route {
         if let Some(route) = self.cache.get(topic) {
             return route.clone();
         }
-        let route = self.demand.kind(id_of(topic), topic).map(|_| shared.names.named(topic));
+        let id = id_of(topic);
+        let route = match self.demand.kind(id, topic) {
+            Some(_) => Route::Multicast(shared.names.named(topic)),
+            None => Route::Direct(id),
+        };
         if self.cache.len() >= CACHE_MAX {
             self.cache.clear();
         }
         self.cache.insert(Arc::clone(topic), route.clone());
         route
+    }
+
+    /// Lets the core answer subscribers that look for this member's direct records.
+    pub(super) fn note_direct(&mut self, shared: &Shared) {
+        if self.noted.is_none_or(|at| at.elapsed() >= NOTE_INTERVAL) {
+            self.noted = Some(Instant::now());
+            shared.act_detached(|driver, now| driver.note_recorded(now, None));
+        }
     }
 }
 
@@ -41,13 +67,14 @@ impl Routes {
 #[derive(Debug)]
 pub(super) struct DemandFeed {
     routes: Weak<Mutex<Routes>>,
+    history: Arc<History>,
     /// The membership table's revision when the subscribed topics were last copied to the gateway.
     revision: Option<u64>,
 }
 
 impl DemandFeed {
-    pub(super) fn new(routes: &Arc<Mutex<Routes>>) -> Self {
-        Self { routes: Arc::downgrade(routes), revision: None }
+    pub(super) fn new(routes: &Arc<Mutex<Routes>>, history: Arc<History>) -> Self {
+        Self { routes: Arc::downgrade(routes), history, revision: None }
     }
 }
 
@@ -60,9 +87,16 @@ impl Layer for DemandFeed {
                 return Next::Never;
             };
             let mut routes = routes.lock().unwrap_or_else(PoisonError::into_inner);
-            if routes.demand != demand {
-                routes.demand = demand;
-                routes.cache.clear();
+            if routes.demand == demand {
+                return Next::By(None);
+            }
+            let former = std::mem::replace(&mut routes.demand, demand);
+            routes.cache.clear();
+            let is_newly_wanted = |(id, name): &(TopicId, Arc<str>)| {
+                routes.demand.kind(*id, name).is_some() && former.kind(*id, name).is_none()
+            };
+            if self.history.recent_direct_topics().iter().any(is_newly_wanted) {
+                turn.driver.note_recorded(turn.now, Some(KNOWN_EVERYWHERE));
             }
         }
         Next::By(None)

@@ -7,7 +7,9 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass_node::delivery::counter_header::{self, JOB_HEADER, JOURNAL_HEADER};
+use spinglass_node::delivery::counter_header::{
+    self, AFTER_DIRECT_HEADER, JOB_HEADER, JOURNAL_HEADER, PRESUMED_HEADER,
+};
 use spinglass_node::delivery::past::stream_key;
 use spinglass_node::env;
 use spinglass_node::history::own::{self, OwnMessage, Reader};
@@ -197,6 +199,8 @@ impl Task<'_> {
     fn queue(&self, state: &mut State, own: OwnMessage, first_id: u64) {
         let OwnMessage { index, topic, mut message } = own;
         let id = counter_header::take_count(&mut message, JOB_HEADER);
+        counter_header::take(&mut message.headers, AFTER_DIRECT_HEADER);
+        counter_header::take(&mut message.headers, PRESUMED_HEADER);
         let is_earlier_process = index < self.shared.history.process_start();
         if !is_earlier_process && id.is_some_and(|id| id >= first_id) {
             return;

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use spinglass_core::{Draft, TopicId};
 
 use super::{Shared, Tracker};
-use spinglass_node::delivery::counter_header::{self, JOURNAL_HEADER};
+use spinglass_node::delivery::counter_header::{
+    self, AFTER_DIRECT_HEADER, JOURNAL_HEADER, PRESUMED_HEADER,
+};
 use spinglass_node::pubsub::topic::Dispatch;
 use spinglass_node::runtime::inbox::{Caller, Refused};
 
@@ -45,18 +47,25 @@ impl Dispatch for Dispatcher {
         draft: Draft,
         caller: Caller,
     ) -> Result<(), Refused> {
-        let (stream, tracker) = (Some(topic), self.tracker());
-        let message = Outgoing { topic: name, stream, draft, for_transient: None, tracker };
+        let (way, tracker) = (Way::Multicast(topic), self.tracker());
+        let message = Outgoing { topic: name, way, draft, for_transient: None, tracker };
         dispatch(&self.shared, message, caller)
     }
+}
+
+/// How a message on the topic with this id gets into the history.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Way {
+    Multicast(TopicId),
+    /// As a direct record, since no member is known to subscribe.
+    Direct(TopicId),
 }
 
 /// A validated and authorized message, ready to be queued for multicast and for its topic's queue
 /// groups.
 pub(crate) struct Outgoing<'a> {
     pub(crate) topic: &'a Arc<str>,
-    /// The topic's id for the multicast; `None` if the message is only for queue groups.
-    pub(crate) stream: Option<TopicId>,
+    pub(crate) way: Way,
     pub(crate) draft: Draft,
     /// An alternative encoding of the message for the
     /// [transient](super::QueuePolicy::Transient) queue groups of protocol gateways. If
@@ -72,19 +81,27 @@ pub(crate) fn dispatch(
     message: Outgoing<'_>,
     caller: Caller,
 ) -> Result<(), Refused> {
-    let Outgoing { topic, stream, mut draft, for_transient, tracker } = message;
-    let multicast = |draft| stream.map_or(Ok(()), |id| shared.inbox.publish(id, draft, caller));
+    let Outgoing { topic, way, mut draft, for_transient, tracker } = message;
+    let publish = |draft| match way {
+        Way::Multicast(id) => shared.inbox.publish(id, draft, caller),
+        Way::Direct(id) => {
+            shared.history.record_direct(id, topic, draft);
+            Ok(())
+        }
+    };
     if !shared.rpc.may_have_queue_groups(topic) {
-        return multicast(draft);
+        return publish(draft);
     }
     let Some(permit) = shared.rpc.reserve(topic) else { return Err(Refused::Full(draft)) };
-    if let Err(refused) = multicast(permit.for_history(draft.clone())) {
+    if let Err(refused) = publish(permit.for_history(draft.clone())) {
         return Err(match refused {
             Refused::Full(_) => Refused::Full(draft),
             Refused::Closed => Refused::Closed,
         });
     }
-    counter_header::take(&mut draft.headers, JOURNAL_HEADER);
+    for header in [JOURNAL_HEADER, AFTER_DIRECT_HEADER, PRESUMED_HEADER] {
+        counter_header::take(&mut draft.headers, header);
+    }
     permit.send(draft, for_transient, tracker);
     Ok(())
 }

@@ -48,7 +48,7 @@ use std::time::Duration;
 pub use self::completion::JobCounts;
 pub(crate) use self::completion::Tracker;
 pub(crate) use self::directory::QueuePolicy;
-pub(crate) use self::dispatch::{Dispatcher, Outgoing, dispatch};
+pub(crate) use self::dispatch::{Dispatcher, Outgoing, Way, dispatch};
 pub(crate) use self::durable::start_dispatchers;
 pub use self::error::RpcError;
 pub use self::request::{Replies, Reply, Request, RequestAll, Responder};

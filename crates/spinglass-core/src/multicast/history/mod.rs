@@ -297,6 +297,17 @@ impl Multicast {
         }
     }
 
+    /// Notes records that the host has made by itself, and offers those of the last `offered`.
+    pub(crate) fn note_recorded(&mut self, offered: Option<Duration>, now: Instant) {
+        let Some(history) = self.history.as_deref_mut() else { return };
+        history.last_sent = Some(now);
+        // Gossip knows nothing of these records, so no zone may be left to it.
+        history.first_sent = Some(Instant::default());
+        if let Some(age) = offered {
+            notify(&mut history.offer, ZonePath::root(), (ago(now, age), REPEATS), now);
+        }
+    }
+
     pub(crate) fn find_publishers(&mut self, age: Duration, now: Instant) {
         if let Some(History { search, sought, .. }) = self.history.as_deref_mut() {
             let earlier = sought.map(|(began, reach)| now.since(began).saturating_add(reach));

@@ -49,7 +49,7 @@ impl Held {
         })
     }
 
-    fn expires_ms(&self) -> Option<u64> {
+    pub(super) fn expires_ms(&self) -> Option<u64> {
         self.message.expires_ms(self.wall_ms)
     }
 }
@@ -102,13 +102,17 @@ impl Queued {
         self.extra.as_mut()?.job.take()
     }
 
+    pub(super) fn has_job(&self) -> bool {
+        self.extra.as_ref().is_some_and(|it| it.job.is_some())
+    }
+
     /// Whether only this queue has the message: it is in no stream, and no publisher holds its job.
     pub(super) fn is_local(&self) -> bool {
         self.held.id.is_none()
             && self.qos > 0
             && !self.retain
             && !topic::is_reserved(&self.held.message.topic)
-            && self.extra.as_ref().is_none_or(|it| it.job.is_none())
+            && !self.has_job()
     }
 
     pub(super) fn identifiers(&self) -> Vec<u32> {

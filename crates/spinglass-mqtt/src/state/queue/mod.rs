@@ -1,5 +1,6 @@
 //! A session's messages, until they are sent and acknowledged.
 
+mod chunks;
 mod message;
 mod progress;
 mod saving;
@@ -10,16 +11,19 @@ use std::sync::Arc;
 
 use spinglass::rpc::Job;
 
+use self::chunks::OnDisk;
+pub(super) use self::chunks::Stored;
 pub(super) use self::message::{Held, Queued};
 use self::progress::Backlog;
 pub(super) use self::saving::Numbering;
-use super::account::{Account, Charge};
+use super::account::{Account, Charge, Usage};
 use super::retained::Retained;
 use super::snapshot::Changed;
+use super::spool::DiskShare;
 use crate::protocol::topic;
 use crate::{Delivery, SubscribeOptions};
 
-/// The maximum bytes of messages queued for one session. An empty queue accepts a message of any
+/// The bytes of messages that one queue keeps in memory. An empty queue accepts a message of any
 /// size.
 pub(super) const QUEUE_BYTES_MAX: usize = 16 << 20;
 /// The maximum number of unacknowledged deliveries per client, which may ask for fewer.
@@ -57,15 +61,25 @@ struct Replay {
 enum Waiting {
     Message(Queued),
     Replay(Box<Replay>),
+    Chunk(Box<Stored>),
 }
 
 impl Waiting {
+    fn has_expired(&self, wall_ms: u64) -> bool {
+        match self {
+            Self::Message(queued) => queued.has_expired(wall_ms),
+            Self::Replay(_) => false,
+            Self::Chunk(stored) => stored.chunk.expires_ms.is_some_and(|it| it < wall_ms),
+        }
+    }
+
     /// Returns the bytes that the entry counts towards the queue's size limit, and the heap bytes
     /// that it uses outside the queue's buffer.
     fn sizes(&self) -> (usize, usize) {
         match self {
             Self::Message(queued) => (queued.held.bytes, queued.extra_bytes()),
             Self::Replay(it) => (REPLAY_BYTES + it.filter.len(), REPLAY_BYTES + it.filter.len()),
+            Self::Chunk(stored) => (0, stored.memory_bytes()),
         }
     }
 }
@@ -83,6 +97,7 @@ pub(super) struct Queue {
     waiting: VecDeque<Waiting>,
     waiting_bytes: usize,
     extra_bytes: usize,
+    on_disk: OnDisk,
     /// The deliveries that the client has not acknowledged, ordered by packet id. The first `sent`
     /// of them have been transmitted on the current connection.
     unacked: VecDeque<(u16, Queued)>,
@@ -110,11 +125,12 @@ pub(super) struct Queue {
 }
 
 impl Queue {
-    pub(super) fn new(memory: &Account, user_bytes: &Account) -> Self {
+    pub(super) fn new(memory: &Account, user: &Usage, share: &DiskShare) -> Self {
         Self {
             waiting: VecDeque::new(),
             waiting_bytes: 0,
             extra_bytes: 0,
+            on_disk: OnDisk::new(&user.disk_bytes, share),
             unacked: VecDeque::new(),
             unacked_bytes: 0,
             writing: None,
@@ -129,14 +145,15 @@ impl Queue {
             backlog: Backlog::default(),
             changed: Changed::ALL,
             memory: memory.charge(0),
-            user_bytes: user_bytes.charge(0),
+            user_bytes: user.queued_bytes.charge(0),
         }
     }
 
     pub(super) fn len(&self) -> usize {
-        self.waiting.len() + self.unacked.len()
+        self.waiting.len() - self.on_disk.chunks + self.on_disk.messages + self.unacked.len()
     }
 
+    /// The size of its messages in memory.
     pub(super) fn bytes(&self) -> usize {
         self.waiting_bytes + self.unacked_bytes + self.writing.as_ref().map_or(0, |it| it.bytes)
     }
@@ -160,7 +177,7 @@ impl Queue {
     fn messages(&mut self) -> impl Iterator<Item = &mut Queued> {
         let waiting = self.waiting.iter_mut().filter_map(|it| match it {
             Waiting::Message(queued) => Some(queued),
-            Waiting::Replay(_) => None,
+            Waiting::Replay(_) | Waiting::Chunk(_) => None,
         });
         self.unacked.iter_mut().map(|it| &mut it.1).chain(waiting)
     }
@@ -170,14 +187,23 @@ impl Queue {
     fn settle(&mut self) {
         let buffers = trim(&mut self.waiting) + trim(&mut self.unacked) + self.backlog.bytes();
         self.memory.set(if self.len() == 0 { 0 } else { buffers + self.extra_bytes });
-        self.user_bytes.set(self.waiting_bytes + self.unacked_bytes);
+        self.user_bytes.set(self.waiting_bytes + self.unacked_bytes + self.on_disk.bytes);
     }
 
     fn count(&mut self, entry: &Waiting) {
         let (bytes, extra) = entry.sizes();
         self.waiting_bytes += bytes;
         self.extra_bytes += extra;
+        self.on_disk.add(entry);
         self.backlog.add(entry);
+        self.changed.mark();
+    }
+
+    fn discount(&mut self, entry: &Waiting) {
+        let (bytes, extra) = entry.sizes();
+        self.waiting_bytes -= bytes;
+        self.extra_bytes -= extra;
+        self.on_disk.remove(entry);
         self.changed.mark();
     }
 
@@ -194,11 +220,8 @@ impl Queue {
 
     fn pop_front(&mut self) -> Option<Waiting> {
         let entry = self.waiting.pop_front()?;
-        let (bytes, extra) = entry.sizes();
-        self.waiting_bytes -= bytes;
-        self.extra_bytes -= extra;
+        self.discount(&entry);
         self.backlog.remove(&entry);
-        self.changed.mark();
         match self.unsaved_front {
             0 => self.saved = self.saved.saturating_sub(1),
             _ => self.unsaved_front -= 1,
@@ -214,8 +237,7 @@ impl Queue {
     }
 
     pub(super) fn has_room(&mut self, bytes: usize, wall_ms: u64) -> bool {
-        while matches!(self.waiting.front(), Some(Waiting::Message(it)) if it.has_expired(wall_ms))
-        {
+        while self.waiting.front().is_some_and(|it| it.has_expired(wall_ms)) {
             self.pop_front();
             self.settle();
         }
@@ -227,7 +249,7 @@ impl Queue {
         self.settle();
     }
 
-    /// Removes the queued messages that `is_allowed` rejects, and returns how many were removed.
+    /// Removes the messages in memory that `is_allowed` rejects, and returns how many.
     pub(super) fn retain(&mut self, mut is_allowed: impl FnMut(&Held) -> bool) -> usize {
         let before = self.len();
         let mut keeps = |queued: &mut Queued| {
@@ -262,10 +284,10 @@ impl Queue {
     }
 
     /// Whether the session's queue has room to replay retained messages for a new subscription.
-    /// Three times the usual size limit applies, so that a client that reconnects to a full queue
+    /// Four times the usual size limit applies, so that a client that reconnects to a full queue
     /// can resubscribe.
     pub(super) fn has_room_for_replay(&self) -> bool {
-        self.bytes() < 3 * QUEUE_BYTES_MAX
+        self.bytes() < 4 * QUEUE_BYTES_MAX
     }
 
     pub(super) fn push_replay(
@@ -337,10 +359,13 @@ impl Queue {
         }
         let id = match self.waiting.front()? {
             Waiting::Message(queued) if queued.qos > 0 => Some(self.next_id()?),
+            // The host has to read it first.
+            chunk @ Waiting::Chunk(_) if !chunk.has_expired(source.wall_ms) => return None,
             _ => None,
         };
         let mut queued = match self.pop_front()? {
             Waiting::Message(queued) if queued.has_expired(source.wall_ms) => return Some(0),
+            Waiting::Chunk(_) => return Some(0),
             Waiting::Message(queued) => queued,
             Waiting::Replay(replay) => {
                 self.advance(replay, source);

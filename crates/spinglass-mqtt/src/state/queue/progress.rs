@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use super::{Held, Queue, Queued, WINDOW_MAX, Waiting};
 use crate::Message;
 use crate::protocol::replica::{Open, Progress};
-use crate::protocol::wire::{Envelope, Positions, RunId};
+use crate::protocol::wire::{Envelope, MessageId, Positions, RunId};
 
 /// The topic of an entry that stands for a PUBREL whose message is gone. It is never sent.
 const RELEASE_TOPIC: &str = "$SYS/release";
@@ -13,8 +13,8 @@ const RELEASE_TOPIC: &str = "$SYS/release";
 #[derive(Debug)]
 struct Span {
     run: RunId,
-    messages: usize,
-    /// None of the messages precedes this position.
+    entries: usize,
+    /// None of their messages precedes this position.
     first: u64,
 }
 
@@ -32,31 +32,67 @@ impl Backlog {
         backlog
     }
 
+    /// The positions that no waiting message precedes.
+    pub(super) fn positions(&self) -> Positions {
+        self.streams.iter().map(|it| (it.run, it.first)).collect()
+    }
+
     pub(super) const fn bytes(&self) -> usize {
         self.streams.capacity() * size_of::<Span>()
     }
 
     pub(super) fn add(&mut self, entry: &Waiting) {
-        let Waiting::Message(queued) = entry else { return };
-        self.local_messages += usize::from(queued.is_local());
-        let Some((run, sequence)) = queued.held.id else { return };
-        if let Some(span) = self.streams.iter_mut().find(|it| it.run == run) {
-            (span.first, span.messages) = (sequence.min(span.first), span.messages + 1);
-        } else {
-            self.streams.reserve_exact(1);
-            self.streams.push(Span { run, messages: 1, first: sequence });
+        match entry {
+            Waiting::Message(queued) => {
+                self.local_messages += usize::from(queued.is_local());
+                if let Some((run, sequence)) = queued.held.id {
+                    self.add_to_span(run, sequence);
+                }
+            }
+            Waiting::Chunk(stored) => {
+                self.local_messages += usize::from(stored.chunk.has_local_messages);
+                for (run, first) in &stored.chunk.first {
+                    self.add_to_span(*run, *first);
+                }
+            }
+            Waiting::Replay(_) => (),
         }
     }
 
-    /// Notes that the first waiting message has left.
-    pub(super) fn remove(&mut self, entry: &Waiting) {
-        let Waiting::Message(queued) = entry else { return };
-        self.local_messages -= usize::from(queued.is_local());
-        let Some((run, sequence)) = queued.held.id else { return };
+    fn add_to_span(&mut self, run: RunId, sequence: u64) {
         if let Some(span) = self.streams.iter_mut().find(|it| it.run == run) {
-            (span.first, span.messages) = (sequence.saturating_add(1), span.messages - 1);
+            (span.first, span.entries) = (sequence.min(span.first), span.entries + 1);
+        } else {
+            self.streams.reserve_exact(1);
+            self.streams.push(Span { run, entries: 1, first: sequence });
         }
-        self.streams.retain(|it| it.messages > 0);
+    }
+
+    /// Notes that the first waiting entry has left.
+    pub(super) fn remove(&mut self, entry: &Waiting) {
+        match entry {
+            Waiting::Message(queued) => {
+                self.local_messages -= usize::from(queued.is_local());
+                if let Some((run, sequence)) = queued.held.id {
+                    self.remove_from_span(run, sequence.saturating_add(1));
+                }
+            }
+            Waiting::Chunk(stored) => {
+                self.local_messages -= usize::from(stored.chunk.has_local_messages);
+                for run in stored.chunk.first.keys() {
+                    self.remove_from_span(*run, 0);
+                }
+            }
+            Waiting::Replay(_) => (),
+        }
+    }
+
+    /// No later entry of the stream precedes `next`.
+    fn remove_from_span(&mut self, run: RunId, next: u64) {
+        if let Some(span) = self.streams.iter_mut().find(|it| it.run == run) {
+            (span.first, span.entries) = (next.max(span.first), span.entries - 1);
+        }
+        self.streams.retain(|it| it.entries > 0);
     }
 }
 
@@ -67,8 +103,7 @@ impl Queue {
 
     /// `ahead` has the positions before which the session skips the messages that are yet to come.
     pub(crate) fn progress(&self, ahead: &Positions) -> Progress {
-        let mut backlog: Positions =
-            self.backlog.streams.iter().map(|it| (it.run, it.first)).collect();
+        let mut backlog = self.backlog.positions();
         let unacked =
             self.unacked.iter().filter(|it| !it.1.is_received).filter_map(|it| it.1.held.id);
         for (run, sequence) in unacked {
@@ -91,10 +126,22 @@ impl Queue {
         }
     }
 
-    /// Restores the open exchanges of a queue that has been filled from the history.
-    pub(crate) fn resume(&mut self, progress: Progress) {
+    /// Restores the packet ids of a replica. Returns its open deliveries, which the caller
+    /// [reopens](Self::reopen) once their messages are queued.
+    pub(crate) fn resume(&mut self, progress: Progress) -> Vec<Open> {
         (self.last_id, self.unreleased) = (progress.last_id, progress.unreleased);
-        self.reopen(progress.open.iter());
+        progress.open
+    }
+
+    /// Drops the messages before these positions, which the client has acknowledged elsewhere.
+    pub(crate) fn skip_before(&mut self, positions: &Positions) {
+        self.edit_chunks(|chunk| {
+            for (run, first) in &mut chunk.first {
+                *first = positions.get(run).map_or(*first, |next| (*first).max(*next));
+            }
+        });
+        let is_done = |(run, sequence): MessageId| positions.get(&run) > Some(&sequence);
+        self.retain(|it| it.message.qos == 0 || !it.id.is_some_and(is_done));
     }
 
     /// Gives waiting messages the packet ids under which another agent has sent them.
@@ -148,13 +195,14 @@ impl Queue {
             self.unacked_bytes,
             self.unacked.iter().map(|it| it.1.held.bytes).sum::<usize>()
         );
+        self.on_disk.check_invariants(&self.waiting);
         assert!(self.sent <= self.unacked.len());
         let counted = Backlog::of(&self.waiting);
         assert_eq!(self.backlog.local_messages, counted.local_messages);
         assert_eq!(self.backlog.streams.len(), counted.streams.len());
         for span in counted.streams {
             let mut kept = self.backlog.streams.iter().filter(|it| it.first <= span.first);
-            assert!(kept.any(|it| (it.run, it.messages) == (span.run, span.messages)));
+            assert!(kept.any(|it| (it.run, it.entries) == (span.run, span.entries)));
         }
     }
 }

@@ -2,12 +2,16 @@
 //! `SEEDS=0..10000` chooses the seeds.
 
 mod failover;
+mod history;
+mod regions;
 mod roaming;
 mod sessions;
+mod spool;
 mod wills;
 mod world;
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use spinglass_core::Prng;
@@ -15,10 +19,21 @@ use spinglass_testbed::sweep;
 
 use self::world::World;
 use super::Link;
-use super::tests::{connect, drain, message, retained, subscriber};
+use super::tests::{connect, drain, message, retained, subscribe, subscriber};
 use crate::{Connect, Message, Refusal};
 
 const DAY_MS: u64 = 24 * 3_600_000;
+
+fn padded(number: usize, bytes: usize) -> String {
+    let number = number.to_string();
+    let padding = " ".repeat(bytes.saturating_sub(number.len()));
+    number + &padding
+}
+
+/// What [`World::receive_numbers`] returns if a client gets all of a range, and no gap notice.
+fn all_of(numbers: Range<usize>) -> (Vec<usize>, usize) {
+    (numbers.collect(), 0)
+}
 
 impl World {
     fn publish(&mut self, at: usize, message: Message) {
@@ -26,6 +41,36 @@ impl World {
         let link = state.connect(connect("")).unwrap();
         state.publish(&link, message, None).unwrap();
         state.disconnect(&link, 0);
+    }
+
+    /// Publishes each number on a topic, padded to `bytes`.
+    fn publish_padded(&mut self, at: usize, topic: &str, numbers: Range<usize>, bytes: usize) {
+        for number in numbers {
+            self.publish(at, message(topic, &padded(number, bytes)));
+        }
+    }
+
+    /// Returns the numbers that a client gets until none has come for 5 s, and its gap notices.
+    fn receive_numbers(&mut self, at: usize, link: &Link) -> (Vec<usize>, usize) {
+        let (mut numbers, mut notices, mut idle_ms) = (Vec::new(), 0, 0);
+        while idle_ms < 5_000 {
+            let (payloads, more) = self.receive_all(at, link);
+            idle_ms = if payloads.is_empty() { idle_ms + 100 } else { 0 };
+            numbers.extend(payloads.iter().map(|it| it.trim_end().parse::<usize>().unwrap()));
+            notices += more;
+            self.run(100);
+        }
+        (numbers, notices)
+    }
+
+    /// Makes a persistent session with this filter and that of gap notices.
+    fn open_session(&mut self, at: usize, id: &str, filter: &str) -> Arc<Link> {
+        let link = self.resume(at, id);
+        for filter in [filter, sessions::GAPS] {
+            subscribe(&mut self.process(at).state, &link, filter).unwrap();
+        }
+        self.run(2_000);
+        link
     }
 
     /// Connects a device at agent `at` that retains "online" on `topic`, with a retained "offline"

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use spinglass_core::Prng;
 use spinglass_testbed::sweep;
 
-use super::world::World;
+use super::world::{Setup, World};
 use crate::Message;
 use crate::protocol::wire::client_key;
 use crate::state::Link;
@@ -28,7 +28,13 @@ struct Roaming {
 impl Roaming {
     fn new(seed: u64, agents: usize, has_outages: bool) -> Self {
         let (link, unreleased, received, origins) = Default::default();
-        let mut world = World::new(seed, agents);
+        let setup = match seed % 4 {
+            // Each region gets only what the client's session wants while it is there.
+            2 => Setup::unobserved(&[0, 1, 2, 3][..agents]),
+            3 => Setup { cache_bytes: 0, ..Setup::unobserved(&[0, 1, 0, 2][..agents]) },
+            _ => Setup::new(agents),
+        };
+        let mut world = World::with(seed, setup);
         let first = world.resume(0, "device");
         let mut roaming = Self { world, has_outages, link, unreleased, received, origins };
         roaming.attach(0, first);
@@ -148,7 +154,7 @@ fn roam(seed: u64, has_outages: bool) {
 
 fn assert_all_roam(has_outages: bool) {
     let fails = |seed: &u64| std::panic::catch_unwind(|| roam(*seed, has_outages)).is_err();
-    let failed: Vec<_> = sweep(0..6, 0..24).filter(fails).take(3).collect();
+    let failed: Vec<_> = sweep(0..12, 0..48).filter(fails).take(3).collect();
     assert!(failed.is_empty(), "seeds {failed:?} failed");
 }
 

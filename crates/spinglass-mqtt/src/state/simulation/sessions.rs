@@ -43,12 +43,20 @@ impl World {
         self.process(at).state.connect(login).ok()
     }
 
+    /// Connects a persistent client, and lets its session read what reachable agents have for it.
     pub(super) fn resume(&mut self, at: usize, id: &str) -> Arc<Link> {
         let attempt = |_| {
             self.run(100);
             self.try_resume(at, id)
         };
-        (0..200).find_map(attempt).expect("the session arrives")
+        let link = (0..200).find_map(attempt).expect("the session arrives");
+        for _ in 0..1_000 {
+            if !self.process(at).state.is_reading(link.client) {
+                break;
+            }
+            self.run(100);
+        }
+        link
     }
 
     /// Stops an agent cleanly. Another one takes its sessions.
@@ -61,7 +69,7 @@ impl World {
                 let answer = self.copy(to as usize, at as u64, (client, connection + 1));
                 if let Some((answer, it)) = answer.zip(self.machines[to as usize].process.as_mut())
                 {
-                    it.state.import((client, connection + 1), answer, false);
+                    it.state.import((client, connection + 1), answer);
                 }
             }
             self.run(100);
@@ -136,7 +144,7 @@ fn mqtt_session_import_drops_unverifiable_messages_from_an_unauthorized_agent() 
     let session = (link.client, world.process(1).state.next_connection(link.client));
     let copy = world.copy(1, 0, session).unwrap().copy;
     let state = &mut world.process(1).state;
-    state.import(session, Answer { copy, may_publish: &|_| false }, true);
+    state.import(session, Answer { copy, may_publish: &|_| false });
     let link = state.connect(persistent("device")).unwrap();
     assert_eq!(drain(state, &link), [("t".into(), "genuine".into())]);
 }

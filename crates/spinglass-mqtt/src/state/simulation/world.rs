@@ -4,18 +4,19 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use bytes::Bytes;
+use spinglass::gateway::{GatewayRecord, Index};
 use spinglass_core::Prng;
 
 use crate::Limits;
 use crate::fuzz::AllowAll;
 use crate::log::Record;
-use crate::protocol::calls::{Call, SessionCopy};
+use crate::protocol::calls::{Call, Fetch, Page, SessionCopy};
 use crate::protocol::codec::Codec;
 use crate::protocol::records::SessionRecord;
 use crate::protocol::wire::{AgentId, ClientKey, Envelope, Heartbeat, Presence, Stamp};
 use crate::state::retained::HORIZON_MS;
 use crate::state::tests::{EPOCH_MS, drain, subscriber};
-use crate::state::{Answer, Link, State, TICK_MS};
+use crate::state::{Answer, ChunkRequest, Link, SegmentId, State, TICK_MS, chunk_records};
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Key {
@@ -33,7 +34,7 @@ struct Item {
 pub(super) struct Process {
     pub(super) state: State,
     items: BTreeMap<(AgentId, Key), Item>,
-    /// The connection of a test client that subscribes to all topics (`#`) to observe what this
+    /// The connection of a test client that subscribes to [`Setup::observed`], to observe what this
     /// broker delivers.
     observer: Arc<Link>,
     pub(super) received: Vec<(String, String)>,
@@ -71,11 +72,78 @@ pub(super) struct Machine {
     pub(super) process: Option<Process>,
     pub(super) disk: Vec<Record>,
     pub(super) sessions: Vec<SessionRecord>,
+    history: History,
+    pub(super) segments: BTreeMap<SegmentId, Vec<SessionRecord>>,
+    pub(super) region: u32,
     pub(super) side: u64,
     pub(super) skew_ms: u64,
     /// The message batches in flight to this simulated machine, by sending machine, each with its
     /// send time.
     inbox: BTreeMap<usize, VecDeque<(u64, Bytes)>>,
+    /// The bytes of the batches that it has got, by multicast or by a fetch.
+    pub(super) received_bytes: usize,
+}
+
+/// A node's history, which outlasts its broker.
+#[derive(Default)]
+struct History {
+    records: BTreeMap<Index, Bytes>,
+    bytes: usize,
+    last: Index,
+}
+
+impl History {
+    fn append(&mut self, bytes: Bytes, now_ms: u64, bytes_max: usize) -> Index {
+        self.last = (now_ms * 1_000_000).max(self.last + 1);
+        self.bytes += bytes.len() + RECORD_BYTES;
+        self.records.insert(self.last, bytes);
+        while self.bytes > bytes_max
+            && let Some((_, old)) = self.records.pop_first()
+        {
+            self.bytes -= old.len() + RECORD_BYTES;
+        }
+        self.last
+    }
+
+    fn read(&self, from: Index) -> impl Iterator<Item = GatewayRecord> {
+        let records = self.records.range(from..);
+        records.map(|(made, bytes)| GatewayRecord {
+            from: *made,
+            made: *made,
+            bytes: bytes.clone(),
+        })
+    }
+}
+
+/// What a record takes in a history beside its bytes.
+const RECORD_BYTES: usize = 256;
+
+/// How a fleet differs from the usual one.
+pub(super) struct Setup {
+    /// The region of each machine.
+    pub(super) regions: Vec<u32>,
+    pub(super) observed: &'static str,
+    pub(super) cache_bytes: usize,
+    pub(super) history_bytes: usize,
+    pub(super) free_bytes: u64,
+}
+
+impl Setup {
+    /// Machines in two regions by turns, each with an observer of all topics.
+    pub(super) fn new(count: usize) -> Self {
+        Self {
+            regions: (0..count).map(|at| at as u32 % 2).collect(),
+            observed: "#",
+            cache_bytes: Limits::DEFAULT.history_bytes,
+            history_bytes: 4 << 30,
+            free_bytes: 1 << 40,
+        }
+    }
+
+    /// Machines in these regions, whose observers want no topic that tests publish on.
+    pub(super) fn unobserved(regions: &[u32]) -> Self {
+        Self { regions: regions.into(), observed: "unused", ..Self::new(0) }
+    }
 }
 
 pub(super) struct World {
@@ -88,7 +156,7 @@ pub(super) struct World {
     /// The topics of the wills that brokers have forwarded to non-MQTT subscribers.
     pub(super) forwarded: Vec<String>,
     version: u64,
-    limits: Limits,
+    setup: Setup,
 }
 
 /// Encodes and decodes a value, to simulate its passage through the network or the disk.
@@ -98,11 +166,18 @@ fn transmitted<T: Codec>(value: &T) -> T {
 
 impl World {
     pub(super) fn new(seed: u64, count: usize) -> Self {
-        Self::with_history(seed, count, Limits::DEFAULT.history_bytes)
+        Self::with(seed, Setup::new(count))
     }
 
+    /// A fleet whose caches and histories have this size.
     pub(super) fn with_history(seed: u64, count: usize, history_bytes: usize) -> Self {
-        let machines = (0..count).map(|_| Machine::default()).collect();
+        Self::with(seed, Setup { cache_bytes: history_bytes, history_bytes, ..Setup::new(count) })
+    }
+
+    pub(super) fn with(seed: u64, setup: Setup) -> Self {
+        let count = setup.regions.len();
+        let machines =
+            setup.regions.iter().map(|it| Machine { region: *it, ..Machine::default() }).collect();
         let mut world = Self {
             rng: Prng::new(seed),
             ms: 0,
@@ -110,7 +185,7 @@ impl World {
             machines,
             forwarded: Vec::new(),
             version: 0,
-            limits: Limits { history_bytes, ..Limits::DEFAULT },
+            setup,
         };
         (0..count).for_each(|at| world.start(at));
         world.run(2_000);
@@ -122,22 +197,37 @@ impl World {
         let machine = &mut self.machines[at];
         let (epoch_ms, disk) =
             (EPOCH_MS + machine.skew_ms, machine.disk.iter().map(transmitted).collect());
+        let limits = Limits { history_bytes: self.setup.cache_bytes, ..Limits::DEFAULT };
         let mut state =
-            State::new(at as AgentId, Box::new(AllowAll), self.limits, epoch_ms + self.ms, disk);
+            State::new(at as AgentId, Box::new(AllowAll), limits, epoch_ms + self.ms, disk);
         (state.clock.ms, state.clock.epoch_ms) = (self.ms, epoch_ms);
-        state.region = at as u32 % 2;
+        state.region = machine.region;
         state.owed_since_ms = state.clock.before(0);
-        state.restore_sessions(transmitted(&machine.sessions));
+        state.open_spool(machine.segments.iter().map(|(id, it)| (*id, it.to_bytes().len())));
+        state.set_free_bytes(Some(self.setup.free_bytes));
+        let append = &mut |bytes| machine.history.append(bytes, self.ms, self.setup.history_bytes);
+        state.restore_sessions(transmitted(&machine.sessions), append);
+        for record in machine.history.read(state.recovery_index()) {
+            state.recover_batch(&record, self.ms - record.made / 1_000_000);
+        }
         machine.sessions = state.take_unsaved_sessions(true);
         machine.inbox.clear();
         machine.disk = state.take_unsaved(true);
-        let observer = subscriber(&mut state, "", "#");
+        let observer = subscriber(&mut state, "", self.setup.observed);
         machine.process =
             Some(Process { state, items: BTreeMap::new(), observer, received: Vec::new() });
     }
 
     pub(super) fn process(&mut self, at: usize) -> &mut Process {
         self.machines[at].process.as_mut().unwrap()
+    }
+
+    /// Writes the batches of a machine's broker to its history, as before an acknowledgement.
+    pub(super) fn write(&mut self, at: usize) {
+        let Machine { process, history, .. } = &mut self.machines[at];
+        let state = &mut process.as_mut().unwrap().state;
+        state.seal_batch();
+        state.record_batches(|bytes| history.append(bytes, self.ms, self.setup.history_bytes));
     }
 
     pub(super) fn run(&mut self, ms: u64) {
@@ -171,7 +261,8 @@ impl World {
             let batches = self.machines[at].inbox.entry(from).or_default();
             batches.retain(|(sent_ms, _)| self.ms < sent_ms + self.repair_ms);
             if is_connected && self.rng.below(3) > 0 {
-                for (_, batch) in batches.drain(..) {
+                for (_, batch) in std::mem::take(batches) {
+                    self.machines[at].received_bytes += batch.len();
                     process.state.receive_batch(from as AgentId, &batch, &|_| true);
                 }
             }
@@ -226,12 +317,56 @@ impl World {
         Some(Answer { copy: transmitted(&copy), may_publish: &|_| true })
     }
 
+    /// Asks `agent` for a page on behalf of the broker `state` on machine `at`.
+    fn fetch(
+        &mut self,
+        at: usize,
+        state: &mut State,
+        agent: AgentId,
+        fetch: &Fetch,
+    ) -> Option<Page> {
+        let side = self.machines[at].side;
+        let Machine { process, history, side: its_side, .. } = &mut self.machines[agent as usize];
+        let holder = match process {
+            _ if agent as usize == at => state,
+            Some(process) if *its_side == side => &mut process.state,
+            _ => return None,
+        };
+        holder.seal_batch();
+        holder.record_batches(|bytes| history.append(bytes, self.ms, self.setup.history_bytes));
+        if let Some(mut read) = holder.read_for(fetch) {
+            history.read(read.from).all(|record| read.take(record));
+            holder.finish_read(read);
+        }
+        let page = transmitted(&holder.page(fetch));
+        self.machines[at].received_bytes += page.batches.iter().map(|it| it.1.len()).sum::<usize>();
+        Some(page)
+    }
+
+    fn read_chunk(
+        &self,
+        at: usize,
+        state: &State,
+        request: ChunkRequest,
+    ) -> Option<Vec<SessionRecord>> {
+        let machine = &self.machines[request.agent.map_or(at, |it| it as usize)];
+        let holder = match request.agent {
+            Some(_) => {
+                &machine.process.as_ref().filter(|_| machine.side == self.machines[at].side)?.state
+            }
+            None => state,
+        };
+        let unwritten = holder.unwritten_segment(request.segment);
+        let records = unwritten.as_deref().or_else(|| machine.segments.get(&request.segment));
+        Some(records.map_or_default(|it| chunk_records(request.client, it)))
+    }
+
     fn make_calls(&mut self, at: usize, state: &mut State) {
         for (agent, call) in state.take_catch_up_calls() {
             match (transmitted(&call), self.callee(at, agent)) {
-                (Call::Fetch(fetch), callee) => {
-                    let page = callee.map(|it| transmitted(&it.page(fetch)));
-                    state.receive_page(agent, fetch, page, &|_| true);
+                (Call::Fetch(fetch), _) => {
+                    let page = self.fetch(at, state, agent, &fetch);
+                    state.receive_page(agent, &fetch, page, &|_| true);
                 }
                 (Call::Changes(changes), callee) => {
                     let page = callee.and_then(|it| it.changes(changes));
@@ -243,28 +378,47 @@ impl World {
         }
         while state.deliver_next().is_some() {}
         for (agent, fetch) in state.take_backfills() {
-            let page = self.callee(at, agent).map(|it| transmitted(&it.page(fetch)));
-            state.receive_backfill(fetch, page, &|_| true);
+            let page = self.fetch(at, state, agent, &fetch);
+            state.receive_backfill(agent, &fetch, page, &|_| true);
+        }
+        for request in state.take_chunk_requests() {
+            let records = self.read_chunk(at, state, request);
+            state.receive_chunk(request, records, &|_| true);
         }
         for (client, owner) in state.take_returns() {
             let session = (client, owner.epoch + 1);
-            _ = self.copy(at, owner.run.0, session).map(|it| state.import(session, it, false));
+            _ = self.copy(at, owner.run.0, session).map(|it| state.import(session, it));
         }
     }
 
     fn send(&mut self, at: usize, process: &mut Process) {
         let (state, side) = (&mut process.state, self.machines[at].side);
-        self.machines[at].disk.extend(state.take_unsaved(false));
-        self.machines[at].sessions.extend(state.take_unsaved_sessions(false));
+        let Machine { disk, sessions, history, segments, .. } = &mut self.machines[at];
+        state.seal_batch();
+        state.record_batches(|bytes| history.append(bytes, self.ms, self.setup.history_bytes));
+        state.forget_records_before(history.records.keys().next().map_or(history.last, |it| *it));
+        disk.extend(state.take_unsaved(false));
+        state.spill();
+        sessions.extend(state.take_unsaved_sessions(false));
+        let changes = state.segment_changes();
+        segments.extend(changes.written.iter().map(|(id, it)| (*id, Vec::clone(it))));
+        segments.retain(|id, _| !changes.removed.contains(id));
+        state.on_segments_saved(&changes);
+        state.set_free_bytes(Some(self.setup.free_bytes));
         let forwards = std::iter::from_fn(|| state.take_forward());
         self.forwarded.extend(forwards.map(|it| it.message.topic.to_string()));
-        let heartbeat = state.heartbeat.take().map(|it| Heartbeat::parse(&it).unwrap());
-        let batches: Vec<_> =
-            std::iter::from_fn(|| state.take_batch()).map(|it| (self.ms, it)).collect();
+        let heartbeat = state.heartbeat.take().map(|it| it.to_message());
+        let mut batches = Vec::new();
+        while let Some((region, batch)) = state.take_batch() {
+            state.outbox.on_sent(region);
+            batches.push((region, batch));
+        }
         for machine in &mut self.machines {
             let Some(other) = &mut machine.process else { continue };
-            machine.inbox.entry(at).or_default().extend(batches.iter().cloned());
-            if let Some(heartbeat) = heartbeat.filter(|_| machine.side == side) {
+            let own = batches.iter().filter(|(region, _)| *region == machine.region);
+            machine.inbox.entry(at).or_default().extend(own.map(|(_, it)| (self.ms, it.clone())));
+            if let Some(heartbeat) = heartbeat.as_ref().filter(|_| machine.side == side) {
+                let heartbeat = Heartbeat::from_message(heartbeat).unwrap();
                 other.state.receive_heartbeat(at as AgentId, heartbeat);
             }
         }

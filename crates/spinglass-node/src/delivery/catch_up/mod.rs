@@ -18,11 +18,12 @@ use std::time::Duration;
 
 use spinglass_core::internal::KNOWN_EVERYWHERE;
 use spinglass_core::multicast::HistoryKind;
-use spinglass_core::{DownReason, Gap, Incarnation, MemberId, StreamId};
+use spinglass_core::{DownReason, Gap, Incarnation, MemberId, StreamId, TopicId};
 use tokio::sync::Notify;
 
 use self::position::{Passed, Position, gap};
 pub(crate) use self::reading::{Need, Pass, Rewind};
+use crate::delivery::counter_header::{AFTER_DIRECT_HEADER, count_of};
 use crate::delivery::event::Event;
 use crate::delivery::item::{Delivery, Named, Usage};
 use crate::delivery::names::Name;
@@ -30,6 +31,7 @@ use crate::delivery::past::{StreamPosition, Topics, stream_key};
 use crate::delivery::subscription::Limits;
 use crate::delivery::temporary::StreamEnd;
 use crate::env::Instant;
+use crate::history_log::is_direct;
 use crate::history_log::record::{Index, Source};
 
 /// A message may have been sent this long before it arrived, or was found missing.
@@ -328,8 +330,9 @@ impl CatchUp {
             let behind = self.fall_behind(id);
             (behind.is_owed, behind.is_suspect, behind.is_holding) = (true, true, true);
         }
+        let follows_direct = self.check_direct(id, &item.delivery, arrival.age);
         let is_missing = self.reveals_missing(&stream, &item.delivery);
-        let is_holding = self.holds(&stream, &item.delivery);
+        let is_holding = follows_direct || self.holds(&stream, &item.delivery);
         let publisher = self.publishers.entry(id).or_default();
         let is_refused =
             arrival.is_queue_full && !self.is_partial && !is_holding && item.delivery.is_recorded();
@@ -374,6 +377,18 @@ impl CatchUp {
             // Its last messages before the restart could not follow this one.
             self.check(id, Check { age: None, is_owed: true });
         }
+    }
+
+    /// Has a publisher's direct records read if this live event follows them. Returns whether.
+    fn check_direct(&mut self, id: MemberId, delivery: &Delivery, age: Duration) -> bool {
+        let Delivery::One(Event::Message(message)) = delivery else { return false };
+        let Some(reach_ms) = count_of(message, AFTER_DIRECT_HEADER) else { return false };
+        if self.is_partial || matches!(self.topics, Topics::Passive(_)) {
+            return false;
+        }
+        let age = Some(Duration::from_millis(reach_ms).saturating_add(age));
+        self.check(id, Check { age, is_owed: true });
+        true
     }
 
     /// Whether a live event must wait for a catch-up. A mere check does not delay the next message
@@ -488,10 +503,13 @@ impl CatchUp {
     /// The core delivers such a one only for its retained messages, which are outdated by then.
     fn is_superseded(&self, stream: &StreamId) -> bool {
         let Some(publisher) = self.publishers.get(&stream.sender) else { return false };
-        let is_later = |source: &&Source| source.incarnation > stream.incarnation;
-        let mut later = publisher.streams.keys().rev().take_while(is_later);
-        !publisher.streams.contains_key(&source_of(stream))
-            && later.any(|source| source.topic == stream.topic)
+        if publisher.streams.contains_key(&source_of(stream)) {
+            return false;
+        }
+        let next = Incarnation(stream.incarnation.0.saturating_add(1));
+        let later = publisher.streams.range(Source { incarnation: next, topic: TopicId([0; 8]) }..);
+        let mut later = later.take_while(|(source, _)| !is_direct(source.incarnation));
+        later.any(|(source, _)| source.topic == stream.topic)
     }
 
     /// A stream's position, which begins at `packet` if there is none.

@@ -96,8 +96,11 @@ impl Hub {
         queue.with_catch_up(|catch_up, _| {
             catch_up.set_partial(queue.share().or(share).unwrap_or_default() < Rating::PASSIVE);
             if queue.topics().is_none() {
-                let new =
-                    Topics::Matching(patterns.by_ref().map(|it| it.pattern.clone()).collect());
+                let patterns = patterns.by_ref().map(|it| it.pattern.clone()).collect();
+                let new = match queue.share() {
+                    Some(Rating::PASSIVE) => Topics::Passive(patterns),
+                    _ => Topics::Matching(patterns),
+                };
                 let is_kept = |source: &Source| {
                     let name = self.names.text(source.topic);
                     name.is_some_and(|name| new.contains(source.topic, &name))
@@ -189,7 +192,7 @@ impl Hub {
                     let readers = self.topics.get(id)?.readers.iter().map(|(reader, _)| reader);
                     (self.names.text(*id)?, readers.collect())
                 }
-                Topics::Matching(patterns) => {
+                Topics::Matching(patterns) | Topics::Passive(patterns) => {
                     let pattern = patterns.first()?;
                     let known = self.patterns.iter().find(|known| known.pattern == *pattern)?;
                     (pattern.as_str().into(), known.readers.iter().collect())

@@ -14,6 +14,7 @@ mod link_alarm;
 mod lock_holders;
 mod many_members;
 mod many_topics;
+mod mqtt_readers;
 mod mqtt_sessions;
 mod narrow_link;
 mod ordered_groups;

@@ -25,7 +25,7 @@ fn login(device: usize) -> Connect {
     login
 }
 
-async fn start_broker(machine: usize) -> (Node, Broker) {
+pub(super) async fn start_broker(machine: usize) -> (Node, Broker) {
     let node = builder(machine).state_file("/simulated/state").start().await.unwrap();
     let broker = Broker::start(&node, Some("/simulated/state.mqtt".into())).await.unwrap();
     broker.ready().await;
