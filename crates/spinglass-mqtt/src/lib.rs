@@ -166,7 +166,7 @@ impl Broker {
     /// Increments the `refused` counter after the broker or the MQTT front end has refused a
     /// client's request.
     pub fn count_refusal(&self) {
-        self.host.lock().stats.refused += 1;
+        self.host.lock().reports.stats.refused += 1;
     }
 
     /// Returns a snapshot of the broker's gauges and counters.

@@ -99,7 +99,7 @@ impl Host {
         let (mut requests, mut retry_at) = (requested.subscribe(), Instant::now());
         loop {
             let (number, started) = (*requests.borrow_and_update(), Instant::now());
-            let may_write = retry_at <= started || self.lock().is_stopping;
+            let may_write = retry_at <= started || self.lock().own.is_stopping;
             let is_snapshot = may_write && log.as_ref().is_some_and(Log::needs_snapshot);
             let (records, segments) = self.with(|state| take_unsaved(state, is_snapshot));
             let has_changes = is_snapshot || !records.is_empty() || !segments.is_empty();
@@ -120,7 +120,7 @@ impl Host {
                     self.with(|state| on_sessions_written(state, &written));
                 }
                 if let Err(error) = written {
-                    if self.lock().is_stopping {
+                    if self.lock().own.is_stopping {
                         tracing::warn!(%error, "the agent stops without saving its MQTT state");
                     }
                     self.report(Problem::Disk, error);

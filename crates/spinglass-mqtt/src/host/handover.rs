@@ -96,7 +96,7 @@ impl Host {
         call: IncomingCall,
         mut sessions: Vec<(ClientKey, Stamp)>,
     ) {
-        sessions.truncate(if self.lock().is_stopping { 0 } else { BATCH_MAX });
+        sessions.truncate(if self.lock().own.is_stopping { 0 } else { BATCH_MAX });
         self.remember_member(call.caller());
         let (host, agent) = (&*self, agent_id(call.caller()));
         let copy = |(client, connection): (ClientKey, Stamp)| {

@@ -127,8 +127,8 @@ impl Host {
         let region = node.table().region().await?;
         let rules = Box::new(gateway.clone());
         let mut state = State::new(agent, rules, limits, wall_ms(&gateway), saved);
-        state.address = wire::hash(&[node.local_addr().to_string().as_bytes()]) as u32;
-        state.region = wire::hash(&[region.as_str().as_bytes()]) as u32;
+        state.own.address = wire::hash(&[node.local_addr().to_string().as_bytes()]) as u32;
+        state.own.region = wire::hash(&[region.as_str().as_bytes()]) as u32;
         if let Some(spool) = &spool {
             spool.open(&mut state).await?;
         }
@@ -208,31 +208,31 @@ impl Host {
         if state.outbox.has_batches() {
             self.has_batches.notify_one();
         }
-        if state.heartbeat.is_some() {
+        if state.fleet.heartbeat.is_some() {
             self.has_heartbeat.notify_one();
         }
         if state.has_new_chunk_requests() {
             self.has_chunk_requests.notify_one();
         }
-        if !state.presences.is_empty() {
+        if !state.fleet.presences.is_empty() {
             self.has_presences.notify_one();
         }
         if state.has_arrivals() {
             self.has_arrivals.notify_one();
         }
-        if !state.forwards.is_empty() {
+        if state.has_forwards() {
             self.has_forwards.notify_one();
         }
         result
     }
 
     pub(super) fn report(&self, problem: Problem, detail: impl ToString) {
-        self.lock().problems.insert(problem, detail.to_string());
+        self.lock().reports.problems.insert(problem, detail.to_string());
     }
 
     pub(super) fn update_patterns(&self) {
         if let Some(set) = &mut *self.patterns.lock().unwrap_or_else(PoisonError::into_inner) {
-            set.set(&self.lock().patterns);
+            set.set(self.lock().patterns());
         }
     }
 
@@ -262,9 +262,9 @@ impl Host {
         self.hand_over().await;
         self.with(State::stop_shares);
         let is_flushed = |state: &mut State| {
-            state.presences.is_empty()
-                && state.heartbeat.is_none()
-                && state.forwards.is_empty()
+            state.fleet.presences.is_empty()
+                && state.fleet.heartbeat.is_none()
+                && !state.has_forwards()
                 && state.outbox.is_flushed()
         };
         let flush = async {
@@ -290,7 +290,7 @@ impl Host {
                 state.clock.correction_ms = wall_ms.cast_signed() - machine_ms.cast_signed();
                 state.tick();
                 state.forget_records_before(oldest);
-                (std::mem::take(&mut state.problems), state.clock.ms)
+                (std::mem::take(&mut state.reports.problems), state.clock.ms)
             });
             self.update_patterns();
             alarms.update(problems, now_ms, &self.gateway);
@@ -319,7 +319,7 @@ async fn restore(
     if has_imported
         && let Err(error) = gateway.confirm(Unconfirmed::default(), Durability::Synced).await
     {
-        state.problems.insert(Problem::Disk, error);
+        state.reports.problems.insert(Problem::Disk, error);
     }
     let from = state.recovery_index();
     let recover = |record: GatewayRecord| {
@@ -327,7 +327,7 @@ async fn restore(
         true
     };
     if let Err(error) = batches.read(from, recover).await {
-        state.problems.insert(Problem::Disk, error.to_string());
+        state.reports.problems.insert(Problem::Disk, error.to_string());
         state.report_gap(state.agent(), None);
     }
 }

@@ -38,7 +38,7 @@ impl Host {
                     .iter()
                     .all(|it| it.is_some_and(|it| it || state.agent_count() == 1))
                     && !state.lacks_retained();
-                state.is_fetching = !was_complete && !is_late;
+                state.own.is_fetching = !was_complete && !is_late;
                 state.settle_inherited_wills();
                 let is_busy =
                     state.is_catching_up() || state.has_arrivals() || state.awaits_replicas();

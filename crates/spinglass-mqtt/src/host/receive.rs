@@ -69,7 +69,7 @@ impl Host {
     /// Receives the batches for this agent's region. Multicast loss notices are ignored, since the
     /// next batch header reveals which messages to fetch.
     pub(super) async fn receive_batches(self: Arc<Self>) {
-        let topic = self.gateway.internal_topic(&feed_topic(self.lock().region));
+        let topic = self.gateway.internal_topic(&feed_topic(self.lock().own.region));
         let (mut subscription, mut turn) = (topic.subscribe(), Turn::default());
         while let Some(event) = subscription.next().await {
             let Event::Message(batch) = event else { continue };

@@ -53,7 +53,7 @@ impl Host {
         loop {
             self.update_living();
             self.has_heartbeat.notified().await;
-            let heartbeat = self.lock().heartbeat.take();
+            let heartbeat = self.lock().fleet.heartbeat.take();
             if let Some(heartbeat) = heartbeat {
                 // The next heartbeat replaces one that is refused.
                 let _ = topic.try_publish(heartbeat.to_message());
@@ -70,7 +70,8 @@ impl Host {
     pub(super) async fn send_presences(self: Arc<Self>) {
         loop {
             self.has_presences.notified().await;
-            while let Some((client, (presence, ttl_ms))) = self.with(|it| it.presences.pop_first())
+            while let Some((client, (presence, ttl_ms))) =
+                self.with(|it| it.fleet.presences.pop_first())
             {
                 let (key, ttl) = (format!("{client:016x}"), Duration::from_millis(ttl_ms));
                 self.write_item(CLIENTS, &key, Some(presence.to_bytes()), ttl).await;
@@ -84,7 +85,7 @@ impl Host {
         loop {
             self.has_arrivals.notified().await;
             let arrivals = self.lock().arrivals();
-            self.start_shares(arrivals.iter().map(|it| it.0)).await;
+            self.start_shares(arrivals.iter().map(|it| it.client)).await;
             if !arrivals.is_empty() && self.lock().agent_count() > 1 {
                 self.save(File::Sessions).await;
             }

@@ -37,7 +37,8 @@ impl Host {
         let mut starts = Vec::new();
         for client in clients {
             let state = self.lock();
-            let filters = state.unstarted_shares(client).into_iter().filter(|_| !state.is_stopping);
+            let filters =
+                state.unstarted_shares(client).into_iter().filter(|_| !state.own.is_stopping);
             starts.extend(filters.map(|filter| async move {
                 match self.start_worker(&filter).await {
                     Ok(worker) => self.lock().start_share(client, &filter, worker),
@@ -64,7 +65,7 @@ impl Host {
 
     pub(super) async fn absorb_shared_messages(&self, wait_min: Duration) {
         let (members, mut last_arrival) = (self.lock().absent_members(wait_min), Instant::now());
-        let is_needed = |state: &State| state.is_stopping || state.reaches_stopping_agent();
+        let is_needed = |state: &State| state.own.is_stopping || state.reaches_stopping_agent();
         while is_needed(&self.lock())
             && !members.is_empty()
             && last_arrival.elapsed() < UNWANTED_AFTER

@@ -69,7 +69,7 @@ pub(super) struct Backfills(BTreeMap<RunId, Backfill>);
 impl State {
     /// Asks for a part of a stream that the cache lacks.
     pub(super) fn want_backfill(&mut self, run: RunId, range: Range<u64>) -> Prospect {
-        let backfill = self.backfills.0.entry(run).or_default();
+        let backfill = self.inbound.backfills.0.entry(run).or_default();
         let mut holes = backfill.searched.iter().chain(&backfill.current);
         if let Some(hole) = holes.find(|it| it.range.contains(&range.start)) {
             return match hole.prospect() {
@@ -86,7 +86,7 @@ impl State {
     /// Returns the calls for backfills that are due. The host must report the result of each.
     pub(crate) fn take_backfills(&mut self) -> Vec<(AgentId, Fetch)> {
         let (mut calls, mut has_news) = (Vec::new(), false);
-        for (run, mut backfill) in std::mem::take(&mut self.backfills.0) {
+        for (run, mut backfill) in std::mem::take(&mut self.inbound.backfills.0) {
             if backfill.current.is_none() {
                 backfill.current = backfill.wanted.take().map(|range| Hole {
                     range,
@@ -100,7 +100,7 @@ impl State {
             if let Some(mut hole) = backfill.current.take_if(|_| !backfill.is_running) {
                 if let Some(holder) = self.holders(run).get(hole.asked) {
                     let (from, until, levels) =
-                        (hole.range.start, hole.range.end, self.levels.clone());
+                        (hole.range.start, hole.range.end, self.routing.levels().clone());
                     calls.push((*holder, Fetch { run, from, until, age_ms: None, levels }));
                     (backfill.current, backfill.is_running) = (Some(hole), true);
                 } else {
@@ -110,7 +110,7 @@ impl State {
                     has_news = true;
                 }
             }
-            self.backfills.0.insert(run, backfill);
+            self.inbound.backfills.0.insert(run, backfill);
         }
         if has_news {
             self.read_on_all(true);
@@ -140,7 +140,7 @@ impl State {
         }
         let available = batches.first().map_or(until, |it| it.first);
         self.cache.add_reread(batches);
-        let backfill = self.backfills.0.entry(run).or_default();
+        let backfill = self.inbound.backfills.0.entry(run).or_default();
         backfill.is_running = false;
         if available <= from {
             backfill.current = None;
@@ -156,7 +156,7 @@ impl State {
     /// those whose agent is back. Returns whether any has been given up.
     pub(super) fn watch_backfills(&mut self) -> bool {
         let mut has_given_up = false;
-        for (run, mut backfill) in std::mem::take(&mut self.backfills.0) {
+        for (run, mut backfill) in std::mem::take(&mut self.inbound.backfills.0) {
             let is_reachable = self.holders(run).first() == Some(&run.0);
             let holes = backfill.searched.iter_mut().chain(&mut backfill.current);
             for hole in holes.filter(|it| it.prospect() == Prospect::Unreachable) {
@@ -180,15 +180,17 @@ impl State {
             {
                 backfill.current = backfill.searched.remove(at).map(|it| Hole { asked: 0, ..it });
             }
-            self.backfills.0.insert(run, backfill);
+            self.inbound.backfills.0.insert(run, backfill);
         }
         has_given_up
     }
 
     /// Frees the searches and what they have brought, once no session lags.
     pub(super) fn forget_backfills(&mut self) {
-        if self.lagging.is_empty() && !self.backfills.0.values().any(|it| it.is_running) {
-            self.backfills.0.clear();
+        if self.sessions.lagging().is_empty()
+            && !self.inbound.backfills.0.values().any(|it| it.is_running)
+        {
+            self.inbound.backfills.0.clear();
             self.cache.forget_reread();
         }
     }

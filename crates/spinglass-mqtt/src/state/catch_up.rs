@@ -77,32 +77,36 @@ impl State {
     /// Whether the broker is fetching missed messages from other agents, or is due to. Streams for
     /// which fetching has failed are ignored.
     pub(crate) fn is_catching_up(&self) -> bool {
-        self.streams.values().any(|it| {
+        self.inbound.streams.values().any(|it| {
             it.expects_more()
-                && (it.attempts.is_running || it.attempts.multicast_until_tick <= self.ticks)
+                && (it.attempts.is_running || it.attempts.multicast_until_tick <= self.clock.ticks)
         })
     }
 
     /// Whether the broker is still missing messages from other agents that it expects to get by
     /// multicast or by fetching them.
     pub(super) fn has_backlog(&self) -> bool {
-        self.is_fetching || self.streams.values().any(Stream::expects_more)
+        self.own.is_fetching || self.inbound.streams.values().any(Stream::expects_more)
     }
 
     /// Whether all agents have been asked in vain for messages that precede the rest of a stream.
     pub(super) fn is_stuck(&self, run: RunId) -> bool {
-        let mut behind = self.streams.range((run.0, 0)..=run).filter(|(_, it)| it.is_behind());
+        let mut behind =
+            self.inbound.streams.range((run.0, 0)..=run).filter(|(_, it)| it.is_behind());
         // A starting agent has yet to hear of the holders.
         let holders = |run| self.holders(run).len().max(self.is_starting().into());
         behind.any(|(run, it)| it.attempts.failures >= holders(*run))
     }
 
     pub(super) fn watch_streams(&mut self) {
-        let behind = self.streams.iter().filter(|(_, it)| it.is_behind() || !it.pending.is_empty());
+        let behind =
+            self.inbound.streams.iter().filter(|(_, it)| it.is_behind() || !it.pending.is_empty());
         for run in behind.map(|(run, _)| *run).collect::<Vec<_>>() {
             let is_reachable = self.reachable().any(|(_, agent)| *agent == run.0);
-            self.deliverable.insert(run);
-            let Some(it) = self.streams.get_mut(&run).map(|it| &mut it.attempts) else { continue };
+            self.inbound.deliverable.insert(run);
+            let Some(it) = self.inbound.streams.get_mut(&run).map(|it| &mut it.attempts) else {
+                continue;
+            };
             // Time counts towards giving up only while the stream's agent is reachable. A partition
             // or a restart usually ends with the messages intact, so it is waited out much longer.
             let is_abandoned = it.is_evicted_elsewhere && it.orphaned_ticks >= ORPHANED_TICKS_MAX;
@@ -135,15 +139,15 @@ impl State {
     /// Returns the catch-up calls to other agents that are now due. The host must report the result
     /// of each.
     pub(crate) fn take_catch_up_calls(&mut self) -> Vec<(AgentId, Call)> {
-        let lists = std::mem::take(&mut self.wanted_lists).into_iter();
+        let lists = std::mem::take(&mut self.inbound.wanted_lists).into_iter();
         let mut calls: Vec<_> = lists.map(|agent| (agent, Call::List)).collect();
         calls.extend(self.take_replication_calls());
-        let running = self.streams.values().filter(|it| it.attempts.is_running).count();
-        let due = self.streams.keys().filter_map(|run| self.due_fetch(*run));
+        let running = self.inbound.streams.values().filter(|it| it.attempts.is_running).count();
+        let due = self.inbound.streams.keys().filter_map(|run| self.due_fetch(*run));
         for mut fetch in due.take(FETCHES_MAX.saturating_sub(running)).collect::<Vec<_>>() {
             let (holders, regional) = (self.holders(fetch.run), self.regional_holder(fetch.run.0));
             let for_region = self.levels_to_fetch(fetch.run.0);
-            let Some(stream) = self.streams.get_mut(&fetch.run) else { continue };
+            let Some(stream) = self.inbound.streams.get_mut(&fetch.run) else { continue };
             let it = &mut stream.attempts;
             let regional = regional.filter(|_| it.regional_ticks < PATIENCE_TICKS);
             match regional.or_else(|| Some(holders[it.failures.checked_rem(holders.len())?])) {
@@ -161,27 +165,27 @@ impl State {
     }
 
     fn due_fetch(&self, run: RunId) -> Option<Fetch> {
-        let stream = self.streams.get(&run).filter(|it| it.is_behind())?;
+        let stream = self.inbound.streams.get(&run).filter(|it| it.is_behind())?;
         let Attempts { is_running, multicast_until_tick, retry_tick, .. } = stream.attempts;
         // A later batch shows that the multicast has skipped messages. If only a heartbeat has
         // announced them, they may still be in flight, and a fetch would transfer them twice.
         let is_missing = match stream.first_pending() {
             Some(first) => stream.next < Some(first),
-            None => multicast_until_tick <= self.ticks,
+            None => multicast_until_tick <= self.clock.ticks,
         };
-        let is_due = is_missing && !is_running && retry_tick <= self.ticks;
+        let is_due = is_missing && !is_running && retry_tick <= self.clock.ticks;
         (is_due && !self.is_blocked(run)).then(|| Fetch {
             run,
             from: stream.next.or(stream.owed_from).unwrap_or(u64::MAX),
             until: stream.first_pending().unwrap_or(stream.end),
             age_ms: stream.next.is_none().then(|| self.owed_age_ms() + AGE_MARGIN_MS),
-            levels: self.levels.clone(),
+            levels: self.routing.levels().clone(),
         })
     }
 
     /// The maximum age of the messages that local sessions need from a newly discovered stream.
     pub(super) fn owed_age_ms(&self) -> u64 {
-        self.clock.age(self.owed_since_ms)
+        self.clock.age(self.inbound.owed_since_ms)
     }
 
     /// Updates the known ends of streams from another agent's delivery positions, so that missed
@@ -207,7 +211,7 @@ impl State {
     /// Starts delivering another broker's message stream, identified by `run`, at sequence number
     /// `first`. `published_ms` is the preceding message's publication time.
     fn begin_stream(&mut self, run: RunId, first: u64, published_ms: i64) {
-        self.streams.entry(run).or_default().advance(first, published_ms);
+        self.inbound.streams.entry(run).or_default().advance(first, published_ms);
         self.cache.note_missing(run, published_ms);
     }
 
@@ -223,16 +227,19 @@ impl State {
         let is_pending = page.as_ref().is_some_and(|it| it.is_pending);
         match page.and_then(|page| self.apply_page(holder, fetch, page, may_publish)) {
             Some(()) => {
-                self.streams.entry(fetch.run).and_modify(|it| it.attempts = Attempts::default());
-                self.deliverable.insert(fetch.run);
+                self.inbound
+                    .streams
+                    .entry(fetch.run)
+                    .and_modify(|it| it.attempts = Attempts::default());
+                self.inbound.deliverable.insert(fetch.run);
             }
-            None => match self.streams.get_mut(&fetch.run).map(|it| &mut it.attempts) {
+            None => match self.inbound.streams.get_mut(&fetch.run).map(|it| &mut it.attempts) {
                 Some(it) if it.is_regional => {
                     // This is not a failure: the region's holder may be fetching the same messages.
                     // Poll it while it expects them. Otherwise use up its time at once, so that the
                     // next attempt asks the other holders.
                     it.regional_ticks += if is_pending { POLL_TICKS } else { PATIENCE_TICKS };
-                    (it.is_running, it.retry_tick) = (false, self.ticks + POLL_TICKS);
+                    (it.is_running, it.retry_tick) = (false, self.clock.ticks + POLL_TICKS);
                 }
                 _ => self.on_fetch_failed(fetch.run),
             },
@@ -257,7 +264,7 @@ impl State {
         // Another agent may have fewer rights than the one that published a message.
         batches.retain(|it| it.batch.run == run && (is_origin || it.is_allowed));
         let available = batches.first().map_or_else(|| held.min(until), |it| it.batch.first);
-        let stream = self.streams.get_mut(&run)?;
+        let stream = self.inbound.streams.get_mut(&run)?;
         let next =
             stream.next.unwrap_or_else(|| page.start.min(stream.owed_from.unwrap_or(u64::MAX)));
         // A new stream is requested by age. If the message before the page is within that age too,
@@ -300,10 +307,10 @@ impl State {
 
     fn on_fetch_failed(&mut self, run: RunId) {
         let holders = self.holders(run).len();
-        let Some(stream) = self.streams.get_mut(&run) else { return };
+        let Some(stream) = self.inbound.streams.get_mut(&run) else { return };
         let it = &mut stream.attempts;
         (it.is_running, it.failures) = (false, it.failures + 1);
-        it.retry_tick = self.ticks + BACKOFF_TICKS_MAX.min(1 << (it.failures - 1).min(16));
+        it.retry_tick = self.clock.ticks + BACKOFF_TICKS_MAX.min(1 << (it.failures - 1).min(16));
         // Other agents may have what the origin lost in a restart, so each holder gets an attempt.
         // After that, waiting would only hold up later messages.
         let is_lost = it.is_lost_at_origin && !it.is_evicted_elsewhere && it.failures >= holders;
@@ -321,14 +328,14 @@ impl State {
     /// transfers overtake fetches on a congested link, so those timeouts do not show that messages
     /// are lost.
     pub(super) fn excuse_failed_fetches(&mut self) {
-        let attempts = self.streams.values_mut().map(|stream| &mut stream.attempts);
+        let attempts = self.inbound.streams.values_mut().map(|stream| &mut stream.attempts);
         let unanswered = attempts.filter(|it| !it.is_lost_at_origin && !it.is_evicted_elsewhere);
         unanswered.for_each(|it| it.failing_ticks = 0);
     }
 
     /// Fetches an agent's missing messages at once, since it is reachable again.
     pub(super) fn hasten_fetches(&mut self, agent: AgentId) {
-        for (_, stream) in self.streams.range_mut((agent, 0)..=(agent, u64::MAX)) {
+        for (_, stream) in self.inbound.streams.range_mut((agent, 0)..=(agent, u64::MAX)) {
             stream.attempts =
                 Attempts { is_running: stream.attempts.is_running, ..Attempts::default() };
         }

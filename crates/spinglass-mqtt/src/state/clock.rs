@@ -28,6 +28,9 @@ pub(crate) struct Clock {
     /// How many milliseconds `epoch_ms`, which tracks the fleet's time, is ahead of this machine's
     /// own clock.
     pub(crate) correction_ms: i64,
+    /// The number of ticks since the start. It counts only time in which this agent was running,
+    /// and so could receive from others.
+    pub(super) ticks: u64,
     last: Stamp,
 }
 

@@ -18,7 +18,7 @@ const QUEUED_BYTES_MAX: usize = 256 << 20;
 
 impl State {
     pub(super) fn bound_sessions(&mut self) {
-        let offline = self.sessions.len() - self.stats.clients as usize;
+        let offline = self.sessions.len() - self.reports.stats.clients as usize;
         if offline > OFFLINE_MAX {
             // Those that lose least go first, and of these the oldest.
             let victims = self.victims(|it| {
@@ -35,7 +35,7 @@ impl State {
     /// memory across all queues, so a broadcast's many short queues go before a longer, unrelated
     /// one.
     pub(super) fn bound_queues(&mut self) {
-        if self.account.total() <= QUEUED_BYTES_MAX {
+        if self.sessions.memory().total() <= QUEUED_BYTES_MAX {
             return;
         }
         let victims = self.victims(|session| {
@@ -43,7 +43,7 @@ impl State {
             (whole > 0).then_some((Reverse(whole), part))
         });
         for client in victims {
-            if self.account.total() <= QUEUED_BYTES_MAX / 8 * 7 {
+            if self.sessions.memory().total() <= QUEUED_BYTES_MAX / 8 * 7 {
                 break;
             }
             self.evict(client, "all queued messages (256 MiB)");
@@ -58,7 +58,7 @@ impl State {
     ) -> Vec<ClientKey> {
         let judged = self.sessions.iter_mut();
         let mut judged: Vec<_> =
-            judged.filter_map(|(client, it)| Some((judge(it)?, *client, &it.info.user))).collect();
+            judged.filter_map(|(client, it)| Some((judge(it)?, client, &it.info.user))).collect();
         judged.sort_unstable();
         let (mut totals, mut victims) = (BTreeMap::<_, usize>::new(), Vec::new());
         for ((_, amount), client, user) in judged.into_iter().rev() {
@@ -71,8 +71,9 @@ impl State {
     }
 
     fn evict(&mut self, client: ClientKey, limit: &'static str) {
-        self.stats.dropped += self.sessions.get(&client).map_or(0, |it| it.queue.len() as u64);
-        self.problems.insert(Problem::Evicted, limit.into());
+        self.reports.stats.dropped +=
+            self.sessions.get(client).map_or(0, |it| it.queue.len() as u64);
+        self.reports.problems.insert(Problem::Evicted, limit.into());
         self.end_session(client, Refusal::Quota(limit));
     }
 }

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use super::catch_up::NOTICE_TICKS;
 use super::outbox::Audience;
 use super::publish::Origin;
+use super::routing::Widened;
 use super::sessions::PRESENCE_TTL_MS;
 use super::{State, TICK_MS};
 use crate::protocol::levels::Levels;
@@ -54,35 +55,49 @@ pub(super) struct Remote {
     pub(super) seen_tick: u64,
 }
 
+/// What this agent knows of the others, and has yet to tell them.
+#[derive(Debug, Default)]
+pub(crate) struct Fleet {
+    pub(super) peers: BTreeMap<(Stamp, AgentId), Peer>,
+    pub(super) remotes: BTreeMap<(ClientKey, AgentId), Remote>,
+    /// The heartbeat that waits to be sent, and the revision in the last one.
+    pub(crate) heartbeat: Option<Heartbeat>,
+    heartbeat_revision: u64,
+    /// Client connection records that wait to be published as replicated items, with their TTLs in
+    /// milliseconds.
+    pub(crate) presences: BTreeMap<ClientKey, (Presence, u64)>,
+}
+
 pub(super) const fn at_any_agent(client: ClientKey) -> RangeInclusive<(ClientKey, AgentId)> {
     (client, 0)..=(client, AgentId::MAX)
 }
 
 impl State {
     pub(super) fn reachable(&self) -> impl Iterator<Item = &(Stamp, AgentId)> {
-        self.peers.keys().filter(|(run, agent)| self.is_reachable(*run, *agent))
+        self.fleet.peers.keys().filter(|(run, agent)| self.is_reachable(*run, *agent))
     }
 
     pub(super) fn is_reachable(&self, run: Stamp, agent: AgentId) -> bool {
-        self.peers
+        self.fleet
+            .peers
             .get(&(run, agent))
-            .is_some_and(|it| self.ticks < it.last_seen_tick + REACHABLE_TICKS)
+            .is_some_and(|it| self.clock.ticks < it.last_seen_tick + REACHABLE_TICKS)
     }
 
     /// Returns the number of reachable agents that run a broker, including this one.
     pub(crate) const fn agent_count(&self) -> usize {
-        self.stats.agents as usize
+        self.reports.stats.agents as usize
     }
 
     fn count_agents(&mut self) {
         let agents = self.reachable().map(|(_, agent)| agent).chain([&self.agent]);
-        self.stats.agents = agents.collect::<BTreeSet<_>>().len() as u64;
+        self.reports.stats.agents = agents.collect::<BTreeSet<_>>().len() as u64;
         self.outbox.set_audiences(self.audiences());
     }
 
     /// The last known run of each other agent, with its status.
     fn latest_peers(&self) -> BTreeMap<AgentId, (Stamp, &Peer, Status)> {
-        let known = self.peers.iter();
+        let known = self.fleet.peers.iter();
         known.filter_map(|((run, agent), it)| Some((*agent, (*run, it, it.status?)))).collect()
     }
 
@@ -95,24 +110,24 @@ impl State {
             audience.levels.add(&peer.levels);
             audience.agents += usize::from(self.is_reachable(run, agent));
         }
-        if let Some(own) = audiences.get_mut(&self.region) {
+        if let Some(own) = audiences.get_mut(&self.own.region) {
             own.levels = Levels::All;
         } else if audiences.len() == 1
             && let Some(mut other) = audiences.first_entry()
         {
             // This agent's sessions can continue only there.
-            other.get_mut().levels.add(&self.persistent_levels);
+            other.get_mut().levels.add(self.routing.persistent_levels());
         }
         audiences
     }
 
     /// The levels to fetch from a stream's own agent: those that its feed to this region has.
     pub(super) fn levels_to_fetch(&self, origin: AgentId) -> Levels {
-        let (mut levels, peers) = (self.levels.clone(), self.latest_peers());
-        if peers.get(&origin).is_some_and(|(.., status)| status.region == self.region) {
+        let (mut levels, peers) = (self.routing.levels().clone(), self.latest_peers());
+        if peers.get(&origin).is_some_and(|(.., status)| status.region == self.own.region) {
             return Levels::All;
         }
-        for (_, peer, _) in peers.values().filter(|(.., status)| status.region == self.region) {
+        for (_, peer, _) in peers.values().filter(|(.., status)| status.region == self.own.region) {
             levels.add(&peer.levels);
         }
         levels
@@ -121,17 +136,17 @@ impl State {
     /// The other agents in the region of an agent, as far as that is known.
     pub(super) fn agents_in_region_of(&self, agent: AgentId) -> BTreeSet<AgentId> {
         let peers = self.latest_peers();
-        let region = peers.get(&agent).map_or(self.region, |(.., status)| status.region);
+        let region = peers.get(&agent).map_or(self.own.region, |(.., status)| status.region);
         peers.into_iter().filter(|(_, (.., it))| it.region == region).map(|it| it.0).collect()
     }
 
     /// Makes the other regions send the levels of a new filter.
-    pub(super) fn want_levels(&mut self, filter: &str, is_persistent: bool) {
-        if is_persistent && self.persistent_levels.add_filter(filter) {
+    pub(super) fn announce_levels(&mut self, widened: Widened) {
+        if widened.persistent_levels {
             self.outbox.set_audiences(self.audiences());
         }
-        let is_far = |peer: &Peer| peer.status.is_some_and(|it| it.region != self.region);
-        if self.levels.add_filter(filter) && self.peers.values().any(is_far) {
+        let is_far = |peer: &Peer| peer.status.is_some_and(|it| it.region != self.own.region);
+        if widened.levels && self.fleet.peers.values().any(is_far) {
             self.send_heartbeat();
         }
     }
@@ -139,7 +154,7 @@ impl State {
     /// Whether this agent still reaches half of the agents that it did when a run fell silent.
     /// Otherwise it is probably itself cut off.
     pub(super) fn has_kept_contact_since_loss(&self, (agent, run): RunId) -> bool {
-        let Some(lost) = self.peers.get(&(run, agent)) else { return true };
+        let Some(lost) = self.fleet.peers.get(&(run, agent)) else { return true };
         let mut earlier = self.latest_peers();
         earlier.retain(|_, (_, peer, status)| {
             !status.is_stopping && peer.last_seen_tick + REACHABLE_TICKS >= lost.last_seen_tick
@@ -170,31 +185,31 @@ impl State {
     }
 
     pub(super) const fn is_starting(&self) -> bool {
-        self.ticks < REACHABLE_TICKS
+        self.clock.ticks < REACHABLE_TICKS
     }
 
     /// Whether a run has fallen silent without announcing a stop, and its agent has not restarted.
     pub(super) fn is_lost(&self, (agent, run): RunId) -> bool {
-        let status = self.peers.get(&(run, agent)).and_then(|it| it.status);
+        let status = self.fleet.peers.get(&(run, agent)).and_then(|it| it.status);
         status.is_some_and(|it| !it.is_stopping)
             && !self.is_reachable(run, agent)
-            && !self.peers.range((run, agent)..).skip(1).any(|(id, _)| id.1 == agent)
+            && !self.fleet.peers.range((run, agent)..).skip(1).any(|(id, _)| id.1 == agent)
     }
 
     /// When a run was last seen, or the present if it never was.
     pub(super) fn last_seen_ms(&self, (agent, run): RunId) -> i64 {
-        let peer = self.peers.get(&(run, agent)).filter(|_| !self.is_reachable(run, agent));
-        self.clock.before(peer.map_or(0, |it| (self.ticks - it.last_seen_tick) * TICK_MS))
+        let peer = self.fleet.peers.get(&(run, agent)).filter(|_| !self.is_reachable(run, agent));
+        self.clock.before(peer.map_or(0, |it| (self.clock.ticks - it.last_seen_tick) * TICK_MS))
     }
 
     pub(crate) fn reaches_stopping_agent(&self) -> bool {
-        self.reachable().any(|id| self.peers[id].status.is_some_and(|it| it.is_stopping))
+        self.reachable().any(|id| self.fleet.peers[id].status.is_some_and(|it| it.is_stopping))
     }
 
     /// Returns the latest heartbeat status of each reachable agent that supports broker-to-broker
     /// calls.
     fn statuses(&self) -> BTreeMap<AgentId, Status> {
-        self.reachable().filter_map(|id| Some((id.1, self.peers[id].status?))).collect()
+        self.reachable().filter_map(|id| Some((id.1, self.fleet.peers[id].status?))).collect()
     }
 
     pub(crate) fn callable_agents(&self) -> Vec<AgentId> {
@@ -205,7 +220,7 @@ impl State {
     /// that is this agent, or `origin` is in this region.
     pub(super) fn regional_holder(&self, origin: AgentId) -> Option<AgentId> {
         let mut agents = self.statuses();
-        agents.retain(|_, it| it.region == self.region && !it.is_stopping);
+        agents.retain(|_, it| it.region == self.own.region && !it.is_stopping);
         let first = *agents.keys().next()?;
         let is_near = origin == self.agent || agents.contains_key(&origin);
         (first < self.agent && !is_near).then_some(first)
@@ -223,7 +238,7 @@ impl State {
     /// Returns a digest of this agent's delivery positions in the streams of unreachable brokers,
     /// for comparison through heartbeats.
     fn orphans_digest(&self) -> u32 {
-        let orphans = self.streams.keys().filter(|run| self.is_orphaned(**run));
+        let orphans = self.inbound.streams.keys().filter(|run| self.is_orphaned(**run));
         let terms = orphans.map(|run| self.position(*run).wrapping_mul(run.0 ^ run.1 >> 20 | 1));
         terms.fold(0, u64::wrapping_add) as u32
     }
@@ -238,39 +253,41 @@ impl State {
         let status = Status {
             sent: self.outbox.sent_messages(),
             orphans: self.orphans_digest(),
-            address: self.address,
-            region: self.region,
-            is_durable: self.is_durable,
-            is_stopping: self.is_stopping,
+            address: self.own.address,
+            region: self.own.region,
+            is_durable: self.own.is_durable,
+            is_stopping: self.own.is_stopping,
             queued: self.queued_messages(),
         };
         let (run, stamp) = (self.run, self.clock.after(0));
-        self.heartbeat_revision = self.replicas.announced();
-        let revision = self.heartbeat_revision;
-        let levels = self.levels.clone();
-        self.heartbeat =
+        self.fleet.heartbeat_revision = self.replicas.announced();
+        let revision = self.fleet.heartbeat_revision;
+        let levels = self.routing.levels().clone();
+        self.fleet.heartbeat =
             Some(Heartbeat { run, stamp, replicated, oldest_pending, status, revision, levels });
     }
 
     pub(super) fn watch_peers(&mut self) {
-        if !self.ticks.is_multiple_of(FAST_HEARTBEAT_TICKS) {
+        if !self.clock.ticks.is_multiple_of(FAST_HEARTBEAT_TICKS) {
             return;
         }
-        let ticks = self.ticks;
+        let ticks = self.clock.ticks;
         let is_forgotten = |peer: &Peer| (ticks - peer.last_seen_tick) * TICK_MS >= PRESENCE_TTL_MS;
         self.report_volatile_runs(|_, peer| is_forgotten(peer));
-        self.peers.retain(|_, peer| !is_forgotten(peer));
+        self.fleet.peers.retain(|_, peer| !is_forgotten(peer));
         self.count_agents();
-        self.retained.rank = self.reachable().filter(|it| **it < (self.run, self.agent)).count();
-        let met_tick = self.peers.values().map(|peer| peer.met_tick).max().unwrap_or(0);
-        let fast = FAST_HEARTBEAT_TICKS * (self.stats.agents / FAST_AGENTS).next_power_of_two();
-        if self.ticks.is_multiple_of(fast) {
+        let elders = self.reachable().filter(|it| **it < (self.run, self.agent)).count();
+        self.retained.set_rank(elders);
+        let met_tick = self.fleet.peers.values().map(|peer| peer.met_tick).max().unwrap_or(0);
+        let fast =
+            FAST_HEARTBEAT_TICKS * (self.reports.stats.agents / FAST_AGENTS).next_power_of_two();
+        if self.clock.ticks.is_multiple_of(fast) {
             self.announce_changes();
         }
-        let has_news = self.heartbeat_revision < self.replicas.announced();
-        let is_fast =
-            (has_news || self.ticks < met_tick + NEW_TICKS) && self.ticks.is_multiple_of(fast);
-        if is_fast || self.ticks.is_multiple_of(HEARTBEAT_TICKS) {
+        let has_news = self.fleet.heartbeat_revision < self.replicas.announced();
+        let is_fast = (has_news || self.clock.ticks < met_tick + NEW_TICKS)
+            && self.clock.ticks.is_multiple_of(fast);
+        if is_fast || self.clock.ticks.is_multiple_of(HEARTBEAT_TICKS) {
             self.send_heartbeat();
         }
         self.report_lost_runs();
@@ -280,21 +297,24 @@ impl State {
     /// Reports a gap for the messages that a lost run may have acknowledged and never sent. It may
     /// only be cut off, so that waits until one of its publishers has reconnected, or for minutes.
     fn report_lost_runs(&mut self) {
-        let silent = self.peers.iter().filter(|(_, it)| it.loss_reported_tick.is_none());
+        let silent = self.fleet.peers.iter().filter(|(_, it)| it.loss_reported_tick.is_none());
         let lost = silent.filter(|((run, agent), peer)| {
-            let stream = self.streams.get(&(*agent, *run));
+            let stream = self.inbound.streams.get(&(*agent, *run));
             let has_left = |((client, at), it): (&(ClientKey, AgentId), &Remote)| {
                 (at, it.presence.run) == (agent, *run)
                     && self.latest_connection(*client) > it.presence.connection
-                    && self.publishers.last_message(*client).is_some()
+                    && self.order.publishers.last_message(*client).is_some()
             };
             self.is_lost((*agent, *run))
-                && (self.ticks >= peer.last_seen_tick + NOTICE_TICKS
+                && (self.clock.ticks >= peer.last_seen_tick + NOTICE_TICKS
                     && stream.is_some_and(|it| it.end > 0 && !it.is_behind())
-                    || self.remotes.iter().any(has_left))
+                    || self.fleet.remotes.iter().any(has_left))
         });
         for id in lost.map(|(id, _)| *id).collect::<Vec<_>>() {
-            self.peers.entry(id).and_modify(|it| it.loss_reported_tick = Some(self.ticks));
+            self.fleet
+                .peers
+                .entry(id)
+                .and_modify(|it| it.loss_reported_tick = Some(self.clock.ticks));
             self.report_gap(id.1, None);
         }
     }
@@ -302,8 +322,9 @@ impl State {
     /// Repeats the latest notices of lost runs for a session that has just arrived. Agents notice a
     /// loss at different times, so it may have left its last one too early.
     pub(super) fn repeat_loss_notices(&mut self, client: ClientKey) {
-        let is_recent = |tick| self.ticks < tick + REACHABLE_TICKS;
-        let lost = self.peers.iter().filter(|(_, it)| it.loss_reported_tick.is_some_and(is_recent));
+        let is_recent = |tick| self.clock.ticks < tick + REACHABLE_TICKS;
+        let lost =
+            self.fleet.peers.iter().filter(|(_, it)| it.loss_reported_tick.is_some_and(is_recent));
         for agent in Vec::from_iter(lost.map(|(id, _)| id.1)) {
             self.report_gap_to(client, agent);
         }
@@ -317,10 +338,10 @@ impl State {
         let (was_reachable, orphans) = (self.is_reachable(run, agent), self.orphans_digest());
         self.mark_alive(agent, run, stamp);
         if oldest_pending < self.run {
-            self.awaited_until_tick = self.ticks + HEARTBEAT_TICKS + FAST_HEARTBEAT_TICKS;
+            self.retained.await_until(self.clock.ticks + HEARTBEAT_TICKS + FAST_HEARTBEAT_TICKS);
         }
         self.on_revision((agent, run), revision);
-        let Some(peer) = self.peers.get_mut(&(run, agent)) else { return };
+        let Some(peer) = self.fleet.peers.get_mut(&(run, agent)) else { return };
         let last = peer.status.replace(status);
         peer.replicated = replicated;
         let has_new_levels = peer.levels != levels;
@@ -329,12 +350,12 @@ impl State {
         let differs = ![0, orphans, peer.listed].contains(&status.orphans);
         if std::mem::replace(&mut peer.has_other_orphans, differs) && differs {
             peer.listed = status.orphans;
-            self.wanted_lists.insert(agent);
+            self.inbound.wanted_lists.insert(agent);
         }
         if has_new_levels || last.is_none() {
             self.outbox.set_audiences(self.audiences());
         }
-        let is_first_run = self.streams.range((agent, 0)..(agent, run)).next().is_none();
+        let is_first_run = self.inbound.streams.range((agent, 0)..(agent, run)).next().is_none();
         if let Some(stream) = self.extend_stream((agent, run), status.sent) {
             stream.next = stream.next.or_else(|| (status.sent == 0 && is_first_run).then_some(0));
         }
@@ -350,13 +371,17 @@ impl State {
     /// Arranges for a failed request for an agent's stream positions to be retried upon its next
     /// heartbeat.
     pub(crate) fn on_list_failed(&mut self, agent: AgentId) {
-        self.peers.iter_mut().filter(|(id, _)| id.1 == agent).for_each(|(_, it)| it.listed = 0);
+        self.fleet
+            .peers
+            .iter_mut()
+            .filter(|(id, _)| id.1 == agent)
+            .for_each(|(_, it)| it.listed = 0);
     }
 
     /// Reports a possible message gap for each ended peer incarnation that had neither announced
     /// its stop nor saved its history to disk.
     fn report_volatile_runs(&mut self, has_ended: impl Fn(&(Stamp, AgentId), &Peer) -> bool) {
-        let ended = self.peers.iter_mut().filter(|(id, peer)| has_ended(id, peer));
+        let ended = self.fleet.peers.iter_mut().filter(|(id, peer)| has_ended(id, peer));
         let lost = ended.filter_map(|(id, peer)| {
             peer.status.take_if(|it| !it.is_durable && !it.is_stopping).map(|_| id.1)
         });
@@ -368,28 +393,30 @@ impl State {
     /// Whether this agent is still waiting for retained messages from before its start that a peer
     /// holds but has not yet replicated. This happens if their writer died right after publishing.
     pub(crate) const fn awaits_retained(&self) -> bool {
-        self.ticks < self.awaited_until_tick
+        self.retained.is_awaited(self.clock.ticks)
     }
 
     /// Whether a reachable agent has more retained messages than this one. On a congested link,
     /// heartbeats show this before the messages arrive.
     pub(crate) fn lacks_retained(&self) -> bool {
-        self.reachable().any(|id| self.peers[id].replicated > self.retained.count() as u64)
+        self.reachable().any(|id| self.fleet.peers[id].replicated > self.retained.count() as u64)
     }
 
     pub(super) fn mark_alive(&mut self, agent: AgentId, run: Stamp, stamp: Stamp) {
         self.clock.observe(stamp);
-        if self.peers.len() < PEERS_MAX || self.peers.contains_key(&(run, agent)) {
+        if self.fleet.peers.len() < PEERS_MAX || self.fleet.peers.contains_key(&(run, agent)) {
             let was_reachable = self.is_reachable(run, agent);
-            let new = Peer { met_tick: self.ticks, ..Peer::default() };
-            let peer = self.peers.entry((run, agent)).or_insert(new);
-            (peer.last_seen_tick, peer.last_alive) = (self.ticks, peer.last_alive.max(stamp));
+            let new = Peer { met_tick: self.clock.ticks, ..Peer::default() };
+            let peer = self.fleet.peers.entry((run, agent)).or_insert(new);
+            (peer.last_seen_tick, peer.last_alive) = (self.clock.ticks, peer.last_alive.max(stamp));
             if !was_reachable {
                 peer.loss_reported_tick = None;
                 self.hold_until_fetched((agent, run));
-                let clients = self.remotes.iter().filter(|(id, _)| id.1 == agent);
+                let clients = self.fleet.remotes.iter().filter(|(id, _)| id.1 == agent);
                 let with_will = clients.filter(|(_, it)| it.presence.will.is_some());
-                self.unsaved_wills.extend(with_will.map(|(id, _)| id.0));
+                for ((client, _), _) in with_will {
+                    self.wills.mark_unsaved(*client);
+                }
                 self.count_agents();
                 self.hasten_fetches(agent);
             }
@@ -447,7 +474,7 @@ impl State {
         if let Some(envelope) = item.filter(|it| !self.dispute_will(it)) {
             self.merge(envelope);
         }
-        self.orphans.note_item(topic, agent, item.map(|it| it.version));
+        self.wills.orphans.note_item(topic, agent, item.map(|it| it.version));
         self.retained.set_copy(topic, agent, item.map(|it| it.version), &self.clock);
     }
 
@@ -459,9 +486,11 @@ impl State {
         client: ClientKey,
         item: Option<Presence>,
     ) {
-        let old = self.remotes.remove(&(client, agent));
+        let old = self.fleet.remotes.remove(&(client, agent));
         let mut wills = old.iter().map(|it| &it.presence).chain(&item).flat_map(|it| &it.will);
-        self.unsaved_wills.extend(wills.next().map(|_| client));
+        if wills.next().is_some() {
+            self.wills.mark_unsaved(client);
+        }
         let Some(mut presence) = item.filter(|it| (it.run, agent) != (self.run, self.agent)) else {
             return;
         };
@@ -470,9 +499,11 @@ impl State {
         if old.as_ref().is_some_and(|old| old.presence.will.is_none()) {
             presence.will = None;
         }
-        self.remotes.insert((client, agent), Remote { presence, seen_tick: self.ticks });
+        self.fleet
+            .remotes
+            .insert((client, agent), Remote { presence, seen_tick: self.clock.ticks });
         self.cancel_remote_wills(client, self.latest_connection(client));
-        if self.sessions.get(&client).is_some_and(|it| (it.epoch, self.agent) < (connection, agent))
+        if self.sessions.get(client).is_some_and(|it| (it.epoch, self.agent) < (connection, agent))
         {
             // The will would arrive after the new connection's first messages.
             self.take_will(client);
@@ -485,9 +516,9 @@ impl State {
     }
 
     fn connections(&self, client: ClientKey) -> impl Iterator<Item = (AgentId, Stamp)> {
-        let remote = self.remotes.range(at_any_agent(client));
+        let remote = self.fleet.remotes.range(at_any_agent(client));
         // A copy from elsewhere has a new stamp, but is no connection that cancels a will.
-        let local = self.sessions.get(&client).map(|session| (self.agent, session.connected));
+        let local = self.sessions.get(client).map(|session| (self.agent, session.connected));
         remote.map(|((_, agent), it)| (*agent, it.presence.connection)).chain(local)
     }
 
@@ -498,14 +529,12 @@ impl State {
     /// Discards the remote and inherited wills of the client's connections that precede the
     /// timestamp `connection`.
     pub(super) fn cancel_remote_wills(&mut self, client: ClientKey, connection: Stamp) {
-        if self.orphans.inherited.get(&client).is_some_and(|it| it.version.connection < connection)
-        {
-            self.orphans.inherited.remove(&client);
-            self.unsaved_wills.insert(client);
+        if self.wills.orphans.disinherit_before(client, connection) {
+            self.wills.mark_unsaved(client);
         }
-        for (_, Remote { presence, .. }) in self.remotes.range_mut(at_any_agent(client)) {
+        for (_, Remote { presence, .. }) in self.fleet.remotes.range_mut(at_any_agent(client)) {
             if presence.connection < connection && presence.will.take().is_some() {
-                self.unsaved_wills.insert(client);
+                self.wills.mark_unsaved(client);
             }
         }
     }

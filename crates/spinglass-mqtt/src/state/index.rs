@@ -25,13 +25,15 @@ pub(super) struct Index {
     pub(super) bytes: usize,
 }
 
-impl Index {
-    pub(super) fn new() -> Self {
+impl Default for Index {
+    fn default() -> Self {
         let (hasher, nodes, subscriptions): (RandomState, _, _) = Default::default();
         let wildcards = ["+", "#"].map(|level| hasher.hash_one(level));
         Self { hasher, wildcards, nodes, subscriptions, bytes: 0 }
     }
+}
 
+impl Index {
     fn path(&self, filter: &str) -> (Vec<Node>, Node) {
         let mut node = ROOT;
         let path = filter.split('/').map(|level| {

@@ -109,11 +109,11 @@ impl State {
         self.excuse_failed_fetches();
         // The session also needs the messages of streams that neither agent has discovered yet.
         let since_ms = session.owed_since_ms.max(streams_since_ms);
-        self.owed_since_ms = self.owed_since_ms.min(since_ms);
+        self.inbound.owed_since_ms = self.inbound.owed_since_ms.min(since_ms);
         let mut record = session.lag.take().map_or_default(|lag| lag.record());
         session.ahead.extend(&record.next);
         record.next.clone_from(&session.ahead);
-        for &run in self.streams.keys() {
+        for &run in self.inbound.streams.keys() {
             record.next.entry(run).or_insert_with(|| {
                 let (start, previous_ms) = self.start_since(run, since_ms);
                 if previous_ms >= Some(since_ms) { 0 } else { start }
@@ -125,7 +125,7 @@ impl State {
     /// Makes a session here read again from positions that this agent has passed.
     pub(super) fn rewind(&mut self, client: ClientKey, positions: Positions) {
         self.seal_batch();
-        let Some(session) = self.sessions.get_mut(&client) else { return };
+        let Some(session) = self.sessions.get_mut(client) else { return };
         let mut record = session.lag.take().map_or_default(|lag| lag.record());
         for (run, first) in positions {
             let next = record.next.entry(run).or_insert(first);
@@ -138,11 +138,9 @@ impl State {
 
     /// Lets the sessions that lag read on. Those that are stuck try only if `has_news`.
     pub(super) fn read_on_all(&mut self, has_news: bool) {
-        for client in std::mem::take(&mut self.lagging) {
-            match self.sessions.get(&client).and_then(|it| it.lag.as_ref()).map(|it| it.stage) {
-                Some(Stage::Stuck) if !has_news => _ = self.lagging.insert(client),
-                Some(_) => self.read_on(client),
-                None => (),
+        for client in self.sessions.lagging() {
+            if has_news || self.is_reading(client) {
+                self.read_on(client);
             }
         }
     }
@@ -150,7 +148,7 @@ impl State {
     /// Queues the next messages of a session that lags, and ends that where it has caught up.
     pub(super) fn read_on(&mut self, client: ClientKey) {
         self.seal_batch();
-        let Some(mut session) = self.sessions.remove(&client) else { return };
+        let Some(mut session) = self.sessions.lend(client) else { return };
         if let Some(mut lag) = session.lag.take() {
             let before = lag.next.clone();
             let step = self.plan_step(&mut lag, &Levels::of_filters(session.all_filters().keys()));
@@ -179,7 +177,6 @@ impl State {
             }
             if !is_whole || !lag.next.is_empty() {
                 session.lag = Some(lag);
-                self.lagging.insert(client);
             }
         }
         self.sessions.insert(client, session);
@@ -236,7 +233,7 @@ impl State {
         lag: &mut Lag,
         step: Step,
     ) -> bool {
-        let (mut index, mut matches) = (Index::new(), Vec::new());
+        let (mut index, mut matches) = (Index::default(), Vec::new());
         let mut shares = Vec::new();
         for (filter, options) in session.all_filters() {
             match topic::split_share(&filter).0 {
@@ -261,7 +258,7 @@ impl State {
                 let (topic, id) = (&envelope.message.topic, (run, sequence));
                 if !self.rules.may_subscribe(topic)
                     || author.is_none() && self.is_void(&envelope)
-                    || self.orphans.skipped.contains_key(&id)
+                    || self.wills.orphans.is_skipped(id)
                 {
                     continue;
                 }
@@ -269,7 +266,7 @@ impl State {
                 let is_own = author.is_some_and(|it| it.client == client);
                 matches.retain(|(_, options)| !(options.no_local && is_own));
                 if let Some(author) = author.filter(|_| !matches.is_empty()) {
-                    let overtaker = self.publishers.overtaker(author, topic, &self.clock);
+                    let overtaker = self.order.publishers.overtaker(author, topic, &self.clock);
                     if overtaker.is_some_and(|it| self.has_passed(lag, it))
                         || !lag.publishers.admit(author, topic, id, &self.clock)
                     {
@@ -282,14 +279,14 @@ impl State {
                 for (_, options) in
                     shares.iter().filter(|it| batch.has_missed(&it.0, sequence, topic))
                 {
-                    let held = Held::new(&envelope, None, &self.account);
+                    let held = Held::new(&envelope, None, self.sessions.memory());
                     let queued = Queued::new(held, [*options].into_iter());
-                    session.offer(queued, wall_ms, &mut self.stats, &mut self.problems);
+                    session.offer(queued, wall_ms, &mut self.reports);
                 }
                 if !matches.is_empty() {
                     let held = self.hold_once(&envelope, (Some(id), author));
                     let queued = Queued::new(held, matches.iter().map(|it| it.1));
-                    session.offer(queued, wall_ms, &mut self.stats, &mut self.problems);
+                    session.offer(queued, wall_ms, &mut self.reports);
                 }
             }
         }
@@ -304,10 +301,9 @@ impl State {
         }
     }
 
-    /// Whether a session that has just arrived still waits for messages that are about to come.
-    #[cfg(test)]
+    /// Whether a session lags by messages that are about to come.
     pub(super) fn is_reading(&self, client: ClientKey) -> bool {
-        let lag = self.sessions.get(&client).and_then(|it| it.lag.as_ref());
+        let lag = self.sessions.get(client).and_then(|it| it.lag.as_ref());
         lag.is_some_and(|it| it.stage != Stage::Stuck)
     }
 }

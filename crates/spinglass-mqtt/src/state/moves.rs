@@ -12,6 +12,7 @@ use super::fleet::at_any_agent;
 use super::lag::Lag;
 use super::order::Author;
 use super::queue::Held;
+use super::session_table::Arrival;
 use super::sessions::{Session, Standing};
 use crate::protocol::calls::{Call, Context, SessionCopy};
 use crate::protocol::records::LagRecord;
@@ -44,7 +45,7 @@ impl State {
     /// Returns `None` if no other agent can have a later session or connection of the client.
     pub(crate) fn begin_search(&mut self, login: &Connect) -> Option<Search> {
         let (client, is_clean) = (client_key(login.user.as_deref(), &login.id), login.clean_start);
-        let standing = self.sessions.get(&client).map(|it| it.standing);
+        let standing = self.sessions.get(client).map(|it| it.standing);
         // All agents are asked, since a client can move faster than replicas spread.
         let agents = self.callable_agents();
         let has_elsewhere = !is_clean
@@ -53,13 +54,13 @@ impl State {
                     .replica(client)
                     .is_some_and(|it| it.summary.owner.run != (self.agent, self.run)));
         if standing == Some(Standing::Current)
-            || self.is_stopping
+            || self.own.is_stopping
             || agents.is_empty() && !has_elsewhere
         {
             return None;
         }
         let epoch = self.next_connection(client);
-        let later = self.sessions.get(&client).map_or(0, |it| it.epoch.saturating_add(1));
+        let later = self.sessions.get(client).map_or(0, |it| it.epoch.saturating_add(1));
         let call = |agent| (agent, Call::Connect(client, later..epoch, is_clean));
         let calls = agents.into_iter().map(call).collect();
         Some(Search { calls, failed: Vec::new(), client, epoch })
@@ -71,16 +72,16 @@ impl State {
         let owner = summary.filter(|it| it.phase != Phase::Ended).map(|it| it.owner);
         let other =
             owner.filter(|it| it.run.0 != self.agent && self.is_expected(it.run.1, it.run.0));
-        let own = self.sessions.get(&client).filter(|it| it.expiry > 0).map(|it| it.epoch);
+        let own = self.sessions.get(client).filter(|it| it.expiry > 0).map(|it| it.epoch);
         other.map(|it| it.epoch).max(own).unwrap_or(0)
     }
 
     /// Returns the epoch before which all of a client's sessions have ended.
     fn ended_before(&self, client: ClientKey) -> Stamp {
         let ended = self.replicas.peek(client).filter(|it| it.summary.phase == Phase::Ended);
-        let presences = self.remotes.range(at_any_agent(client)).map(|(_, it)| &it.presence);
+        let presences = self.fleet.remotes.range(at_any_agent(client)).map(|(_, it)| &it.presence);
         let clean_starts = presences.filter(|it| !it.resumes).map(|it| it.connection);
-        let transient = self.sessions.get(&client).filter(|it| it.expiry == 0).map(|it| it.epoch);
+        let transient = self.sessions.get(client).filter(|it| it.expiry == 0).map(|it| it.epoch);
         clean_starts
             .chain(transient)
             .chain(ended.map(|it| it.summary.owner.epoch))
@@ -99,8 +100,8 @@ impl State {
         is_clean: bool,
     ) -> SessionCopy {
         let was_current =
-            self.sessions.get(&client).is_some_and(|it| it.standing == Standing::Current);
-        if let Some(session) = self.sessions.get_mut(&client).filter(|it| it.epoch < wanted.end) {
+            self.sessions.get(client).is_some_and(|it| it.standing == Standing::Current);
+        if let Some(session) = self.sessions.get_mut(client).filter(|it| it.epoch < wanted.end) {
             if is_clean || session.will_delay.min(session.expiry) == 0 {
                 if session.link.is_some() {
                     session.last_alive = self.clock.ago(0);
@@ -112,7 +113,7 @@ impl State {
         }
         // The new agent and its region wait for the client's last message, also if it is not for
         // them.
-        if self.publishers.last_message(client).is_some() {
+        if self.order.publishers.last_message(client).is_some() {
             self.seal_batch();
             self.outbox.flush_feeds();
         }
@@ -127,24 +128,27 @@ impl State {
         let (latest, ended) = (self.latest_copy(client), self.ended_before(client));
         let mut copy = SessionCopy { latest, ended, ..SessionCopy::default() };
         self.clock.observe(wanted.end);
-        let session = self.sessions.get(&client);
+        let session = self.sessions.get(client);
         if let Some(session) = session.filter(|it| it.expiry > 0 && wanted.contains(&it.epoch)) {
             copy.is_current = session.standing == Standing::Current;
             self.absorb_shared_messages(client);
             self.yield_session(client);
             let checkpoint = self.checkpoint();
             self.announce(client, &checkpoint);
-            self.sessions.entry(client).and_modify(|it| it.set_standing(Standing::Copied));
+            if let Some(session) = self.sessions.get_mut(client) {
+                session.set_standing(Standing::Copied);
+            }
             copy.records = self.export(client);
         }
         let replica = self.replicas.page_of(client, &self.clock);
-        copy.context = Context { replica, last_message: self.publishers.last_message(client) };
+        copy.context =
+            Context { replica, last_message: self.order.publishers.last_message(client) };
         copy
     }
 
     /// Disconnects a client that is connecting at another agent, or has done so.
     pub(super) fn yield_session(&mut self, client: ClientKey) {
-        let Some(session) = self.sessions.get_mut(&client) else { return };
+        let Some(session) = self.sessions.get_mut(client) else { return };
         if session.standing == Standing::Current {
             session.standing = Standing::Unverified;
         }
@@ -176,17 +180,17 @@ impl State {
         let latest =
             answers.iter().map(|it| it.copy.latest).fold(self.latest_copy(client), Stamp::max);
         // The next connection must outrank what the answers have shown.
-        self.stamp_floors.insert(client, latest.max(ended));
+        self.order.stamp_floors.insert(client, latest.max(ended));
         if login.clean_start {
             return true;
-        } else if self.sessions.get(&client).is_some_and(|it| it.epoch < ended) {
+        } else if self.sessions.get(client).is_some_and(|it| it.epoch < ended) {
             self.drop_copy(client);
         }
         // An agent that has only stalled may have a copy that is newer than its replica.
         let is_undecided = !answers.iter().any(|it| it.copy.is_current)
             && self.awaits_answers(&failed)
             && self.may_have_session_at(client, &failed);
-        let own = self.sessions.get(&client).map(|it| (it.epoch, it.standing));
+        let own = self.sessions.get(client).map(|it| (it.epoch, it.standing));
         let replica = self.replica(client).filter(|it| it.summary.owner.epoch >= ended);
         let is_replaced = |copy: &SessionCopy| {
             let mut later = replica.iter().filter(|it| copy.epoch() < Some(it.summary.owner.epoch));
@@ -219,7 +223,7 @@ impl State {
                 true
             }
             _ => {
-                let session = self.sessions.get_mut(&client).filter(|it| it.link.is_none());
+                let session = self.sessions.get_mut(client).filter(|it| it.link.is_none());
                 session.into_iter().for_each(|it| it.epoch = it.epoch.max(epoch));
                 self.reconcile([client]);
                 true
@@ -238,7 +242,7 @@ impl State {
         (client, epoch): (ClientKey, Stamp),
         Answer { copy, may_publish }: Answer<'_>,
     ) -> bool {
-        let own = self.sessions.get(&client).map(|it| (it.epoch, it.stamps.connected));
+        let own = self.sessions.get(client).map(|it| (it.epoch, it.stamps.connected));
         if own.map(|it| it.0) >= copy.epoch() {
             return own.is_some();
         }
@@ -280,7 +284,7 @@ impl State {
     /// Prepares a session whose latest copy, at `agent`, is out of reach. That copy may have had
     /// messages and subscriptions of which nobody else knows.
     fn recover(&mut self, client: ClientKey, agent: AgentId) {
-        let Some(session) = self.sessions.get_mut(&client) else { return };
+        let Some(session) = self.sessions.get_mut(client) else { return };
         session.was_restored = true;
         session.queue.abandon_packet_ids();
         self.report_gap_to(client, agent);
@@ -331,36 +335,29 @@ impl State {
         self.bound_queues();
     }
 
-    /// Returns the sessions that have arrived, with their epochs. The host starts their shared
-    /// subscriptions, saves them, and then calls [`Self::settle_arrival`].
-    pub(crate) fn arrivals(&self) -> Vec<(ClientKey, u64)> {
-        self.arrivals.iter().map(|(client, number)| (*client, *number)).collect()
+    /// Returns the sessions that have arrived. The host starts their shared subscriptions, saves
+    /// them, and then calls [`Self::settle_arrival`].
+    pub(crate) fn arrivals(&self) -> Vec<Arrival> {
+        self.sessions.arrivals().collect()
     }
 
     pub(crate) fn has_arrivals(&self) -> bool {
-        !self.arrivals.is_empty()
+        self.sessions.arrivals().next().is_some()
     }
 
     /// Lets the previous owner drop its copy.
-    pub(crate) fn settle_arrival(&mut self, arrival: (ClientKey, u64)) {
-        let (client, number) = arrival;
-        if self.arrivals.get(&client) != Some(&number) {
-            return;
-        }
-        self.arrivals.remove(&client);
-        if let Some(session) = self.sessions.get_mut(&client) {
-            session.changed.mark();
-        }
+    pub(crate) fn settle_arrival(&mut self, arrival: Arrival) {
+        self.sessions.settle(arrival);
     }
 
     /// Whether a session is here with all of its queue.
     pub(crate) fn has_whole_session(&self, client: ClientKey) -> bool {
-        self.sessions.get(&client).is_some_and(|it| !it.queue.has_remote_chunks())
+        self.sessions.get(client).is_some_and(|it| !it.queue.has_remote_chunks())
     }
 
     /// Takes the sessions to fetch back from the agents that they were handed to.
     pub(crate) fn take_returns(&mut self) -> Vec<(ClientKey, Owner)> {
-        std::mem::take(&mut self.returns).into_iter().collect()
+        std::mem::take(&mut self.replication.returns).into_iter().collect()
     }
 
     /// Lists the persistent MQTT sessions to hand over at shutdown: those with no newer copy at
@@ -371,8 +368,8 @@ impl State {
                 && self.replicas.peek(client).is_some_and(|it| it.summary.phase != Phase::Arriving)
         };
         let mut sessions: Vec<_> = self.sessions.iter().collect();
-        sessions.retain(|(client, it)| it.expiry > 0 && !is_taken(**client, it));
+        sessions.retain(|(client, it)| it.expiry > 0 && !is_taken(*client, it));
         sessions.sort_by_key(|(_, it)| std::cmp::Reverse(it.closed_ms));
-        sessions.into_iter().map(|(client, it)| (*client, it.epoch)).collect()
+        sessions.into_iter().map(|(client, it)| (client, it.epoch)).collect()
     }
 }

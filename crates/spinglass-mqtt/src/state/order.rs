@@ -160,43 +160,67 @@ impl Publishers {
     }
 }
 
+/// What this agent knows of the order of publishers' connections, and who waits for that.
+#[derive(Debug, Default)]
+pub(super) struct Order {
+    pub(super) publishers: Publishers,
+    /// The message that each connecting client has last published at another agent.
+    awaited: BTreeMap<ClientKey, Published>,
+    /// The sessions that are ahead of this agent, with their positions. They get nothing meanwhile.
+    pub(super) unchecked: BTreeMap<ClientKey, Positions>,
+    /// A lower bound for each client's next connection timestamp, from its session's search.
+    pub(super) stamp_floors: BTreeMap<ClientKey, Stamp>,
+}
+
 impl State {
+    /// Drops what was noted for clients that have not completed their connection.
+    pub(super) fn forget_connecting_clients(&mut self) {
+        self.order.stamp_floors.clear();
+        for client in Vec::from_iter(self.order.awaited.keys().copied()) {
+            self.awaits_message_of(client);
+        }
+    }
+
     /// Records a message of another agent, and returns whether it is in order.
     pub(super) fn admit_message(&mut self, author: Author, topic: &str, id: MessageId) -> bool {
         let has_passed = |(run, sequence)| self.position(run) > sequence;
-        !self.publishers.has_inherited_overtaker((author, topic), &self.clock, has_passed)
-            && self.publishers.admit(author, topic, id, &self.clock)
+        !self.order.publishers.has_inherited_overtaker((author, topic), &self.clock, has_passed)
+            && self.order.publishers.admit(author, topic, id, &self.clock)
     }
 
     /// Notes a message that a connecting client has published at another agent.
     pub(super) fn await_message(&mut self, client: ClientKey, message @ (_, id): Published) {
-        self.publishers.note_last(client, message, &self.clock);
+        self.order.publishers.note_last(client, message, &self.clock);
         if self.is_coming(id) {
-            self.awaited.entry(client).and_modify(|it| *it = message.max(*it)).or_insert(message);
+            self.order
+                .awaited
+                .entry(client)
+                .and_modify(|it| *it = message.max(*it))
+                .or_insert(message);
         }
     }
 
     /// Whether a connecting client's earlier messages are still on their way to this agent.
     pub(crate) fn awaits_message_of(&mut self, client: ClientKey) -> bool {
-        let awaited = self.awaited.remove(&client).filter(|(_, id)| self.is_coming(*id));
-        self.awaited.extend(awaited.map(|it| (client, it)));
+        let awaited = self.order.awaited.remove(&client).filter(|(_, id)| self.is_coming(*id));
+        self.order.awaited.extend(awaited.map(|it| (client, it)));
         awaited.is_some()
     }
 
     /// Withholds a session's messages until this agent has reached the positions that the session
     /// has `passed` elsewhere. Then drops those that a message before them has overtaken.
     pub(super) fn check_order(&mut self, client: ClientKey, mut passed: Positions) {
-        for (run, next) in self.unchecked.remove(&client).unwrap_or_default() {
+        for (run, next) in self.order.unchecked.remove(&client).unwrap_or_default() {
             passed.entry(run).and_modify(|it| *it = next.max(*it)).or_insert(next);
         }
         if self.first_messages_source().is_some()
             || passed.iter().any(|(run, next)| *next > 0 && self.is_coming((*run, next - 1)))
         {
-            self.unchecked.extend(self.sessions.contains_key(&client).then_some((client, passed)));
+            self.order.unchecked.extend(self.sessions.contains(client).then_some((client, passed)));
             return;
         }
         let seen = self.seen_since_queued(client, &passed);
-        let (Some(session), mut gaps) = (self.sessions.get_mut(&client), Vec::new()) else {
+        let (Some(session), mut gaps) = (self.sessions.get_mut(client), Vec::new()) else {
             return;
         };
         session.queue.retain(|held| {
@@ -206,10 +230,14 @@ impl State {
             let is_passed = |(run, sequence): MessageId| passed.get(&run) > Some(&sequence);
             let is_overtaken = !held.id.is_some_and(is_passed)
                 && (overtaker(&seen).is_some()
-                    || overtaker(&self.publishers).is_some_and(is_passed)
+                    || overtaker(&self.order.publishers).is_some_and(is_passed)
                     || held.author.is_some_and(|it| {
                         let message = (it, &*held.message.topic);
-                        self.publishers.has_inherited_overtaker(message, &self.clock, is_passed)
+                        self.order.publishers.has_inherited_overtaker(
+                            message,
+                            &self.clock,
+                            is_passed,
+                        )
                     }));
             gaps.extend(held.id.filter(|_| is_overtaken).map(|(run, _)| run.0));
             !is_overtaken
@@ -222,10 +250,10 @@ impl State {
     /// have overtaken one in its queue. That is usually not far, since its queue is the newer part.
     fn seen_since_queued(&mut self, client: ClientKey, passed: &Positions) -> Publishers {
         let (mut seen, mut since) = (Publishers::default(), Stamp::MAX);
-        for held in self.sessions.get_mut(&client).into_iter().flat_map(|it| it.queue.held()) {
-            let later = held
-                .author
-                .and_then(|it| self.publishers.overtaker(it, &held.message.topic, &self.clock));
+        for held in self.sessions.get_mut(client).into_iter().flat_map(|it| it.queue.held()) {
+            let later = held.author.and_then(|it| {
+                self.order.publishers.overtaker(it, &held.message.topic, &self.clock)
+            });
             let batch =
                 later.and(held.id).and_then(|(run, it)| self.cache.delivered(run, it).next());
             since = batch.map_or(since, |it| since.min(it.stamp.saturating_sub(SKEW)));
@@ -244,7 +272,7 @@ impl State {
     }
 
     pub(super) fn resume_order_checks(&mut self) {
-        for (client, passed) in std::mem::take(&mut self.unchecked) {
+        for (client, passed) in std::mem::take(&mut self.order.unchecked) {
             self.check_order(client, passed);
         }
     }

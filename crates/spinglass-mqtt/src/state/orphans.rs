@@ -39,12 +39,12 @@ const REMEMBERED_MAX: usize = 300_000;
 pub(super) struct Orphans {
     /// Wills restored from disk at startup, kept until they are due or cancelled. Their `wall_ms`
     /// field holds the will delay.
-    pub(super) inherited: BTreeMap<ClientKey, Envelope>,
+    inherited: BTreeMap<ClientKey, Envelope>,
     /// The tick at which the will of each connection was delivered here, and its cause.
     delivered: BTreeMap<(ClientKey, Stamp), (u64, Cause)>,
     /// The ids of duplicate or refuted wills in the message history, which no session must get,
     /// each with its arrival tick.
-    pub(super) skipped: BTreeMap<MessageId, u64>,
+    skipped: BTreeMap<MessageId, u64>,
     /// Retained wills, by topic, that are held back because the client's agent was wrongly presumed
     /// dead. Each takes effect at its deadline unless that agent undoes it.
     disputed: BTreeMap<Arc<str>, (u64, Envelope)>,
@@ -54,6 +54,26 @@ pub(super) struct Orphans {
 }
 
 impl Orphans {
+    /// The clients whose wills this agent has inherited.
+    pub(super) fn inherited_clients(&self) -> impl Iterator<Item = ClientKey> {
+        self.inherited.keys().copied()
+    }
+
+    /// Drops a client's inherited will if it is from before `connection`. Returns whether it was.
+    pub(super) fn disinherit_before(&mut self, client: ClientKey, connection: Stamp) -> bool {
+        let is_old =
+            self.inherited.get(&client).is_some_and(|it| it.version.connection < connection);
+        if is_old {
+            self.inherited.remove(&client);
+        }
+        is_old
+    }
+
+    /// Whether a message of a stream is a will that no session must get.
+    pub(super) fn is_skipped(&self, id: MessageId) -> bool {
+        self.skipped.contains_key(&id)
+    }
+
     /// Records which version of a retained message `agent` has replicated, if a will on that topic
     /// is currently disputed.
     pub(super) fn note_item(&mut self, topic: &str, agent: AgentId, version: Option<Version>) {
@@ -67,14 +87,14 @@ impl State {
     /// Returns the client's pending will for saving to disk, wherever it is connected. Every agent
     /// saves all pending wills, since it may be the only one to restart.
     pub(super) fn will_to_save(&self, client: ClientKey) -> Option<Envelope> {
-        let own = self.sessions.get(&client).and_then(|it| {
+        let own = self.sessions.get(client).and_then(|it| {
             let wall_ms = u64::from(it.will_delay.min(it.expiry)) * 1000;
             Some(Envelope { wall_ms, ..it.will.clone()? })
         });
-        own.or_else(|| self.orphans.inherited.get(&client).cloned()).or_else(|| {
-            self.remotes.range(at_any_agent(client)).find_map(|((_, agent), it)| {
+        own.or_else(|| self.wills.orphans.inherited.get(&client).cloned()).or_else(|| {
+            self.fleet.remotes.range(at_any_agent(client)).find_map(|((_, agent), it)| {
                 let (will, run) = (it.presence.will.as_ref()?, it.presence.run);
-                let is_owed = will.message.retain || self.peers.contains_key(&(run, *agent));
+                let is_owed = will.message.retain || self.fleet.peers.contains_key(&(run, *agent));
                 (is_owed && !self.is_delivered(will.version)).then(|| Envelope {
                     wall_ms: LOST_MS.max(u64::from(it.presence.will_delay) * 1000),
                     ..orphaned(will, run)
@@ -87,8 +107,8 @@ impl State {
     /// behind, so a restarted agent must fetch missed messages to learn whether it was published.
     pub(super) fn has_unretained_wills(&self) -> bool {
         let own = self.sessions.values().flat_map(|it| &it.will);
-        let remote = self.remotes.values().flat_map(|it| &it.presence.will);
-        own.chain(remote).chain(self.orphans.inherited.values()).any(|it| !it.message.retain)
+        let remote = self.fleet.remotes.values().flat_map(|it| &it.presence.will);
+        own.chain(remote).chain(self.wills.orphans.inherited.values()).any(|it| !it.message.retain)
     }
 
     /// Restores a pending will from disk. A local client's will is timestamped now, so that it
@@ -98,25 +118,30 @@ impl State {
             let Some(stamped) = self.stamp_will(will.clone(), Stamp::MAX) else { return };
             will.version = stamped.version;
         }
-        self.orphans.inherited.insert(will.version.client, will);
+        self.wills.orphans.inherited.insert(will.version.client, will);
     }
 
     /// Whether this MQTT will was already delivered to local subscribers. A delivery caused by its
     /// agent's presumed failure does not count if that agent has been seen alive since.
     fn is_delivered(&self, Version { client, connection, agent, .. }: Version) -> bool {
-        self.orphans.delivered.get(&(client, connection)).is_some_and(|(tick, cause)| {
+        self.wills.orphans.delivered.get(&(client, connection)).is_some_and(|(tick, cause)| {
             let Cause::AgentLost(run) = *cause else { return true };
-            self.peers.get(&(run, agent)).is_none_or(|peer| peer.last_seen_tick < *tick)
+            self.fleet.peers.get(&(run, agent)).is_none_or(|peer| peer.last_seen_tick < *tick)
         })
     }
 
     fn mark_delivered(&mut self, Version { client, connection, cause, .. }: Version) {
-        self.orphans.delivered.insert((client, connection), (self.ticks, cause));
-        if self.orphans.inherited.get(&client).is_some_and(|it| it.version.connection <= connection)
+        self.wills.orphans.delivered.insert((client, connection), (self.clock.ticks, cause));
+        if self
+            .wills
+            .orphans
+            .inherited
+            .get(&client)
+            .is_some_and(|it| it.version.connection <= connection)
         {
-            self.orphans.inherited.remove(&client);
+            self.wills.orphans.inherited.remove(&client);
         }
-        self.unsaved_wills.insert(client);
+        self.wills.mark_unsaved(client);
     }
 
     /// Decides whether to deliver a will received from another agent. Duplicates are skipped, as
@@ -126,17 +151,18 @@ impl State {
         let (is_orphan, is_refuted) = match version.cause {
             Cause::AgentLost(run) => {
                 let ticks = self.clock.age(origin.published_ms) / TICK_MS + REACHABLE_TICKS;
-                let peer = self.peers.get(&(run, version.agent));
-                let was_reachable = peer.is_some_and(|it| self.ticks - it.last_seen_tick < ticks);
+                let peer = self.fleet.peers.get(&(run, version.agent));
+                let was_reachable =
+                    peer.is_some_and(|it| self.clock.ticks - it.last_seen_tick < ticks);
                 let is_back = self.latest_connection(version.client) > version.connection;
                 (true, was_reachable || is_back || (run, version.agent) == (self.run, self.agent))
             }
             _ => (version.connection < publisher_run, false),
         };
         let is_admitted = !is_refuted && !self.is_delivered(version);
-        if !is_admitted && self.orphans.skipped.len() < REMEMBERED_MAX {
-            self.orphans.skipped.insert(id, self.ticks);
-        } else if is_admitted && is_orphan && self.orphans.delivered.len() < REMEMBERED_MAX {
+        if !is_admitted && self.wills.orphans.skipped.len() < REMEMBERED_MAX {
+            self.wills.orphans.skipped.insert(id, self.clock.ticks);
+        } else if is_admitted && is_orphan && self.wills.orphans.delivered.len() < REMEMBERED_MAX {
             self.mark_delivered(version);
         }
         is_admitted
@@ -154,17 +180,18 @@ impl State {
     pub(super) fn publish_orphaned_wills(&mut self) {
         self.settle_inherited_wills();
         let turn_ms = self.turn_ms();
-        let due = self.remotes.iter().filter_map(|((client, agent), remote)| {
+        let due = self.fleet.remotes.iter().filter_map(|((client, agent), remote)| {
             let (will, run) = (remote.presence.will.as_ref()?, remote.presence.run);
-            let peer = self.peers.get(&(run, *agent));
+            let peer = self.fleet.peers.get(&(run, *agent));
             let silent_ticks =
-                self.ticks - peer.map_or(remote.seen_tick, |peer| peer.last_seen_tick);
+                self.clock.ticks - peer.map_or(remote.seen_tick, |peer| peer.last_seen_tick);
             let delay_ms = u64::from(remote.presence.will_delay) * 1000;
             (silent_ticks * TICK_MS >= delay_ms.clamp(LOST_MS, DELAY_MAX_MS) + turn_ms
                 && (peer.is_some()
-                    || self.has_retained(will) && !self.orphans.inherited.contains_key(client))
+                    || self.has_retained(will)
+                        && !self.wills.orphans.inherited.contains_key(client))
                 && !self.is_delivered(will.version)
-                && !self.is_stopping)
+                && !self.own.is_stopping)
                 .then(|| (orphaned(will, run), peer.map(|it| it.last_alive)))
         });
         for (will, last_alive) in due.collect::<Vec<_>>() {
@@ -173,13 +200,13 @@ impl State {
                 None => self.retain_old_will(will),
             }
         }
-        for (topic, (at, will)) in std::mem::take(&mut self.orphans.disputed) {
+        for (topic, (at, will)) in std::mem::take(&mut self.wills.orphans.disputed) {
             if at > self.clock.ms {
-                self.orphans.disputed.insert(topic, (at, will));
+                self.wills.orphans.disputed.insert(topic, (at, will));
             } else {
                 self.merge(&will);
                 for (agent, version) in
-                    self.orphans.disputed_items.remove(&topic).unwrap_or_default()
+                    self.wills.orphans.disputed_items.remove(&topic).unwrap_or_default()
                 {
                     self.retained.set_copy(&topic, agent, version, &self.clock);
                 }
@@ -190,18 +217,20 @@ impl State {
     /// Publishes the MQTT wills restored from disk whose delay has expired. Those of clients that
     /// have reconnected were already cancelled.
     pub(crate) fn settle_inherited_wills(&mut self) {
-        if self.is_fetching || self.is_stopping {
+        if self.own.is_fetching || self.own.is_stopping {
             return;
         }
         // Another agent may have published them while this one was down.
         let turn_ms = self.turn_ms().max(if self.has_backlog() { BACKLOG_WAIT_MS } else { 0 });
         let is_due = |it: &&Envelope| {
-            let (delay_ms, now_ms) = (it.wall_ms.min(DELAY_MAX_MS), self.ticks * TICK_MS);
+            let (delay_ms, now_ms) = (it.wall_ms.min(DELAY_MAX_MS), self.clock.ticks * TICK_MS);
             now_ms >= if it.message.retain { delay_ms } else { delay_ms.max(LOST_MS) + turn_ms }
         };
-        for will in self.orphans.inherited.values().filter(is_due).cloned().collect::<Vec<_>>() {
-            self.orphans.inherited.remove(&will.version.client);
-            self.unsaved_wills.insert(will.version.client);
+        for will in
+            self.wills.orphans.inherited.values().filter(is_due).cloned().collect::<Vec<_>>()
+        {
+            self.wills.orphans.inherited.remove(&will.version.client);
+            self.wills.mark_unsaved(will.version.client);
             self.settle_inherited_will(Envelope { wall_ms: self.clock.wall_ms(), ..will });
         }
     }
@@ -217,9 +246,10 @@ impl State {
             let replica = self.replicas.peek(client);
             replica.is_some_and(|it| it.summary.stamps.connected >= connection.saturating_add(STEP))
         };
-        let item = self.remotes.get(&(client, agent)).map(|it| &it.presence);
+        let item = self.fleet.remotes.get(&(client, agent)).map(|it| &it.presence);
         match cause {
-            Cause::AgentLost(run) if is_obsolete || self.peers.contains_key(&(run, agent)) => (),
+            Cause::AgentLost(run)
+                if is_obsolete || self.fleet.peers.contains_key(&(run, agent)) => {}
             Cause::AgentLost(_) => {
                 if item.is_some_and(|it| it.connection == connection && it.will.is_some()) {
                     self.substitute_will(will, 0);
@@ -280,9 +310,9 @@ impl State {
     /// Drops the deduplication entries of wills older than `PRESENCE_TTL_MS`, since no client
     /// presence record can announce them any more.
     pub(super) fn forget_old_wills(&mut self) {
-        let is_recent = |tick: u64| (self.ticks - tick) * TICK_MS < PRESENCE_TTL_MS;
-        self.orphans.delivered.retain(|_, (tick, _)| is_recent(*tick));
-        self.orphans.skipped.retain(|_, tick| is_recent(*tick));
+        let is_recent = |tick: u64| (self.clock.ticks - tick) * TICK_MS < PRESENCE_TTL_MS;
+        self.wills.orphans.delivered.retain(|_, (tick, _)| is_recent(*tick));
+        self.wills.orphans.skipped.retain(|_, tick| is_recent(*tick));
     }
 
     /// Holds back a retained will whose client's agent was wrongly presumed dead. That agent
@@ -303,8 +333,15 @@ impl State {
             self.merge(&own);
         } else if !self.is_reachable(run, agent) {
             return false;
-        } else if self.orphans.disputed.get(topic).is_none_or(|(_, it)| it.version < will.version) {
-            self.orphans
+        } else if self
+            .wills
+            .orphans
+            .disputed
+            .get(topic)
+            .is_none_or(|(_, it)| it.version < will.version)
+        {
+            self.wills
+                .orphans
                 .disputed
                 .insert(Arc::clone(topic), (self.clock.ms + DISPUTE_MS, will.clone()));
         }

@@ -10,6 +10,7 @@ use bytes::Bytes;
 use spinglass::gateway::Index;
 
 use super::State;
+use super::bookmarks::Bookmarks;
 use super::cache::Batch;
 use super::excerpts::{Excerpt, Excerpter, Source};
 use crate::protocol::batch::BatchWriter;
@@ -74,6 +75,7 @@ pub(crate) struct Outbox {
     feeds: BTreeMap<u32, Feed>,
     /// The sealed batches that are not in the history yet.
     unrecorded: Vec<Batch>,
+    pub(super) bookmarks: Bookmarks,
 }
 
 impl Outbox {
@@ -208,9 +210,9 @@ impl State {
             open.trailer.served.add(sequence, self.rules.queue_groups(topic).as_deref());
         }
         if let Some(author) = author {
-            let last = self.publishers.last_message(author.client);
+            let last = self.order.publishers.last_message(author.client);
             open.trailer.after.extend(last.map(|it| it.1).filter(|(run, _)| *run != id.0));
-            self.publishers.admit(author, topic, id, &self.clock);
+            self.order.publishers.admit(author, topic, id, &self.clock);
         }
         self.outbox.sequence += 1;
         id
@@ -235,7 +237,7 @@ impl State {
             levels: Levels::All,
             served: Some(trailer.served),
         };
-        self.streams.entry(batch.run).or_default().advance(batch.end, published_ms);
+        self.inbound.streams.entry(batch.run).or_default().advance(batch.end, published_ms);
         self.outbox.add_sealed(&batch);
         self.cache.add(batch);
     }
@@ -244,7 +246,7 @@ impl State {
     pub(crate) fn record_batches(&mut self, mut append: impl FnMut(Bytes) -> Index) {
         for batch in self.outbox.unrecorded.drain(..) {
             let index = append(batch.bytes.clone());
-            self.bookmarks.on_recorded(&batch, index);
+            self.outbox.bookmarks.on_recorded(&batch, index);
         }
     }
 

@@ -47,14 +47,14 @@ impl State {
     /// Like [`Cache::start_since`](super::cache::Cache::start_since), but also for the history.
     pub(super) fn start_since(&self, run: RunId, since_ms: i64) -> (u64, Option<i64>) {
         let cached @ (start, previous_ms) = self.cache.start_since(run, since_ms, self.end_of(run));
-        let recorded = self.bookmarks.start_since(run, since_ms);
+        let recorded = self.outbox.bookmarks.start_since(run, since_ms);
         recorded.filter(|it| previous_ms >= Some(since_ms) && it.0 < start).unwrap_or(cached)
     }
 
     /// The end of what this agent can supply of a stream. Its own batches from before a crash are
     /// in the history before they are delivered.
     fn end_of(&self, run: RunId) -> u64 {
-        self.streams.get(&run).map_or(0, |it| it.next.unwrap_or(0).max(it.recovered))
+        self.inbound.streams.get(&run).map_or(0, |it| it.next.unwrap_or(0).max(it.recovered))
     }
 
     /// The first sequence number that a fetch asks for, and the time of the message before it.
@@ -72,7 +72,7 @@ impl State {
         {
             return None;
         }
-        let from = self.bookmarks.index_of(first)?;
+        let from = self.outbox.bookmarks.index_of(first)?;
         Some(HistoryRead { from, first, records: Vec::new(), bytes: 0 })
     }
 
@@ -82,7 +82,7 @@ impl State {
             // A copy, so that the cache does not hold on to the history's buffers.
             let bytes = Bytes::copy_from_slice(&bytes);
             if let Some((mut batch, _)) = Batch::parse(read.first.0.0, bytes, 0)
-                && let Some(ms) = self.bookmarks.published_ms((batch.run, batch.first), made)
+                && let Some(ms) = self.outbox.bookmarks.published_ms((batch.run, batch.first), made)
             {
                 batch.published_ms = ms;
                 batches.push(batch);
@@ -99,7 +99,7 @@ impl State {
         for position in &mut positions {
             position.next = self.end_of(position.run);
         }
-        let stream = self.streams.get(&run);
+        let stream = self.inbound.streams.get(&run);
         if let Some(stream) = stream.filter(|_| self.end_of(run) > 0) {
             let (next, age_ms) = (self.end_of(run), self.clock.age(stream.published_ms));
             positions.push(Position { run, next, age_ms });
@@ -147,7 +147,7 @@ impl State {
 
     /// The index from which the host passes the history's records to [`Self::recover_batch`].
     pub(crate) fn recovery_index(&mut self) -> Index {
-        self.bookmarks.begin_recovery()
+        self.outbox.bookmarks.begin_recovery()
     }
 
     /// Notes a batch that this agent has recorded before its start, `age_ms` ago by the machine's
@@ -158,12 +158,12 @@ impl State {
         let (run, end) = (batch.run, batch.end);
         // The clock may have been set back, and runs must not share a stream.
         self.run = self.run.max(run.1.saturating_add(1));
-        if let Some(ms) = self.bookmarks.published_ms((run, batch.first), record.made) {
+        if let Some(ms) = self.outbox.bookmarks.published_ms((run, batch.first), record.made) {
             batch.published_ms = ms;
         }
         // A read may begin long before its first record, which would falsify later times.
         let index = record.from.max(record.made.saturating_sub(RECORDING_NANOS_MAX));
-        self.bookmarks.on_recorded(&batch, index);
+        self.outbox.bookmarks.on_recorded(&batch, index);
         if end <= self.end_of(run) {
             return;
         }
@@ -181,17 +181,17 @@ impl State {
 
     /// Whether sessions have yet to get messages that this agent has acknowledged before a crash.
     pub(crate) fn is_recovering(&self) -> bool {
-        let mut own = self.streams.range((self.agent, 0)..=(self.agent, Stamp::MAX));
+        let mut own = self.inbound.streams.range((self.agent, 0)..=(self.agent, Stamp::MAX));
         own.any(|(_, stream)| stream.next.unwrap_or(0) < stream.recovered)
     }
 
     /// Moves a batch from the sessions file of a release into the history.
     pub(super) fn import_batch(&mut self, batch: &Batch, append: &mut dyn FnMut(Bytes) -> Index) {
         let place = Place { index: append(batch.bytes.clone()), published_ms: batch.published_ms };
-        self.bookmarks.insert((batch.run, batch.first), place);
+        self.outbox.bookmarks.insert((batch.run, batch.first), place);
     }
 
     pub(crate) fn forget_records_before(&mut self, oldest: Index) {
-        self.bookmarks.forget_before(oldest);
+        self.outbox.bookmarks.forget_before(oldest);
     }
 }

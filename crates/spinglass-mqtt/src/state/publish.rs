@@ -1,30 +1,24 @@
 //! Accepts messages, retains them, and routes them to sessions.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use super::order::Author;
 use super::queue::{Held, Queued};
-use super::sessions::{self, Link, Session};
-use super::{Rules, State};
+use super::sessions::{Link, Session};
+use super::{Reports, Rules, State};
 use crate::alarms::Problem;
 use crate::protocol::topic::{self, NAME_BYTES_MAX};
 use crate::protocol::wire::{Cause, ClientKey, Envelope, MessageId, Version};
-use crate::{BrokerStats, Message, Refusal, Rights};
+use crate::{Message, Refusal, Rights};
 
 /// The outbox size above which publishing is refused. Backpressure normally stops publishers long
 /// before.
 pub(super) const OUTBOX_BYTES_MAX: u64 = 128 << 20;
-/// How long to wait for the live copy of a changed retained message before sending subscribers the
-/// stored copy instead.
-const CORRECTION_DELAY_MS: u64 = 2_000;
 /// The extra delay before resending a retained message to subscribers while catch-up is running,
 /// since that may still bring the live copy.
 const CATCH_UP_DELAY_MS: u64 = 20_000;
 /// How long the cached total size of a user's retained messages is used before it is recomputed.
 const RECOUNT_MS: u64 = 1_000;
-/// The maximum bytes of retained messages resent per tick to subscribers that have a stale value.
-const CORRECTION_BYTES_MAX: usize = 512 << 10;
 
 pub(super) fn check(message: &Message, rights: &Rights, rules: &dyn Rules) -> Result<(), Refusal> {
     let topic = &*message.topic;
@@ -74,13 +68,7 @@ impl Session {
 
     /// Queues a matching message for this session if its rights allow, or counts it as dropped if a
     /// queue limit is reached.
-    pub(super) fn offer(
-        &mut self,
-        queued: Queued,
-        wall_ms: u64,
-        stats: &mut BrokerStats,
-        problems: &mut BTreeMap<Problem, String>,
-    ) {
+    pub(super) fn offer(&mut self, queued: Queued, wall_ms: u64, reports: &mut Reports) {
         let Held { message, bytes, .. } = &*queued.held;
         if !self.rights.may_receive(&message.topic) || self.link.is_none() && queued.qos == 0 {
             return;
@@ -96,8 +84,8 @@ impl Session {
             self.wake();
         } else {
             self.info.dropped += 1;
-            stats.dropped += 1;
-            problems.entry(Problem::QueueFull).or_insert_with(|| self.info.id.clone());
+            reports.stats.dropped += 1;
+            reports.problems.entry(Problem::QueueFull).or_insert_with(|| self.info.id.clone());
         }
     }
 }
@@ -111,7 +99,7 @@ impl State {
         message: Message,
         packet_id: Option<u16>,
     ) -> Result<Option<Envelope>, Refusal> {
-        let session = sessions::of(&mut self.sessions, link)?;
+        let session = self.sessions.of(link)?;
         let packet_id = packet_id.filter(|_| message.qos == 2);
         // A client resends a QoS 2 message until it gets PUBREC. The repeat was accepted before, so
         // it must succeed even if rights or quotas have changed since.
@@ -124,7 +112,7 @@ impl State {
         }
         let author = Author { client: link.client, connection: session.connected };
         let author = link.has_own_id.then_some(author);
-        if author.is_some_and(|it| self.publishers.has_reconnected(it, &self.clock)) {
+        if author.is_some_and(|it| self.order.publishers.has_reconnected(it, &self.clock)) {
             // This is old input, which would arrive after the later connection's messages.
             self.take_will(link.client);
             self.yield_session(link.client);
@@ -155,10 +143,10 @@ impl State {
         // Record the packet id only after the last check. Otherwise the retry of a refused message
         // would be acknowledged as a repeat, and never published.
         if let Some(id) = packet_id {
-            sessions::of(&mut self.sessions, link)?.queue.set_unreleased(id, true);
+            self.sessions.of(link)?.queue.set_unreleased(id, true);
         }
         let envelope = Envelope { version, ..Envelope::new(message, self.clock.wall_ms()) };
-        self.stats.received += 1;
+        self.reports.stats.received += 1;
         let id = self.broadcast(&envelope, author, true);
         self.accept(&envelope, Origin { author, ..Origin::local(Some(link.client), Some(id)) });
         self.bound_queues();
@@ -171,7 +159,7 @@ impl State {
         message: &Message,
     ) -> Result<(), Refusal> {
         if let Err(refusal) = self.retained.check_room(message, 1) {
-            self.problems.insert(Problem::RetainedFull, message.topic.to_string());
+            self.reports.problems.insert(Problem::RetainedFull, message.topic.to_string());
             return Err(refusal);
         }
         self.charge_retained(client, message)
@@ -184,10 +172,10 @@ impl State {
         client: ClientKey,
         message: &Message,
     ) -> Result<(), Refusal> {
-        let Session { rights, info, .. } = &*self.sessions[&client];
+        let Some(Session { rights, info, .. }) = self.sessions.get(client) else { return Ok(()) };
         let Some(limit) = rights.limits.retained_bytes else { return Ok(()) };
-        let (bytes, until_ms) =
-            &mut self.users.entry(info.user.clone()).or_default().retained_bytes;
+        let (rights, user) = (rights.clone(), info.user.clone());
+        let (bytes, until_ms) = &mut self.sessions.usage_mut(user.as_deref()).retained_bytes;
         // Writes at other agents and expiry change the sum too, so it is counted again.
         if *until_ms <= self.clock.ms {
             let filters = rights.publish_filters_of_user();
@@ -207,7 +195,7 @@ impl State {
     /// Handles a client's PUBREL, which completes a `QoS` 2 publication. Returns whether the packet
     /// id was awaiting it.
     pub(crate) fn release(&mut self, link: &Link, packet_id: u16) -> bool {
-        let Ok(session) = sessions::of(&mut self.sessions, link) else { return false };
+        let Ok(session) = self.sessions.of(link) else { return false };
         let was_pending = session.queue.is_unreleased(packet_id);
         session.queue.set_unreleased(packet_id, false);
         was_pending
@@ -217,7 +205,7 @@ impl State {
     /// rebuilt, and may have lost the PUBREL in a crash. Otherwise the new message would be dropped
     /// as a duplicate.
     pub(crate) fn reuse_packet_id(&mut self, link: &Link, packet_id: u16) {
-        if sessions::of(&mut self.sessions, link).is_ok_and(|session| session.was_restored) {
+        if self.sessions.of(link).is_ok_and(|session| session.was_restored) {
             self.release(link, packet_id);
         }
     }
@@ -230,7 +218,7 @@ impl State {
 
     /// The number of subscriptions that the last message has matched.
     pub(crate) const fn last_fan_out(&self) -> usize {
-        self.matches.len()
+        self.routing.last_fan_out()
     }
 
     /// Delivers a newly published message to local subscribers, and stores it if it has the retain
@@ -239,15 +227,15 @@ impl State {
         let Message { topic, retain, payload, .. } = &*envelope.message;
         if *retain {
             // Even a session that began after a late message must learn the topic's new value.
-            if self.store(envelope, true) || self.corrections.contains_key(topic) {
+            if self.store(envelope, true) || self.retained.has_correction(topic) {
                 origin.published_ms = i64::MAX;
             }
             // Concurrent writes arrive in any order, and the loser is delivered too. If it comes
             // last, subscribers are left with a stale value, so the winner is sent again later.
             if self.retained.get(topic).is_some_and(|it| it.message.payload != payload) {
-                self.corrections.insert(Arc::clone(topic), self.clock.ms + CORRECTION_DELAY_MS);
+                self.retained.postpone_correction(topic, self.clock.ms);
             } else {
-                self.corrections.remove(topic);
+                self.retained.cancel_correction(topic);
             }
         }
         self.route(envelope, origin);
@@ -258,12 +246,12 @@ impl State {
     pub(super) fn merge(&mut self, envelope: &Envelope) {
         let Message { topic, payload, .. } = &*envelope.message;
         let is_news = self.retained.get(topic).map_or(&[][..], |it| &it.message.payload) != payload;
-        if self.store(envelope, is_news) && is_news {
-            self.index.find(topic, &mut self.matches);
-            if !self.matches.is_empty() {
-                let due = self.clock.ms + CORRECTION_DELAY_MS;
-                self.corrections.entry(Arc::clone(topic)).or_insert(due);
-            }
+        if self.store(envelope, is_news)
+            && is_news
+            && !self.routing.find(topic, None).is_empty()
+            && !self.retained.has_correction(topic)
+        {
+            self.retained.postpone_correction(topic, self.clock.ms);
         }
     }
 
@@ -276,7 +264,7 @@ impl State {
         } else if self.retained.check_room(&envelope.message, 2).is_err() {
             // The writer's agent has checked the limit already. Twice as much is allowed here, so
             // that concurrent writes near the limit do not leave agents with different topics.
-            self.problems.insert(Problem::RetainedFull, topic.to_string());
+            self.reports.problems.insert(Problem::RetainedFull, topic.to_string());
             return false;
         }
         // A write that a stalled agent has read from an abandoned connection must not replace what
@@ -296,17 +284,8 @@ impl State {
     }
 
     pub(super) fn send_corrections(&mut self) {
-        let (mut due, mut bytes) = (Vec::new(), 0);
         let delay_ms = if self.has_backlog() { CATCH_UP_DELAY_MS } else { 0 };
-        self.corrections.retain(|topic, at| {
-            let is_due = *at + delay_ms <= self.clock.ms && bytes < CORRECTION_BYTES_MAX;
-            if is_due && let Some(envelope) = self.retained.get(topic) {
-                bytes += envelope.message.bytes();
-                due.push(envelope.clone());
-            }
-            !is_due
-        });
-        for envelope in due {
+        for envelope in self.retained.take_corrections(delay_ms, self.clock.ms) {
             self.route(&envelope, Origin::local(Some(envelope.version.client), None));
             self.bound_queues();
         }
@@ -314,24 +293,22 @@ impl State {
 
     fn route(&mut self, envelope: &Envelope, origin: Origin) {
         let topic = &*envelope.message.topic;
-        self.index.find(topic, &mut self.matches);
-        self.matches
-            .retain(|(client, options)| !(options.no_local && origin.client == Some(*client)));
-        if self.matches.is_empty() || !self.rules.may_subscribe(topic) {
+        let matches = self.routing.find(topic, origin.client);
+        if matches.is_empty() || !self.rules.may_subscribe(topic) {
             return;
         }
         let (held, wall_ms) = (
-            Held::with_author(envelope, (origin.id, origin.author), &self.account),
+            Held::with_author(envelope, (origin.id, origin.author), self.sessions.memory()),
             self.clock.wall_ms(),
         );
         // A client with overlapping subscriptions gets the message once.
-        for matches in self.matches.chunk_by(|one, other| one.0 == other.0) {
-            if let Some(session) = self.sessions.get_mut(&matches[0].0)
+        for matches in matches.chunk_by(|one, other| one.0 == other.0) {
+            if let Some(session) = self.sessions.get_mut(matches[0].0)
                 && session.is_owed(origin)
                 && !session.defers(origin)
             {
                 let queued = Queued::new(Arc::clone(&held), matches.iter().map(|it| it.1));
-                session.offer(queued, wall_ms, &mut self.stats, &mut self.problems);
+                session.offer(queued, wall_ms, &mut self.reports);
             }
         }
     }

@@ -58,6 +58,8 @@ pub(super) struct Replication {
     hold: Hold,
     /// The sessions that have a later owner, and stay until it is reachable and has saved them.
     superseded: BTreeSet<ClientKey>,
+    /// The sessions to fetch back from the agents that they were handed to.
+    pub(super) returns: BTreeMap<ClientKey, Owner>,
     /// The start of the oldest run whose first messages this agent has inherited.
     pub(super) inherited_from: Option<Stamp>,
     /// Pages that are not on the disk yet. `None` if all replicas have to be saved.
@@ -107,14 +109,14 @@ impl State {
 
     /// Returns the replica of a session here. `checkpoint` must be the present one.
     fn summarize(&mut self, client: ClientKey, checkpoint: &Arc<Checkpoint>) -> Option<Replica> {
-        let (revision, session) = (self.replicas.next_revision(), self.sessions.get(&client)?);
+        let (revision, session) = (self.replicas.next_revision(), self.sessions.get(client)?);
         let known = self.replicas.peek(client);
         let known =
             known.filter(|it| it.summary.stamps.of_filters() == session.stamps.of_filters());
         let phase = match session.standing {
             _ if session.expiry == 0 => Phase::Ended,
             Standing::Copied | Standing::Lent => Phase::Copied,
-            _ if self.arrivals.contains_key(&client) || session.queue.has_remote_chunks() => {
+            _ if self.sessions.is_arriving(client) || session.queue.has_remote_chunks() => {
                 Phase::Arriving
             }
             _ => Phase::Settled,
@@ -134,7 +136,7 @@ impl State {
             expiry: session.expiry,
             closed_ms: is_closed.then_some(session.closed_ms.cast_signed()),
             owed_since_ms: session.owed_since_ms,
-            streams_since_ms: self.owed_since_ms,
+            streams_since_ms: self.inbound.owed_since_ms,
             progress: session.progress(),
         };
         Some(Replica { summary, filters, checkpoint: Arc::clone(checkpoint) })
@@ -144,7 +146,7 @@ impl State {
     pub(super) fn announce(&mut self, client: ClientKey, checkpoint: &Arc<Checkpoint>) {
         let has_earlier =
             self.replicas.peek(client).is_some_and(|it| it.summary.phase != Phase::Ended);
-        if self.sessions.get(&client).is_some_and(|it| it.expiry > 0 || has_earlier)
+        if self.sessions.get(client).is_some_and(|it| it.expiry > 0 || has_earlier)
             && let Some(replica) = self.summarize(client, checkpoint)
         {
             self.replicas.merge(client, replica, true, self.clock.before(0));
@@ -157,10 +159,12 @@ impl State {
         for (client, session) in self.sessions.iter_mut().filter(|(_, it)| it.expiry > 0) {
             has_sessions = true;
             if session.changed.take_for_replica() | session.queue.changed.take_for_replica() {
-                changed.push(*client);
+                changed.push(client);
             }
         }
-        if changed.is_empty() && !(has_sessions && self.ticks.is_multiple_of(CHECKPOINT_TICKS)) {
+        if changed.is_empty()
+            && !(has_sessions && self.clock.ticks.is_multiple_of(CHECKPOINT_TICKS))
+        {
             return;
         }
         let (run, checkpoint) = ((self.agent, self.run), self.checkpoint());
@@ -177,7 +181,7 @@ impl State {
             let hold = &mut self.replication.hold;
             hold.agents.insert(run.0);
             hold.awaited.insert(run);
-            (hold.last_return_tick, hold.last_progress_tick) = (self.ticks, self.ticks);
+            (hold.last_return_tick, hold.last_progress_tick) = (self.clock.ticks, self.clock.ticks);
         }
         self.replication.sources.entry(run).and_modify(|it| it.retry_tick = 0);
     }
@@ -201,8 +205,8 @@ impl State {
         let mut may_answer = false;
         for (run, Source { failing_since_tick: since, .. }) in &mut self.replication.sources {
             let is_failing = failed.contains(&run.0) && reachable.contains(run);
-            *since = is_failing.then(|| since.unwrap_or(self.ticks));
-            may_answer |= since.is_some_and(|it| self.ticks < it + REACHABLE_TICKS);
+            *since = is_failing.then(|| since.unwrap_or(self.clock.ticks));
+            may_answer |= since.is_some_and(|it| self.clock.ticks < it + REACHABLE_TICKS);
         }
         may_answer
     }
@@ -214,7 +218,7 @@ impl State {
             agents.contains(agent) && it.completed < Some(it.announced)
         };
         self.replicas.peek(client).is_some()
-            || self.sessions.contains_key(&client)
+            || self.sessions.contains(client)
             || self.latest_connection(client) > 0
             || self.replication.sources.iter().any(is_unfetched)
     }
@@ -238,14 +242,15 @@ impl State {
         // Within one heartbeat, all agents of a healed partition are seen.
         let is_missing = |(run, it): (&RunId, &Source)| it.announced > 0 && self.is_lost(*run);
         let may_return = || {
-            self.ticks <= hold.last_return_tick + HEARTBEAT_TICKS && sources.iter().any(is_missing)
+            self.clock.ticks <= hold.last_return_tick + HEARTBEAT_TICKS
+                && sources.iter().any(is_missing)
         };
         if !hold.agents.is_empty()
             && (hold.awaited.is_empty() && !may_return()
-                || self.ticks >= hold.last_progress_tick + HOLD_TICKS)
+                || self.clock.ticks >= hold.last_progress_tick + HOLD_TICKS)
         {
             self.replication.hold = Hold::default();
-            self.deliverable.extend(self.streams.keys());
+            self.inbound.deliverable.extend(self.inbound.streams.keys());
         }
     }
 
@@ -269,7 +274,10 @@ impl State {
             let is_behind = wants_first_messages
                 || it.completed < Some(it.announced)
                 || self.replication.hold.awaited.contains(run);
-            if is_behind && !it.is_running && it.retry_tick <= self.ticks && !self.is_orphaned(*run)
+            if is_behind
+                && !it.is_running
+                && it.retry_tick <= self.clock.ticks
+                && !self.is_orphaned(*run)
             {
                 it.is_running = true;
                 let (since, completed) = (it.revision, it.completed);
@@ -288,7 +296,7 @@ impl State {
         (call.run == self.run).then(|| {
             let page = self.replicas.changes(own, call, is_forwarded, &self.clock);
             let has_first_messages = call.wants_first_messages && !page.complete.is_empty();
-            let first_messages = has_first_messages.then(|| self.publishers.first_messages());
+            let first_messages = has_first_messages.then(|| self.order.publishers.first_messages());
             ReplicaPage { first_messages, ..page }
         })
     }
@@ -299,14 +307,14 @@ impl State {
         source.is_running = false;
         let is_valid = |it: &ReplicaPage| it.revision > source.revision || !it.complete.is_empty();
         let Some(mut page) = page.filter(is_valid) else {
-            source.retry_tick = self.ticks + HEARTBEAT_TICKS / 4;
+            source.retry_tick = self.clock.ticks + HEARTBEAT_TICKS / 4;
             return;
         };
         page.complete.retain(|(it, _)| *it == run);
         (source.revision, source.retry_tick) = (page.revision, 0);
         source.clocks = Some((page.now_ms, self.clock.before(0)));
         if hold.awaited.contains(&run) {
-            hold.last_progress_tick = self.ticks;
+            hold.last_progress_tick = self.clock.ticks;
         }
         if !page.complete.is_empty() {
             source.completed = Some(page.revision);
@@ -314,9 +322,11 @@ impl State {
         }
         if let Some(messages) = page.first_messages.take() {
             self.replication.inherited_from = Some(run.1);
-            self.publishers.inherit(messages);
+            self.order.publishers.inherit(messages);
         }
-        self.replication.unsaved.take_if(|it| !self.is_durable || it.len() >= UNSAVED_PAGES_MAX);
+        self.replication
+            .unsaved
+            .take_if(|it| !self.own.is_durable || it.len() >= UNSAVED_PAGES_MAX);
         self.replication.unsaved.iter_mut().for_each(|it| it.push(page.clone()));
         self.receive_replicas(page);
         self.release_hold();
@@ -325,7 +335,9 @@ impl State {
     pub(crate) fn receive_replicas(&mut self, page: ReplicaPage) {
         let clients: Vec<_> = page.rows.iter().map(|it| it.client).collect();
         if !self.replicas.read(page, 0, &self.clock) {
-            self.problems.insert(Problem::Replication, "the sessions' replicas are full".into());
+            self.reports
+                .problems
+                .insert(Problem::Replication, "the sessions' replicas are full".into());
         }
         self.reconcile(clients);
     }
@@ -349,7 +361,7 @@ impl State {
     pub(super) fn reconcile(&mut self, clients: impl IntoIterator<Item = ClientKey>) {
         let mut checkpoint = None;
         for client in clients {
-            let Some(session) = self.sessions.get(&client) else { continue };
+            let Some(session) = self.sessions.get(client) else { continue };
             let is_superseded = self.is_superseded(client, session);
             let Some(replica) = self.replicas.get(client) else { continue };
             let checkpoint = checkpoint.get_or_insert_with(|| self.checkpoint());
@@ -367,7 +379,7 @@ impl State {
         let Some(mut own) = self.summarize(client, checkpoint) else { return };
         let before = own.clone();
         own.absorb(other);
-        let Some(session) = self.sessions.get_mut(&client) else { return };
+        let Some(session) = self.sessions.get_mut(client) else { return };
         if own.summary != before.summary {
             session.stamps = own.summary.stamps;
             session.changed.mark();
@@ -388,14 +400,14 @@ impl State {
 
     /// Drops a superseded session, unless its owner may still lose it.
     fn settle_superseded(&mut self, client: ClientKey) {
-        let session = self.sessions.get(&client).filter(|it| self.is_superseded(client, it));
+        let session = self.sessions.get(client).filter(|it| self.is_superseded(client, it));
         let (Some(session), Some(replica)) = (session, self.replicas.peek(client)) else {
             self.replication.superseded.remove(&client);
             return;
         };
         let Summary { owner, phase, stamps, .. } = replica.summary;
         if phase == Phase::Ended || stamps.created != session.stamps.created {
-            self.stats.dropped += session.queue.len() as u64;
+            self.reports.stats.dropped += session.queue.len() as u64;
             // Its client got a new session from an agent that knew nothing of this one.
             if phase != Phase::Ended && stamps.unsubscribed == 0 && session.queue.len() > 0 {
                 self.report_gap_soon(self.agent, None);
@@ -410,12 +422,12 @@ impl State {
         }
         self.yield_session(client);
         // A stopping agent keeps its copies, since their new owner may have no disk.
-        if self.is_stopping || phase == Phase::Arriving || self.is_orphaned(owner.run) {
+        if self.own.is_stopping || phase == Phase::Arriving || self.is_orphaned(owner.run) {
             return;
         }
         if is_lent {
             // The session returns, so that it depends on no other agent's disk and limits.
-            self.returns.insert(client, owner);
+            self.replication.returns.insert(client, owner);
         } else {
             self.discard_copy(client, phase != Phase::Unreplicated && !is_unused);
         }
@@ -423,7 +435,7 @@ impl State {
 
     /// Drops a superseded session. If it has `diverged`, its owner lacks its local messages.
     pub(super) fn discard_copy(&mut self, client: ClientKey, diverged: bool) {
-        let session = self.sessions.get(&client).filter(|it| diverged && !it.standing.is_copied());
+        let session = self.sessions.get(client).filter(|it| diverged && !it.standing.is_copied());
         if session.is_some_and(|it| it.queue.has_local_messages()) {
             self.report_gap_soon(self.agent, None);
         }
@@ -459,7 +471,7 @@ impl State {
 
     pub(super) fn expire_replicas(&mut self) {
         let own = (self.agent, self.run);
-        let is_known = |run: RunId| run == own || self.peers.contains_key(&(run.1, run.0));
+        let is_known = |run: RunId| run == own || self.fleet.peers.contains_key(&(run.1, run.0));
         self.replication.sources.retain(|run, _| is_known(*run));
         self.replicas.expire(is_known, self.clock.before(0));
     }

@@ -32,6 +32,11 @@ const TURN_MS: u64 = 2_000;
 const RETRY_MS: u64 = 15_000;
 /// The maximum number of retained topics that one tick replicates, expires or forgets.
 const BATCH_MAX: usize = 1_000;
+/// How long to wait for the live copy of a changed retained message before sending subscribers the
+/// stored copy instead.
+const CORRECTION_DELAY_MS: u64 = 2_000;
+/// The maximum bytes of retained messages resent per tick to subscribers that have a stale value.
+const CORRECTION_BYTES_MAX: usize = 512 << 10;
 
 #[derive(Debug)]
 pub(super) struct Entry {
@@ -66,11 +71,11 @@ pub(super) struct Retained {
     own: AgentId,
     /// The number of reachable agents that started before this one. It decides this agent's turn to
     /// act for a lost agent.
-    pub(super) rank: usize,
+    rank: usize,
     entries: BTreeMap<Arc<str>, Entry>,
-    pub(super) revision: u64,
+    revision: u64,
     /// The total size in bytes of the retained messages, excluding tombstones.
-    pub(super) bytes: usize,
+    bytes: usize,
     /// The topics of retained messages that expire, ordered by expiry time. `tombstones` is ordered
     /// by deletion time.
     expiring: BTreeSet<(u64, Arc<str>)>,
@@ -82,7 +87,12 @@ pub(super) struct Retained {
     /// there, so that no topic starves.
     cursor: Arc<str>,
     /// The topics whose retained message has changed since the last save to disk.
-    pub(super) unsaved: BTreeSet<Arc<str>>,
+    unsaved: BTreeSet<Arc<str>>,
+    /// Topics on which the last message delivered to subscribers is not the winning retained
+    /// message, each with the time to resend that message.
+    corrections: BTreeMap<Arc<str>, u64>,
+    /// Until this tick, another agent may hold a message that it has not replicated yet.
+    awaited_until_tick: u64,
 }
 
 impl Retained {
@@ -94,6 +104,58 @@ impl Retained {
     /// seniority, twice as many in each round as in the one before.
     pub(super) fn turn(&self) -> u64 {
         (usize::BITS - self.rank.leading_zeros()).into()
+    }
+
+    pub(super) const fn set_rank(&mut self, rank: usize) {
+        self.rank = rank;
+    }
+
+    /// Rises with each change that subscribers get as a live message.
+    pub(super) const fn revision(&self) -> u64 {
+        self.revision
+    }
+
+    pub(super) const fn bytes(&self) -> usize {
+        self.bytes
+    }
+
+    pub(super) fn take_unsaved(&mut self) -> BTreeSet<Arc<str>> {
+        std::mem::take(&mut self.unsaved)
+    }
+
+    pub(super) const fn await_until(&mut self, tick: u64) {
+        self.awaited_until_tick = tick;
+    }
+
+    pub(super) const fn is_awaited(&self, tick: u64) -> bool {
+        tick < self.awaited_until_tick
+    }
+
+    pub(super) fn has_correction(&self, topic: &str) -> bool {
+        self.corrections.contains_key(topic)
+    }
+
+    /// Has a topic's message sent to subscribers, unless its live copy comes soon.
+    pub(super) fn postpone_correction(&mut self, topic: &Arc<str>, now_ms: u64) {
+        self.corrections.insert(Arc::clone(topic), now_ms + CORRECTION_DELAY_MS);
+    }
+
+    pub(super) fn cancel_correction(&mut self, topic: &str) {
+        self.corrections.remove(topic);
+    }
+
+    /// Takes the messages whose corrections have been due for `delay_ms`.
+    pub(super) fn take_corrections(&mut self, delay_ms: u64, now_ms: u64) -> Vec<Envelope> {
+        let (mut due, mut bytes) = (Vec::new(), 0);
+        self.corrections.retain(|topic, at| {
+            let is_due = *at + delay_ms <= now_ms && bytes < CORRECTION_BYTES_MAX;
+            if is_due && let Some(Entry { envelope, .. }) = self.entries.get(topic) {
+                bytes += envelope.message.bytes();
+                due.push(envelope.clone());
+            }
+            !is_due
+        });
+        due
     }
 
     pub(super) fn count(&self) -> usize {

@@ -87,7 +87,6 @@ pub(super) struct Session {
     /// Messages that were published earlier are not for this session.
     pub(super) owed_since_ms: i64,
     pub(super) closed_ms: u64,
-    timer_ms: u64,
     /// Whether the client's connection state and will must be replicated to the other agents.
     is_announced: bool,
     /// Whether the session's last connection was made without a clean start.
@@ -127,17 +126,6 @@ impl Session {
     }
 }
 
-/// Looks up the session of `link`, or returns the reason why the broker ended that connection.
-pub(super) fn of<'a>(
-    sessions: &'a mut BTreeMap<ClientKey, Box<Session>>,
-    link: &Link,
-) -> Result<&'a mut Session, Refusal> {
-    match link.ended.get() {
-        Some(reason) => Err(*reason),
-        None => sessions.get_mut(&link.client).map(|it| &mut **it).ok_or(Refusal::TakenOver),
-    }
-}
-
 impl State {
     pub(crate) fn connect(&mut self, mut connect: Connect) -> Result<Arc<Link>, Refusal> {
         let has_own_id = !connect.id.is_empty();
@@ -157,7 +145,7 @@ impl State {
             client,
             id: connect.id.clone(),
             has_own_id,
-            session_present: self.sessions.contains_key(&client),
+            session_present: self.sessions.contains(client),
             session_expiry: connect.session_expiry.min(EXPIRY_MAX),
             ended: OnceLock::new(),
         });
@@ -169,7 +157,7 @@ impl State {
             self.sessions.insert(client, session);
         }
         self.apply_rights(client, rights);
-        let session = of(&mut self.sessions, &link)?;
+        let session = self.sessions.of(&link)?;
         session.info = ClientInfo {
             id: connect.id,
             user: connect.user,
@@ -187,17 +175,16 @@ impl State {
         (session.expiry, session.will_delay) = (link.session_expiry, connect.will_delay);
         session.queue.rewind(connect.receive_maximum);
         if let Some(will) = connect.will {
-            self.will_bytes += will.bytes();
-            self.unsaved_wills.insert(client);
+            self.wills.on_armed(client, &will);
             let version =
                 Version { stamp: 0, cause: Cause::Will, connection, client, agent: self.agent };
             session.will = Some(Envelope { version, ..Envelope::new(will, 0) });
         }
         if link.session_expiry > 0 {
-            self.arrivals.insert(client, self.replicas.next_revision());
+            self.sessions.note_arrival(client);
         }
-        self.stats.connections += 1;
-        self.stats.clients += 1;
+        self.reports.stats.connections += 1;
+        self.reports.stats.clients += 1;
         self.review(client);
         self.reconcile([client]);
         Ok(link)
@@ -206,17 +193,18 @@ impl State {
     /// Returns a timestamp for a client's new connection that is later than all its known
     /// connections at any agent.
     pub(super) fn next_connection(&mut self, client: ClientKey) -> Stamp {
-        let floor = self.stamp_floors.remove(&client);
-        let own = self.sessions.get(&client).map(|it| it.epoch);
+        let floor = self.order.stamp_floors.remove(&client);
+        let own = self.sessions.get(client).map(|it| it.epoch);
         let replica = self.replicas.peek(client).map(|it| it.summary.owner.epoch);
-        let published = self.publishers.last_message(client).map(|it| it.0);
+        let published = self.order.publishers.last_message(client).map(|it| it.0);
         let known = [floor, own, replica, published].into_iter().flatten();
         let latest = known.fold(self.latest_connection(client), Stamp::max);
         self.clock.after(latest)
     }
 
     pub(super) fn new_session(&mut self, user: Option<&str>) -> Box<Session> {
-        let usage = self.users.entry(user.map(String::from)).or_default();
+        let memory = self.sessions.memory().clone();
+        let usage = self.sessions.usage_mut(user);
         Box::new(Session {
             info: ClientInfo::default(),
             rights: Rights::default(),
@@ -227,14 +215,13 @@ impl State {
             waker: None,
             filters: BTreeMap::new(),
             shares: Vec::new(),
-            queue: Queue::new(&self.account, usage, self.spool.share()),
+            queue: Queue::new(&memory, usage, self.spool.share()),
             will: None,
             will_delay: 0,
             last_alive: 0,
             expiry: 0,
             owed_since_ms: i64::MIN,
             closed_ms: 0,
-            timer_ms: 0,
             is_announced: false,
             resumes: false,
             standing: Standing::Unverified,
@@ -253,7 +240,7 @@ impl State {
         &self,
         connect: &mut Connect,
     ) -> Result<(ClientKey, Rights), Refusal> {
-        if self.is_stopping {
+        if self.own.is_stopping {
             return Err(Refusal::ShuttingDown);
         } else if connect.id.len() > NAME_BYTES_MAX {
             return Err(Refusal::ClientId);
@@ -261,8 +248,8 @@ impl State {
         let (user, limits) = (connect.user.as_deref(), connect.rights.limits);
         let client = wire::client_key(user, &connect.id);
         let rights = connect.rights.of_client(user.unwrap_or_default(), &connect.id);
-        let session = self.sessions.get(&client);
-        let usage = match self.users.get(&connect.user) {
+        let session = self.sessions.get(client);
+        let usage = match self.sessions.usage(user) {
             Some(usage) => usage,
             None => &Usage::default(),
         };
@@ -276,7 +263,9 @@ impl State {
         connect.will.take_if(|it| topic::is_bridge_state(&it.topic) && check(it).is_err());
         if let Some(will) = &connect.will {
             check(will)?;
-            if will.bytes() > SMALL_WILL_BYTES && self.will_bytes + will.bytes() > WILL_BYTES_MAX {
+            if will.bytes() > SMALL_WILL_BYTES
+                && self.wills.session_bytes() + will.bytes() > WILL_BYTES_MAX
+            {
                 return Err(Refusal::Quota("wills (16 MiB)"));
             }
         }
@@ -297,7 +286,7 @@ impl State {
     }
 
     pub(crate) fn set_session_expiry(&mut self, link: &Link, seconds: u32) {
-        if let Ok(session) = of(&mut self.sessions, link) {
+        if let Ok(session) = self.sessions.of(link) {
             session.expiry = seconds.min(EXPIRY_MAX);
             session.changed.mark();
         }
@@ -306,8 +295,8 @@ impl State {
     /// Closes all client connections for shutdown. Delayed wills are left to the other agents, or
     /// to this one after its restart.
     pub(crate) fn stop(&mut self) {
-        self.is_stopping = true;
-        for client in self.sessions.keys().copied().collect::<Vec<_>>() {
+        self.own.is_stopping = true;
+        for client in self.sessions.clients().collect::<Vec<_>>() {
             self.close(client, Refusal::ShuttingDown, 0);
         }
         self.announce_changes();
@@ -315,7 +304,7 @@ impl State {
     }
 
     pub(super) fn close(&mut self, client: ClientKey, reason: Refusal, silence_ms: u64) {
-        let Some(session) = self.sessions.get_mut(&client) else { return };
+        let Some(session) = self.sessions.get_mut(client) else { return };
         let Some(link) = session.link.take() else { return };
         link.ended.get_or_init(|| reason);
         session.wake();
@@ -323,12 +312,14 @@ impl State {
         session.charges.connection.set(0);
         (session.closed_ms, session.last_alive) = (self.clock.ms, self.clock.ago(silence_ms));
         session.info.since = self.clock.wall_ms() as f64 / 1000.0;
-        self.stats.clients -= 1;
+        self.reports.stats.clients -= 1;
         self.review(client);
     }
 
     pub(super) fn end_session(&mut self, client: ClientKey, reason: Refusal) {
-        self.sessions.entry(client).and_modify(|session| session.expiry = 0);
+        if let Some(session) = self.sessions.get_mut(client) {
+            session.expiry = 0;
+        }
         self.close(client, reason, 0);
         self.review(client);
     }
@@ -337,7 +328,7 @@ impl State {
     /// and sets its next timer.
     pub(super) fn review(&mut self, client: ClientKey) {
         let now = self.clock.ms;
-        let Some(session) = self.sessions.get(&client) else { return };
+        let Some(session) = self.sessions.get(client) else { return };
         let (is_closed, will_delay) =
             (session.link.is_none(), session.will_delay.min(session.expiry));
         let (will_ms, end_ms) =
@@ -347,10 +338,12 @@ impl State {
         }
         if is_closed && end_ms <= now {
             // The replica stays, so that no earlier copy brings the session back.
-            self.sessions.entry(client).and_modify(|session| session.expiry = 0);
+            if let Some(session) = self.sessions.get_mut(client) {
+                session.expiry = 0;
+            }
             self.announce(client, &Arc::default());
         }
-        let Some(session) = self.sessions.get_mut(&client) else { return };
+        let Some(session) = self.sessions.get_mut(client) else { return };
         session.changed.mark();
         let (timer_ms, ttl_ms) = match (is_closed, &session.will) {
             (false, _) => (now + REFRESH_MS, PRESENCE_TTL_MS),
@@ -361,22 +354,21 @@ impl State {
             let (connection, will) = (session.connected, session.will.clone());
             let presence =
                 Presence { run: self.run, connection, will_delay, will, resumes: session.resumes };
-            self.presences.insert(client, (presence, ttl_ms));
+            self.fleet.presences.insert(client, (presence, ttl_ms));
             session.is_announced = ttl_ms != CLOSED_TTL_MS;
         }
-        self.timers.remove(&(std::mem::replace(&mut session.timer_ms, timer_ms), client));
         if timer_ms > now {
-            self.timers.insert((timer_ms, client));
-        } else if let Some(mut session) = self.sessions.remove(&client) {
+            self.sessions.set_timer(client, timer_ms);
+        } else if let Some(mut session) = self.sessions.remove(client) {
             self.unsubscribe_all(client, &mut session);
-            self.unchecked.remove(&client);
+            self.order.unchecked.remove(&client);
             session.queue.take_jobs().into_iter().for_each(Job::abandon);
             self.saved.ended.extend(session.is_saved.then_some(client));
         }
     }
 
     pub(super) fn run_session_timers(&mut self) {
-        while let Some(&(_, client)) = self.timers.first().filter(|it| it.0 <= self.clock.ms) {
+        while let Some(client) = self.sessions.next_due(self.clock.ms) {
             self.review(client);
         }
     }

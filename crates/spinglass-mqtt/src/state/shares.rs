@@ -9,7 +9,6 @@ use futures_util::StreamExt as _;
 use spinglass::rpc::Worker;
 
 use super::State;
-use super::account::Account;
 use super::publish::Origin;
 use super::queue::{Held, Queued};
 use super::sessions::Session;
@@ -39,7 +38,7 @@ pub(super) struct Share {
 impl Session {
     /// Moves waiting messages from the session's shared-subscription workers into its queue.
     /// Returns whether there were any.
-    pub(super) fn poll_shares(&mut self, waker: &Waker, memory: &Account, wall_ms: u64) -> bool {
+    pub(super) fn poll_shares(&mut self, waker: &Waker, wall_ms: u64) -> bool {
         let mut has_jobs = false;
         for Share { filter, options, worker, .. } in &mut self.shares {
             while let Some(worker) = worker
@@ -51,7 +50,7 @@ impl Session {
                 // The worker's pattern may be wider than the filter.
                 let is_match = topic::covers(topic::split_share(filter).1, &job.topic);
                 if let Some(envelope) = native::of_job(&job, wall_ms).filter(|_| is_match) {
-                    let held = Held::new(&envelope, None, memory);
+                    let held = Held::new(&envelope, None, self.queue.memory_account());
                     self.queue.push(Queued::new(held, [*options].into_iter()).with_job(job));
                 }
             }
@@ -62,9 +61,9 @@ impl Session {
 
 impl State {
     pub(super) fn check_room_for_share(&self, filter: &str) -> Result<(), Refusal> {
-        match self.shares.get(filter).map(BTreeSet::len) {
+        match self.routing.members(filter).map(BTreeSet::len) {
             Some(MEMBERS_MAX..) => Err(Refusal::Quota("members of a shared subscription (256)")),
-            None if self.shares.len() >= self.limits.shared_subscriptions => {
+            None if self.routing.shares().len() >= self.limits.shared_subscriptions => {
                 Err(Refusal::Quota("shared subscriptions (--mqtt-max-shared)"))
             }
             _ => Ok(()),
@@ -80,8 +79,8 @@ impl State {
         origin: Origin,
     ) -> Option<()> {
         self.rules.may_subscribe(&envelope.message.topic).then_some(())?;
-        let members = self.shares.get(filter)?.iter().filter_map(|client| {
-            let session = self.sessions.get(client).filter(|it| it.is_owed(origin))?;
+        let members = self.routing.members(filter)?.iter().filter_map(|client| {
+            let session = self.sessions.get(*client).filter(|it| it.is_owed(origin))?;
             if session.lag.as_ref().zip(origin.id).is_some_and(|(lag, id)| lag.has_stream(id.0)) {
                 return None;
             }
@@ -90,21 +89,22 @@ impl State {
             (share.owed_since_ms <= origin.published_ms).then_some((rank, *client, share.options))
         });
         let (_, client, options) = members.min_by_key(|(rank, ..)| *rank)?;
-        let queued = Queued::new(Held::new(envelope, None, &self.account), [options].into_iter());
-        let session = self.sessions.get_mut(&client)?;
-        session.offer(queued, self.clock.wall_ms(), &mut self.stats, &mut self.problems);
+        let queued =
+            Queued::new(Held::new(envelope, None, self.sessions.memory()), [options].into_iter());
+        let session = self.sessions.get_mut(client)?;
+        session.offer(queued, self.clock.wall_ms(), &mut self.reports);
         Some(())
     }
 
     /// Returns the filters of a client's shared subscriptions whose queue-group worker has not been
     /// started yet.
     pub(crate) fn unstarted_shares(&self, client: ClientKey) -> Vec<Arc<str>> {
-        let shares = self.sessions.get(&client).into_iter().flat_map(|it| &it.shares);
+        let shares = self.sessions.get(client).into_iter().flat_map(|it| &it.shares);
         shares.filter(|it| it.worker.is_none()).map(|it| Arc::clone(&it.filter)).collect()
     }
 
     pub(crate) fn start_share(&mut self, client: ClientKey, filter: &str, worker: Worker) {
-        let Some(session) = self.sessions.get_mut(&client) else { return };
+        let Some(session) = self.sessions.get_mut(client) else { return };
         if let Some(share) = session.shares.iter_mut().find(|it| *it.filter == *filter) {
             share.worker.get_or_insert(worker);
             session.wake();
@@ -118,18 +118,18 @@ impl State {
             let mut workers = it.shares.iter().flat_map(|share| &share.worker);
             it.link.is_none() && workers.any(|worker| worker.longest_wait() >= wait_min)
         };
-        self.sessions.iter().filter(|(_, it)| is_absent(it)).map(|(client, _)| *client).collect()
+        self.sessions.iter().filter(|(_, it)| is_absent(it)).map(|(client, _)| client).collect()
     }
 
     /// Moves a client's shared-subscription messages into its queue and completes their jobs, so
     /// that they are saved and moved with the session, independently of their publishers. Returns
     /// whether new ones arrived.
     pub(crate) fn absorb_shared_messages(&mut self, client: ClientKey) -> bool {
-        let Some(session) = self.sessions.get_mut(&client).filter(|it| !it.standing.is_copied())
+        let Some(session) = self.sessions.get_mut(client).filter(|it| !it.standing.is_copied())
         else {
             return false;
         };
-        let has_jobs = session.poll_shares(Waker::noop(), &self.account, self.clock.wall_ms());
+        let has_jobs = session.poll_shares(Waker::noop(), self.clock.wall_ms());
         drop(session.queue.take_jobs());
         // A client that has connected meanwhile has to register its waker again.
         session.wake();

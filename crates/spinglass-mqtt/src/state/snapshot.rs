@@ -30,6 +30,9 @@ pub(super) struct Saved {
     positions: u64,
     /// The saved sessions that have ended since the last save.
     pub(super) ended: Vec<ClientKey>,
+    /// Weak references to the messages of recently loaded sessions, so that their queues share one
+    /// copy of each.
+    pub(super) loaded: BTreeMap<MessageId, Weak<Held>>,
 }
 
 /// Whether the file and the replica have yet to get a change.
@@ -131,10 +134,10 @@ impl State {
             saved.numbers = saved.numbers.end + 1..saved.numbers.end + 1;
         }
         let mut records: Vec<_> = saved.ended.drain(..).map(SessionRecord::Ended).collect();
-        for (client, session) in &mut self.sessions {
+        for (client, session) in self.sessions.iter_mut() {
             let was_saved = std::mem::replace(&mut session.is_saved, session.expiry > 0);
             if !session.is_saved {
-                records.extend(was_saved.then_some(SessionRecord::Ended(*client)));
+                records.extend(was_saved.then_some(SessionRecord::Ended(client)));
                 continue;
             } else if all || !was_saved {
                 session.changed.mark_for_file();
@@ -142,24 +145,25 @@ impl State {
             }
             needs_positions = true;
             if session.changed.take_for_file() {
-                session.write_head(*client, self.clock.epoch_ms, &mut records);
-                commit.extension.heads.push((*client, session.head_extension(&self.clock)));
+                session.write_head(client, self.clock.epoch_ms, &mut records);
+                commit.extension.heads.push((client, session.head_extension(&self.clock)));
             }
             if session.queue.changed.take_for_file() {
-                session.queue.write(*client, Numbering::File(&mut saved.numbers), &mut records);
+                session.queue.write(client, Numbering::File(&mut saved.numbers), &mut records);
             }
         }
         for ((run, first), Place { index, published_ms }) in
-            self.bookmarks.take_unsaved(all, is_recovering)
+            self.outbox.bookmarks.take_unsaved(all, is_recovering)
         {
             let wall_ms = self.clock.epoch_ms.saturating_add_signed(published_ms);
             records.push(SessionRecord::Bookmark(Bookmark { run, first, index, wall_ms }));
         }
         let positions = commit.positions.iter().fold(1, |sum, it| it.next.wrapping_add(sum));
-        let has_advanced = (needs_positions || self.is_stopping) && positions != saved.positions;
+        let has_advanced =
+            (needs_positions || self.own.is_stopping) && positions != saved.positions;
         if has_advanced || !records.is_empty() || !commit.extension.replicas.is_empty() {
             saved.positions = positions;
-            commit.extension.first_messages = self.publishers.take_unsaved(all);
+            commit.extension.first_messages = self.order.publishers.take_unsaved(all);
             records.push(SessionRecord::Commit(commit));
         }
         records
@@ -167,13 +171,13 @@ impl State {
 
     /// Records whether this agent is able to persist MQTT sessions to disk.
     pub(crate) const fn set_durable(&mut self, is_durable: bool) {
-        self.is_durable = is_durable;
+        self.own.is_durable = is_durable;
     }
 
     /// Serializes a client's session into records for transfer to another agent.
     pub(super) fn export(&mut self, client: ClientKey) -> Vec<SessionRecord> {
         let mut commit = self.commit();
-        let Some(session) = self.sessions.get_mut(&client) else { return Vec::new() };
+        let Some(session) = self.sessions.get_mut(client) else { return Vec::new() };
         commit.extension.heads.push((client, session.head_extension(&self.clock)));
         let mut records = Vec::new();
         session.write_head(client, self.clock.epoch_ms, &mut records);
@@ -201,7 +205,7 @@ impl State {
         let wall_ms = commit.wall_ms.saturating_add(downtime_ms);
         for record in &mut records {
             if let SessionRecord::Commit(it) = record {
-                self.publishers.inherit(std::mem::take(&mut it.extension.first_messages));
+                self.order.publishers.inherit(std::mem::take(&mut it.extension.first_messages));
                 for mut page in std::mem::take(&mut it.extension.replicas) {
                     page.rows.iter_mut().for_each(|row| row.summary.owed_since_ms = i64::MIN);
                     self.replicas.read(page, wall_ms.saturating_sub(it.wall_ms), &self.clock);
@@ -209,7 +213,7 @@ impl State {
             }
             if let SessionRecord::Bookmark(Bookmark { run, first, index, wall_ms: at }) = *record {
                 let published_ms = self.clock.before(wall_ms.saturating_sub(at));
-                self.bookmarks.insert((run, first), Place { index, published_ms });
+                self.outbox.bookmarks.insert((run, first), Place { index, published_ms });
             }
             let SessionRecord::Batch(agent, at, bytes) = record else { continue };
             let published_ms = self.clock.before(wall_ms.saturating_sub(*at));
@@ -221,7 +225,8 @@ impl State {
         sessions.retain(|_, session| session.expiry > 0);
         let needs_positions = !sessions.is_empty() || self.has_unretained_wills();
         if needs_positions {
-            self.owed_since_ms = self.clock.before(commit.owed_age_ms.saturating_add(longest_ms));
+            self.inbound.owed_since_ms =
+                self.clock.before(commit.owed_age_ms.saturating_add(longest_ms));
         }
         for Position { run, next, age_ms } in commit.positions {
             if run.0 == self.agent {
@@ -231,7 +236,7 @@ impl State {
                 continue;
             }
             let published_ms = self.clock.before(age_ms.saturating_add(downtime_ms));
-            self.streams.entry(run).or_default().advance(next, published_ms);
+            self.inbound.streams.entry(run).or_default().advance(next, published_ms);
             self.cache.note_missing(run, published_ms);
         }
         for (client, mut session) in sessions {
@@ -283,7 +288,7 @@ impl State {
                 SessionRecord::Queue(change) => {
                     if let Some(session) = sessions.get_mut(&change.client) {
                         let attach = |chunk, user: &_| self.spool.attach(chunk, self.agent, user);
-                        session.queue.apply(*change, &messages, self.retained.revision, attach);
+                        session.queue.apply(*change, &messages, self.retained.revision(), attach);
                     }
                 }
                 SessionRecord::Lag(client, record) => {
@@ -322,11 +327,11 @@ impl State {
         envelope: &Envelope,
         origin @ (id, author): (Option<MessageId>, Option<Author>),
     ) -> Arc<Held> {
-        let known = id.and_then(|id| self.loaded.get(&id)).and_then(Weak::upgrade);
+        let known = id.and_then(|id| self.saved.loaded.get(&id)).and_then(Weak::upgrade);
         known.filter(|it| it.message == envelope.message && it.author == author).unwrap_or_else(
             || {
-                let held = Held::with_author(envelope, origin, &self.account);
-                self.loaded.extend(id.map(|id| (id, Arc::downgrade(&held))));
+                let held = Held::with_author(envelope, origin, self.sessions.memory());
+                self.saved.loaded.extend(id.map(|id| (id, Arc::downgrade(&held))));
                 held
             },
         )
@@ -337,14 +342,11 @@ impl State {
     pub(super) fn install(&mut self, client: ClientKey, mut session: Box<Session>) {
         session.closed_ms = self.clock.ms;
         let filters = std::mem::take(&mut session.filters);
-        if session.lag.is_some() {
-            self.lagging.insert(client);
-        }
         if session.queue.has_remote_chunks() {
             self.spool.want(client);
         }
         self.sessions.insert(client, session);
-        self.arrivals.insert(client, self.replicas.next_revision());
+        self.sessions.note_arrival(client);
         self.expect_positions(client);
         self.restore_subscriptions(client, filters);
         self.review(client);
@@ -352,10 +354,10 @@ impl State {
 
     /// Makes sure that the streams in which a session is ahead begin no later than its positions.
     pub(super) fn expect_positions(&mut self, client: ClientKey) {
-        let Some(session) = self.sessions.get_mut(&client) else { return };
-        session
-            .ahead
-            .retain(|run, next| self.streams.get(run).and_then(|it| it.next).unwrap_or(0) < *next);
+        let Some(session) = self.sessions.get_mut(client) else { return };
+        session.ahead.retain(|run, next| {
+            self.inbound.streams.get(run).and_then(|it| it.next).unwrap_or(0) < *next
+        });
         for (run, next) in session.ahead.clone() {
             if let Some(stream) = self.extend_stream(run, next) {
                 stream.owed_from = Some(stream.owed_from.map_or(next, |it| it.min(next)));

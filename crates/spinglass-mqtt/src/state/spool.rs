@@ -254,12 +254,13 @@ impl State {
 
     /// Whether messages come faster than the disk takes them, so that they have to wait for a save.
     pub(crate) fn is_spool_congested(&self) -> bool {
-        self.spool.is_usable && self.account.total() > self.spool.saved_memory + UNSAVED_BYTES_MAX
+        self.spool.is_usable
+            && self.sessions.memory().total() > self.spool.saved_memory + UNSAVED_BYTES_MAX
     }
 
     /// Turns what the queues have too much into chunks. Call it before each save of the sessions.
     pub(crate) fn spill(&mut self) {
-        let is_pressed = self.account.total() > PRESSURE_BYTES;
+        let is_pressed = self.sessions.memory().total() > PRESSURE_BYTES;
         let kept_bytes = |session: &Session| match (is_pressed, &session.link) {
             (false, _) => QUEUE_BYTES_MAX,
             (true, Some(_)) => PRESSED_KEPT_BYTES,
@@ -280,7 +281,7 @@ impl State {
                     .or_insert_with(|| (SegmentWriter::default(), user));
             }
         }
-        for (client, session) in &mut self.sessions {
+        for (client, session) in self.sessions.iter_mut() {
             let kept_bytes = kept_bytes(session);
             if session.queue.excess_bytes(kept_bytes) >= companion_least
                 && let Some((writer, _)) = writers.get_mut(&session.info.user)
@@ -288,13 +289,13 @@ impl State {
                 let last_id = &mut self.spool.last_id;
                 session
                     .queue
-                    .spill(kept_bytes, |chunk, it| writer.store(*client, chunk, it, last_id));
+                    .spill(kept_bytes, |chunk, it| writer.store(client, chunk, it, last_id));
             }
         }
         for (writer, user) in writers.into_values() {
             self.spool.add_segments(writer, &user);
         }
-        self.spool.saved_memory = self.account.total();
+        self.spool.saved_memory = self.sessions.memory().total();
     }
 
     /// Returns the changes that go with the sessions as they are now. They stay due until the host
@@ -338,8 +339,8 @@ impl State {
         let mut room = LOADS_MAX.saturating_sub(loads.values().filter(|it| it.is_running).count());
         let mut requests = Vec::new();
         loads.retain(|client, load| {
-            let Some(session) = self.sessions.get(client) else { return load.is_running };
-            if room == 0 || load.is_running || load.retry_tick > self.ticks {
+            let Some(session) = self.sessions.get(*client) else { return load.is_running };
+            if room == 0 || load.is_running || load.retry_tick > self.clock.ticks {
                 return true;
             }
             let may_store = *is_usable && !is_writing && session.queue.has_disk_room();
@@ -366,7 +367,7 @@ impl State {
         let load = self.spool.loads.entry(client).or_default();
         load.is_running = false;
         self.spool.has_new_loads = true;
-        let Some(session) = self.sessions.get(&client) else { return };
+        let Some(session) = self.sessions.get(client) else { return };
         let is_requested = |it: &&Chunk| (it.agent, it.segment) == (agent, segment);
         let awaited = session.wanted_chunk(false).filter(is_requested);
         let is_awaited = awaited.is_some();
@@ -377,10 +378,10 @@ impl State {
         };
         let chunk = chunk.clone();
         let Some(records) = records else {
-            let since = is_awaited.then(|| load.blocked_since_tick.unwrap_or(self.ticks));
+            let since = is_awaited.then(|| load.blocked_since_tick.unwrap_or(self.clock.ticks));
             load.blocked_since_tick = since;
-            load.retry_tick = self.ticks + if is_awaited { 1 } else { BACKOFF_TICKS_MAX };
-            if since.is_some_and(|it| self.ticks >= it + PATIENCE_TICKS) {
+            load.retry_tick = self.clock.ticks + if is_awaited { 1 } else { BACKOFF_TICKS_MAX };
+            if since.is_some_and(|it| self.clock.ticks >= it + PATIENCE_TICKS) {
                 *load = Load::default();
                 self.give_up_chunk(client, &chunk);
             }
@@ -395,7 +396,7 @@ impl State {
             self.spool.loads.remove(&client);
             return;
         };
-        let Some(session) = self.sessions.get_mut(&client) else { return };
+        let Some(session) = self.sessions.get_mut(client) else { return };
         if is_awaited {
             session.queue.load_next_chunk(messages);
             session.wake();
@@ -407,7 +408,7 @@ impl State {
         }
         if agent.is_some() && !session.queue.has_remote_chunks() {
             // The old agent may drop its copy once this one is saved.
-            self.arrivals.insert(client, self.replicas.next_revision());
+            self.sessions.note_arrival(client);
         }
     }
 
@@ -432,7 +433,7 @@ impl State {
             gaps.insert(self.agent);
         }
         let (rights, mut is_genuine) =
-            (&self.sessions.get(&client)?.rights, self.verifier(may_publish));
+            (&self.sessions.get(client)?.rights, self.verifier(may_publish));
         messages.retain(|Queued { held, .. }| {
             let is_owed = |(run, sequence)| chunk.first.get(&run).is_some_and(|it| *it <= sequence);
             held.id.is_none_or(is_owed)
@@ -448,12 +449,12 @@ impl State {
 
     /// Lets a client go on without the chunk that it waits for.
     fn give_up_chunk(&mut self, client: ClientKey, chunk: &Chunk) {
-        let Some(session) = self.sessions.get_mut(&client) else { return };
+        let Some(session) = self.sessions.get_mut(client) else { return };
         session.wake();
         let Some(agent) = chunk.agent else {
             session.queue.load_next_chunk(Vec::new());
             let detail = format!("a part of the queue of client {:?} is lost", session.info.id);
-            self.problems.insert(Problem::Disk, detail);
+            self.reports.problems.insert(Problem::Disk, detail);
             return self.report_gap_soon(self.agent, Some(chunk.messages as u64));
         };
         let has_local_messages = session.queue.has_local_messages();

@@ -10,7 +10,8 @@ const INTERVAL_TICKS: u64 = 10_000 / TICK_MS;
 
 impl State {
     fn statistics(&self) -> Vec<Message> {
-        let (stats, offline) = (self.stats(), self.sessions.len() as u64 - self.stats.clients);
+        let (stats, offline) =
+            (self.stats(), self.sessions.len() as u64 - self.reports.stats.clients);
         let counts = [
             ("clients/connected", stats.clients),
             ("clients/active", stats.clients),
@@ -49,23 +50,24 @@ impl State {
             return;
         }
         let (messages, wall_ms) = (self.statistics(), self.clock.wall_ms());
-        let Some(session) = self.sessions.get_mut(&client) else { return };
+        let memory = self.sessions.memory().clone();
+        let Some(session) = self.sessions.get_mut(client) else { return };
         for message in messages.into_iter().filter(|it| topic::covers(filter, &it.topic)) {
             // The next update must correct this value, even if it equals the last update's.
-            self.last_statistics.retain(|it| it.topic != message.topic || *it == message);
-            let held = Held::new(&Envelope::new(message, wall_ms), None, &self.account);
+            self.reports.last_statistics.retain(|it| it.topic != message.topic || *it == message);
+            let held = Held::new(&Envelope::new(message, wall_ms), None, &memory);
             let mut queued = Queued::new(held, [options].into_iter());
             queued.retain = true;
-            session.offer(queued, wall_ms, &mut self.stats, &mut self.problems);
+            session.offer(queued, wall_ms, &mut self.reports);
         }
     }
 
     /// Publishes the `$SYS/broker/` statistics that have changed to local subscribers, once every
     /// `INTERVAL_TICKS`.
     pub(super) fn update_statistics(&mut self) {
-        if self.ticks % INTERVAL_TICKS == 1 {
+        if self.clock.ticks % INTERVAL_TICKS == 1 {
             let present = self.statistics();
-            let last = std::mem::replace(&mut self.last_statistics, present.clone());
+            let last = std::mem::replace(&mut self.reports.last_statistics, present.clone());
             present
                 .into_iter()
                 .filter(|it| !last.contains(it))

@@ -4,12 +4,13 @@
 //! do not [lag](super::lag), or has been reported as a gap. So the positions say exactly what a session still has to get, after
 //! a restart or at another agent.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use bytes::Bytes;
 
 use super::State;
-use super::account::Charge;
+use super::account::{Account, Charge};
+use super::backfills::Backfills;
 use super::cache::Batch;
 use super::catch_up::Attempts;
 use super::publish::Origin;
@@ -109,16 +110,33 @@ impl Stream {
     }
 }
 
+/// The streams that this agent delivers to its sessions.
+#[derive(Debug, Default)]
+pub(super) struct Inbound {
+    pub(super) streams: BTreeMap<RunId, Stream>,
+    /// The streams whose next message may be ready for delivery.
+    pub(super) deliverable: BTreeSet<RunId>,
+    pending_bytes: Account,
+    /// The monotonic time from which published messages must be delivered to local sessions. It can
+    /// precede the broker's start, for sessions that subscribed at another agent or before a
+    /// restart.
+    pub(super) owed_since_ms: i64,
+    /// The agents that still have to be asked for their stream positions with `Call::List`.
+    pub(super) wanted_lists: BTreeSet<AgentId>,
+    pub(super) backfills: Backfills,
+}
+
 impl State {
     /// Records that stream `run` has at least `end` messages, and returns it. `None` if it is this
     /// broker's own or too many streams are tracked.
     pub(super) fn extend_stream(&mut self, run: RunId, end: u64) -> Option<&mut Stream> {
-        let has_room = self.streams.len() < STREAMS_MAX || self.streams.contains_key(&run);
+        let has_room =
+            self.inbound.streams.len() < STREAMS_MAX || self.inbound.streams.contains_key(&run);
         (has_room && run != (self.agent, self.run)).then_some(())?;
         let new = || Stream { published_ms: self.clock.before(0), ..Stream::default() };
-        let stream = self.streams.entry(run).or_insert_with(new);
+        let stream = self.inbound.streams.entry(run).or_insert_with(new);
         if !stream.is_behind() {
-            stream.attempts.await_multicast(self.ticks);
+            stream.attempts.await_multicast(self.clock.ticks);
         }
         stream.end = stream.end.max(end);
         Some(stream)
@@ -137,8 +155,9 @@ impl State {
         let Batch { run, first, end, stamp, .. } = pending.batch;
         self.mark_alive(agent, run.1, stamp);
         // After a restart, a fetch must show first where the earlier runs have ended.
-        let is_first_run = self.streams.range((agent, 0)..run).next().is_none();
-        let (ticks, has_room) = (self.ticks, self.pending_bytes.total() <= PENDING_BYTES_MAX);
+        let is_first_run = self.inbound.streams.range((agent, 0)..run).next().is_none();
+        let (ticks, has_room) =
+            (self.clock.ticks, self.inbound.pending_bytes.total() <= PENDING_BYTES_MAX);
         let stream = self.extend_stream(run, end)?;
         stream.next = stream.next.or_else(|| (first == 0 && is_first_run).then_some(0));
         let is_next = stream.next >= Some(first) && stream.pending.is_empty();
@@ -165,7 +184,10 @@ impl State {
         let bytes = messages.iter().map(|it| it.envelope.message.bytes()).sum::<usize>();
         let Trailer { after, sealed_ms, .. } = trailer.unwrap_or_default();
         Some(Pending {
-            _charge: self.pending_bytes.charge(size_of::<Pending>() + batch.bytes.len() + bytes),
+            _charge: self
+                .inbound
+                .pending_bytes
+                .charge(size_of::<Pending>() + batch.bytes.len() + bytes),
             batch,
             is_allowed: messages.len() == count,
             messages: messages.into(),
@@ -177,30 +199,31 @@ impl State {
 
     pub(super) fn add_pending(&mut self, pending: Pending) {
         let Batch { run, first, end, .. } = pending.batch;
-        if let Some(stream) = self.streams.get_mut(&run).filter(|it| it.next < Some(end))
+        if let Some(stream) = self.inbound.streams.get_mut(&run).filter(|it| it.next < Some(end))
             && stream.pending.get(&first).is_none_or(|it| {
                 it.batch.end < end || !it.batch.levels.covers(&pending.batch.levels)
             })
         {
             stream.end = stream.end.max(end);
             stream.pending.insert(first, pending);
-            self.deliverable.insert(run);
+            self.inbound.deliverable.insert(run);
         }
     }
 
     /// Whether this stream must wait, because messages that its agent published before restarting
     /// are still missing, or the changes to its sessions are.
     pub(super) fn is_blocked(&self, run: RunId) -> bool {
-        let has_earlier = self.streams.range((run.0, 0)..run).any(|(_, it)| it.is_behind());
+        let has_earlier = self.inbound.streams.range((run.0, 0)..run).any(|(_, it)| it.is_behind());
         has_earlier || self.is_held(run.0)
     }
 
     /// Whether the first batch of a stream waits for a message of another stream.
     fn awaits_predecessor(&mut self, run: RunId) -> Option<()> {
         loop {
-            let id = self.streams.get_mut(&run)?.pending.first_entry()?.get_mut().after.pop()?;
+            let id =
+                self.inbound.streams.get_mut(&run)?.pending.first_entry()?.get_mut().after.pop()?;
             if id.0 != run && self.is_coming(id) {
-                self.streams.get_mut(&run)?.pending.first_entry()?.get_mut().after.push(id);
+                self.inbound.streams.get_mut(&run)?.pending.first_entry()?.get_mut().after.push(id);
                 return Some(());
             }
         }
@@ -209,30 +232,30 @@ impl State {
     /// Delivers the next in-order message from another agent's stream, if one is ready. Returns its
     /// size in bytes.
     pub(crate) fn deliver_next(&mut self) -> Option<usize> {
-        while let Some(&run) = self.deliverable.first() {
+        while let Some(&run) = self.inbound.deliverable.first() {
             if let Some(bytes) = self.deliver_from(run) {
                 return Some(bytes);
             }
-            self.deliverable.remove(&run);
+            self.inbound.deliverable.remove(&run);
         }
         None
     }
 
     fn deliver_from(&mut self, run: RunId) -> Option<usize> {
-        let stream = self.streams.get(&run)?;
+        let stream = self.inbound.streams.get(&run)?;
         let (&first, Pending { is_begun, .. }) = stream.pending.first_key_value()?;
         let is_held = !is_begun && self.is_blocked(run);
         if is_held || stream.next < Some(first) || self.awaits_predecessor(run).is_some() {
             return None;
         }
-        self.matches.clear();
-        let stream = self.streams.get_mut(&run)?;
+        self.routing.reset_fan_out();
+        let stream = self.inbound.streams.get_mut(&run)?;
         let (next, mut entry) = (stream.next?, stream.pending.first_entry()?);
         let Pending { batch, messages, is_allowed, is_begun, sealed_ms, .. } = entry.get_mut();
         if batch.end <= next {
             entry.remove();
             return Some(0);
-        } else if !batch.levels.covers(&self.levels) {
+        } else if !batch.levels.covers(self.routing.levels()) {
             // It was made before its agent knew of a filter here, and nothing else will come.
             entry.remove();
             stream.attempts.stop_awaiting_multicast();
@@ -251,7 +274,7 @@ impl State {
         let mut missed = Vec::new();
         if let Some(Numbered { sequence, envelope, .. }) = &message {
             let topic = &envelope.message.topic;
-            let filters = self.shares.keys().filter(|it| batch.has_missed(it, *sequence, topic));
+            let filters = self.routing.shares().filter(|it| batch.has_missed(it, *sequence, topic));
             missed.extend(filters.cloned());
         }
         let next = match &message {
@@ -268,13 +291,14 @@ impl State {
     /// Skips stream `run` forward to sequence number `next`, and reports a gap if local sessions
     /// are known to need the skipped messages.
     pub(super) fn skip_to(&mut self, run: RunId, next: u64) {
-        let Some(stream) = self.streams.get_mut(&run).filter(|it| it.next < Some(next)) else {
+        let Some(stream) = self.inbound.streams.get_mut(&run).filter(|it| it.next < Some(next))
+        else {
             return;
         };
         let missed = stream.next.or(stream.owed_from).map(|it| next.saturating_sub(it));
         stream.advance(next, self.clock.before(0));
         self.cache.note_missing(run, stream.published_ms);
-        self.deliverable.insert(run);
+        self.inbound.deliverable.insert(run);
         if missed > Some(0) {
             self.replication.inherited_from = None;
             self.report_gap(run.0, missed);
@@ -282,29 +306,29 @@ impl State {
     }
 
     pub(crate) fn report_gap(&mut self, agent: AgentId, messages: Option<u64>) {
-        self.stats.gaps += 1;
-        self.problems.insert(Problem::Gap, format!("{agent:016x}"));
+        self.reports.stats.gaps += 1;
+        self.reports.problems.insert(Problem::Gap, format!("{agent:016x}"));
         self.receive_native(gap_notice(agent, messages));
     }
 
     /// Reports a gap at the next tick, in one notice with all others of that agent.
     pub(super) fn report_gap_soon(&mut self, agent: AgentId, messages: Option<u64>) {
-        let sum = self.unreported_gaps.entry(agent).or_insert(Some(0));
+        let sum = self.reports.unreported_gaps.entry(agent).or_insert(Some(0));
         *sum = sum.zip(messages).map(|(sum, more)| sum + more);
     }
 
     /// Reports a possible gap to one session alone, if it subscribes to such notices.
     pub(super) fn report_gap_to(&mut self, client: ClientKey, agent: AgentId) {
-        let Some(session) = self.sessions.get_mut(&client) else { return };
+        let memory = self.sessions.memory().clone();
+        let Some(session) = self.sessions.get_mut(client) else { return };
         let mut filters = session.filters.iter().filter(|it| topic::covers(it.0, GAPS_TOPIC));
         if let Some((_, options)) =
-            filters.next().filter(|_| !self.unreported_gaps.contains_key(&agent))
+            filters.next().filter(|_| !self.reports.unreported_gaps.contains_key(&agent))
         {
             let wall_ms = self.clock.wall_ms();
-            let held =
-                Held::new(&Envelope::new(gap_notice(agent, None), wall_ms), None, &self.account);
+            let held = Held::new(&Envelope::new(gap_notice(agent, None), wall_ms), None, &memory);
             let queued = Queued::new(held, [*options].into_iter());
-            session.offer(queued, wall_ms, &mut self.stats, &mut self.problems);
+            session.offer(queued, wall_ms, &mut self.reports);
         }
     }
 
@@ -316,25 +340,25 @@ impl State {
             let next = it.next.filter(|next| *next > 0)?;
             Some(Position { run: *run, next, age_ms: self.clock.age(it.published_ms) })
         };
-        self.streams.iter().filter_map(position).collect()
+        self.inbound.streams.iter().filter_map(position).collect()
     }
 
     pub(super) fn position(&self, run: RunId) -> u64 {
-        self.streams.get(&run).and_then(|it| it.next).unwrap_or(0)
+        self.inbound.streams.get(&run).and_then(|it| it.next).unwrap_or(0)
     }
 
     pub(super) fn forget_idle_streams(&mut self) {
-        let idle = self.streams.iter().filter(|(run, _)| self.is_orphaned(**run));
+        let idle = self.inbound.streams.iter().filter(|(run, _)| self.is_orphaned(**run));
         let mut idle: Vec<_> = idle.map(|(run, it)| (it.published_ms, *run)).collect();
         idle.sort_unstable();
         let excess = idle.len().saturating_sub(IDLE_STREAMS_MAX);
         for (at, (published_ms, run)) in idle.into_iter().enumerate() {
             if at < excess || self.clock.age(published_ms) > IDLE_MAX_MS {
-                self.streams.remove(&run);
+                self.inbound.streams.remove(&run);
                 // Or its messages would be fetched again, when another agent lists the stream.
-                self.owed_since_ms = self.owed_since_ms.max(published_ms + 60_000);
+                self.inbound.owed_since_ms = self.inbound.owed_since_ms.max(published_ms + 60_000);
             }
         }
-        self.cache.forget_streams(|run| self.streams.contains_key(run));
+        self.cache.forget_streams(|run| self.inbound.streams.contains_key(run));
     }
 }

@@ -7,9 +7,9 @@ use spinglass::Pattern;
 use spinglass::rpc::Worker;
 
 use super::queue::Source;
-use super::sessions::{self, Link, Session};
+use super::sessions::{Link, Session};
 use super::shares::{SPREAD_MS, Share};
-use super::{Rules, State, cover};
+use super::{Rules, State};
 use crate::protocol::replica::Filters;
 use crate::protocol::topic::{self, NAME_BYTES_MAX};
 use crate::protocol::wire::ClientKey;
@@ -66,7 +66,7 @@ impl State {
         options: SubscribeOptions,
         worker: Option<Worker>,
     ) -> Result<bool, Refusal> {
-        let session = sessions::of(&mut self.sessions, link)?;
+        let session = self.sessions.of(link)?;
         check(filter, &session.rights, &*self.rules)?;
         if !session.queue.has_room_for_replay() {
             return Err(Refusal::Quota("queued messages of a session (16 MiB)"));
@@ -74,15 +74,15 @@ impl State {
         let (is_new, is_shared) =
             (!session.has_subscription(filter), topic::split_share(filter).0.is_some());
         let (is_first, former) = (session.subscriptions() == 0, session.options_of(filter));
-        if is_new {
-            self.check_room_for_subscription(&self.sessions[&link.client], filter)?;
+        if is_new && let Some(session) = self.sessions.get(link.client) {
+            self.check_room_for_subscription(session, filter)?;
         }
         if is_new && is_shared && worker.is_none() {
             return Ok(false);
         }
         let filter = Arc::<str>::from(filter);
         self.add_subscription(link.client, Arc::clone(&filter), options, worker);
-        let session = sessions::of(&mut self.sessions, link)?;
+        let session = self.sessions.of(link)?;
         if former != session.options_of(&filter) {
             session.stamps.subscribed =
                 self.clock.after(session.stamps.subscribed.max(session.epoch));
@@ -93,7 +93,7 @@ impl State {
         if let (RetainHandling::Always, _, false) | (RetainHandling::IfNew, true, false) =
             (options.retain_handling, is_new, is_shared)
         {
-            session.queue.push_replay(Arc::clone(&filter), options, self.retained.revision);
+            session.queue.push_replay(Arc::clone(&filter), options, self.retained.revision());
             self.replay_statistics(link.client, &filter, options);
         }
         self.bound_queues();
@@ -104,7 +104,7 @@ impl State {
         let (count, limits) = (session.subscriptions(), &session.rights.limits);
         if count >= self.limits.subscriptions {
             return Err(Refusal::Quota("subscriptions of a session (--mqtt-max-subscriptions)"));
-        } else if count >= SUBSCRIPTIONS_MIN && self.index.bytes > INDEX_BYTES_MAX {
+        } else if count >= SUBSCRIPTIONS_MIN && self.routing.index_bytes() > INDEX_BYTES_MAX {
             return Err(Refusal::Quota("all subscriptions (256 MiB)"));
         } else if topic::split_share(filter).0.is_some() {
             self.check_room_for_share(filter)?;
@@ -123,33 +123,33 @@ impl State {
         options: SubscribeOptions,
         worker: Option<Worker>,
     ) {
-        let Some(session) = self.sessions.get_mut(&client) else { return };
-        let wanted = Arc::clone(&filter);
+        let Some(session) = self.sessions.get_mut(client) else { return };
         // Saved and replicated options lack this one, and are compared with these.
         let options = SubscribeOptions { retain_handling: RetainHandling::default(), ..options };
+        let widened = self.routing.add(client, &filter, options, session.expiry > 0);
+        let mut needs_worker = false;
         if let Some(share) = session.shares.iter_mut().find(|it| it.filter == filter) {
             share.options = options;
         } else if topic::split_share(&filter).0.is_some() {
-            self.shares.entry(Arc::clone(&filter)).or_default().insert(client);
-            let is_restored = worker.is_none();
+            // Only a subscription that is restored comes without one.
+            needs_worker = worker.is_none();
             let owed_since_ms =
-                if is_restored { i64::MIN } else { self.clock.before(0) + SPREAD_MS };
-            self.arrivals.extend(is_restored.then(|| (client, self.replicas.next_revision())));
+                if needs_worker { i64::MIN } else { self.clock.before(0) + SPREAD_MS };
             session.shares.push(Share { filter, options, owed_since_ms, worker });
         } else {
-            self.index.insert(&filter, client, options);
-            cover::add(&mut self.patterns, &filter);
             session.filters.insert(filter, options);
         }
         session.on_subscriptions_changed();
-        let is_persistent = session.expiry > 0;
-        self.want_levels(&wanted, is_persistent);
+        if needs_worker {
+            self.sessions.note_arrival(client);
+        }
+        self.announce_levels(widened);
     }
 
     /// Restores the subscriptions that a session had before a restart or at another agent, without
     /// applying this agent's subscription limits.
     pub(super) fn restore_subscriptions(&mut self, client: ClientKey, mut filters: Filters) {
-        let Some(session) = self.sessions.get(&client) else { return };
+        let Some(session) = self.sessions.get(client) else { return };
         filters.retain(|it, _| {
             !session.has_subscription(it) && check(it, &session.rights, &*self.rules).is_ok()
         });
@@ -160,7 +160,7 @@ impl State {
 
     /// Gives a connected client the changed rights of its user.
     pub(crate) fn set_rights(&mut self, link: &Link, rights: &Rights) {
-        if let Ok(session) = sessions::of(&mut self.sessions, link) {
+        if let Ok(session) = self.sessions.of(link) {
             let user = session.info.user.as_deref().unwrap_or_default();
             let rights = rights.of_client(user, &link.id);
             self.apply_rights(link.client, rights);
@@ -174,7 +174,7 @@ impl State {
         let changed = self.sessions.iter().filter_map(|(client, session)| {
             let user = session.info.user.as_deref()?;
             let rights = of_user(user)?.of_client(user, &session.info.id);
-            (rights != session.rights).then_some((*client, rights))
+            (rights != session.rights).then_some((client, rights))
         });
         for (client, rights) in changed.collect::<Vec<_>>() {
             self.apply_rights(client, rights);
@@ -185,7 +185,7 @@ impl State {
     pub(crate) fn end_sessions_of(&mut self, is_removed: impl Fn(&str) -> bool) {
         let removed = self.sessions.iter();
         let removed = removed.filter(|(_, it)| it.info.user.as_deref().is_some_and(&is_removed));
-        for client in removed.map(|(client, _)| *client).collect::<Vec<_>>() {
+        for client in removed.map(|(client, _)| client).collect::<Vec<_>>() {
             self.end_session(client, Refusal::NotAuthorized);
         }
         self.end_replicas_of(is_removed);
@@ -193,13 +193,13 @@ impl State {
 
     /// Ends the subscriptions, the queued messages and the will that new rights do not allow.
     pub(super) fn apply_rights(&mut self, client: ClientKey, rights: Rights) {
-        let Some(session) = self.sessions.get_mut(&client).filter(|it| it.rights != rights) else {
+        let Some(session) = self.sessions.get_mut(client).filter(|it| it.rights != rights) else {
             return;
         };
         let filters = session.filters.keys().chain(session.shares.iter().map(|it| &it.filter));
         let denied: Vec<_> =
             filters.filter(|it| check(it, &rights, &*self.rules).is_err()).cloned().collect();
-        self.stats.dropped +=
+        self.reports.stats.dropped +=
             session.queue.retain(|it| rights.may_receive(&it.message.topic)) as u64;
         let keeps_will = session.will.iter().all(|it| rights.may_publish(&it.message.topic));
         session.rights = rights;
@@ -212,7 +212,7 @@ impl State {
 
     /// Whether the client's session outlives its connection.
     pub(crate) fn is_persistent(&self, link: &Link) -> bool {
-        self.sessions.get(&link.client).is_some_and(|session| session.expiry > 0)
+        self.sessions.get(link.client).is_some_and(|session| session.expiry > 0)
     }
 
     pub(crate) fn unsubscribe(&mut self, link: &Link, filter: &str) -> bool {
@@ -220,38 +220,34 @@ impl State {
     }
 
     fn remove_subscription(&mut self, client: ClientKey, filter: &str) -> bool {
-        let session = self.sessions.get_mut(&client).filter(|it| it.has_subscription(filter));
+        let session = self.sessions.get_mut(client).filter(|it| it.has_subscription(filter));
         let Some(session) = session else { return false };
         session.shares.retain(|it| *it.filter != *filter);
         session.filters.remove(filter);
         session.stamps.unsubscribed =
             self.clock.after(session.stamps.subscribed.max(session.epoch));
         session.on_subscriptions_changed();
-        self.forget_subscription(client, filter);
+        self.routing.remove(client, filter);
         true
     }
 
     pub(super) fn unsubscribe_all(&mut self, client: ClientKey, session: &mut Session) {
-        session.filters.keys().for_each(|filter| self.forget_subscription(client, filter));
-        session.shares.drain(..).for_each(|share| self.forget_subscription(client, &share.filter));
-    }
-
-    fn forget_subscription(&mut self, client: ClientKey, filter: &str) {
-        if self.shares.get_mut(filter).is_some_and(|it| it.remove(&client) && it.is_empty()) {
-            self.shares.remove(filter);
+        for filter in session.filters.keys() {
+            self.routing.remove(client, filter);
         }
-        self.index.remove(filter, client);
-        self.has_unsubscribed = true;
+        for share in session.shares.drain(..) {
+            self.routing.remove(client, &share.filter);
+        }
     }
 
     /// Marks the `QoS` 2 delivery with this packet id as received by the client (PUBREC). Returns
     /// whether there is such a delivery.
     pub(crate) fn mark_received(&mut self, link: &Link, packet_id: u16) -> Result<bool, Refusal> {
-        Ok(sessions::of(&mut self.sessions, link)?.queue.mark_received(packet_id))
+        Ok(self.sessions.of(link)?.queue.mark_received(packet_id))
     }
 
     pub(crate) fn acknowledge(&mut self, link: &Link, packet_id: u16) {
-        if let Ok(session) = sessions::of(&mut self.sessions, link) {
+        if let Ok(session) = self.sessions.of(link) {
             session.queue.acknowledge(packet_id);
             if session.queue.len() > 0 {
                 session.wake();
@@ -260,19 +256,19 @@ impl State {
     }
 
     pub(crate) fn skip(&mut self, link: &Link, packet_id: Option<u16>) {
-        let Ok(session) = sessions::of(&mut self.sessions, link) else { return };
+        let Ok(session) = self.sessions.of(link) else { return };
         if let Some(job) = packet_id.and_then(|id| session.queue.acknowledge(id)?.take_job()) {
             job.abandon();
         } else {
             session.info.dropped += 1;
-            self.stats.dropped += 1;
+            self.reports.stats.dropped += 1;
         }
         session.wake();
     }
 
     /// Registers the connection's waker, unless it has been ended.
     pub(crate) fn register(&mut self, link: &Link, waker: &Waker) -> Result<(), Refusal> {
-        sessions::of(&mut self.sessions, link)?.waker = Some(waker.clone());
+        self.sessions.of(link)?.waker = Some(waker.clone());
         Ok(())
     }
 
@@ -282,19 +278,19 @@ impl State {
         waker: &Waker,
         out: &mut Vec<Delivery>,
     ) -> Poll<Result<(), Refusal>> {
-        if self.unchecked.contains_key(&link.client) {
+        if self.order.unchecked.contains_key(&link.client) {
             self.register(link, waker)?;
             return Poll::Pending;
         }
-        let (session, wall_ms) = (sessions::of(&mut self.sessions, link)?, self.clock.wall_ms());
+        let (session, wall_ms) = (self.sessions.of(link)?, self.clock.wall_ms());
         session.queue.writing = None;
-        session.poll_shares(waker, &self.account, wall_ms);
+        session.poll_shares(waker, wall_ms);
         let Session { queue, rights, .. } = session;
         let may_receive =
             &|topic: &str| rights.may_receive(topic) && self.rules.may_subscribe(topic);
         let source = Source { retained: &self.retained, may_receive, wall_ms };
         let (before, has_more) = (out.len(), queue.poll(&source, out));
-        self.stats.sent += (out.len() - before) as u64;
+        self.reports.stats.sent += (out.len() - before) as u64;
         if queue.next_chunk().is_some() {
             self.spool.want(link.client);
         }

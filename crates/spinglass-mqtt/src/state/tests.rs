@@ -84,7 +84,7 @@ fn mqtt_subscription_lookup_agrees_with_matching_each_topic_filter_directly() {
     for _ in 0..100 {
         let filters = (0..40).map(|_| text(&["a", "a", "b", "", "$c", "+", "+", "+", "#"]));
         let filters: Vec<_> = (0..).zip(filters.filter(|it| topic::is_topic_filter(it))).collect();
-        let (mut index, mut patterns, mut found) = (Index::new(), Vec::new(), Vec::new());
+        let (mut index, mut patterns, mut found) = (Index::default(), Vec::new(), Vec::new());
         for (client, filter) in &filters {
             index.insert(filter, *client, SubscribeOptions::default());
             cover::add(&mut patterns, filter);

@@ -3,12 +3,15 @@
 //! A retained will gets the smallest stamp that replaces the topic's present message. So whatever
 //! is published later wins, even if the will is published after it, behind a partition.
 
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use super::State;
 use super::clock::STEP;
 use super::order::Author;
+use super::orphans::Orphans;
 use super::publish::{OUTBOX_BYTES_MAX, Origin};
+use crate::Message;
 use crate::alarms::Problem;
 use crate::protocol::topic;
 use crate::protocol::wire::{Cause, ClientKey, Envelope, Stamp, Version};
@@ -16,18 +19,71 @@ use crate::protocol::wire::{Cause, ClientKey, Envelope, Stamp, Version};
 /// The maximum bytes of wills waiting to be forwarded to non-MQTT subscribers.
 const FORWARD_BYTES_MAX: usize = 64 << 20;
 
+/// The wills that are pending, and those that are on their way to other kinds of subscriber.
+#[derive(Debug, Default)]
+pub(super) struct Wills {
+    /// The memory of the wills of this agent's sessions.
+    session_bytes: usize,
+    /// The clients whose pending will has changed since the last save.
+    unsaved: BTreeSet<ClientKey>,
+    /// Published wills that wait to be forwarded to non-MQTT subscribers and queue groups.
+    forwards: VecDeque<Envelope>,
+    forward_bytes: usize,
+    pub(super) orphans: Orphans,
+}
+
+impl Wills {
+    pub(super) const fn session_bytes(&self) -> usize {
+        self.session_bytes
+    }
+
+    /// Notes that a session here has got a will.
+    pub(super) fn on_armed(&mut self, client: ClientKey, will: &Message) {
+        self.session_bytes += will.bytes();
+        self.unsaved.insert(client);
+    }
+
+    fn on_disarmed(&mut self, client: ClientKey, will: &Message) {
+        self.session_bytes -= will.bytes();
+        self.unsaved.insert(client);
+    }
+
+    pub(super) fn mark_unsaved(&mut self, client: ClientKey) {
+        self.unsaved.insert(client);
+    }
+
+    pub(super) fn take_unsaved(&mut self) -> BTreeSet<ClientKey> {
+        std::mem::take(&mut self.unsaved)
+    }
+
+    /// Returns the will if there is no room for it.
+    fn push_forward(&mut self, will: Envelope) -> Result<(), Envelope> {
+        if self.forward_bytes >= FORWARD_BYTES_MAX {
+            return Err(will);
+        }
+        self.forward_bytes += will.message.bytes();
+        self.forwards.push_back(will);
+        Ok(())
+    }
+
+    fn pop_forward(&mut self) -> Option<Envelope> {
+        let will = self.forwards.pop_front()?;
+        self.forward_bytes -= will.message.bytes();
+        Some(will)
+    }
+}
+
 impl State {
     pub(super) fn take_will(&mut self, client: ClientKey) -> Option<Envelope> {
-        let will = self.sessions.get_mut(&client)?.will.take()?;
-        self.will_bytes -= will.message.bytes();
-        self.unsaved_wills.insert(client);
+        let will = self.sessions.get_mut(client)?.will.take()?;
+        self.wills.on_disarmed(client, &will.message);
         Some(will)
     }
 
     /// Publishes the will of one of this agent's clients. With an `author`, it is ordered before
     /// the messages of the client's next connection.
     pub(super) fn publish_will(&mut self, client: ClientKey, author: Option<Author>) {
-        let last_alive = self.sessions.get(&client).map_or(0, |session| session.last_alive);
+        let last_alive = self.sessions.get(client).map_or(0, |session| session.last_alive);
         let will = self.take_will(client).filter(|it| self.rules.may_publish(&it.message.topic));
         let Some(mut will) = will.and_then(|will| self.stamp_will(will, last_alive)) else {
             return;
@@ -35,7 +91,7 @@ impl State {
         if will.message.retain
             && let Err(refusal) = self.charge_retained(client, &will.message)
         {
-            self.problems.insert(Problem::Limit, refusal.to_string());
+            self.reports.problems.insert(Problem::Limit, refusal.to_string());
             Arc::make_mut(&mut will.message).retain = false;
         }
         self.broadcast_will(will, Some(client), author);
@@ -58,17 +114,17 @@ impl State {
         let has_room = self.outbox.unsent_bytes() < 2 * OUTBOX_BYTES_MAX;
         let id = has_room.then(|| self.broadcast(&will, author, is_trusted));
         if id.is_none() {
-            self.problems.insert(Problem::WillLost, will.message.topic.to_string());
+            self.reports.problems.insert(Problem::WillLost, will.message.topic.to_string());
         }
         let origin = Origin { author, ..Origin::local(client, id) };
         self.accept(&will, origin);
         if is_trusted {
             return self.forward_will(will);
         }
-        self.stats.wills += 1;
+        self.reports.stats.wills += 1;
         let is_match =
             |it: &&Arc<str>| topic::covers(topic::split_share(it).1, &will.message.topic);
-        for filter in Vec::from_iter(self.shares.keys().filter(is_match).cloned()) {
+        for filter in Vec::from_iter(self.routing.shares().filter(is_match).cloned()) {
             self.offer_to_member(&filter, &will, origin);
         }
     }
@@ -92,17 +148,18 @@ impl State {
     }
 
     pub(super) fn forward_will(&mut self, will: Envelope) {
-        self.stats.wills += 1;
-        if self.forward_bytes < FORWARD_BYTES_MAX {
-            self.forward_bytes += will.message.bytes();
-            self.forwards.push_back(will);
-        } else {
-            self.problems.insert(Problem::WillLost, will.message.topic.to_string());
+        self.reports.stats.wills += 1;
+        if let Err(will) = self.wills.push_forward(will) {
+            self.reports.problems.insert(Problem::WillLost, will.message.topic.to_string());
         }
     }
 
     /// Pops the next will to forward to non-MQTT subscribers and queue groups.
     pub(crate) fn take_forward(&mut self) -> Option<Envelope> {
-        self.forwards.pop_front().inspect(|will| self.forward_bytes -= will.message.bytes())
+        self.wills.pop_forward()
+    }
+
+    pub(crate) fn has_forwards(&self) -> bool {
+        !self.wills.forwards.is_empty()
     }
 }

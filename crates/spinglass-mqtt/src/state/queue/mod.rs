@@ -149,6 +149,11 @@ impl Queue {
         }
     }
 
+    /// The memory of all queues.
+    pub(super) const fn memory_account(&self) -> &Account {
+        self.memory.account()
+    }
+
     pub(super) fn len(&self) -> usize {
         self.waiting.len() - self.on_disk.chunks + self.on_disk.messages + self.unacked.len()
     }

@@ -301,7 +301,7 @@ fn a_queued_message_keeps_its_author_across_a_restart() {
     world.publish_as_switch(1, &[("t", "open")]);
     world.run(2_000);
     world.start(0);
-    let device = world.process(0).state.sessions.get_mut(&client_key(None, "device")).unwrap();
+    let device = world.process(0).state.sessions.get_mut(client_key(None, "device")).unwrap();
     let authors: Vec<_> = device.queue.held().map(|it| it.author.map(|it| it.client)).collect();
     assert_eq!(authors, [Some(client_key(None, "switch"))]);
 }

@@ -118,7 +118,7 @@ impl Roaming {
         }
         world.run(10_000);
         let (agents, client) = (0..world.machines.len(), client_key(None, "device"));
-        let has_copy = |at: &usize| world.process(*at).state.sessions.contains_key(&client);
+        let has_copy = |at: &usize| world.process(*at).state.sessions.contains(client);
         assert!(agents.filter(has_copy).eq([0]), "old copies stay");
     }
 }
@@ -129,8 +129,9 @@ fn roam(seed: u64, has_outages: bool) {
     let mut roaming = Roaming::new(seed, agents, has_outages);
     for _ in 0..150 {
         let (at, machines) = (rng.index(agents), &mut roaming.world.machines);
-        let are_all_up =
-            machines.iter().all(|it| it.process.as_ref().is_some_and(|it| it.state.ticks > 30));
+        let are_all_up = machines
+            .iter()
+            .all(|it| it.process.as_ref().is_some_and(|it| it.state.clock.ticks > 30));
         match rng.below(100) {
             _ if machines[at].process.is_none() => roaming.world.start(at),
             0..40 => roaming.publish(at),

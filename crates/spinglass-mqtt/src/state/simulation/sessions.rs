@@ -26,7 +26,7 @@ impl World {
 
     pub(super) fn try_connect(&mut self, at: usize, login: Connect) -> Option<Arc<Link>> {
         let process = self.machines[at].process.as_mut()?;
-        (process.state.ticks > 20).then_some(())?;
+        (process.state.clock.ticks > 20).then_some(())?;
         if let Some(mut search) = process.state.begin_search(&login) {
             let mut answers = Vec::new();
             for (agent, call) in &search.calls {

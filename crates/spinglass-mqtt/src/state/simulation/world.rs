@@ -201,8 +201,8 @@ impl World {
         let mut state =
             State::new(at as AgentId, Box::new(AllowAll), limits, epoch_ms + self.ms, disk);
         (state.clock.ms, state.clock.epoch_ms) = (self.ms, epoch_ms);
-        state.region = machine.region;
-        state.owed_since_ms = state.clock.before(0);
+        state.own.region = machine.region;
+        state.inbound.owed_since_ms = state.clock.before(0);
         state.open_spool(machine.segments.iter().map(|(id, it)| (*id, it.to_bytes().len())));
         state.set_free_bytes(Some(self.setup.free_bytes));
         let append = &mut |bytes| machine.history.append(bytes, self.ms, self.setup.history_bytes);
@@ -242,7 +242,7 @@ impl World {
                 let Some(mut process) = self.machines[at].process.take() else { continue };
                 self.receive(at, &mut process);
                 while process.state.deliver_next().is_some() {}
-                process.state.is_fetching = process.state.ticks < 19;
+                process.state.own.is_fetching = process.state.clock.ticks < 19;
                 process.state.tick();
                 self.make_calls(at, &mut process.state);
                 self.send(at, &mut process);
@@ -407,7 +407,7 @@ impl World {
         state.set_free_bytes(Some(self.setup.free_bytes));
         let forwards = std::iter::from_fn(|| state.take_forward());
         self.forwarded.extend(forwards.map(|it| it.message.topic.to_string()));
-        let heartbeat = state.heartbeat.take().map(|it| it.to_message());
+        let heartbeat = state.fleet.heartbeat.take().map(|it| it.to_message());
         let mut batches = Vec::new();
         while let Some((region, batch)) = state.take_batch() {
             state.outbox.on_sent(region);
@@ -425,7 +425,7 @@ impl World {
         let retained = state.take_retained_writes().into_iter();
         let retained = retained
             .map(|(topic, it)| (Key::Retained(topic), it.map(|it| it.to_bytes()), HORIZON_MS));
-        let clients = std::mem::take(&mut state.presences).into_iter();
+        let clients = std::mem::take(&mut state.fleet.presences).into_iter();
         let clients = clients
             .map(|(client, (it, ttl_ms))| (Key::Client(client), Some(it.to_bytes()), ttl_ms));
         for arrival in state.arrivals() {
