@@ -260,7 +260,7 @@ def other_clients_read_past_mqtt_messages_and_journals_keep_them():
             wait(lambda: sorted((it["topic"], it["text"]) for it in received()), sorted(sent))
         b.agent.run("send --ack quorum till/0 first")
         publisher.publish_all(("till/1", str(number)) for number in range(30))
-        wait(lambda: '"next_offset":31' in b.agent.run("journal --json").replace(" ", ""))
+        wait(lambda: json.loads(b.agent.run("journal --json"))[0]["next_offset"], 32)
 
 
 def native_subscribers_receive_any_number_of_topics():
