@@ -47,7 +47,7 @@ impl Host {
     /// from that list. Each entry records when it was offered, if an offer is pending.
     async fn offer_sessions(&self, left: &mut Vec<((ClientKey, Stamp), Option<Instant>)>) {
         let (mut calls, mut busy) = (FuturesUnordered::new(), BTreeSet::new());
-        let mut call_times = BTreeMap::new();
+        let (mut call_times, revision) = (BTreeMap::new(), self.lock().own_revision());
         while !left.is_empty() {
             let mut agents = self.lock().successors();
             if agents.is_empty() {
@@ -67,8 +67,8 @@ impl Host {
                 }
                 if !batch.is_empty() && busy.insert(agent) {
                     calls.push(async move {
-                        let answer =
-                            self.call::<Vec<ClientKey>>(agent, &Call::HandOver(batch)).await;
+                        let call = Call::HandOver(revision, batch);
+                        let answer = self.call::<Vec<ClientKey>>(agent, &call).await;
                         let taken: BTreeSet<_> = answer.into_iter().flat_map(|it| it.0).collect();
                         // A successor that refuses at once must not look like the fastest.
                         let penalty = time.unwrap_or_default() + TICK / 4;
@@ -94,11 +94,20 @@ impl Host {
     pub(super) async fn take_over(
         self: Arc<Self>,
         call: IncomingCall,
+        (run, revision): (Stamp, u64),
         mut sessions: Vec<(ClientKey, Stamp)>,
     ) {
         sessions.truncate(if self.lock().own.is_stopping { 0 } else { BATCH_MAX });
         self.remember_member(call.caller());
         let (host, agent) = (&*self, agent_id(call.caller()));
+        // The copies may fill a slow link until the caller has gone. The sessions that are left
+        // then continue from their replicas, so those go first.
+        let deadline = Instant::now() + TIME_MAX / 2;
+        while self.with(|it| it.awaits_revision((agent, run), revision))
+            && Instant::now() < deadline
+        {
+            sleep(TICK / 10).await;
+        }
         let copy = |(client, connection): (ClientKey, Stamp)| {
             // The smallest step, so that a connection of the client anywhere is later.
             let session = (client, connection.saturating_add(1));

@@ -22,8 +22,8 @@ pub(crate) enum Call {
     Copy(ClientKey, Range<Stamp>),
     /// Asks another agent to take over these MQTT sessions, each identified by client and last
     /// connection timestamp. The response lists the sessions that it holds, after they are saved to
-    /// its disk.
-    HandOver(Vec<(ClientKey, Stamp)>),
+    /// its disk. The first field is the caller's run, with the revision of its last change.
+    HandOver((Stamp, u64), Vec<(ClientKey, Stamp)>),
     /// Like `Copy`, for a client that is connecting, with or without a clean start.
     Connect(ClientKey, Range<Stamp>, bool),
     /// Asks for a [`ReplicaPage`].
@@ -39,7 +39,7 @@ impl Codec for Call {
             Self::List => out.put_u8(0),
             Self::Fetch(fetch) => fetch.encode_as(1, out),
             Self::Copy(client, wanted) => (*client, (wanted.start, wanted.end)).encode_as(2, out),
-            Self::HandOver(sessions) => sessions.encode_as(3, out),
+            Self::HandOver(revision, sessions) => (*revision, sessions.clone()).encode_as(3, out),
             Self::Connect(client, wanted, is_clean) => {
                 ((*client, *is_clean), (wanted.start, wanted.end)).encode_as(4, out);
             }
@@ -53,7 +53,7 @@ impl Codec for Call {
             0 => Ok(Self::List),
             1 => Codec::read(reader).map(Self::Fetch),
             2 => Ok(Self::Copy(Codec::read(reader)?, Codec::read(reader)?..Codec::read(reader)?)),
-            3 => Codec::read(reader).map(Self::HandOver),
+            3 => Ok(Self::HandOver(Codec::read(reader)?, Codec::read(reader)?)),
             4 => {
                 let ((client, is_clean), (start, end)) = Codec::read(reader)?;
                 Ok(Self::Connect(client, start..end, is_clean))

@@ -203,6 +203,7 @@ impl State {
         self.seal_batch();
         self.watch_peers();
         self.release_hold();
+        self.replication.newcomers.on_tick(self.clock.ticks);
         self.watch_streams();
         let has_given_up = self.watch_backfills();
         self.read_on_all(has_given_up || self.clock.ticks.is_multiple_of(SWEEP_TICKS));

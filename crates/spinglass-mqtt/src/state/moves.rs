@@ -99,6 +99,7 @@ impl State {
         wanted: Range<Stamp>,
         is_clean: bool,
     ) -> SessionCopy {
+        self.replication.newcomers.insert(client);
         let was_current =
             self.sessions.get(client).is_some_and(|it| it.standing == Standing::Current);
         if let Some(session) = self.sessions.get_mut(client).filter(|it| it.epoch < wanted.end) {

@@ -23,6 +23,11 @@ const HOLD_TICKS: u64 = 100;
 /// The interval at which positions are announced although no session has changed.
 const CHECKPOINT_TICKS: u64 = 100;
 
+/// How long a newcomer is remembered at least: until its replica is here, or its agent is lost.
+const NEWCOMER_TICKS: u64 = 2 * REACHABLE_TICKS;
+/// Beyond this many newcomers in that time, every client counts as one.
+const NEWCOMERS_MAX: usize = 65_536;
+
 /// Beyond this many pages that wait for the disk, the next write has all replicas instead.
 const UNSAVED_PAGES_MAX: usize = 256;
 
@@ -52,9 +57,38 @@ struct Hold {
     last_progress_tick: u64,
 }
 
+/// The clients that have lately connected at other agents. Those ask all agents before CONNACK, so
+/// this is known sooner than a replica.
+#[derive(Debug, Default)]
+pub(super) struct Newcomers {
+    current: BTreeSet<ClientKey>,
+    previous: BTreeSet<ClientKey>,
+}
+
+impl Newcomers {
+    pub(super) fn insert(&mut self, client: ClientKey) {
+        if self.current.len() < NEWCOMERS_MAX {
+            self.current.insert(client);
+        }
+    }
+
+    fn may_contain(&self, client: ClientKey) -> bool {
+        [&self.current, &self.previous]
+            .iter()
+            .any(|clients| clients.len() >= NEWCOMERS_MAX || clients.contains(&client))
+    }
+
+    pub(super) fn on_tick(&mut self, tick: u64) {
+        if tick.is_multiple_of(NEWCOMER_TICKS) {
+            self.previous = std::mem::take(&mut self.current);
+        }
+    }
+}
+
 #[derive(Debug, Default)]
 pub(super) struct Replication {
     sources: BTreeMap<RunId, Source>,
+    pub(super) newcomers: Newcomers,
     hold: Hold,
     /// The sessions that have a later owner, and stay until it is reachable and has saved them.
     superseded: BTreeSet<ClientKey>,
@@ -211,8 +245,7 @@ impl State {
         may_answer
     }
 
-    /// Whether one of these agents may have a session of the client. Its connection shows at other
-    /// agents within moments, and its replica within about a second.
+    /// Whether one of these agents may have a session of the client.
     pub(super) fn may_have_session_at(&self, client: ClientKey, agents: &[AgentId]) -> bool {
         let is_unfetched = |((agent, _), it): (&RunId, &Source)| {
             agents.contains(agent) && it.completed < Some(it.announced)
@@ -220,6 +253,7 @@ impl State {
         self.replicas.peek(client).is_some()
             || self.sessions.contains(client)
             || self.latest_connection(client) > 0
+            || self.replication.newcomers.may_contain(client)
             || self.replication.sources.iter().any(is_unfetched)
     }
 
@@ -235,6 +269,18 @@ impl State {
     /// Notes the revision in a heartbeat.
     pub(super) fn on_revision(&mut self, run: RunId, revision: u64) {
         self.replication.sources.entry(run).or_default().announced = revision;
+    }
+
+    /// Returns this run, and the revision of its last change.
+    pub(crate) fn own_revision(&self) -> (Stamp, u64) {
+        (self.run, self.replicas.announced())
+    }
+
+    /// Asks for the changes of a known run up to `revision`. Returns whether any are missing.
+    pub(crate) fn awaits_revision(&mut self, run: RunId, revision: u64) -> bool {
+        let Some(source) = self.replication.sources.get_mut(&run) else { return false };
+        source.announced = source.announced.max(revision);
+        source.completed < Some(revision)
     }
 
     pub(super) fn release_hold(&mut self) {

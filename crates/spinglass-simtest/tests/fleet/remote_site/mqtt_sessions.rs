@@ -127,15 +127,15 @@ fn a_client_that_moves_before_its_replica_waits_for_its_agent_until_that_counts_
             drop(spawn(SEED, async move {
                 let (_node, broker) = start_broker(SEED).await;
                 sleep(20 * S - time()).await;
+                let _client = broker.admit(login(0)).await.unwrap();
                 cut_off.set(Some(SEED));
-                let _client = broker.connect(login(0)).unwrap();
                 sleep(outage).await;
                 cut_off.set(None);
                 sleep(600 * S).await;
             }));
             let moved = spawn(REMOTE, async {
                 let (_node, broker) = start_broker(REMOTE).await;
-                sleep(20 * S + S / 100 - time()).await;
+                sleep(20 * S + S / 10 - time()).await;
                 broker.admit(login(0)).await.unwrap().session_present()
             });
             moved.await.unwrap()
