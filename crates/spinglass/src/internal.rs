@@ -6,7 +6,7 @@ use std::sync::atomic::Ordering;
 use spinglass_core::internal::functions_revision;
 use spinglass_crypto::{GroupKeys, KeyError, SigningKey};
 
-pub use spinglass_core::internal::NOTICE_TOPICS;
+pub use spinglass_core::internal::{NOTICE_TOPICS, as_heartbeat};
 pub use spinglass_crypto::{read_pem, text_of};
 
 pub use crate::directives::unsaved_directives;

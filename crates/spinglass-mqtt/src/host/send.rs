@@ -6,10 +6,11 @@ use std::time::Duration;
 
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
-use spinglass::PublishError;
 use spinglass::env::sleep;
 use spinglass::gateway::Unconfirmed;
+use spinglass::internal::as_heartbeat;
 use spinglass::items::{ItemError, TTL_MAX};
+use spinglass::{Draft, PublishError};
 use tokio::task::{consume_budget, yield_now};
 
 use super::{CLIENTS, File, Host, MESSAGES, RETAINED, TICK, feed_topic};
@@ -50,13 +51,20 @@ impl Host {
     pub(super) async fn send_heartbeats(self: Arc<Self>) {
         // These overtake a backlog, and do not wait for the repair of batches.
         let topic = self.gateway.internal_topic(MESSAGES).for_all();
+        let mut revision = 0;
         loop {
             self.update_living();
             self.has_heartbeat.notified().await;
             let heartbeat = self.lock().fleet.heartbeat.take();
             if let Some(heartbeat) = heartbeat {
+                let mut draft = Draft::from(heartbeat.to_message());
+                // One without news lets gossip slow down, and may wait for the next if it is lost.
+                if heartbeat.revision == revision && !heartbeat.status.is_stopping {
+                    draft = as_heartbeat(draft);
+                }
+                revision = heartbeat.revision;
                 // The next heartbeat replaces one that is refused.
-                let _ = topic.try_publish(heartbeat.to_message());
+                let _ = topic.try_publish(draft);
             }
         }
     }

@@ -93,7 +93,7 @@ impl Plan {
             churn_interval: scaled(0.1, 3.0),
         };
         let narrowest = match (is_lone, excess.narrow) {
-            (true, _) => scaled(LONE_CLIENT_CAPACITY_MIN, plan.capacity_min()),
+            (true, _) => scaled(plan.lone_capacity_min(), plan.capacity_min()),
             (_, true) => scaled(LONE_CLIENT_CAPACITY_MIN, plan.capacity_min() * 0.9),
             _ => scaled(plan.capacity_min(), CAPACITY_MAX),
         };

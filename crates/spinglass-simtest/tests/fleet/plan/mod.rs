@@ -27,6 +27,9 @@ const DELIVERED_BYTES_MAX: usize = 12 << 20;
 const OVERHEAD_BYTES: f64 = 300.0;
 /// Bytes per second that a member needs for gossip, and for each light workload.
 const LIGHT_RATE: f64 = 3_000.0;
+/// Bytes per second that a broker exchanges with each other one under the MQTT workload. Measured
+/// on a wide link, with 7 to 10 others.
+const BROKER_RATE: f64 = 6_000.0;
 
 #[derive(Debug, Clone)]
 pub(crate) struct Plan {
@@ -232,8 +235,11 @@ impl Plan {
     fn idle_rate(&self) -> f64 {
         let Features { store, ordered, items, mqtt, .. } = self.features;
         let light = [true, store || ordered, ordered, items, mqtt];
-        let members = if self.layout == Layout::LoneClient { 1 } else { self.members() };
-        light.into_iter().map(f64::from).sum::<f64>() * LIGHT_RATE * members as f64
+        let per_member = light.into_iter().map(f64::from).sum::<f64>() * LIGHT_RATE;
+        if self.layout != Layout::LoneClient {
+            return per_member * self.members() as f64;
+        }
+        per_member + f64::from(mqtt) * BROKER_RATE * (self.machines - 1) as f64
     }
 
     /// Returns the fraction of the narrowest link's capacity that the run needs: the [idle

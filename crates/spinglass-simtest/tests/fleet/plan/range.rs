@@ -24,6 +24,11 @@ impl Plan {
         CAPACITY_MIN.max(self.idle_rate() * IDLE_MULTIPLE_MIN)
     }
 
+    /// The same for a lone client, with some room for topics.
+    pub(super) fn lone_capacity_min(&self) -> f64 {
+        LONE_CLIENT_CAPACITY_MIN.max(self.idle_rate() / LONE_CLIENT_UTILIZATION_MAX * 1.1)
+    }
+
     pub(crate) fn is_in_range(&self) -> bool {
         let capacity = self.capacity().round();
         let suits_lone_client = self.layout == Layout::LoneClient

@@ -3,6 +3,7 @@
 //! The seed only decides what the plan leaves open, so a change of timing changes no test's
 //! subject.
 
+mod brokers;
 mod duties;
 mod histories;
 mod outside_the_range;
