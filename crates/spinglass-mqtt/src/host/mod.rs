@@ -202,6 +202,7 @@ impl Host {
         let result = call(&mut state);
         // Under the lock, so that the history has the batches in order, and before any is sent.
         state.record_batches(|bytes| self.batches.append(bytes));
+        state.record_copies(|bytes| self.batches.has_room().then(|| self.batches.append(bytes)));
         if state.outbox.sent_bytes() > sent_bytes {
             self.sent.send_replace(state.outbox.sent_bytes());
         }

@@ -106,7 +106,7 @@ impl Host {
 
     async fn load_chunk(&self, request: ChunkRequest) {
         let ChunkRequest { client, agent, segment } = request;
-        let (records, name) = match agent {
+        let (records, name) = match agent.filter(|it| *it != self.agent) {
             Some(agent) => self.call(agent, &Call::Chunk(client, segment)).await.unzip(),
             None => (self.read_chunk(client, segment).await, None),
         };

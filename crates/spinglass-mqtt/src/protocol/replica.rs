@@ -145,8 +145,13 @@ impl Replica {
 
     /// The position before which the client needs no message of a stream.
     fn position(&self, run: RunId) -> u64 {
+        self.position_at(run, &self.checkpoint)
+    }
+
+    /// The same at a later checkpoint of its owner.
+    pub(crate) fn position_at(&self, run: RunId, checkpoint: &Checkpoint) -> u64 {
         let Progress { backlog, ahead, .. } = &self.summary.progress;
-        let reached = backlog.get(&run).or_else(|| self.checkpoint.positions.get(&run));
+        let reached = backlog.get(&run).or_else(|| checkpoint.positions.get(&run));
         reached.max(ahead.get(&run)).copied().unwrap_or(0)
     }
 

@@ -98,7 +98,11 @@ impl State {
                 });
             }
             if let Some(mut hole) = backfill.current.take_if(|_| !backfill.is_running) {
-                if let Some(holder) = self.holders(run).get(hole.asked) {
+                let mut holders = self.holders(run);
+                if self.inbound.copies.index_of((run, hole.range.start)).is_some() {
+                    holders.insert(0, self.agent);
+                }
+                if let Some(holder) = holders.get(hole.asked) {
                     let (from, until, levels) =
                         (hole.range.start, hole.range.end, self.routing.levels().clone());
                     calls.push((*holder, Fetch { run, from, until, age_ms: None, levels }));

@@ -125,9 +125,11 @@ impl Cache {
         Self { agent, bytes_max, ..Self::default() }
     }
 
-    pub(super) fn add(&mut self, batch: Batch) {
+    /// Returns the batches that have made room for it.
+    pub(super) fn add(&mut self, batch: Batch) -> Vec<Batch> {
+        let mut dropped = Vec::new();
         if batch.first == batch.end || self.delivered.contains_key(&batch.key()) {
-            return;
+            return dropped;
         }
         let budget = if batch.run.0 == self.agent { &mut self.own } else { &mut self.others };
         budget.charge(&batch);
@@ -135,8 +137,10 @@ impl Cache {
         while let Some(key) = budget.pop_excess(self.bytes_max) {
             if let Some(old) = self.delivered.remove(&key) {
                 self.missing_ms.insert(old.run, old.published_ms);
+                dropped.push(old);
             }
         }
+        dropped
     }
 
     /// Adds batches that this agent has passed already. They stay at least until the next call.

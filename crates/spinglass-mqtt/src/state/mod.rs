@@ -7,6 +7,7 @@ mod bookmarks;
 mod cache;
 mod catch_up;
 mod clock;
+mod copies;
 mod cover;
 mod eviction;
 mod excerpts;

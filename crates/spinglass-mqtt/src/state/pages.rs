@@ -1,4 +1,4 @@
-//! Answers fetches from the cache, which this agent's own batches re-enter from the node's history.
+//! Answers fetches from the cache, which older batches re-enter from the node's history.
 
 use std::ops::Range;
 
@@ -9,6 +9,7 @@ use super::State;
 use super::bookmarks::Place;
 use super::cache::Batch;
 use super::catch_up::Attempts;
+use super::copies::CopyRecord;
 use super::excerpts::{Excerpter, Source};
 use crate::protocol::batch::Content;
 use crate::protocol::calls::{Fetch, Page, Position};
@@ -20,24 +21,31 @@ const READ_BYTES: usize = 2 << 20;
 /// The indices of one batch's records lie closer together than this.
 const RECORDING_NANOS_MAX: Index = 1_000;
 
-/// A read of this agent's own batches, from one message on.
+/// A read of a stream's batches or [copies](super::copies), from one message on.
 #[derive(Debug)]
 pub(crate) struct HistoryRead {
     /// The index at which the host begins.
     pub(crate) from: Index,
     first: MessageId,
-    records: Vec<GatewayRecord>,
+    is_own: bool,
+    /// Each with its time of publishing, if that is known.
+    records: Vec<(GatewayRecord, Option<i64>)>,
     bytes: usize,
 }
 
 impl HistoryRead {
     /// Takes the history's next record. Returns whether more are wanted.
-    pub(crate) fn take(&mut self, record: GatewayRecord) -> bool {
-        let ((_, run), sequence) = self.first;
+    pub(crate) fn take(&mut self, mut record: GatewayRecord) -> bool {
+        let (((agent, run), sequence), mut published_ms) = (self.first, None);
+        if !self.is_own {
+            let copy = CopyRecord::parse(record.bytes).filter(|it| it.agent == agent);
+            let Some(copy) = copy else { return true };
+            (record.bytes, published_ms) = (copy.batch, Some(copy.published_ms));
+        }
         let Some(content) = Content::parse(&record.bytes) else { return true };
         if content.header.run == run && content.end > sequence {
             self.bytes += record.bytes.len();
-            self.records.push(record);
+            self.records.push((record, published_ms));
         }
         content.header.run <= run && self.bytes < READ_BYTES
     }
@@ -72,17 +80,22 @@ impl State {
         {
             return None;
         }
-        let from = self.outbox.bookmarks.index_of(first)?;
-        Some(HistoryRead { from, first, records: Vec::new(), bytes: 0 })
+        let is_own = fetch.run.0 == self.agent;
+        let from = match is_own {
+            true => self.outbox.bookmarks.index_of(first)?,
+            false => self.inbound.copies.index_of(first)?,
+        };
+        Some(HistoryRead { from, first, is_own, records: Vec::new(), bytes: 0 })
     }
 
     pub(crate) fn finish_read(&mut self, read: HistoryRead) {
         let mut batches = Vec::new();
-        for GatewayRecord { made, bytes, .. } in read.records {
+        for (GatewayRecord { made, bytes, .. }, published_ms) in read.records {
             // A copy, so that the cache does not hold on to the history's buffers.
             let bytes = Bytes::copy_from_slice(&bytes);
             if let Some((mut batch, _)) = Batch::parse(read.first.0.0, bytes, 0)
-                && let Some(ms) = self.outbox.bookmarks.published_ms((batch.run, batch.first), made)
+                && let Some(ms) = published_ms
+                    .or_else(|| self.outbox.bookmarks.published_ms((batch.run, batch.first), made))
             {
                 batch.published_ms = ms;
                 batches.push(batch);
@@ -193,5 +206,6 @@ impl State {
 
     pub(crate) fn forget_records_before(&mut self, oldest: Index) {
         self.outbox.bookmarks.forget_before(oldest);
+        self.inbound.copies.forget(oldest, |run| self.inbound.streams.contains_key(run));
     }
 }

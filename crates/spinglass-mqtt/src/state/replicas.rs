@@ -103,6 +103,20 @@ impl Replicas {
         Some(replica)
     }
 
+    /// The first message of a stream that a session at the stream's own agent may need.
+    pub(super) fn first_needed_at_origin(&self, run: RunId) -> u64 {
+        let mut first = u64::MAX;
+        for (_, replica) in self.iter() {
+            let owner = replica.summary.owner.run;
+            if owner.0 == run.0 && replica.is_rebuildable() {
+                let latest = self.checkpoints.get(&owner);
+                let latest = latest.filter(|it| it.revision > replica.checkpoint.revision);
+                first = first.min(replica.position_at(run, latest.unwrap_or(&replica.checkpoint)));
+            }
+        }
+        first
+    }
+
     pub(super) fn iter(&self) -> impl Iterator<Item = (ClientKey, &Replica)> {
         self.slots.iter().map(|(client, it)| (*client, &it.replica))
     }

@@ -462,13 +462,16 @@ impl State {
         }
         let is_unused = stamps.connected <= session.stamps.connected;
         let is_lent = is_unused && session.standing == Standing::Lent;
+        // A session that moves on at once takes the descriptions of this agent's chunks along.
+        let may_be_fetched =
+            phase == Phase::Arriving || phase == Phase::Copied && session.queue.has_chunks();
         if !is_unused {
             // It would arrive after the new connection's messages.
             self.take_will(client);
         }
         self.yield_session(client);
         // A stopping agent keeps its copies, since their new owner may have no disk.
-        if self.own.is_stopping || phase == Phase::Arriving || self.is_orphaned(owner.run) {
+        if self.own.is_stopping || may_be_fetched || self.is_orphaned(owner.run) {
             return;
         }
         if is_lent {

@@ -131,7 +131,8 @@ impl Spool {
 
     /// Connects a chunk from a file or from another agent to its segment, if that is here.
     pub(super) fn attach(&mut self, mut chunk: Chunk, own: AgentId, user: &Account) -> Stored {
-        chunk.agent.take_if(|agent| *agent == own);
+        // One that has come back too late stays remote, so that the history replaces it.
+        chunk.agent.take_if(|agent| *agent == own && self.segments.contains_key(&chunk.segment));
         let segment = self.segments.get_mut(&chunk.segment).filter(|_| chunk.agent.is_none());
         let token = segment.map(|segment| {
             segment.charge.get_or_insert_with(|| user.charge(segment.bytes));

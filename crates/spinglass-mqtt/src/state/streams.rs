@@ -13,6 +13,7 @@ use super::account::{Account, Charge};
 use super::backfills::Backfills;
 use super::cache::Batch;
 use super::catch_up::Attempts;
+use super::copies::Copies;
 use super::publish::Origin;
 use super::queue::{Held, Queued};
 use crate::Message;
@@ -124,6 +125,7 @@ pub(super) struct Inbound {
     /// The agents that still have to be asked for their stream positions with `Call::List`.
     pub(super) wanted_lists: BTreeSet<AgentId>,
     pub(super) backfills: Backfills,
+    pub(super) copies: Copies,
 }
 
 impl State {
@@ -266,8 +268,9 @@ impl State {
             sealed_ms.take().and_then(|it| self.replication.latest_local_ms(run, it));
         batch.published_ms = batch.published_ms.min(sealed_by_ms.unwrap_or(i64::MAX));
         // Other agents trust this one, so it must not pass a denied message on.
+        let mut dropped = Vec::new();
         if !std::mem::replace(is_begun, true) && *is_allowed {
-            self.cache.add(batch.clone());
+            dropped = self.cache.add(batch.clone());
         }
         while messages.pop_front_if(|it| it.sequence < next).is_some() {}
         let (message, published_ms) = (messages.pop_front(), batch.published_ms);
@@ -282,6 +285,7 @@ impl State {
             _ => entry.remove().batch.end,
         };
         stream.advance(next, published_ms);
+        self.copy_if_needed(dropped);
         let Some(Numbered { sequence, envelope, author }) = message else { return Some(0) };
         let origin = Origin { client: None, id: Some((run, sequence)), author, published_ms };
         self.receive(&envelope, origin, &missed);

@@ -90,6 +90,12 @@ impl Records {
         self.shared.history.record_direct(self.topic, &self.name, bytes.into())
     }
 
+    /// Whether the history keeps up with its records.
+    #[must_use]
+    pub fn has_room(&self) -> bool {
+        self.shared.history.admits_direct()
+    }
+
     /// No record precedes this index.
     #[must_use]
     pub fn oldest(&self) -> Index {

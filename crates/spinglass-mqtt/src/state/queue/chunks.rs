@@ -97,6 +97,10 @@ impl Queue {
         &self.on_disk.user
     }
 
+    pub(crate) const fn has_chunks(&self) -> bool {
+        self.on_disk.chunks > 0
+    }
+
     pub(crate) const fn has_remote_chunks(&self) -> bool {
         self.on_disk.remote_chunks > 0
     }

@@ -83,6 +83,37 @@ fn a_session_whose_old_agent_dies_during_the_move_reads_the_rest_from_the_histor
 }
 
 #[test]
+fn a_long_queue_stays_whole_while_its_session_hops_and_returns() {
+    let mut world = World::with_absent_ledger(Setup::unobserved(&[0, 0, 0]));
+    world.send_native(0, 0..COUNT);
+    world.resume(2, "ledger");
+    world.run(100);
+    // The copy is slow on its way to the next agent, and describes chunks at the first one.
+    let login = persistent("ledger");
+    let search = world.process(1).state.begin_search(&login).unwrap();
+    let answers = search.calls.iter().map(|(agent, call)| world.ask(1, *agent, call).unwrap());
+    let answers = answers.collect();
+    world.run(3_000);
+    assert!(world.process(1).state.finish_search(search, &login, answers, false));
+    let link = world.resume(0, "ledger");
+    assert_eq!(world.receive_numbers(0, &link), all_of(0..COUNT));
+}
+
+#[test]
+fn a_long_queue_outlasts_the_agent_of_both_its_session_and_its_publisher() {
+    let mut world = World::with_absent_ledger(Setup::unobserved(&[0, 0]));
+    for number in 0..COUNT {
+        world.publish_padded(0, "sales", number..number + 1, BYTES);
+        world.run(100);
+    }
+    world.run(3_000);
+    world.machines[0].process = None;
+    let link = world.resume(1, "ledger");
+    world.publish_padded(1, "sales", COUNT..COUNT + 2, 0);
+    assert_eq!(world.receive_numbers(1, &link).0, Vec::from_iter(0..COUNT + 2));
+}
+
+#[test]
 fn a_lost_segment_is_a_gap_and_the_rest_arrives() {
     let mut world = World::with_absent_ledger(Setup::unobserved(&[0]));
     world.send_native(0, 0..COUNT);

@@ -334,6 +334,7 @@ impl World {
         };
         holder.seal_batch();
         holder.record_batches(|bytes| history.append(bytes, self.ms, self.setup.history_bytes));
+        holder.record_copies(|it| Some(history.append(it, self.ms, self.setup.history_bytes)));
         if let Some(mut read) = holder.read_for(fetch) {
             history.read(read.from).all(|record| read.take(record));
             holder.finish_read(read);
@@ -350,7 +351,7 @@ impl World {
         request: ChunkRequest,
     ) -> Option<Vec<SessionRecord>> {
         let machine = &self.machines[request.agent.map_or(at, |it| it as usize)];
-        let holder = match request.agent {
+        let holder = match request.agent.filter(|it| *it as usize != at) {
             Some(_) => {
                 &machine.process.as_ref().filter(|_| machine.side == self.machines[at].side)?.state
             }
@@ -396,6 +397,7 @@ impl World {
         let Machine { disk, sessions, history, segments, .. } = &mut self.machines[at];
         state.seal_batch();
         state.record_batches(|bytes| history.append(bytes, self.ms, self.setup.history_bytes));
+        state.record_copies(|it| Some(history.append(it, self.ms, self.setup.history_bytes)));
         state.forget_records_before(history.records.keys().next().map_or(history.last, |it| *it));
         disk.extend(state.take_unsaved(false));
         state.spill();
