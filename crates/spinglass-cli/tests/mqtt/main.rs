@@ -127,6 +127,7 @@ cases! {
     sessions ["haproxy", "mosquitto_passwd", "openssl"] {
         a_crashed_agent_fetches_what_its_sessions_have_missed
         a_shared_backlog_outlasts_a_stop_of_all_agents_at_once
+        a_shared_backlog_outlasts_a_crash_right_after_its_pubacks
         a_stopping_agent_saves_the_shared_messages_that_a_dead_member_had_accepted
         a_rolling_restart_behind_a_balancer_loses_nothing
         a_session_survives_a_stop_and_a_crash_with_its_open_deliveries

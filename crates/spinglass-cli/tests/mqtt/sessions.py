@@ -139,6 +139,16 @@ def a_shared_backlog_outlasts_a_stop_of_all_agents_at_once():
         receive_shared(resume(b), 3000)
 
 
+def a_shared_backlog_outlasts_a_crash_right_after_its_pubacks():
+    with Network() as network:
+        a, b = network.fleet(2, DURABLE)
+        b.connect("device", **PERSISTENT).subscribe("$share/g/data").disconnect()
+        publish_numbers(a, 0, 3000)
+        a.kill()
+        a.start()
+        receive_shared(resume(b), 3000)
+
+
 def a_stopping_agent_saves_the_shared_messages_that_a_dead_member_had_accepted():
     with Network() as network:
         a, b = network.fleet(2, DURABLE)

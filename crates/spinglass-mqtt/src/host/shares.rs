@@ -50,8 +50,7 @@ impl Host {
     }
 
     /// Moves waiting shared-subscription messages into offline subscribers' sessions whenever
-    /// another agent is shutting down. They exist only in the publishing agent's memory, and would
-    /// be lost with it.
+    /// another agent is shutting down. They would otherwise be out of reach until it is back.
     pub(super) async fn save_shared_backlogs(self: Arc<Self>) {
         loop {
             sleep(2 * TICK).await;

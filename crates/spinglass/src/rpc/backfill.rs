@@ -210,8 +210,7 @@ impl Task<'_> {
         let (id, queued_ms) = (id.unwrap_or_else(|| id_of(&message)), unix_ms());
         let content = Draft { headers: message.headers, payload: message.payload };
         let job = StoredJob { id, queued_ms, topic, again, content, ..StoredJob::default() };
-        let now = self.shared.rpc.clock.monotonic();
-        state.jobs.add(&mut state.endpoint.client, self.entry, &job, now);
+        state.jobs.add(&mut state.endpoint.client, self.entry, &job);
     }
 }
 

@@ -355,13 +355,6 @@ impl Directory {
         })
     }
 
-    /// Returns the entry by which a group gets the messages of a topic, or would.
-    pub(super) fn entry_for(&self, topic: &str, group: GroupId) -> Entry {
-        let entries = self.matching(topic).filter(|(entry, _)| entry.group == group);
-        let staffed_first = entries.min_by_key(|(_, members)| members.is_empty());
-        staffed_first.map_or_else(|| Entry::new(topic, group), |(entry, _)| *entry)
-    }
-
     /// The members with workers for an entry, the nearest first.
     pub(super) fn members_of(&self, entry: Entry) -> impl Iterator<Item = (MemberId, SocketAddr)> {
         self.members.get(&entry).into_iter().flatten().map(|it| (it.member.id, it.address))

@@ -99,7 +99,7 @@ async fn answer(shared: &Arc<Shared>, caller: MemberId, call: Call) -> Option<An
     let lists = Lists { shared, caller };
     let answer = match call {
         Call::Report => {
-            let mut report = shared.rpc.lock().report(shared.rpc.clock.monotonic());
+            let mut report = shared.rpc.lock().report();
             let allowed = shared.inspect(move |node| {
                 report.retain(|_, it| {
                     let actions = [Action::Publish(&it.topic), Action::Subscribe(&it.topic)];
@@ -288,7 +288,7 @@ pub(super) fn ask_for_names(shared: &Arc<Shared>, state: &mut State) {
 
 /// Returns this node's own workers, and the jobs that it has published.
 pub(crate) async fn own_queue_groups(shared: &Arc<Shared>) -> Vec<QueueGroup> {
-    let mut report = shared.rpc.lock().report(shared.rpc.clock.monotonic());
+    let mut report = shared.rpc.lock().report();
     let unnamed = report.iter().filter(|(_, it)| it.name.is_empty()).map(|(entry, _)| *entry);
     let others = sum(ask_about(shared, unnamed.collect()).await);
     for (entry, group) in report.iter_mut().filter(|(_, it)| it.name.is_empty()) {

@@ -99,7 +99,7 @@ impl Permit<'_> {
     ) {
         let Self { service, mut state, topic, entries, id, awaits_far } = self;
         let State { discovery, endpoint, jobs, is_starting, .. } = &mut *state;
-        let (client, now) = (&mut endpoint.client, service.clock.monotonic());
+        let client = &mut endpoint.client;
         client.wants_far |= discovery.has_far_queues;
         if *is_starting {
             jobs.note_early(id);
@@ -128,7 +128,7 @@ impl Permit<'_> {
             (false, transient) => {
                 for entry in &entries {
                     let other = transient.as_ref().filter(|_| !entry.group.needs_claims());
-                    jobs.add(client, *entry, other.unwrap_or(&job), now);
+                    jobs.add(client, *entry, other.unwrap_or(&job));
                 }
                 // Holding it back from the known groups would stall a node whose seeds are down.
                 // An MQTT broker fetches by itself what its shared subscriptions have missed.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use spinglass_core::{Driver, Instant, Now};
+use spinglass_core::{Driver, Now};
 
 use super::directory::{BACKLOG_ATTRIBUTE, Backlog, Entry};
 use super::service::{Shared, State};
@@ -86,13 +86,8 @@ pub(super) fn sorted(report: Report) -> Vec<QueueGroup> {
 }
 
 impl State {
-    pub(super) fn report(&mut self, now: Instant) -> Report {
+    pub(super) fn report(&mut self) -> Report {
         let mut report = self.jobs.report(&self.endpoint.client);
-        for (entry, topic, created) in self.endpoint.client.transient_jobs() {
-            let group = report.entry(entry).or_default();
-            (group.topic, group.waiting) = (topic.into(), group.waiting + 1);
-            group.oldest = group.oldest.max(now.since(created));
-        }
         for (entry, group) in &mut report {
             if let Some(known) = self.jobs.groups.get(*entry).filter(|it| !it.name.is_empty()) {
                 (group.name, group.topic) = (known.name.clone(), known.topic.clone());
@@ -111,10 +106,7 @@ impl State {
         let (id, notices) = (driver.node().id(), self.jobs.notices());
         let has_jobs = self.jobs.has_news(BACKLOG_AGE);
         let has_saved_jobs = has_jobs && self.jobs.has_saved_jobs();
-        let oldest = self.endpoint.client.transient_jobs().next().map(|(.., created)| created);
-        let has_news = !notices.is_empty()
-            || has_jobs
-            || oldest.is_some_and(|it| now.monotonic.since(it) >= BACKLOG_AGE);
+        let has_news = !notices.is_empty() || has_jobs;
         let value =
             if has_news { Backlog::encode(id, has_saved_jobs, &notices) } else { Value::Null };
         if value == self.shown_backlog {

@@ -367,7 +367,7 @@ impl State {
         let Self { jobs, discovery, endpoint: Endpoint { client, .. }, .. } = self;
         let knows_far = !discovery.has_far_queues || discovery.knows_far(now);
         client.wants_far |= !knows_far && jobs.has_unrouted();
-        self.is_changed |= jobs.route_all(client, !self.is_starting && knows_far, now);
+        self.is_changed |= jobs.route_all(client, !self.is_starting && knows_far);
         self.is_changed |= jobs.feed(client, now);
         if is_review && !self.is_starting {
             jobs.expire(client, now);

@@ -3,7 +3,7 @@
 use spinglass_core::Instant;
 
 use super::{Call, CallId, Client, Ended, Place, Progress};
-use crate::rpc::directory::{Entry, GroupId, QueuePolicy, VACANCY_MAX};
+use crate::rpc::directory::{GroupId, VACANCY_MAX};
 use crate::rpc::wire::Work;
 
 impl Client {
@@ -101,16 +101,5 @@ impl Client {
 
     pub(in crate::rpc) fn await_workers(&mut self, now: Instant) {
         self.awaits_workers_until = now + VACANCY_MAX;
-    }
-
-    /// Returns the group, topic and creation time of each job of a transient group.
-    pub(in crate::rpc) fn transient_jobs(&self) -> impl Iterator<Item = (Entry, &str, Instant)> {
-        let has_any = self.backlogs.keys().any(|group| group.policy == QueuePolicy::Transient);
-        let calls = has_any.then(|| self.calls.values()).into_iter().flatten();
-        calls.filter(|it| it.work.group.policy == QueuePolicy::Transient).map(
-            |Call { work, created, .. }| {
-                (self.directory.entry_for(&work.topic, work.group), &*work.topic, *created)
-            },
-        )
     }
 }

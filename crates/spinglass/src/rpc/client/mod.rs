@@ -23,8 +23,7 @@ use super::endpoint::Cx;
 use super::wire::{Body, Kind, Message, Outcome, Packet, Work};
 use super::{RETRIES_MAX, Reply, RpcError, RpcStats, TIMEOUT_DEFAULT, TIMEOUT_DEFAULT_MAX};
 
-/// The maximum number of unfinished requests, and of the jobs of each transient queue group.
-/// `BACKLOG_BYTES_MAX` limits their size.
+/// The maximum number of unfinished requests. `BACKLOG_BYTES_MAX` limits their size.
 const BACKLOG_MAX: usize = 16_384;
 const BACKLOG_BYTES_MAX: usize = 64 << 20;
 /// A failed job is tried again after this time, which doubles with each failure up to the maximum.
@@ -230,14 +229,6 @@ impl Client {
             return Err(RpcError::Overloaded);
         }
         Ok(self.add(topic, GroupId::RESPONDERS, content, Some(terms), now))
-    }
-
-    /// Queues a message for one worker of a transient group, unless its backlog is full.
-    pub(super) fn publish(&mut self, work: Work, now: Instant) {
-        match self.full(work.group) {
-            Some(_) => self.stats.queued_lost += 1,
-            None => _ = self.offer(work, Progress::default(), now),
-        }
     }
 
     /// Queues a job for one worker of its group.

@@ -181,11 +181,21 @@ impl Jobs {
             && queue.disk_bytes() > SEGMENTS_MIN * self.segment_bytes()
     }
 
-    /// Whether the publishers of a queue must wait.
-    pub(super) fn is_full(&self, entry: Entry) -> bool {
+    /// Whether a queue has room again only once workers have taken jobs.
+    fn is_exhausted(&self, entry: Entry) -> bool {
         self.queues.get(&entry).is_some_and(|queue| {
-            queue.is_tail_full() || queue.is_failed_list_full() || self.lacks_space(queue)
+            self.lacks_space(queue) || queue.is_tail_full() && !self.is_durable()
         })
+    }
+
+    /// Whether the publishers of a queue must wait. For a gateway's group, only the disk's speed
+    /// makes them.
+    pub(super) fn is_full(&self, entry: Entry) -> bool {
+        let Some(queue) = self.queues.get(&entry) else { return false };
+        if entry.group.policy == QueuePolicy::Transient {
+            return queue.is_tail_full() && self.is_durable();
+        }
+        queue.is_tail_full() || queue.is_failed_list_full() || self.lacks_space(queue)
     }
 
     /// Whether an earlier process has left jobs for a gateway's group.
@@ -198,36 +208,34 @@ impl Jobs {
     }
 
     /// Queues a message for the known groups that `routing` selects.
-    pub(super) fn route(
-        &mut self,
-        client: &mut Client,
-        job: &StoredJob,
-        routing: &Routing,
-        now: Instant,
-    ) {
+    pub(super) fn route(&mut self, client: &mut Client, job: &StoredJob, routing: &Routing) {
         for entry in client.directory.queue_entries(&job.topic) {
             match (entry.group.policy, routing) {
                 (QueuePolicy::Persistent, Routing::Transient)
                 | (QueuePolicy::Transient, Routing::PersistentExcept(_)) => (),
                 (_, Routing::PersistentExcept(served))
                     if served.contains(&entry.group.encode()) => {}
-                _ => self.add(client, entry, job, now),
+                _ => self.add(client, entry, job),
             }
         }
     }
 
-    /// The jobs of gateways' groups stay in memory, since they are given up within seconds.
-    pub(super) fn add(&mut self, client: &mut Client, entry: Entry, job: &StoredJob, now: Instant) {
+    /// A gateway's group loses the jobs that it has no room for, since it must not stop publishers.
+    pub(super) fn add(&mut self, client: &mut Client, entry: Entry, job: &StoredJob) {
         client.stats.queued += 1;
-        match entry.group.policy {
-            QueuePolicy::Persistent => self.push(entry, StoredJob { routing: None, ..job.clone() }),
-            QueuePolicy::Transient if job.topic.len() > NAME_BYTES_MAX => (),
-            QueuePolicy::Transient => client.publish(work_of(job, entry.group), now),
+        let is_transient = entry.group.policy == QueuePolicy::Transient;
+        if is_transient && job.topic.len() > NAME_BYTES_MAX {
+            return;
+        }
+        if is_transient && self.is_exhausted(entry) {
+            client.stats.queued_lost += 1;
+        } else {
+            self.push(entry, StoredJob { routing: None, ..job.clone() });
         }
     }
 
     /// Passes the unrouted messages to their groups, if those are known. Returns whether any was.
-    pub(super) fn route_all(&mut self, client: &mut Client, are_known: bool, now: Instant) -> bool {
+    pub(super) fn route_all(&mut self, client: &mut Client, are_known: bool) -> bool {
         let mut routed = 0;
         while let Some(queue) = self.queues.get_mut(&Entry::UNROUTED) {
             queue.is_staffed = are_known && self.phase == Phase::Running;
@@ -235,7 +243,7 @@ impl Jobs {
             let Some((job, progress)) = may_route.then(|| queue.take()).flatten() else { break };
             let routing = job.routing.clone().unwrap_or(Routing::All);
             self.note_routed(job.id);
-            self.route(client, &StoredJob { again: progress.again, ..job }, &routing, now);
+            self.route(client, &StoredJob { again: progress.again, ..job }, &routing);
             routed += 1;
         }
         routed > 0
@@ -286,7 +294,7 @@ impl Jobs {
         } else if let Some(Borrowed { entry, job, ended }) = self.borrowed.remove(&ended.id) {
             (entry, job, Source::Journal(ended))
         } else {
-            return ended.group.policy == QueuePolicy::Transient && ended.is_lost();
+            return false;
         };
         let (reason, source) = match (&ended.result, source) {
             (Ok(_), Source::Log) => return false,
@@ -406,20 +414,12 @@ impl Jobs {
     pub(super) fn withdraw_backlog(&mut self, client: &mut Client, now: Instant) {
         self.phase = Phase::Stopping;
         for call in client.backlog() {
-            if self.borrowed.contains_key(&call) {
-                continue;
-            }
-            let Some((work, progress)) = client.withdraw(call, now) else { continue };
-            if let Some((entry, sequence)) = self.calls.remove(&call) {
+            if self.calls.contains_key(&call)
+                && let Some((_, progress)) = client.withdraw(call, now)
+                && let Some((entry, sequence)) = self.calls.remove(&call)
+            {
                 self.queue(entry).suspend(sequence, progress);
-                continue;
             }
-            let Work { id, topic, group, again, content } = work;
-            let (entry, queued_ms) = (Entry::new(&topic, group), unix_ms());
-            self.push(
-                entry,
-                StoredJob { id, queued_ms, topic, again, content, ..Default::default() },
-            );
         }
     }
 

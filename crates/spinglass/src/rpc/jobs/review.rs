@@ -11,7 +11,7 @@ use super::{Ending, Jobs, Phase, failure, unix_ms};
 use crate::Alarm;
 use crate::rpc::RpcError;
 use crate::rpc::client::Client;
-use crate::rpc::directory::{Entry, Notice};
+use crate::rpc::directory::{Entry, Notice, QueuePolicy};
 use crate::rpc::report::{QueueGroup, Report, name_or_hash};
 
 /// A row shows a vacancy after this many seconds, so that a worker's restart does not change it.
@@ -150,7 +150,8 @@ impl Jobs {
             if queue.failed_count() > 0 {
                 failed.push(self.name_of(*entry));
             }
-            if queue.is_failed_list_full() || self.lacks_space(queue) {
+            let holds_publishers = entry.group.policy == QueuePolicy::Persistent;
+            if holds_publishers && (queue.is_failed_list_full() || self.lacks_space(queue)) {
                 full.push(self.name_of(*entry));
             }
         }
@@ -202,6 +203,9 @@ impl Jobs {
             group.topic = queue.peek().map_or_default(|job| job.topic.to_string());
             for active in queue.active() {
                 count(group, active.call);
+                if group.topic.is_empty() {
+                    group.topic = active.job.topic.to_string();
+                }
             }
         }
         for (entry, backlog) in &self.journal_backlogs {
