@@ -241,7 +241,7 @@ impl State {
                 None => index.insert(&filter, 0, options),
             }
         }
-        let wall_ms = self.clock.wall_ms();
+        let (wall_ms, passed, mut seen) = (self.clock.wall_ms(), self.passed(session, lag), None);
         for ((stamp, run, _), (batch, range)) in step.batches {
             // The history keeps what a full queue has no room for.
             let has_room = session.queue.has_room(batch.bytes.len(), wall_ms)
@@ -266,10 +266,14 @@ impl State {
                 let is_own = author.is_some_and(|it| it.client == client);
                 matches.retain(|(_, options)| !(options.no_local && is_own));
                 if let Some(author) = author.filter(|_| !matches.is_empty()) {
-                    let overtaker = self.order.publishers.overtaker(author, topic, &self.clock);
-                    if overtaker.is_some_and(|it| self.has_passed(lag, it))
-                        || !lag.publishers.admit(author, topic, id, &self.clock)
-                    {
+                    // The session may have had a later connection's message, and not the latest's.
+                    let latest = self.order.publishers.overtaker(author, topic, &self.clock);
+                    let is_overtaken = latest.is_some_and(|(run, sequence)| {
+                        let seen = seen.get_or_insert_with(|| self.seen_since(stamp, &passed));
+                        passed.get(&run) > Some(&sequence)
+                            || seen.overtaker(author, topic, &self.clock).is_some()
+                    });
+                    if is_overtaken || !lag.publishers.admit(author, topic, id, &self.clock) {
                         self.report_gap_soon(run.0, Some(1));
                         matches.clear();
                     }
@@ -293,12 +297,17 @@ impl State {
         step.horizon.is_none()
     }
 
-    /// Whether a session with this lag has been offered a message already.
-    fn has_passed(&self, lag: &Lag, (run, sequence): MessageId) -> bool {
-        match lag.next.get(&run) {
-            Some(next) => sequence < *next,
-            None => lag.stage != Stage::Merging && sequence < self.position(run),
+    /// The positions before which a session with this lag has been offered all messages.
+    fn passed(&self, session: &Session, lag: &Lag) -> Positions {
+        let mut passed = session.ahead.clone();
+        if lag.stage != Stage::Merging {
+            for &run in self.inbound.streams.keys() {
+                let next = passed.entry(run).or_default();
+                *next = self.position(run).max(*next);
+            }
         }
+        passed.extend(&lag.next);
+        passed
     }
 
     /// Whether a session lags by messages that are about to come.

@@ -249,16 +249,23 @@ impl State {
     /// Returns the publishers of the messages that a session has `passed`, as far back as they can
     /// have overtaken one in its queue. That is usually not far, since its queue is the newer part.
     fn seen_since_queued(&mut self, client: ClientKey, passed: &Positions) -> Publishers {
-        let (mut seen, mut since) = (Publishers::default(), Stamp::MAX);
+        let mut since = Stamp::MAX;
         for held in self.sessions.get_mut(client).into_iter().flat_map(|it| it.queue.held()) {
             let later = held.author.and_then(|it| {
                 self.order.publishers.overtaker(it, &held.message.topic, &self.clock)
             });
             let batch =
                 later.and(held.id).and_then(|(run, it)| self.cache.delivered(run, it).next());
-            since = batch.map_or(since, |it| since.min(it.stamp.saturating_sub(SKEW)));
+            since = batch.map_or(since, |it| since.min(it.stamp));
         }
-        for (run, next) in passed.iter().filter(|_| since < Stamp::MAX) {
+        if since == Stamp::MAX { Publishers::default() } else { self.seen_since(since, passed) }
+    }
+
+    /// Returns the publishers of the `passed` messages that can have overtaken a batch with this
+    /// stamp.
+    pub(super) fn seen_since(&self, stamp: Stamp, passed: &Positions) -> Publishers {
+        let (mut seen, since) = (Publishers::default(), stamp.saturating_sub(SKEW));
+        for (run, next) in passed {
             let batches = self.cache.delivered(*run, 0).rev().skip_while(|it| it.first >= *next);
             let messages = batches.take_while(|it| it.stamp >= since).flat_map(Batch::messages);
             for Numbered { sequence, envelope, author } in messages.filter(|it| it.sequence < *next)

@@ -71,6 +71,29 @@ fn a_publisher_keeps_its_order_when_its_first_message_at_a_new_agent_is_unwanted
 }
 
 #[test]
+fn a_session_that_reads_on_skips_what_any_later_connection_has_overtaken() {
+    let mut world = World::with(1, Setup { cache_bytes: 50_000, ..Setup::unobserved(&[0, 0, 0]) });
+    let link = world.open_session(1, "display", "valve");
+    world.machines[1].side = 1;
+    world.run(10_000);
+    for (number, at) in [0, 1, 0].into_iter().enumerate() {
+        let login = Connect { clean_start: true, ..connect("switch") };
+        let switch = world.try_connect(at, login).unwrap();
+        let valve = message("valve", &number.to_string());
+        world.process(at).state.publish(&switch, valve, None).unwrap();
+        world.process(at).state.disconnect(&switch, 0);
+        world.publish_padded(0, "camera", 0..10, 20_000);
+        world.run(1_000);
+    }
+    assert_eq!(world.receive_numbers(1, &link).0, [1]);
+    world.machines[2].side = 1;
+    world.run(10_000);
+    let link = world.resume(2, "display");
+    world.heal();
+    assert_eq!(world.receive_numbers(2, &link).0, [2]);
+}
+
+#[test]
 fn a_session_continues_in_a_region_that_never_had_its_messages() {
     let mut world = chain(1);
     let link = world.open_session(3, "till", "prices/#");
