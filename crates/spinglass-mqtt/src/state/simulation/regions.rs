@@ -71,6 +71,24 @@ fn a_publisher_keeps_its_order_when_its_first_message_at_a_new_agent_is_unwanted
 }
 
 #[test]
+fn excerpts_of_two_agents_do_not_wait_for_each_other() {
+    let mut world = World::with(1, Setup::unobserved(&[0, 0, 1]));
+    let link = world.open_session(2, "display", "valve");
+    world.machines[2].side = 1;
+    world.run(10_000);
+    for at in [0, 1, 0, 1] {
+        let login = Connect { clean_start: true, ..connect("switch") };
+        let switch = world.try_connect(at, login).unwrap();
+        world.process(at).state.publish(&switch, message("hello", ""), None).unwrap();
+        world.process(at).state.disconnect(&switch, 0);
+        world.run(1_000);
+    }
+    world.publish_padded(0, "valve", 0..1, 0);
+    world.heal();
+    assert_eq!(world.receive_numbers(2, &link), all_of(0..1));
+}
+
+#[test]
 fn a_session_that_reads_on_skips_what_any_later_connection_has_overtaken() {
     let mut world = World::with(1, Setup { cache_bytes: 50_000, ..Setup::unobserved(&[0, 0, 0]) });
     let link = world.open_session(1, "display", "valve");
