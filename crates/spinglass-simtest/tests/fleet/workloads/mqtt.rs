@@ -304,10 +304,17 @@ impl Mqtt {
     fn check_delivered(&self, member: &Member) -> Result<(), Failure> {
         let published = self.published.borrow();
         for (subscriber, session) in self.sessions.borrow().iter().enumerate() {
+            // After a restart, only the history has an agent's messages.
+            let may_be_evicted = |agent: usize| {
+                self.world.plan.permits_gaps()
+                    && !self.world.member(agent).is_running()
+                    && session.has_gap_notice
+            };
             let is_missing = |(id, (at, is_acknowledged)): &(&Id, &(Duration, bool))| {
                 self.world.member(id.0).machine == member.machine
                     && self.has_outlasted(id.0, *at)
                     && *is_acknowledged
+                    && !may_be_evicted(id.0)
                     && self.owed_since(session).is_some_and(|since| since < *at)
                     && !session.received.contains(id)
             };
