@@ -363,3 +363,28 @@ fn a_client_frees_its_lock_by_closing_its_connection() {
     let next = ["lock", "job", "--", "true"];
     stdout(scene.spinglass(&agent, &next).output().unwrap());
 }
+
+#[test]
+fn a_daemon_gets_reload_signals_alone_and_is_not_interrupted_by_them() {
+    let scene = Scene::new("reload");
+    let agent = scene.agent(0, &[]);
+    let script = r#"for name in HUP USR1 USR2; do trap "echo $name" $name; done
+                    sleep 600 & echo held
+                    while [ -e job ] && [ ! -e go ]; do sleep 0.1; done
+                    echo $! > worker; grep -q sleeping /proc/$!/status"#;
+    let once = ["lock", "job", "--once", "today", "--", "sh", "-c"];
+    let mut command = scene.program(&agent, "env");
+    command.args(["--default-signal", super::PROGRAM]).args(once).arg(script);
+    let mut job = scene.start("job", &mut command);
+    scene.wait_for_text("job", "held");
+    for (signal, name) in [(Signal::HUP, "HUP"), (Signal::USR1, "USR1"), (Signal::USR2, "USR2")] {
+        job.signal(signal);
+        scene.wait_for_text("job", name);
+    }
+    scene.write("go", "");
+    assert!(job.finish().success(), "the worker was signalled");
+    assert_eq!(scene.read("job"), "held\nHUP\nUSR1\nUSR2\n");
+    assert!(!scene.has(&format!("/proc/{}", scene.read("worker").trim())));
+    // An interrupted run, which is killed 10 s later, would not count as done.
+    assert_eq!(stdout(scene.spinglass(&agent, &once).arg("echo again").output().unwrap()), "");
+}

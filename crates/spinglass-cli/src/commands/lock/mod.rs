@@ -47,7 +47,8 @@ Examples:
   spinglass lock backup --lease 30s -- /usr/local/bin/backup               outlasts 20 s offline
   spinglass lock                                      the locks that are held
 
-A signal is forwarded to the command and its descendants, which are killed 10 s later. If this
+SIGHUP, SIGUSR1 and SIGUSR2 are forwarded to the command, which may go on. SIGINT, SIGQUIT and
+SIGTERM are forwarded to the command and its descendants, which are killed 10 s later. If this
 machine cannot renew the lock for 6 s (longer with --lease and over slow paths), they get SIGTERM,
 and are killed before another machine can take the lock. The agent may restart within that time.
 SPINGLASS_FENCE is greater than that of every earlier holder: storage that refuses a lower number

@@ -1,4 +1,4 @@
-//! The signals that ask a command to stop.
+//! The signals that ask a command to stop, and those whose meaning is the command's own.
 
 use std::io;
 
@@ -13,12 +13,14 @@ use super::tree::Process;
 const SIGNALLED: i32 = 128;
 /// The `si_code` of a signal that the kernel sent, as it does for a terminal.
 const SI_KERNEL: i32 = 0x80;
-const STOP_SIGNALS: [Signal; 4] = [Signal::HUP, Signal::INT, Signal::QUIT, Signal::TERM];
+const STOP_SIGNALS: [Signal; 3] = [Signal::INT, Signal::QUIT, Signal::TERM];
+/// Daemons reload their settings or reopen their logs at these, and go on.
+const OTHER_SIGNALS: [Signal; 3] = [Signal::HUP, Signal::USR1, Signal::USR2];
 
 /// A source of received signals whose raw `siginfo` shows who sent each one.
 pub(super) type Signals = SignalsInfo<WithRawSiginfo>;
 
-/// A stop signal that `spinglass lock` has received and that must reach the locked command.
+/// A signal that `spinglass lock` has received and that must reach the locked command.
 #[derive(Debug, Clone, Copy, Serialize, Deserialize)]
 pub(super) struct Interrupt {
     pub(super) number: i32,
@@ -33,17 +35,22 @@ impl Interrupt {
         Self { number, is_typed: has_key && code == SI_KERNEL }
     }
 
+    pub(super) fn asks_to_stop(self) -> bool {
+        STOP_SIGNALS.contains(&self.signal())
+    }
+
     pub(super) fn signal(self) -> Signal {
         Signal::from_named_raw(self.number).unwrap_or(Signal::TERM)
     }
 }
 
-/// Registers handlers for `STOP_SIGNALS`. Signals that are ignored, as under `nohup`, stay ignored,
-/// so that the locked command inherits that.
+/// Registers handlers for all these signals. Those that are ignored, as under `nohup`, stay
+/// ignored, so that the locked command inherits that.
 pub(super) fn listen() -> io::Result<Signals> {
     let own = Process::read(getpid());
     let is_handled = |signal: &Signal| !own.as_ref().is_some_and(|own| own.ignores(*signal));
-    Signals::new(STOP_SIGNALS.into_iter().filter(is_handled).map(Signal::as_raw))
+    let all = STOP_SIGNALS.into_iter().chain(OTHER_SIGNALS);
+    Signals::new(all.filter(is_handled).map(Signal::as_raw))
 }
 
 /// The exit code that shells report for a process that this signal killed.

@@ -1,5 +1,5 @@
 //! The process between `spinglass lock` and its command. It watches the lease, and stops the
-//! command's whole process tree on a signal, on a lost lock, or when its parent is killed.
+//! command's whole process tree on a stop signal, a lost lock, or when its parent is killed.
 //!
 //! The command stays in the parent's process group, so job control works as without a lock. The
 //! supervisor moves to a session of its own, where neither Ctrl-Z nor a signal to that group
@@ -17,7 +17,9 @@ use std::{io, thread};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use rustix::io::{FdFlags, fcntl_setfd};
-use rustix::process::{Pid, Signal, WaitStatus, getpid, set_parent_process_death_signal, setsid};
+use rustix::process::{
+    Pid, Signal, WaitStatus, getpid, kill_process, set_parent_process_death_signal, setsid,
+};
 use serde::{Deserialize, Serialize};
 use spinglass::LOCK_GRACE;
 
@@ -130,8 +132,10 @@ struct Supervisor {
     command: Option<Pid>,
     status: Option<WaitStatus>,
     has_descendants: bool,
-    /// The latest signal that the command was sent.
+    /// The latest stop signal that the command was sent.
     interrupt: Option<Interrupt>,
+    /// Whether the command was sent any other signal, which may be why it ends.
+    was_signalled: bool,
     /// Whether the parent process has forwarded its pending signals in response to
     /// [`ToParent::Sync`], or has exited.
     is_synced: bool,
@@ -176,6 +180,7 @@ impl Supervisor {
             status: None,
             has_descendants: false,
             interrupt: None,
+            was_signalled: false,
             is_synced: false,
             is_lost: false,
             kill_at: None,
@@ -214,7 +219,7 @@ impl Supervisor {
         self.run_until(|it| it.is_synced);
         let signal = self.status.and_then(WaitStatus::terminating_signal);
         // Only a command that ends by itself may leave background jobs.
-        if self.is_lost || self.interrupt.is_some() || signal.is_some() {
+        if self.is_lost || self.interrupt.is_some() || self.was_signalled || signal.is_some() {
             self.terminate_leftovers();
             self.run_until(|it| !it.has_descendants);
         }
@@ -271,14 +276,24 @@ impl Supervisor {
         match event {
             Event::Agent(event) => self.on_agent(event),
             Event::Parent(Some(FromParent::Synced)) => self.is_synced = true,
-            Event::Parent(Some(FromParent::Interrupt(interrupt))) => self.on_interrupt(interrupt),
+            Event::Parent(Some(FromParent::Interrupt(interrupt))) => {
+                let has_begun = self.command.is_some() || self.status.is_some();
+                if interrupt.asks_to_stop() || !has_begun {
+                    self.on_interrupt(interrupt);
+                } else {
+                    self.pass_on(interrupt.signal());
+                }
+            }
             Event::Parent(None) => {
                 self.is_synced = true;
                 self.terminate_by(Instant::now() + SHORT_GRACE);
             }
             // A service manager signals all processes, so the parent may report the same signal.
             Event::Signal(number) if number != Signal::CHILD.as_raw() && self.kill_at.is_none() => {
-                self.on_interrupt(Interrupt { number, is_typed: false });
+                let interrupt = Interrupt { number, is_typed: false };
+                if interrupt.asks_to_stop() {
+                    self.on_interrupt(interrupt);
+                }
             }
             Event::Signal(_) => (),
         }
@@ -337,6 +352,15 @@ impl Supervisor {
         self.interrupt = Some(Interrupt { is_typed: false, ..interrupt });
         tree::descendants(&[]).iter().for_each(|process| process.signal(interrupt.signal()));
         self.kill_by(Instant::now() + SIGNAL_GRACE);
+    }
+
+    /// Signals only the command: a daemon's workers may die of what makes the daemon reload.
+    fn pass_on(&mut self, signal: Signal) {
+        self.was_signalled = true;
+        if let Some(command) = self.command {
+            // It may belong to another user.
+            let _ = kill_process(command, signal);
+        }
     }
 
     fn on_lost(&mut self, reason: &str) {
