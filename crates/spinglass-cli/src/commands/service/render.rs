@@ -1,5 +1,6 @@
 //! `spinglass service render`: writes a file from a template whenever services or keys change.
 
+mod filters;
 mod sources;
 mod template;
 mod template_file;

@@ -84,6 +84,9 @@ fn environment() -> Result<Environment<'static>, Error> {
         .keep_trailing_newline(true)
         .build()?;
     environment.set_syntax(syntax);
+    environment.set_unknown_method_callback(minijinja_contrib::pycompat::unknown_method_callback);
+    minijinja_contrib::add_to_environment(&mut environment);
+    super::filters::add_to(&mut environment);
     Ok(environment)
 }
 
@@ -146,6 +149,65 @@ mod tests {
         let results = Results::from([web(false), web(true), (Call::Services, vec!["web"].into())]);
         assert!(results.keys().eq(&calls));
         assert_eq!(evaluate(source, &results).0.unwrap(), "10.0.0.4 80\n['web']2");
+    }
+
+    /// Renders `source` while the key `k` has this text.
+    fn render(source: &str, stored: &str) -> Option<String> {
+        evaluate(source, &Results::from([(Call::Key("k".into()), stored.into())])).0.ok()
+    }
+
+    #[test]
+    fn the_usual_means_of_jinja_work() {
+        for (source, expected) in [
+            ("{{ {'a': key('k')} | tojson }}", r#"{"a": "x \"1\",y\n"}"#),
+            ("{{ key('k') | urlencode }}", "x%20%221%22%2Cy%0A"),
+            ("{% macro m(a) %}{{ a }};{% endmacro %}{{ m(1) }}{{ m(2) }}", "1;2;"),
+            ("{% for a, b in {'x': 1}.items() %}{{ a }}{{ b }}{% endfor %}", "x1"),
+            ("{{ key('k').strip().split(',')[-1] }}", "y"),
+            ("{% for a in [1, 2] %}{{ a }}{% break %}{% endfor %}", "1"),
+            ("{% set c = joiner() %}{{ c() }}a{{ c() }}b", "a, b"),
+        ] {
+            assert_eq!(render(source, "x \"1\",y\n").as_deref(), Some(expected), "{source}");
+        }
+    }
+
+    #[test]
+    fn a_converted_text_is_what_its_author_meant_or_an_error() {
+        for (filter, stored, expected) in [
+            ("int + 1", "8080\n", Some("8081")),
+            ("int", "\u{feff} -010\r\n", Some("-10")),
+            ("int", "9007199254740993\n", Some("9007199254740993")),
+            ("int", "2.0", Some("2")),
+            ("int(base=16)", "0x1f\n", Some("31")),
+            ("int(0, 16)", "1e400", Some("123904")),
+            ("int(7)", "8\n", Some("8")),
+            ("int(default=7)", "nan", Some("7")),
+            ("int(base=8)", "9", None),
+            ("int", "nan", None),
+            ("int", "1e40", None),
+            ("int", "1,000", None),
+            ("int", "\n", None),
+            ("float * 2", "0.25\n", Some("0.5")),
+            ("float(1.5)", "many", Some("1.5")),
+            ("float", "1e400", None),
+            ("bool | tojson", "False\n", Some("false")),
+            ("bool | tojson", "0", Some("false")),
+            ("bool | tojson", "on\n", Some("true")),
+            ("bool", "flase", None),
+            ("split | map('int') | sum", "1 2\n", Some("3")),
+        ] {
+            let text = render(&format!("{{{{ key('k') | {filter} }}}}"), stored);
+            assert_eq!(text.as_deref(), expected, "{stored:?} | {filter}");
+        }
+    }
+
+    #[test]
+    fn a_missing_key_is_not_converted() {
+        for filter in ["int", "float", "bool", "tojson", "urlencode"] {
+            assert_eq!(render(&format!("{{{{ key('no') | {filter} }}}}"), ""), None, "{filter}");
+        }
+        assert_eq!(render("{{ {'a': [key('no')]} | tojson }}", ""), None);
+        assert_eq!(render("{{ key('no') | default(none) | tojson }}", "").unwrap(), "null");
     }
 
     #[test]
