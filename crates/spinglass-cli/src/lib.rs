@@ -8,6 +8,7 @@ mod daemon;
 mod demo_console;
 mod demo_journal;
 mod duration;
+mod files;
 mod help;
 mod init;
 mod join;

@@ -212,6 +212,8 @@ scenarios! {
         owner_mode_and_links_stay
         the_access_control_list_stays
         a_pipe_is_refused_as_the_output
+        a_mounted_file_is_written_and_reloaded_even_in_a_read_only_folder
+        a_macro_without_an_end_is_an_error
         a_reload_is_limited_and_retried
         a_slow_first_check_after_a_restart_empties_no_list
     }

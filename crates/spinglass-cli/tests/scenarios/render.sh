@@ -87,3 +87,27 @@ test_an_edited_template_applies_unless_it_is_invalid() {
     spinglass kv set mode off
     eventually prints 'two off' cat out
 }
+
+test_a_mounted_file_is_written_and_reloaded_even_in_a_read_only_folder() {
+    agent a
+    mkdir conf
+    touch conf/file
+    echo 'a longer, older text' >outside
+    mount --bind conf conf
+    mount --bind outside conf/file
+    echo one >template
+    spinglass service render template conf/file --once --then 'cat outside >>loaded'
+    prints file ls -A conf
+    mount -o remount,bind,ro conf
+    echo two >template
+    job render spinglass service render template conf/file \
+        --then 'test -e fixed && cat outside >>loaded'
+    eventually matches 'the command failed' alarms
+    touch fixed
+    eventually prints 'one two' xargs -a loaded
+}
+
+test_a_macro_without_an_end_is_an_error() {
+    echo '{% macro again() %}{{ again() }}{% endmacro %}{{ again() }}' >template
+    matches 'recursion limit' fails spinglass service render template -
+}

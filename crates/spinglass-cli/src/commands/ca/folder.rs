@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail, ensure};
 use spinglass_crypto::certificates::{Authority, Revocations, load_chain, load_revocations};
-use spinglass_crypto::{Former, SigningKey, overwrite, replace_content, write_file};
+use spinglass_crypto::{Former, SigningKey, write_file};
 
 use crate::error::Code;
 
@@ -159,19 +159,13 @@ fn replace(path: &Path, bytes: &[u8], mode: u32) -> io::Result<()> {
     if !path.is_file() {
         return write_file(path, bytes, mode, Former::IsReplaced);
     }
-    let Err(error) = replace_content(path, bytes, mode) else { return Ok(()) };
-    match error.kind() {
-        // The folder accepts no new file, or the file is a mount point.
-        ErrorKind::PermissionDenied | ErrorKind::ReadOnlyFilesystem | ErrorKind::ResourceBusy => {
-            overwrite(path, bytes)
-        }
-        // Only root can give a new file away.
-        ErrorKind::Other => overwrite(path, bytes).or_else(|_| {
+    match crate::files::replace(path, bytes, mode) {
+        Err(error) if error.kind() == ErrorKind::Other => {
             write_file(path, bytes, mode, Former::IsReplaced)?;
             eprintln!("spinglass: replaced {}, but {error}", path.display());
             Ok(())
-        }),
-        _ => Err(error),
+        }
+        result => result,
     }
 }
 

@@ -13,7 +13,6 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use serde::Serialize;
-use spinglass_agent::atomic_file;
 use spinglass_agent::child::{Child, Cleanup, shell};
 use spinglass_agent::services::Span;
 use spinglass_crypto::read_text;
@@ -22,6 +21,7 @@ use tokio::time::{Instant, sleep};
 use self::sources::Sources;
 use self::template_file::TemplateFile;
 use super::proxy::Problems;
+use crate::files;
 use crate::output::{Format, Verdict, write};
 use crate::socket::client::Client;
 
@@ -49,8 +49,9 @@ A template for nginx:
 service(\"web\") has the instances that clients here should use, each with address, host, port,
 weight, tags, agent and zone; service(\"web\", all=true) also others, with state. services() has all
 names, key(\"app/mode\") a value of the store, and keys(\"app/\") all with this prefix, by key. The
-language is Jinja; lines that contain only {% %} are removed. The file is replaced atomically, at
-most every 2 s, and only if its content changes; then the command runs, until it succeeds.")]
+language is Jinja; lines that contain only {% %} are removed. The file is replaced atomically (a
+mounted one in place), at most every 2 s, and only if its content changes; then the command runs,
+until it succeeds.")]
 pub(crate) struct Render {
     /// The template file, in Jinja syntax
     template: PathBuf,
@@ -97,7 +98,7 @@ pub(super) async fn render(options: &Render, format: Format) -> Result<Verdict> 
         return Ok(Verdict::Good);
     }
     let changed = options.replace(&text, format)?;
-    options.reload().await?;
+    options.reload(changed).await?;
     format.print(&Written { file: file.display().to_string(), changed }, |_| String::new())?;
     Ok(Verdict::Good)
 }
@@ -118,7 +119,8 @@ impl Render {
             let written = text.and_then(|it| self.replace(&it, format));
             let changed = matches!(written, Ok(true));
             if changed || Instant::now() >= retry_at {
-                failure = self.reload().await.err().map(|error| format!("{error:#}"));
+                let is_due = changed || failure.is_some();
+                failure = self.reload(is_due).await.err().map(|error| format!("{error:#}"));
                 retry_at = Instant::now() + pause;
                 pause =
                     if failure.is_some() { RETRY_PAUSE_MAX.min(pause * 2) } else { WRITE_INTERVAL };
@@ -137,8 +139,7 @@ impl Render {
         self.file.with_file_name(format!(".{name}.reload"))
     }
 
-    /// Atomically replaces the output file with `text` if the content differs, and returns whether
-    /// it did.
+    /// Replaces the output file with `text` if the content differs, and returns whether it did.
     fn replace(&self, text: &str, format: Format) -> Result<bool> {
         let context = || format!("cannot write {}", self.file.display());
         // Reading a pipe would block.
@@ -155,11 +156,9 @@ impl Render {
             _ => (),
         }
         let marker = self.reload_marker();
-        let marks = self.then.is_some() && !marker.exists();
-        if marks {
-            fs::File::create_new(&marker).with_context(context)?;
-        }
-        let replaced = atomic_file::replace(&self.file, text.as_bytes(), NEW_FILE_MODE);
+        // The folder of a mounted file may accept no marker. Only this run then retries.
+        let marks = self.then.is_some() && fs::File::create_new(&marker).is_ok();
+        let replaced = files::replace(&self.file, text.as_bytes(), NEW_FILE_MODE);
         if marks && replaced.is_err() {
             let _ = fs::remove_file(marker);
         }
@@ -168,11 +167,14 @@ impl Render {
         Ok(true)
     }
 
-    /// Runs the `--then` shell command, unless it has already succeeded since the output file last
-    /// changed.
-    async fn reload(&self) -> Result<()> {
+    /// Runs the `--then` shell command if it `is_due` in this run, or has not succeeded since an
+    /// earlier run changed the output file.
+    async fn reload(&self, is_due: bool) -> Result<()> {
         let (marker, limit) = (self.reload_marker(), self.then_timeout);
-        let Some(command) = self.then.as_ref().filter(|_| marker.exists()) else { return Ok(()) };
+        let is_marked = marker.exists();
+        let Some(command) = self.then.as_ref().filter(|_| is_due || is_marked) else {
+            return Ok(());
+        };
         // A daemon that the command starts must not depend on a pipe to this process.
         let shell = shell(&format!("exec >/dev/null; {command}"));
         let child = Child::spawn(shell, Cleanup::OnFailure).context("cannot run sh")?;
@@ -180,6 +182,10 @@ impl Render {
         let status =
             status.with_context(|| format!("the command timed out ({limit}): {command}"))?;
         ensure!(status.success(), "the command failed ({status}): {command}");
-        fs::remove_file(&marker).with_context(|| format!("cannot remove {}", marker.display()))
+        if is_marked {
+            let context = || format!("cannot remove {}", marker.display());
+            fs::remove_file(&marker).with_context(context)?;
+        }
+        Ok(())
     }
 }
