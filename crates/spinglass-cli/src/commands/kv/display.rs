@@ -1,12 +1,13 @@
 //! Prints keys and values: letters of any script as they are, control characters escaped.
 
-use std::io::{self, BufWriter, IsTerminal as _, Write as _};
+use std::io::{self, BufWriter, Write as _};
 
 use anyhow::Result;
 use spinglass_agent::escape::{plain, plain_lines};
 use spinglass_agent::types::{EntryInfo, ValueInfo};
 
 use crate::output::{Format, unwritten, width, write};
+use crate::socket::delivery::Form;
 use crate::socket::protocol::Hex;
 
 /// The longest cell that counts towards a column's width. Longer cells overflow, so that one large
@@ -28,13 +29,14 @@ pub(super) fn cells(entry: &EntryInfo) -> [String; 3] {
     [plain(&entry.key).into_owned(), entry.revision.to_string(), value]
 }
 
-/// Prints one value: escaped on a terminal, and otherwise as it is.
-pub(super) fn value(entry: &EntryInfo, format: Format) -> Result<()> {
+/// Prints one value: escaped on a terminal, and text with a final newline, unless the form is raw.
+pub(super) fn value(entry: &EntryInfo, form: Form, format: Format) -> Result<()> {
     if format == Format::Json {
         return format.print(entry, |_| String::new());
     }
-    let is_terminal = io::stdout().is_terminal();
+    let is_terminal = matches!(form, Form::Terminal);
     let text = match &entry.value {
+        ValueInfo::Text(text) if matches!(form, Form::Raw) => return write(text.as_bytes()),
         ValueInfo::Text(text) if is_terminal => plain_lines(text),
         ValueInfo::Text(text) => text.into(),
         ValueInfo::Hex(hex) if is_terminal => format!("x'{hex}'").into(),

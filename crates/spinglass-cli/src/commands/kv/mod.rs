@@ -7,7 +7,7 @@ mod recover;
 mod status;
 mod watch;
 
-use std::io::Read as _;
+use std::io::{IsTerminal as _, Read as _};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -15,11 +15,13 @@ use anyhow::{Context as _, Result, bail};
 use clap::Subcommand;
 use serde_json::json;
 use spinglass::StoreError;
+use spinglass_agent::types::EntryInfo;
 
 use crate::duration;
 use crate::error::Code;
 use crate::output::{Format, Verdict};
 use crate::socket::client::Client;
+use crate::socket::delivery::Form;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Hex, StoreRequest};
 
@@ -29,6 +31,7 @@ use crate::socket::protocol::{Answer, Hex, StoreRequest};
 Examples:
   spinglass kv set config/colour blue
   spinglass kv get config/colour
+  spinglass kv get --raw config/app > app.json
   spinglass kv cas config/colour 17 red      only if its revision is still 17; 0: only if it is new
   spinglass kv list config/
   spinglass kv watch config/                 one line for each change
@@ -45,6 +48,9 @@ pub(crate) enum KvCommand {
     Get {
         /// The key
         key: String,
+        /// Print the value as it is, with no newline added
+        #[arg(long)]
+        raw: bool,
         #[command(flatten)]
         client: Client,
     },
@@ -165,7 +171,10 @@ pub(crate) enum KvCommand {
 /// No agent runs, or the store refuses or is unavailable.
 pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
     match command {
-        KvCommand::Get { key, client } => get(key, client, format).await?,
+        KvCommand::Get { key, raw, client } => {
+            let form = Form::new(*raw, std::io::stdout().is_terminal());
+            display::value(&get(key, client).await?, form, format)?;
+        }
         KvCommand::Set { key, value, ttl, client } => {
             set(key, value.as_deref(), None, *ttl, client, format).await?;
         }
@@ -214,13 +223,13 @@ pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
     Ok(Verdict::Good)
 }
 
-async fn get(key: &str, client: &Client, format: Format) -> Result<()> {
+async fn get(key: &str, client: &Client) -> Result<EntryInfo> {
     let answer = client::call(client, StoreRequest::Get { key: key.into() }).await?;
     let Answer::Entries(entries) = answer else { return Err(unexpected()) };
-    let Some(entry) = entries.first() else {
+    let Some(entry) = entries.into_iter().next() else {
         bail!(Code::NotFound.with(format!("there is no key {key:?}")))
     };
-    display::value(entry, format)
+    Ok(entry)
 }
 
 async fn delete_keys(request: StoreRequest, client: &Client, format: Format) -> Result<()> {
