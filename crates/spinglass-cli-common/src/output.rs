@@ -1,6 +1,7 @@
 //! The output of commands: text for people, or one JSON object for programs.
 
 mod columns;
+mod reader;
 
 use std::error::Error;
 use std::fmt::{self, Display, Formatter};
@@ -12,6 +13,7 @@ use serde::Serialize;
 use spinglass_agent::escape::plain_lines;
 
 pub use columns::{cut, of_terminal, padded, table, width};
+pub use reader::{reader_gone, while_read};
 
 /// The output format of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -54,10 +56,15 @@ impl Format {
     /// Prints a progress message to standard error, except in JSON mode.
     pub fn say(self, line: &str) {
         if self == Self::Text {
-            // The terminal may be gone.
-            let _ = writeln!(io::stderr(), "{}", plain_lines(line));
+            note(plain_lines(line));
         }
     }
+}
+
+/// Prints a line to standard error. Unlike `eprintln!`, it does not panic if that is a closed pipe
+/// or a terminal that is gone.
+pub fn note(line: impl Display) {
+    let _ = writeln!(io::stderr(), "{line}");
 }
 
 /// The reader of standard output has closed it, as `head` does when it has enough.

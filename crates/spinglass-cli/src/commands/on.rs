@@ -1,5 +1,7 @@
 //! `spinglass on`: runs a program for each event.
 
+use std::pin::pin;
+
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
 use tokio::process::Command;
@@ -8,7 +10,7 @@ use tokio::task::JoinSet;
 use crate::daemon::events::{EventKind, Machine};
 use crate::daemon::handlers::{Queue, as_declared, run};
 use crate::error::Code;
-use crate::output::{Format, Verdict, write};
+use crate::output::{Format, Verdict, reader_gone, write};
 use crate::socket::client::{Client, next};
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request};
@@ -54,8 +56,11 @@ pub(crate) async fn on(options: &On, format: Format) -> Result<Verdict> {
     let mut agent = client.open_stream(&request).await?;
     let mut own = Machine::default();
     let (mut queue, mut running) = (Queue::default(), JoinSet::<Result<String>>::new());
+    let mut gone = pin!(reader_gone());
     loop {
         tokio::select! {
+            // A program that has begun may finish.
+            () = &mut gone, if running.is_empty() => return Ok(Verdict::Good),
             answer = next(&mut agent), if queue.has_room() => match answer? {
                 Some(Answer::Machine(machine)) => own = machine,
                 Some(Answer::Event(event)) => queue.add(as_declared(event, events)),

@@ -14,6 +14,8 @@ use spinglass::{Event, JournalEvent, MemberId, Node, Offence, StreamId};
 use spinglass_agent::escape::{plain, plain_lines};
 use spinglass_agent::json::{MessageJson, PublishTime, row_to_json};
 
+use crate::output::note;
+
 /// The format in which received message payloads are printed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Form {
@@ -377,7 +379,7 @@ impl Delivery {
             | DeliveryKind::MemberDown { .. } => return Ok(()),
         };
         out.flush()?;
-        eprintln!("{notice}");
+        note(notice);
         Ok(())
     }
 }

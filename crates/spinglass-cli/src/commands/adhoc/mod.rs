@@ -20,7 +20,7 @@ use tokio::task::JoinSet;
 use crate::duration;
 use crate::join::forms;
 use crate::logs::Logging;
-use crate::output::{Format, Verdict};
+use crate::output::{Format, Verdict, while_read};
 use crate::socket::client::Client;
 use crate::socket::protocol::Request;
 use crate::socket::server;
@@ -152,7 +152,7 @@ impl Adhoc {
 pub(crate) async fn adhoc(options: &Adhoc, format: Format) -> Result<Verdict> {
     match &options.command {
         Some(Command::Pub(options)) => commands::publish(options, format).await,
-        Some(Command::Sub(options)) => commands::subscribe(options, format).await,
+        Some(Command::Sub(options)) => while_read(commands::subscribe(options, format)).await,
         Some(Command::Status(client)) => commands::status(client, format).await,
         Some(Command::Demo(_)) => bail!("the laboratory's program runs the demo"),
         None => run_node(options, format).await,

@@ -12,7 +12,7 @@ use spinglass_agent::escape::plain;
 use spinglass_agent::items::{INCOMPLETE, ItemInfo, QUERY_TIMEOUT_MAX};
 
 use crate::duration;
-use crate::output::{Format, Verdict};
+use crate::output::{Format, Verdict, while_read};
 use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::items::{ItemWrite, Selection};
@@ -80,7 +80,7 @@ fn parse_timeout(text: &str) -> Result<Duration> {
 pub(crate) async fn run(command: &ItemCommand, format: Format) -> Result<Verdict> {
     match command {
         ItemCommand::Put(options) => put::run(options, format).await,
-        ItemCommand::Watch(read) => watch::run(read, format).await,
+        ItemCommand::Watch(read) => while_read(watch::run(read, format)).await,
         ItemCommand::Delete { topic, key, client } => {
             let write = ItemWrite::Delete { topic: topic.clone(), key: key.clone() };
             let existed = client.write_items(&[write]).await?.pop().ok_or_else(unexpected)??;

@@ -19,7 +19,7 @@ use spinglass_agent::types::EntryInfo;
 
 use crate::duration;
 use crate::error::Code;
-use crate::output::{Format, Verdict};
+use crate::output::{Format, Verdict, while_read};
 use crate::socket::client::Client;
 use crate::socket::delivery::Form;
 use crate::socket::endpoint::unexpected;
@@ -186,7 +186,7 @@ pub(crate) async fn kv(command: &KvCommand, format: Format) -> Result<Verdict> {
             display::list(&entries, format)?;
         }
         KvCommand::Watch { prefix, from, client } => {
-            watch::watch(prefix, *from, client, format).await?;
+            while_read(watch::watch(prefix, *from, client, format)).await?;
         }
         KvCommand::Delete { key: Some(key), prefix: false, revision, client, .. } => {
             let request = StoreRequest::Delete { key: key.clone(), expected: *revision };

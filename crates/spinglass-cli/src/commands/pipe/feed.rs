@@ -17,6 +17,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::dedup::{Dedup, Positions};
 use crate::join::{Join, check_region_conflict};
+use crate::output::note;
 use crate::socket::client::{Client, Connected, Subscription};
 use crate::socket::delivery::Delivery;
 use crate::socket::progress::Progress;
@@ -173,7 +174,7 @@ impl<'a> Feed<'a> {
                     match self.find_agent().await {
                         // The command's member works without an agent.
                         Err(error) if self.own.is_some() => {
-                            eprintln!("spinglass: {error:#}");
+                            note(format_args!("spinglass: {error:#}"));
                             self.seeks_agent = false;
                         }
                         result => result?,
@@ -222,9 +223,9 @@ impl<'a> Feed<'a> {
         let Connected::Agent(subscription) = connected else { return Ok(()) };
         let path = subscription.path().display();
         if self.outage.end() {
-            eprintln!("spinglass: the agent at {path} is back");
+            note(format_args!("spinglass: the agent at {path} is back"));
         } else if self.own.is_some() {
-            eprintln!("spinglass: an agent listens at {path}: continuing through it");
+            note(format_args!("spinglass: an agent listens at {path}: continuing through it"));
         }
         if let Some(own) = &mut self.own {
             own.until = Some(Instant::now() + OVERLAP);
@@ -267,7 +268,7 @@ impl<'a> Feed<'a> {
         self.poll_at = Instant::now() + RECONNECT_INTERVAL;
         self.outage.begin();
         self.resumes = true;
-        eprintln!("spinglass: the agent is gone: waiting for it to come back");
+        note("spinglass: the agent is gone: waiting for it to come back");
         // If the command's member still runs, it goes on, and brings the events that were held
         // back.
         self.own.iter_mut().for_each(|own| own.until = None);
@@ -302,7 +303,7 @@ impl<'a> Feed<'a> {
         own.checks_at = None;
         match check_region_conflict(&own.node).await {
             Err(error) if self.seeks_agent => {
-                eprintln!("spinglass: {error:#}; waiting for an agent of its own");
+                note(format_args!("spinglass: {error:#}; waiting for an agent of its own"));
                 Ok(())
             }
             outcome => outcome,

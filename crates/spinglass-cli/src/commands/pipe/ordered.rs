@@ -9,7 +9,7 @@ use spinglass_agent::journals::OrderedEventInfo;
 use spinglass_agent::types::ValueInfo;
 
 use super::quorum;
-use crate::output::{Format, Verdict, unwritten};
+use crate::output::{Format, Verdict, note, unwritten};
 use crate::socket::client::Client;
 use crate::socket::ordered_client::Events;
 
@@ -57,11 +57,13 @@ pub(super) async fn recv(
                 format.print(&(), |()| format!("{position}\t{text}\n"))?;
             }
             OrderedEventInfo::Paused => {
-                eprintln!("spinglass: paused: the journal has no quorum within reach");
+                note("spinglass: paused: the journal has no quorum within reach");
             }
-            OrderedEventInfo::Resumed => eprintln!("spinglass: resumed"),
+            OrderedEventInfo::Resumed => note("spinglass: resumed"),
             OrderedEventInfo::Skipped(until) => {
-                eprintln!("spinglass: messages up to {until} are skipped: the journal lacks them");
+                note(format_args!(
+                    "spinglass: messages up to {until} are skipped: the journal lacks them"
+                ));
             }
         }
     }

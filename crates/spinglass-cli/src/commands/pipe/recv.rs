@@ -17,7 +17,7 @@ use crate::commands::requests::{GroupOptions, Work, print_job};
 use crate::error::Code;
 use crate::help::heading;
 use crate::join::Join;
-use crate::output::{Format, Verdict, unwritten};
+use crate::output::{Format, Verdict, reader_gone, unwritten, while_read};
 use crate::socket::client::Client;
 use crate::socket::delivery::Form;
 use crate::socket::journal::Reading;
@@ -158,7 +158,7 @@ impl Recv {
         let offer = Offer { prefetch, ..group.offer(topic) };
         let start = |job| print_job(job, form, format).map(ready);
         Work { offer, jobs_left: count.unwrap_or(u64::MAX), client, join, format, start }
-            .run()
+            .run_until(reader_gone())
             .await
     }
 }
@@ -182,13 +182,14 @@ fn condition(text: &str) -> Result<String> {
 pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
     options.topics.iter().for_each(|topic| hint_if_nats_subject(topic));
     if options.ordered {
-        return ordered::recv(&options.topics, options.count, &options.client, format).await;
+        let Recv { topics, count, client, .. } = options;
+        return while_read(ordered::recv(topics, *count, client, format)).await;
     }
     let form = Form::new(options.raw, io::stdout().is_terminal());
     if options.is_worker() {
         return options.work(form, format).await;
     }
-    let mut left = options.count.unwrap_or(u64::MAX);
+    let left = options.count.unwrap_or(u64::MAX);
     if let Some(reading) = options.reading()? {
         let replay = Replay { reading, left, form, format, client: &options.client };
         if replay.run().await? == Outcome::Printed {
@@ -208,6 +209,13 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
         positions: None,
     };
     let mut feed = Feed::begin(choice, &options.join, &options.client).await?;
+    let printed = while_read(print(&mut feed, left, form, format)).await;
+    feed.close().await;
+    printed.map(|()| Verdict::Good)
+}
+
+/// Prints the feed's events, up to its `left`th message.
+async fn print(feed: &mut Feed<'_>, mut left: u64, form: Form, format: Format) -> Result<()> {
     while left > 0 {
         let batch = feed.next().await?;
         let out = Reporting { out: io::stdout().lock(), report: || feed.report_progress() };
@@ -225,6 +233,5 @@ pub(crate) async fn recv(options: &Recv, format: Format) -> Result<Verdict> {
         }
         out.flush().map_err(unwritten)?;
     }
-    feed.close().await;
-    Ok(Verdict::Good)
+    Ok(())
 }

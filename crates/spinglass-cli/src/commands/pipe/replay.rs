@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use anyhow::{Result, bail};
 
 use crate::error::Code;
-use crate::output::{Format, unwritten};
+use crate::output::{Format, note, unwritten, while_read};
 use crate::socket::client::{Client, Subscription};
 use crate::socket::delivery::{DeliveryKind, Form};
 use crate::socket::endpoint::unexpected;
@@ -33,6 +33,15 @@ impl Replay<'_> {
     /// # Errors
     /// No agent runs, it refuses, another reader takes over, or standard output is closed.
     pub(super) async fn run(mut self) -> Result<Outcome> {
+        let outcome = while_read(self.follow()).await?;
+        // A reader that ends after the last message must not cut this short.
+        if outcome == Outcome::Printed {
+            self.commit().await?;
+        }
+        Ok(outcome)
+    }
+
+    async fn follow(&mut self) -> Result<Outcome> {
         let mut outage = Outage::default();
         loop {
             match Session::open(self.client, JournalRequest::Read(self.reading.clone())).await {
@@ -52,11 +61,10 @@ impl Replay<'_> {
                 Err(error) => return Err(error),
             }
             if self.left == 0 {
-                self.commit().await?;
                 return Ok(Outcome::Printed);
             }
             if outage.begin() {
-                eprintln!("spinglass: the agent is gone: waiting for it to come back");
+                note("spinglass: the agent is gone: waiting for it to come back");
             }
             tokio::time::sleep(RECONNECT_INTERVAL).await;
         }
@@ -73,9 +81,9 @@ impl Replay<'_> {
             JournalAnswer::Opened(opened) => opened,
             JournalAnswer::NoJournal => return Ok(false),
             JournalAnswer::Unanswered => {
-                eprintln!(
+                note(
                     "spinglass: no journal answers: reading the senders' histories, which may \
-                     have less"
+                     have less",
                 );
                 return Ok(false);
             }

@@ -96,7 +96,9 @@ pub(crate) async fn serve(options: &Serve, format: Format) -> Result<Verdict> {
             })
         })
     };
-    Work { offer, jobs_left: u64::MAX, client, join, format, start }.run().await
+    Work { offer, jobs_left: u64::MAX, client, join, format, start }
+        .run_until(std::future::pending())
+        .await
 }
 
 fn time(text: &str) -> Result<Duration> {

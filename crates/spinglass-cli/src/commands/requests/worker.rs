@@ -36,12 +36,15 @@ where
     S: FnMut(JobInfo) -> Result<F>,
     F: Future<Output = Outcome> + Send + 'static,
 {
-    /// Processes jobs until `jobs_left` is used up or a signal arrives, then deregisters and
-    /// finishes the running ones. A second signal abandons them.
-    pub(crate) async fn run(mut self) -> Result<Verdict> {
+    /// Processes jobs until `jobs_left` is used up, `end` completes or a signal arrives, then
+    /// deregisters and finishes the running ones. A further signal abandons them.
+    pub(crate) async fn run_until(mut self, end: impl Future<Output = ()>) -> Result<Verdict> {
         let (stop, stopping) = watch::channel(false);
         let signals = async {
-            interruption(true).await?;
+            tokio::select! {
+                result = interruption(true) => result?,
+                () = end => (),
+            }
             stop.send_replace(true);
             interruption(false).await
         };

@@ -3,7 +3,7 @@
 mod object;
 mod tree;
 
-use std::io::{self, IsTerminal as _, Write as _};
+use std::io::{self, IsTerminal as _};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use spinglass_agent::types::ZoneInfo;
 
 use self::tree::{View, tree};
 use crate::error::Code;
-use crate::output::{Format, Verdict, of_terminal};
+use crate::output::{Format, Verdict, of_terminal, while_read, write};
 use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::protocol::{Answer, Request, Wire};
@@ -118,7 +118,7 @@ pub(crate) async fn table(command: &TableCommand, format: Format) -> Result<Verd
         Some(Action::Show { zone, all, client }) => {
             show(client, zone.as_deref(), *all, format).await?;
         }
-        Some(Action::Watch { client }) => watch(client, format).await?,
+        Some(Action::Watch { client }) => while_read(watch(client, format)).await?,
         Some(Action::Set { name, file: Some(file), client, .. }) => {
             object::put(client, name, file, format).await?;
         }
@@ -174,10 +174,8 @@ async fn watch(client: &Client, format: Format) -> Result<()> {
             Format::Json => serde_json::to_string(&zones)? + "\n",
         };
         if text != last {
-            let mut out = io::stdout().lock();
-            let clear = format == Format::Text && out.is_terminal();
-            write!(out, "{}{text}", if clear { CLEAR } else { "" })?;
-            out.flush()?;
+            let clear = format == Format::Text && io::stdout().is_terminal();
+            write(format!("{}{text}", if clear { CLEAR } else { "" }).as_bytes())?;
             last = text;
         }
         tokio::time::sleep(POLL_INTERVAL).await;
