@@ -1,6 +1,6 @@
 //! Reads the folder of files that declare services, and passes its changes to the registry.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -32,7 +32,9 @@ type Texts = Result<BTreeMap<PathBuf, Result<String, String>>, String>;
 /// Polls the TOML files in `folder` and keeps `registry` in sync with the services that they
 /// declare, until the node is dropped.
 pub async fn keep_reading(registry: Registry, folder: PathBuf, read: Read) {
-    let mut texts = scan(&folder, read);
+    let mut skipped = BTreeSet::new();
+    let mut scan = || scan(&folder, read, &mut skipped);
+    let mut texts = scan();
     loop {
         let parse = |(path, text): (_, Result<String, _>)| {
             (path, text.and_then(|it| definition::read(&it)))
@@ -45,7 +47,7 @@ pub async fn keep_reading(registry: Registry, folder: PathBuf, read: Read) {
                 return;
             }
             for _ in 0..DEBOUNCES_MAX {
-                if std::mem::replace(&mut texts, scan(&folder, read)) == texts {
+                if std::mem::replace(&mut texts, scan()) == texts {
                     break;
                 }
                 sleep(DEBOUNCE).await;
@@ -54,12 +56,15 @@ pub async fn keep_reading(registry: Registry, folder: PathBuf, read: Read) {
     }
 }
 
-fn scan(folder: &Path, read: Read) -> Texts {
+/// Reads the folder's TOML files. `skipped` holds the other files, which were named in a warning.
+fn scan(folder: &Path, read: Read, skipped: &mut BTreeSet<PathBuf>) -> Texts {
     let paths = fs::read_dir(folder).and_then(|all| all.map(|it| Ok(it?.path())).collect());
     let mut paths: Vec<PathBuf> =
         paths.map_err(|error| format!("{}: {error}", folder.display()))?;
-    paths.retain(|path| path.extension().is_some_and(|extension| extension == "toml"));
     paths.sort();
+    let (paths, others): (Vec<_>, Vec<_>) =
+        paths.into_iter().partition(|path| path.extension().is_some_and(|it| it == "toml"));
+    warn_of_new(others, skipped);
     let text = |(index, path): (usize, PathBuf)| match index < FILES_MAX {
         // Reading a named pipe would block the agent.
         _ if path.exists() && !path.is_file() => (path, Err("it is not a regular file".into())),
@@ -67,6 +72,18 @@ fn scan(folder: &Path, read: Read) -> Texts {
         false => (path, Err(format!("the folder has more than {FILES_MAX} files"))),
     };
     Ok(paths.into_iter().enumerate().map(text).collect())
+}
+
+fn warn_of_new(others: Vec<PathBuf>, skipped: &mut BTreeSet<PathBuf>) {
+    // Editors and Kubernetes keep hidden files of their own beside the user's.
+    let is_visible = |path: &PathBuf| {
+        path.file_name().is_some_and(|it| !it.as_encoded_bytes().starts_with(b"."))
+    };
+    let others: BTreeSet<PathBuf> = others.into_iter().filter(is_visible).take(FILES_MAX).collect();
+    for path in others.difference(skipped) {
+        tracing::warn!("skipped {path:?}: only files whose names end in .toml declare services");
+    }
+    *skipped = others;
 }
 
 /// Reads a service declaration file. It must not be writable by group or others, since it may name
