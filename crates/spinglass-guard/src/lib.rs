@@ -1,6 +1,8 @@
 //! The guard: counts failed logins over the whole fleet, and bans their addresses.
 //!
-//! `source` reads lines, `pattern` finds the address, and `replay` and `seen` drop old lines.
+//! `source` reads lines, `pattern` finds the address with `prefix` and `expression`, and `replay`
+//! and `seen` drop old lines.
+//!
 //! `detector`, a state machine without I/O, keeps this machine's failures (`ledger`) and `orders`,
 //! joins them with other machines' items, and applies the pure function in `verdict`. `run`
 //! connects it to the agent (`protocol`), nftables (`firewall`) and the disk (`pardons`). The
@@ -11,6 +13,7 @@ pub mod address;
 #[doc(hidden)]
 pub mod config;
 mod detector;
+mod expression;
 mod firewall;
 #[doc(hidden)]
 pub mod items;

@@ -1,19 +1,21 @@
 //! Finds the client's address in a log line.
 //!
 //! Clients choose parts of the line, such as the user name. So an expression must match the whole
-//! message, and a line is ignored if it has two readings or may have been truncated.
+//! message, and a line is skipped if it has two readings, or if a cut may have removed the real
+//! address from it.
 
 use std::collections::VecDeque;
+use std::fmt;
 
-use anyhow::{Context as _, Result, bail, ensure};
-use regex_lite::{Regex, RegexBuilder};
+use anyhow::{Context as _, Result, bail};
+use regex_lite::Regex;
+use serde::de::IgnoredAny;
 
 use crate::address::Address;
-use crate::prefix::{self, Program, Reading};
+use crate::expression::{Ambiguous, Expression, Found};
+use crate::prefix::{self, Program, Reading, Record};
 use crate::verdict::FAILURES_MAX;
 
-const PLACEHOLDER: &str = "<ADDRESS>";
-const ADDRESS: &str = "(?P<address>(?-U:[0-9A-Fa-f:.]+))";
 /// The length at which sshd truncates log messages. A truncated message can end in
 /// client-controlled text.
 const SSHD_CUT_BYTES: usize = 500;
@@ -62,6 +64,33 @@ pub struct Match {
     pub(crate) timestamp: Option<String>,
 }
 
+/// Why a line that may report a failure is not counted.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Skip {
+    Ambiguous,
+    MayBeCut,
+    /// The line exceeds the guard's limit, or the logger has split or omitted its message.
+    TooLong,
+}
+
+impl fmt::Display for Skip {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.write_str(match self {
+            Self::Ambiguous => {
+                "it has more than one reading, as when a client writes an address into its name"
+            }
+            Self::MayBeCut => {
+                "it is so long that a logger may have cut the real address off; in a regex, avoid \
+                 .* before <ADDRESS>"
+            }
+            Self::TooLong => {
+                "it exceeds 64 KiB, a container runtime has split it, or `journalctl -o json` \
+                 needs --all for it"
+            }
+        })
+    }
+}
+
 /// Whether a log line reports a login failure by itself, or is one of the two lines (PAM verdict
 /// and summary) that sshd may log for one failure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,9 +106,8 @@ pub struct Pattern {
     /// Matches the program names whose log lines count, such as `sshd`. `None` for user-defined
     /// expressions.
     program: Option<Regex>,
-    /// The regular expressions for login failures, each compiled with greedy and with lazy
-    /// repetition. Both forms must extract the same client address.
-    expressions: Vec<[Regex; 2]>,
+    expressions: Vec<Expression>,
+    /// The length from which a message may have been cut.
     cut_bytes: usize,
     /// Whether the regular expressions are user-defined, in which case the log's lines may have no
     /// host name.
@@ -111,7 +139,7 @@ impl Pattern {
 
     pub(crate) fn own(expressions: &[impl AsRef<str>]) -> Result<Self> {
         let expressions = expressions.iter().map(AsRef::as_ref).map(|expression| {
-            compile(expression).with_context(|| format!("invalid regex '{expression}'"))
+            Expression::new(expression).with_context(|| format!("invalid regex '{expression}'"))
         });
         let (expressions, unpaired) = (expressions.collect::<Result<_>>()?, VecDeque::new());
         Ok(Self {
@@ -125,9 +153,24 @@ impl Pattern {
 
     /// Returns the login failures that `line` reports, if any. A failure that sshd logs on two
     /// lines is counted once.
-    pub fn find(&mut self, line: &str) -> Option<Match> {
-        let unwrapped = || self.read_line(&prefix::unwrap_json(line)?);
-        let (found, part) = self.read_line(line).or_else(unwrapped)?;
+    ///
+    /// # Errors
+    /// The line may report a failure, but cannot be trusted.
+    pub fn find(&mut self, line: &str) -> Result<Option<Match>, Skip> {
+        let record = prefix::unwrap_json(line);
+        // A record is complete JSON even if the message in it was cut.
+        let mut outcome = self.read_line(line, record.is_none());
+        if !matches!(outcome, Ok(Some(_))) {
+            outcome = match record {
+                Some(Record::Line(inner)) => match self.read_line(&inner, true) {
+                    Ok(None) => outcome,
+                    inner => inner,
+                },
+                Some(Record::Omitted) => Err(Skip::TooLong),
+                None => outcome,
+            };
+        }
+        let Some((found, part)) = outcome? else { return Ok(None) };
         let verdict = self.unpaired.iter().position(|address| *address == found.address);
         match part {
             Part::Verdict => {
@@ -135,47 +178,67 @@ impl Pattern {
                 self.unpaired.push_back(found.address);
             }
             Part::Summary if verdict.and_then(|at| self.unpaired.remove(at)).is_some() => {
-                return None;
+                return Ok(None);
             }
             Part::Summary | Part::Whole => (),
         }
-        (found.count > 0).then_some(found)
+        Ok((found.count > 0).then_some(found))
     }
 
-    /// Matches `line` under every plausible split into log prefix and message. Returns `None`
-    /// unless all matches find the address at the same position, since a client can inject
-    /// addresses.
-    fn read_line(&self, line: &str) -> Option<(Match, Part)> {
-        let (mut first, mut place) = (None::<(Match, Part)>, None);
-        for Reading { timestamp, program, message, is_guess } in prefix::readings(line) {
-            if is_guess && self.is_custom {
-                continue;
-            }
-            let (repeats, message) = repeated(message).unwrap_or((1, message));
-            if message.len() >= self.cut_bytes || !program.is_none_or(|it| self.accepts(it)) {
-                continue;
-            }
-            let message = message.trim_ascii_end();
-            for found in self.expressions.iter().flatten().filter_map(|it| it.captures(message)) {
-                let text = found.name("address")?.as_str();
-                if !std::ptr::eq(*place.get_or_insert(text), text) {
-                    return None;
+    /// Matches `line` under every plausible split into log prefix and message. All matches must
+    /// find the address at the same position, since a client can inject addresses.
+    fn read_line(&self, line: &str, trusts_json: bool) -> Result<Option<(Match, Part)>, Skip> {
+        let mut readings = prefix::readings(line);
+        readings.retain(|it| it.program.is_none_or(|program| self.accepts(program)));
+        let (guesses, readings): (Vec<_>, Vec<_>) =
+            readings.into_iter().partition(|it| it.is_guess && self.is_custom);
+        let (mut first, mut timestamp, mut is_long) = (None::<(Found<'_>, usize)>, None, false);
+        for reading in &readings {
+            let (repeats, message) = content(reading);
+            for expression in &self.expressions {
+                let found = expression.find(message).map_err(|Ambiguous| Skip::Ambiguous)?;
+                let Some(found) = found else { continue };
+                if first.as_ref().is_some_and(|(it, _)| !std::ptr::eq(it.place, found.place)) {
+                    return Err(Skip::Ambiguous);
                 }
-                let address = text.parse().ok()?;
-                let is_ours = |group| self.program.is_some() && found.name(group).is_some();
-                let count = found.name("count").map_or(Ok(1), |it| it.as_str().parse()).ok()?;
-                let count = if is_ours("outage") { 0 } else { repeats.saturating_mul(count) };
-                let part = match (is_ours("verdict"), is_ours("summary")) {
-                    (true, _) => Part::Verdict,
-                    (_, true) => Part::Summary,
-                    _ => Part::Whole,
-                };
-                let found = Match { address, count: count.min(FAILURES_MAX), timestamp: None };
-                let (first, _) = first.get_or_insert((found, part));
-                first.timestamp = first.timestamp.take().or_else(|| timestamp.map(Into::into));
+                first.get_or_insert((found, repeats));
+                timestamp = timestamp.or(reading.timestamp);
+                is_long |= reading.logged_bytes >= self.cut_bytes;
             }
         }
-        first
+        let Some((found, repeats)) = first else {
+            let is_found =
+                |message| self.expressions.iter().any(|it| matches!(it.find(message), Ok(Some(_))));
+            let is_guessed = guesses.iter().any(|it| is_found(content(it).1));
+            return if is_guessed { Err(Skip::Ambiguous) } else { Ok(None) };
+        };
+        let mut messages = readings.iter().map(|it| content(it).1);
+        let may_be_cut = is_long && !(trusts_json && messages.clone().any(is_json_object));
+        let is_open = |message| {
+            self.expressions.iter().any(|it| it.could_continue_otherwise(message, found.place))
+        };
+        if may_be_cut && messages.any(is_open) {
+            return Err(Skip::MayBeCut);
+        }
+        Ok(self.failures(&found, repeats, timestamp))
+    }
+
+    fn failures(
+        &self,
+        found: &Found<'_>,
+        repeats: usize,
+        timestamp: Option<&str>,
+    ) -> Option<(Match, Part)> {
+        let is_ours = |group| self.program.is_some() && found.groups.name(group).is_some();
+        let count = found.groups.name("count").map_or(Ok(1), |it| it.as_str().parse()).ok()?;
+        let count = if is_ours("outage") { 0 } else { repeats.saturating_mul(count) };
+        let part = match (is_ours("verdict"), is_ours("summary")) {
+            (true, _) => Part::Verdict,
+            (_, true) => Part::Summary,
+            _ => Part::Whole,
+        };
+        let (count, timestamp) = (count.min(FAILURES_MAX), timestamp.map(Into::into));
+        Some((Match { address: found.address, count, timestamp }, part))
     }
 
     /// Whether log lines tagged with `program` are eligible for matching by this pattern.
@@ -187,29 +250,38 @@ impl Pattern {
     }
 }
 
-fn compile(expression: &str) -> Result<[Regex; 2]> {
-    ensure!(expression.matches(PLACEHOLDER).count() == 1, "it must contain {PLACEHOLDER} once");
-    let is_lazy = [".*?", ".+?"].iter().any(|lazy| expression.contains(lazy));
-    ensure!(!is_lazy, "lazy repetition hides ambiguous lines: use .* or .+");
-    // Unbalanced parentheses could escape the anchors.
-    Regex::new(expression)?;
-    let anchored = format!("^(?:{})$", expression.replace(PLACEHOLDER, ADDRESS));
-    Ok([Regex::new(&anchored)?, RegexBuilder::new(&anchored).swap_greed(true).build()?])
+/// Returns how often a reading's message was logged, and the text that an expression must match.
+fn content<'a>(reading: &Reading<'a>) -> (usize, &'a str) {
+    let (repeats, message) = repeated(reading.message);
+    (repeats, message.trim_ascii_end())
 }
 
 /// Parses rsyslog's "message repeated N times" line into the count and the original message.
-fn repeated(message: &str) -> Option<(usize, &str)> {
-    let (count, rest) = message.strip_prefix("message repeated ")?.split_once(" times: [ ")?;
-    Some((count.parse().ok()?, rest.strip_suffix(']')?))
+fn repeated(message: &str) -> (usize, &str) {
+    let parse = || {
+        let (count, rest) = message.strip_prefix("message repeated ")?.split_once(" times: [ ")?;
+        Some((count.parse().ok()?, rest.strip_suffix(']')?))
+    };
+    parse().unwrap_or((1, message))
+}
+
+/// An object that was cut lacks its closing brace, which no text in its strings can supply.
+fn is_json_object(message: &str) -> bool {
+    message.starts_with('{') && serde_json::from_str::<IgnoredAny>(message).is_ok()
 }
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
     use spinglass_core::Prng;
 
     use super::*;
 
     const SAMPLES: &str = include_str!("samples.txt");
+
+    fn address(pattern: &mut Pattern, line: &str) -> Result<Option<String>, Skip> {
+        Ok(pattern.find(line)?.map(|it| it.address.to_string()))
+    }
 
     /// Returns the sample log lines, each with the pattern to apply and the expected number of
     /// login failures.
@@ -239,8 +311,8 @@ mod tests {
             ] {
                 let line =
                     line.replace("CLIENT", client) + if line.ends_with(']') { "" } else { " " };
-                let found =
-                    pattern.clone().find(&line).map(|it| (it.address.to_string(), it.count));
+                let found = pattern.clone().find(&line).unwrap_or_default();
+                let found = found.map(|it| (it.address.to_string(), it.count));
                 assert_eq!(found, (count > 0).then(|| (counted.into(), count)), "{line}");
             }
         }
@@ -259,7 +331,7 @@ mod tests {
                     user += ["", "]", ">", "\r", "\u{fffd}", " "][rng.index(6)];
                 }
                 let line = line.replace("CLIENT", "192.0.2.7").replace("USER", &user);
-                let found = pattern.clone().find(&line).map(|it| it.address.to_string());
+                let found = address(&mut pattern.clone(), &line).unwrap_or_default();
                 assert!(found.is_none_or(|it| it == "192.0.2.7"), "{line}");
             }
         }
@@ -269,7 +341,10 @@ mod tests {
     fn a_log_line_with_injected_ip_addresses_around_the_real_one_is_not_matched() {
         let mut pattern = Pattern::own(&["login of .* from <ADDRESS> failed.*"]).unwrap();
         let user = "x from 203.0.113.9 failed";
-        assert!(pattern.find(&format!("login of {user} from 192.0.2.7 failed: {user}")).is_none());
+        for last in [user, "x from bad failed"] {
+            let line = format!("login of {user} from 192.0.2.7 failed: {last}");
+            assert_eq!(pattern.find(&line), Err(Skip::Ambiguous));
+        }
     }
 
     #[test]
@@ -288,7 +363,7 @@ mod tests {
             (vec![&outage, summary], 0),
         ] {
             let mut pattern = Pattern::named("sshd").unwrap();
-            let found = lines.iter().filter_map(|line| pattern.find(line));
+            let found = lines.iter().filter_map(|line| pattern.find(line).unwrap());
             assert_eq!(found.map(|it| it.count).sum::<usize>(), expected, "{lines:?}");
         }
     }
@@ -296,13 +371,115 @@ mod tests {
     #[test]
     fn a_custom_regex_may_include_the_log_lines_timestamp() {
         let mut pattern = Pattern::own(&[r"\d+-\d+-\d+ \S+ refused <ADDRESS>"]).unwrap();
-        let found = pattern.find("2026-03-03 09:15:02 refused 192.0.2.7").unwrap();
+        let found = pattern.find("2026-03-03 09:15:02 refused 192.0.2.7").unwrap().unwrap();
         assert_eq!(found.timestamp, None);
     }
 
     #[test]
     fn a_log_message_truncated_by_sshd_is_ignored() {
-        let cut = format!("Failed password for {:x>480}", " from 203.0.113.9 port 1 ssh2");
-        assert_eq!(Pattern::named("sshd").unwrap().find(&cut), None);
+        for cut in [
+            format!("Failed password for {:x>480}", " from 203.0.113.9 port 1 ssh2"),
+            format!("error: PAM: Permission denied for {:x>466}", " from 203.0.113.9"),
+        ] {
+            let line = format!("Mar  3 09:15:02 a sshd[81]: {cut}");
+            assert_eq!(Pattern::named("sshd").unwrap().find(&line), Err(Skip::MayBeCut));
+        }
+    }
+
+    #[test]
+    fn an_address_counts_whatever_follows_it() {
+        let clients = [
+            ("192.0.2.77", "192.0.2.77"),
+            ("::ffff:192.0.2.77", "192.0.2.77"),
+            ("2001:db8:1:2::a", "2001:db8:1:2::/64"),
+            ("2001:db8:1:2::", "2001:db8:1:2::/64"),
+            ("2001:db8:1:2:3:4:5:6", "2001:db8:1:2::/64"),
+        ];
+        let marks = (b'!'..=b'~').filter(u8::is_ascii_punctuation);
+        let mut ends: Vec<_> = marks.map(|it| (".*", format!("{} bye", char::from(it)))).collect();
+        for end in [":51234", ":80", ":51234: bye", ":denied", ".", "...", ".51234"] {
+            ends.push((".*", end.into()));
+        }
+        ends.extend(["]", ":80]", ":51234]"].map(|end| (r"(:\d+)?\]", end.into())));
+        for (rest, end) in ends {
+            let mut pattern = Pattern::own(&[format!("refused <ADDRESS>{rest}")]).unwrap();
+            for (client, counted) in clients {
+                let line = format!("refused {client}{end}");
+                assert_eq!(address(&mut pattern, &line), Ok(Some(counted.into())), "{line}");
+            }
+        }
+    }
+
+    #[test]
+    fn a_host_name_that_begins_like_an_address_does_not_count() {
+        let mut pattern = Pattern::own(&["refused <ADDRESS>.*"]).unwrap();
+        for rest in [".example", ".shop.example", ".5.example", ".5-x.example", "99"] {
+            assert_eq!(pattern.find(&format!("refused 203.0.113.9{rest}")), Ok(None), "{rest}");
+        }
+    }
+
+    #[test]
+    fn long_lines_count_behind_every_prefix() {
+        let prefixes = [
+            "",
+            "Mar  3 09:15:02 db shop[9]: ",
+            "Mar  3 09:15:02 a shop[9]: 2026-03-03 09:15:02,123 WARNING ",
+            "<38>1 2026-03-03T09:15:02Z a shop - - - ",
+            "1772529302.123456 a shop[9]: [error] ",
+            "2026-03-03T09:15:02.123456789Z stdout F ",
+            "web-1  | WARN ",
+            "[pod/web-0/app] 2026-03-03T09:15:02.123456789Z ",
+            "[Tue Mar 03 09:15:02.448406 2026] [debug] ",
+        ];
+        for (expression, message) in [
+            (r#"\{.*"ip":"<ADDRESS>".*"#, r#"{"agent":"LONG","ip":"192.0.2.7"}"#),
+            (r#"<ADDRESS> .*" 401 .*"#, r#"192.0.2.7 - - "POST /login" 401 "LONG""#),
+            (r#"agent="[^"]*" ip=<ADDRESS> .*"#, r#"agent="LONG" ip=192.0.2.7 failed"#),
+        ] {
+            let mut pattern = Pattern::own(&[expression]).unwrap();
+            let message = message.replace("LONG", &"Mozilla/5.0 ".repeat(100));
+            let mut lines = Vec::from(prefixes.map(|prefix| format!("{prefix}{message}")));
+            let (time, micros) = ("2026-03-03T09:15:02.123456789Z", "1772529302123456");
+            let records = [
+                json!({ "log": format!("{message}\n"), "time": time }),
+                json!({ "__REALTIME_TIMESTAMP": micros, "_COMM": "shop", "MESSAGE": message }),
+            ];
+            lines.extend(records.map(|it| it.to_string()));
+            for line in lines {
+                assert_eq!(address(&mut pattern, &line), Ok(Some("192.0.2.7".into())), "{line}");
+            }
+        }
+    }
+
+    #[test]
+    fn no_cut_of_a_long_line_blames_another_address() {
+        let from = "x from 203.0.113.9 failed}";
+        for (expression, message, forged) in [
+            ("login of .* from <ADDRESS> failed.*", "login of USER from CLIENT failed", from),
+            ("login of .* from <ADDRESS>", "login of USER from CLIENT", from),
+            (r"bad user=\S+,ip=<ADDRESS>,.*", "bad user=USER,ip=CLIENT,", "x,ip=203.0.113.9,"),
+            (r"bad user=\w+ <ADDRESS>", "bad user=USER CLIENT", ""),
+            (r"\{.* from <ADDRESS>.*", r#"{"text":"USER from CLIENT"}"#, from),
+        ] {
+            let mut pattern = Pattern::own(&[expression]).unwrap();
+            let padding = "x".repeat(SYSLOG_CUT_BYTES);
+            for user in [format!("{padding}{forged}"), format!("{forged}{padding}")] {
+                let line = message.replace("USER", &user).replace("CLIENT", "192.0.2.77");
+                for end in SYSLOG_CUT_BYTES..=line.len() {
+                    let found = address(&mut pattern, &line[..end]).unwrap_or_default();
+                    assert!(found.is_none_or(|it| it == "192.0.2.77"), "{}", &line[..end]);
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn a_record_without_its_message_and_a_guessed_prefix_are_reported() {
+        let mut pattern = Pattern::own(&["refused <ADDRESS>"]).unwrap();
+        let record = r#"{"__REALTIME_TIMESTAMP":"1772529302123456","_COMM":"a","MESSAGE":null}"#;
+        assert_eq!(pattern.find(record), Err(Skip::TooLong));
+        let guessed = "2026-03-03T09:15:02Z login refused 192.0.2.7";
+        assert_eq!(pattern.find(guessed), Err(Skip::Ambiguous));
+        assert_eq!(pattern.find(&"accepted 192.0.2.7 ".repeat(100)), Ok(None));
     }
 }

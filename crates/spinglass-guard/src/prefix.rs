@@ -3,10 +3,14 @@
 //! A line does not say where its prefix ends: a word after the timestamp may be a host name, or the
 //! message's first word. So each plausible end is returned, and the pattern decides.
 
+use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use regex_lite::Regex;
 use serde_json::Value;
+
+/// Half the length at which Docker splits messages. A shorter line is another program's.
+const PART_BYTES_MIN: usize = 8 << 10;
 
 /// Matches leading log prefixes: Docker Compose's `web-1  | `, kubectl's `[pod/web/app] `, syslog's
 /// `<38>` and `<38>1 `, and the uptime of `journalctl -o short-monotonic` and `short-delta`.
@@ -24,7 +28,8 @@ static TIME: LazyLock<Regex> = LazyLock::new(|| {
     let full = r"[A-Z][a-z]{2} \d{4}-\d\d-\d\d \d\d:\d\d:\d\d (?:[A-Z]{3,5}|[+-]\d{2,4})";
     let classic = r"[A-Z][a-z]{2} [ \d]?\d \d\d:\d\d:\d\d(?:\.\d+)?";
     let unix = r"\d{10}\.\d{6}";
-    expression(&format!(r"^\[?({numeric}|{full}|{classic}|{unix})\]?:? +(?:std(?:out|err) F )?"))
+    let time = format!(r"{numeric}|{full}|{classic}|[A-Z][a-z]{{2}} {classic} \d{{4}}|{unix}");
+    expression(&format!(r"^\[?({time})\]?:? +(?:std(?:out|err) F )?"))
 });
 
 /// Matches syslog and journald timestamps, which a host name follows. It excludes those of
@@ -54,7 +59,7 @@ static TAG: LazyLock<Regex> =
 
 /// Matches the log level that an application writes after the timestamp or the process id.
 static LEVEL: LazyLock<Regex> = LazyLock::new(|| {
-    let level = "(?i:info|notice|warn|warning|error|critical)";
+    let level = "(?i:debug|info|notice|warn|warning|err|error|crit|critical|severe|fatal)";
     expression(&format!(r"^(?:- |\[\d+\] )?(?:\[{level}\]|{level}):? +(?:- )?"))
 });
 
@@ -63,17 +68,29 @@ fn expression(text: &str) -> Regex {
 }
 
 /// One plausible split of a log line into timestamp, program and message.
-#[derive(Debug)]
+#[derive(Debug, Clone, Copy)]
 pub(crate) struct Reading<'a> {
     pub(crate) timestamp: Option<&'a str>,
     /// The program that wrote the message, if the prefix names it.
     pub(crate) program: Option<Program<'a>>,
     pub(crate) message: &'a str,
+    /// The length of what the program has logged: the message, and its own time and level.
+    pub(crate) logged_bytes: usize,
     /// Whether the word skipped as a host name might instead be the first word of the message.
     pub(crate) is_guess: bool,
 }
 
-#[derive(Debug, Clone, Copy)]
+impl<'a> Reading<'a> {
+    const fn new(
+        timestamp: Option<&'a str>,
+        program: Option<Program<'a>>,
+        message: &'a str,
+    ) -> Self {
+        Self { timestamp, program, message, logged_bytes: message.len(), is_guess: false }
+    }
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Program<'a> {
     pub(crate) name: &'a str,
     /// Whether a process id follows the program name. Without one, the word and colon may be part
@@ -90,30 +107,46 @@ impl Program<'_> {
     }
 }
 
-/// Turns a JSON record of Docker or journald into the line that they would print.
-pub(crate) fn unwrap_json(line: &str) -> Option<String> {
+/// The content of a JSON record of Docker or journald.
+#[derive(Debug)]
+pub(crate) enum Record {
+    /// The line that they would print.
+    Line(String),
+    /// The record lacks its message, as journald's do from 4 KiB on.
+    Omitted,
+}
+
+/// Returns the content of `line`, if it is a JSON record of Docker or journald.
+pub(crate) fn unwrap_json(line: &str) -> Option<Record> {
     let record: Value = line.starts_with('{').then(|| serde_json::from_str(line).ok())??;
     let text = |name| record.get(name).and_then(Value::as_str);
     if let Some((time, message)) = text("time").zip(text("log")) {
         // A message without its line's end is a part of a longer one.
-        return Some(format!("{time} {}", message.strip_suffix('\n')?));
+        let line = message.strip_suffix('\n').map(|message| format!("{time} {message}"));
+        return line.map(Record::Line);
     }
     let (seconds, micros) = text("__REALTIME_TIMESTAMP")?.split_at_checked(10)?;
     let program = text("SYSLOG_IDENTIFIER").or_else(|| text("_COMM"))?;
-    Some(format!("{seconds}.{micros} host {program}[0]: {}", text("MESSAGE")?))
+    if record.get("MESSAGE")?.is_null() {
+        return Some(Record::Omitted);
+    }
+    Some(Record::Line(format!("{seconds}.{micros} host {program}[0]: {}", text("MESSAGE")?)))
 }
 
-/// Whether a log line is in a container runtime's format. Runtimes split long messages, so the line
-/// after an overlong one may begin inside client-controlled text.
-pub(crate) fn is_container_record(line: &[u8]) -> bool {
-    let second_word = line.split(|byte| *byte == b' ').nth(1);
-    line.starts_with(b"{\"log\":") || matches!(second_word, Some(b"stdout" | b"stderr"))
+/// Whether a line is a container runtime's record of a message that it has split, and not the last
+/// one. The next line may then begin inside client-controlled text.
+pub(crate) fn is_continued(line: &str) -> bool {
+    if line.starts_with("{\"log\":\"") {
+        return line.len() >= PART_BYTES_MIN && unwrap_json(line).is_none();
+    }
+    let mut words = line.split(' ').skip(1);
+    matches!((words.next(), words.next()), (Some("stdout" | "stderr"), Some("P")))
+        && TIME.is_match(line)
 }
 
-/// Returns every plausible split of a log line into prefix and message, shorter prefixes first.
+/// Returns every plausible split of a log line into prefix and message.
 pub(crate) fn readings(line: &str) -> Vec<Reading<'_>> {
-    let mut readings =
-        vec![Reading { timestamp: None, program: None, message: line, is_guess: false }];
+    let mut readings = vec![Reading::new(None, None, line)];
     let source = SOURCE.find(line).map_or("", |found| found.as_str());
     let mut rest = &line[source.len()..];
     add(&mut readings, None, None, rest);
@@ -128,7 +161,9 @@ pub(crate) fn readings(line: &str) -> Vec<Reading<'_>> {
         rest = &rest[found[0].len()..];
         if let Some(header) = RFC_5424.captures(rest) {
             let name = header.get(1).map_or("", |it| it.as_str());
-            let program = Some(Program { name, has_process: &header[2] != "-" });
+            // The version at the start proves that these words are a header.
+            let has_process = &header[2] != "-" || source.ends_with(">1 ");
+            let program = Some(Program { name, has_process });
             add(&mut readings, timestamp, program, &rest[header[0].len()..]);
         }
         for message in [rest, after(&LEVEL, rest)] {
@@ -141,6 +176,20 @@ pub(crate) fn readings(line: &str) -> Vec<Reading<'_>> {
         let tagged = readings.last().filter(|it| it.program.is_some_and(Program::is_container));
         rest = tagged.map_or(rest, |it| it.message);
     }
+    // Behind any prefix, the program may have written a time and a level of its own.
+    for reading in readings.clone() {
+        let time = TIME.captures(reading.message);
+        let timestamp = reading.timestamp.or_else(|| Some(time.as_ref()?.get(1)?.as_str()));
+        let rest = &reading.message[time.map_or(0, |it| it[0].len())..];
+        for message in [rest, after(&LEVEL, rest)] {
+            if message.len() < reading.message.len() {
+                readings.push(Reading { timestamp, message, ..reading });
+            }
+        }
+    }
+    // Each reading costs a match of the whole line.
+    let mut seen = BTreeSet::new();
+    readings.retain(|it| seen.insert((it.message.len(), it.timestamp, it.program, it.is_guess)));
     readings
 }
 
@@ -152,12 +201,12 @@ fn add<'a>(
     program: Option<Program<'a>>,
     message: &'a str,
 ) {
-    readings.push(Reading { timestamp, program, message, is_guess: false });
+    readings.push(Reading::new(timestamp, program, message));
     if let Some(tag) = TAG.captures(message).filter(|_| program.is_none()) {
         let name = tag.get(1).map_or("", |it| it.as_str());
         let program = Some(Program { name, has_process: tag.get(2).is_some() });
         let message = &message[tag[0].len()..];
-        readings.push(Reading { timestamp, program, message, is_guess: false });
+        readings.push(Reading::new(timestamp, program, message));
     }
 }
 

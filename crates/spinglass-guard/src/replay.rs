@@ -77,6 +77,9 @@ fn parse<Z: TimeZone>(timestamp: &str, now: &DateTime<Z>) -> Option<i64> {
             _ => Some(local(time)),
         };
     }
+    if let Ok(time) = NaiveDateTime::parse_from_str(timestamp, "%a %b %e %H:%M:%S%.f %Y") {
+        return Some(local(time));
+    }
     let times = (now.year() - 1..=now.year() + 1).filter_map(|year| {
         NaiveDateTime::parse_from_str(&format!("{year} {timestamp}"), "%Y %b %e %H:%M:%S%.f").ok()
     });
@@ -101,6 +104,7 @@ mod tests {
             "2026-03-03 08:15:02 UTC",
             "Tue 2026-03-03 09:15:02 CET",
             "Tue 2026-03-03 11:15:02 +03",
+            "Tue Mar 03 09:15:02.000000 2026",
             "1772525702.000000",
         ] {
             assert_eq!(parse(form, &now), Some(now.timestamp_millis()), "{form}");

@@ -21,6 +21,7 @@ use crate::config::Config;
 use crate::detector::Detector;
 use crate::firewall::Firewall;
 use crate::pardons::PardonFile;
+use crate::pattern::Skip;
 use crate::protocol::{AgentLink, GuardAck, GuardReport, ORDERS_TOPIC, Reporter};
 use crate::source::{Batch, Collector};
 
@@ -37,9 +38,12 @@ const WRITES_MAX: usize = 256;
 /// the clock is considered to have jumped.
 const CLOCK_DRIFT_MAX_MS: i64 = 5_000;
 const REPORT_BANS_MAX: usize = 1000;
-/// How long the alarm stays raised after a failure report or a ban was dropped because of a
-/// capacity limit.
+/// How long the alarm stays raised after a line was skipped, or after a failure report or a ban was
+/// dropped because of a capacity limit.
 const LIMIT_ALARM_TIME: Duration = Duration::from_secs(600);
+/// The least time between two counts of skipped lines. Each is logged, and clients can cause such
+/// lines at will.
+const SKIPPED_REPORT_INTERVAL: Duration = Duration::from_secs(5);
 const AT_LIMIT: &str = "too many addresses: some evidence or bans were dropped";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -51,6 +55,17 @@ enum Problem {
     DamagedFile,
     UnsavedPardons,
     Source(usize),
+    Skipped(usize),
+}
+
+/// The lines that a rule has skipped since its alarm was raised.
+#[derive(Debug)]
+struct Skipped {
+    lines: usize,
+    /// Why the last one was skipped.
+    reason: Skip,
+    last_at: Instant,
+    report_at: Instant,
 }
 
 /// A pardon that an operator gives while the agent is down.
@@ -78,6 +93,7 @@ struct Guard<Link> {
     /// The number of failure reports and bans dropped because of capacity limits, and when it last
     /// grew.
     dropped: (u64, Instant),
+    skipped: BTreeMap<usize, Skipped>,
 }
 
 /// Runs the guard until its task is dropped. `reconnect` pauses and then tries to replace a broken
@@ -106,6 +122,7 @@ where
         problems: BTreeMap::new(),
         write_at: Instant::now(),
         dropped: (0, Instant::now()),
+        skipped: BTreeMap::new(),
     };
     guard.open_pardon_file(ack.guard_file.as_deref()).await;
     let (sender, mut batches) = mpsc::channel(BATCHES_MAX);
@@ -182,7 +199,7 @@ impl<Link: AgentLink> Guard<Link> {
         self.set_problem(Problem::Agent, None);
     }
 
-    fn on_batch(&mut self, Batch { rule, lines, failures, problem }: Batch) {
+    fn on_batch(&mut self, Batch { rule, lines, failures, skipped, problem }: Batch) {
         self.detector.counters.lines += lines as u64;
         let now = self.now();
         for (address, count) in failures {
@@ -190,6 +207,35 @@ impl<Link: AgentLink> Guard<Link> {
         }
         let problem = problem.map(|it| format!("rule {}: {it}", self.config.rules[rule].name));
         self.set_problem(Problem::Source(rule), problem);
+        if let Some(&reason) = skipped.last() {
+            self.on_skipped(rule, skipped.len(), reason);
+        }
+    }
+
+    fn on_skipped(&mut self, rule: usize, lines: usize, reason: Skip) {
+        let (now, before) = (Instant::now(), self.skipped.get(&rule));
+        let lines = lines.saturating_add(before.map_or(0, |it| it.lines));
+        let report_at = before.map_or(now, |it| it.report_at);
+        self.skipped.insert(rule, Skipped { lines, reason, last_at: now, report_at });
+    }
+
+    fn report_skipped(&mut self) {
+        for (rule, mut skipped) in std::mem::take(&mut self.skipped) {
+            let Skipped { lines, reason, last_at, report_at } = skipped;
+            if last_at.elapsed() > LIMIT_ALARM_TIME {
+                self.set_problem(Problem::Skipped(rule), None);
+                continue;
+            }
+            if Instant::now() >= report_at {
+                skipped.report_at = Instant::now() + SKIPPED_REPORT_INTERVAL;
+                let name = &self.config.rules[rule].name;
+                let noun = if lines == 1 { "line" } else { "lines" };
+                let text =
+                    format!("rule {name}: skipped {lines} {noun}, the last because {reason}");
+                self.set_problem(Problem::Skipped(rule), Some(text));
+            }
+            self.skipped.insert(rule, skipped);
+        }
     }
 
     async fn on_pardon(&mut self, PardonRequest { address, done }: PardonRequest) {
@@ -261,6 +307,7 @@ impl<Link: AgentLink> Guard<Link> {
         } else if self.dropped.1.elapsed() > LIMIT_ALARM_TIME {
             self.set_problem(Problem::Limit, None);
         }
+        self.report_skipped();
         if let Err(error) = self.report(changed).await {
             self.disconnect(&error);
         }

@@ -12,13 +12,14 @@ use tokio::sync::mpsc::Sender;
 use tokio::time::{Instant, sleep};
 
 use crate::address::Address;
-use crate::pattern::Pattern;
-use crate::prefix::is_container_record;
+use crate::pattern::{Pattern, Skip};
+use crate::prefix::is_continued;
 use crate::replay::{Freshness, ReplayFilter};
 use crate::seen::SeenLines;
 use crate::tail::{Progress, Tail};
 
-const LINE_BYTES_MAX: usize = 8 << 10;
+/// Twice the headers that common web servers accept from a client.
+const LINE_BYTES_MAX: usize = 64 << 10;
 pub const READ_BYTES: usize = 8 << 10;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const RESTART_DELAY: Duration = Duration::from_secs(2);
@@ -48,6 +49,8 @@ pub(crate) struct Batch {
     pub(crate) rule: usize,
     pub(crate) lines: usize,
     pub(crate) failures: Vec<(Address, usize)>,
+    /// The reason for each line that was skipped.
+    pub(crate) skipped: Vec<Skip>,
     pub(crate) problem: Option<String>,
 }
 
@@ -56,15 +59,18 @@ pub(crate) struct Batch {
 #[derive(Debug, Default)]
 pub struct Lines {
     line: Vec<u8>,
-    is_skipping: bool,
+    /// Whether the current line lacks its beginning.
+    is_rest: bool,
+    is_overlong: bool,
 }
 
 impl Lines {
     pub(crate) const fn new(is_mid_line: bool) -> Self {
-        Self { line: Vec::new(), is_skipping: is_mid_line }
+        Self { line: Vec::new(), is_rest: is_mid_line, is_overlong: false }
     }
 
-    pub fn push(&mut self, bytes: &[u8]) -> Vec<String> {
+    /// Returns the lines that end in `bytes`, and an error in place of each that is too long.
+    pub fn push(&mut self, bytes: &[u8]) -> Vec<Result<String, Skip>> {
         let mut lines = Vec::new();
         for mut part in bytes.split_inclusive(|byte| *byte == b'\n') {
             if self.line.is_empty() {
@@ -72,15 +78,18 @@ impl Lines {
                 part = &part[part.iter().take_while(|byte| **byte == 0).count()..];
             }
             let room = LINE_BYTES_MAX - self.line.len();
-            self.is_skipping |= part.len() > room;
+            self.is_overlong |= part.len() > room;
             self.line.extend(&part[..part.len().min(room)]);
             if !part.ends_with(b"\n") {
                 continue;
             }
-            let Self { line, is_skipping } = std::mem::take(self);
-            self.is_skipping = line.len() == LINE_BYTES_MAX && is_container_record(&line);
-            if !is_skipping {
-                lines.push(String::from_utf8_lossy(&line).trim_end_matches(['\r', '\n']).into());
+            let Self { line, is_rest, is_overlong } = std::mem::take(self);
+            let line = String::from_utf8_lossy(&line);
+            let line = line.trim_end_matches(['\r', '\n']);
+            self.is_rest = is_continued(line);
+            if !is_rest {
+                let is_whole = !is_overlong && !self.is_rest;
+                lines.push(if is_whole { Ok(line.into()) } else { Err(Skip::TooLong) });
             }
         }
         lines
@@ -215,8 +224,15 @@ impl Collector {
 
     async fn take(&mut self, bytes: &[u8], is_backlog: bool) {
         let (lines, now, mut failures) = (self.lines.push(bytes), Local::now(), Vec::new());
+        let mut skipped = Vec::new();
         for line in &lines {
-            let Some(found) = self.pattern.find(line) else { continue };
+            let found = line.as_ref().map_err(|skip| *skip).and_then(|it| self.pattern.find(it));
+            if let Err(skip) = found
+                && !is_backlog
+            {
+                skipped.push(skip);
+            }
+            let (Ok(line), Ok(Some(found))) = (line, found) else { continue };
             let is_old = self.old.as_ref().is_some_and(|old| old.contains(line));
             self.seen.insert(line);
             let freshness = match found.timestamp {
@@ -230,7 +246,7 @@ impl Collector {
             }
         }
         let problem = self.error.clone().or_else(|| self.is_untimely.then(|| UNTIMELY.into()));
-        let batch = Batch { rule: self.rule, lines: lines.len(), failures, problem };
+        let batch = Batch { rule: self.rule, lines: lines.len(), failures, skipped, problem };
         // The receiver's owner aborts this task when it ends.
         let _ = self.batches.send(batch).await;
         tokio::task::yield_now().await;
@@ -239,7 +255,7 @@ impl Collector {
 
 fn lines_in(content: &[u8]) -> SeenLines {
     let (mut lines, mut seen) = (Lines::default(), SeenLines::none());
-    for line in content.chunks(READ_BYTES).flat_map(|chunk| lines.push(chunk)) {
+    for line in content.chunks(READ_BYTES).flat_map(|chunk| lines.push(chunk)).flatten() {
         seen.insert(&line);
     }
     seen
@@ -252,13 +268,22 @@ mod tests {
     #[test]
     fn the_rest_of_a_message_that_a_container_runtime_has_split_is_skipped() {
         let long = "x".repeat(16 << 10);
-        for (first, expected) in [
-            (format!("{{\"log\":\"{long}\"}}"), vec!["next"]),
-            (format!("2026-03-03T09:15:02Z stdout P {long}"), vec!["next"]),
-            (long, vec!["rest", "next"]),
+        let docker = |text: &str| format!(r#"{{"log":"{text}","time":"2026-03-03T09:15:02Z"}}"#);
+        let (skipped, whole) = (Err(Skip::TooLong), Ok(()));
+        for (first, expected, is_rest_read) in [
+            (docker(&long), skipped, false),
+            (docker(&long.repeat(6)), skipped, false),
+            (format!("2026-03-03T09:15:02Z stdout P {long}"), skipped, false),
+            (docker(&format!("{long}\\n")), whole, true),
+            (format!("2026-03-03T09:15:02Z stdout F {long}"), whole, true),
+            (long.repeat(3), whole, true),
+            (long.repeat(4), skipped, true),
         ] {
             let (mut lines, text) = (Lines::default(), format!("{first}\nrest\nnext\n"));
             let found = text.as_bytes().chunks(5_000).flat_map(|chunk| lines.push(chunk));
+            let mut expected = vec![expected.map(|()| first)];
+            expected.extend(is_rest_read.then(|| Ok("rest".into())));
+            expected.push(Ok("next".into()));
             assert_eq!(found.collect::<Vec<_>>(), expected);
         }
     }

@@ -110,7 +110,7 @@ mod tests {
         };
         let (mut tail, mut lines) = (Tail::new(log.clone()), Lines::default());
         let mut read = || {
-            let (mut buffer, mut all) = ([0; 4096], Vec::new());
+            let (mut buffer, mut all) = ([0; 16 << 10], Vec::new());
             for _ in 0..8 {
                 match tail.read(&mut buffer).unwrap() {
                     Progress::Read(bytes) => all.extend(lines.push(&buffer[..bytes])),
@@ -118,11 +118,11 @@ mod tests {
                     Progress::Moved => lines = Lines::default(),
                 }
             }
-            all.join(",")
+            all.into_iter().flatten().collect::<Vec<_>>().join(",")
         };
         append(&log, "before the start\nhalf");
         assert_eq!(read(), "");
-        append(&log, &format!(" a line\n{}\na\r\nb", "too long".repeat(2000)));
+        append(&log, &format!(" a line\n{}\na\r\nb", "too long".repeat(9000)));
         assert_eq!(read(), "a");
         fs::rename(&log, &other).unwrap();
         append(&log, "");

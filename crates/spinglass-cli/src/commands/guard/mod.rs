@@ -32,7 +32,7 @@ use self::link::Link;
 use crate::duration;
 use crate::error::Code;
 use crate::logs::Logging;
-use crate::output::{Format, Verdict, table};
+use crate::output::{Format, Verdict, note, table, while_read};
 use crate::socket::client::Client;
 use crate::socket::endpoint::unexpected;
 use crate::socket::items::Selection;
@@ -262,8 +262,13 @@ async fn test(name: &str, settings: &Settings, format: Format) -> Result<Verdict
     let mut pattern = pattern.clone();
     let mut input = tokio::io::stdin().chain(&b"\n"[..]);
     let (mut lines, mut buffer, mut has_match) = (Lines::default(), vec![0; READ_BYTES], false);
-    while let bytes @ 1.. = input.read(&mut buffer).await? {
-        for found in lines.push(&buffer[..bytes]).iter().filter_map(|line| pattern.find(line)) {
+    while let bytes @ 1.. = while_read(async { Ok(input.read(&mut buffer).await?) }).await? {
+        for line in lines.push(&buffer[..bytes]) {
+            let found = line.and_then(|line| pattern.find(&line));
+            if let Err(reason) = found {
+                note(format_args!("spinglass: skipped a line, because {reason}"));
+            }
+            let Ok(Some(found)) = found else { continue };
             let (address, allowed) = (found.address.to_string(), rule.allows(found.address));
             let row = json!({ "address": address, "failures": found.count, "allowed": allowed });
             let note = if allowed { " (allowed)" } else { "" };
