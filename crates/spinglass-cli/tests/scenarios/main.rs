@@ -217,6 +217,13 @@ scenarios! {
         a_reload_is_limited_and_retried
         a_slow_first_check_after_a_restart_empties_no_list
     }
+    unix ["psql"] {
+        streaming_commands_end_with_their_reader
+        a_reader_that_ends_takes_no_further_message
+        a_raw_value_comes_back_byte_for_byte
+        a_skipped_service_file_is_named_once
+        the_guard_counts_long_lines_and_reports_those_that_it_skips
+    }
     voters ["nft"] {
         agents_of_one_machine_tolerate_no_failure
         only_servers_vote_through_a_rolling_restart
