@@ -18,8 +18,8 @@ use super::mqtt_options::{Listener, MqttOptions};
 /// The TCP listen backlog, sized so that all MQTT clients can reconnect at once. The system may
 /// lower it (`net.core.somaxconn`).
 const BACKLOG: u32 = 32_768;
-/// How long agent startup waits for the MQTT ports to accept connections. After a crash, its sessions
-/// may first have to get messages from the history, so the ports can open later.
+/// How long agent startup waits for the MQTT ports to accept connections. After a crash, its
+/// sessions may first have to get messages from the history, so the ports can open later.
 const OPEN_TIMEOUT: Duration = Duration::from_millis(300);
 /// The file descriptors that MQTT leaves to the rest of the agent.
 const RESERVED_FILES: usize = 2048;
