@@ -35,7 +35,7 @@ use crate::error::StartError;
 use crate::protocol::records::SessionRecord;
 use crate::protocol::wire::{self, AgentId};
 
-/// The internal topic of the brokers' heartbeats and calls. Each region's batches have one below it.
+/// The internal topic of heartbeats and calls. Each region's batches have one below it.
 const MESSAGES: &str = "&mqtt/messages";
 /// The topic of this agent's batches in its history.
 const BATCHES: &str = "&mqtt/batches";

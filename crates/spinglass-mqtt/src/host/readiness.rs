@@ -1,4 +1,4 @@
-//! What a starting broker waits for, and whether its clients' input may be old.
+//! The waits of a starting broker, and whether its clients' input may be old.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

@@ -82,7 +82,7 @@ pub(crate) struct Bookmark {
 }
 codec!(Bookmark { run, first, index, wall_ms });
 
-/// What a session has yet to read from the histories.
+/// The messages that a session has yet to read from the histories.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct LagRecord {
     /// Its next message in each stream in which it is behind.

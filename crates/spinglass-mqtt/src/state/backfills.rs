@@ -14,13 +14,13 @@ use crate::protocol::wire::{AgentId, RunId};
 /// The most holes of one stream whose search is remembered.
 const HOLES_MAX: usize = 64;
 
-/// What a session can expect of a hole in the cache.
+/// Whether a hole in the cache will be filled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Prospect {
     Coming,
     /// Only an agent that does not answer may have the messages.
     Unreachable,
-    /// Nobody has the messages before this sequence number.
+    /// No agent has the messages before this sequence number.
     LostUntil(u64),
 }
 

@@ -76,7 +76,7 @@ impl Excerpter {
         let has_unwanted =
             |it: &&Content| it.messages.is_empty() || !it.messages.iter().all(|it| self.wants(it));
         let partial = content.filter(has_unwanted);
-        // An excerpt waits for its predecessors as a whole, and those may wait for skipped messages.
+        // An excerpt waits for its predecessors as a whole, and they may wait for skipped messages.
         let may_join = partial.is_some_and(|it| it.trailer.iter().all(|it| it.after.is_empty()));
         if (!may_join || self.skipped.as_ref().is_some_and(|it| it.end < batch.first))
             && let Some(excerpt) = self.flush()

@@ -55,7 +55,7 @@ pub(super) struct Remote {
     pub(super) seen_tick: u64,
 }
 
-/// What this agent knows of the others, and has yet to tell them.
+/// The other agents, and the news that this one has yet to send them.
 #[derive(Debug, Default)]
 pub(crate) struct Fleet {
     pub(super) peers: BTreeMap<(Stamp, AgentId), Peer>,
@@ -101,7 +101,7 @@ impl State {
         known.filter_map(|((run, agent), it)| Some((*agent, (*run, it, it.status?)))).collect()
     }
 
-    /// What the other brokers of each region want. The levels of one that is down still count,
+    /// The levels that the other brokers of each region want. One that is down still counts,
     /// since its clients will continue at its neighbours.
     fn audiences(&self) -> BTreeMap<u32, Audience> {
         let mut audiences = BTreeMap::<u32, Audience>::new();

@@ -207,7 +207,7 @@ impl State {
                 match self.want_backfill(run, cursor..end.min(until)) {
                     Prospect::Coming => has_more = true,
                     Prospect::Unreachable => break,
-                    // What precedes the hole is read first.
+                    // The batches before the hole are read first.
                     Prospect::LostUntil(_) if cursor > *next => has_more = true,
                     Prospect::LostUntil(end) => {
                         let later = self.cache.covering((run, end), levels);

@@ -91,7 +91,7 @@ pub(super) trait Rules: Send {
     }
 }
 
-/// What this agent says of itself in its heartbeats, and how far its start has come.
+/// This agent's status for its heartbeats, and how far its start has come.
 #[derive(Debug)]
 pub(super) struct OwnStatus {
     /// The hashes of this agent's address and region.
@@ -104,7 +104,7 @@ pub(super) struct OwnStatus {
     pub(super) is_fetching: bool,
 }
 
-/// What the broker has to tell its operator and its clients about itself.
+/// The broker's statistics, problems and gaps, for its operator and its clients.
 #[derive(Debug, Default)]
 pub(super) struct Reports {
     pub(super) stats: BrokerStats,

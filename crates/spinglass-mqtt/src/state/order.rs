@@ -66,7 +66,7 @@ impl Publishers {
         self.last.get(client)
     }
 
-    /// Takes another agent's knowledge of a client's last message, whose level may be unwanted here.
+    /// Learns a client's last message from another agent, since its level may be unwanted here.
     fn note_last(&mut self, client: ClientKey, message: Published, clock: &Clock) {
         if clock.is_plausible(message.0) {
             let last = self.last.entry(client);
@@ -160,7 +160,7 @@ impl Publishers {
     }
 }
 
-/// What this agent knows of the order of publishers' connections, and who waits for that.
+/// The known order of publishers' connections, and the clients that wait for it.
 #[derive(Debug, Default)]
 pub(super) struct Order {
     pub(super) publishers: Publishers,

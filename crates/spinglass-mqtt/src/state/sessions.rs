@@ -97,7 +97,7 @@ pub(super) struct Session {
     /// The stream positions that the session reached at its previous agent, where they are ahead of
     /// this agent's. Earlier messages are skipped.
     pub(super) ahead: Positions,
-    /// What it has yet to read of the streams in which it is behind this agent.
+    /// Its positions in the streams in which it is behind this agent.
     pub(super) lag: Option<Box<Lag>>,
     /// Whether the session comes from a disk or a replica, and so may lack its last changes.
     pub(super) was_restored: bool,

@@ -1,8 +1,8 @@
 //! Delivers the messages of each run of another agent once, and in order.
 //!
 //! Invariant: every message before a stream's position has been offered to all sessions here that
-//! do not [lag](super::lag), or has been reported as a gap. So the positions say exactly what a session still has to get, after
-//! a restart or at another agent.
+//! do not [lag](super::lag), or has been reported as a gap. So the positions say exactly what a
+//! session still has to get, after a restart or at another agent.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 

@@ -5,7 +5,7 @@
 //! These records have streams of their own, which [`is_direct`] tells by their incarnation.
 //!
 //! A publisher learns late of a subscription, so its last direct records may be owed to one. It
-//! offers its history once a recent topic is wanted, and [marks](History::mark_after_direct) that
+//! offers its history once a recent topic is wanted, and [marks](History::direct_reach) that
 //! topic's first multicast message, which subscribers hold back until they have read those records.
 
 use std::collections::{HashMap, VecDeque};
@@ -19,7 +19,6 @@ use spinglass_core::{Draft, Incarnation, TopicId};
 
 use super::record::{Index, Source};
 use super::{History, State, nanos};
-use crate::delivery::counter_header::{AFTER_DIRECT_HEADER, with_count};
 use crate::env;
 
 /// Stands for all direct records in the choice of a lane. They have their own, so that their many
@@ -131,17 +130,14 @@ impl History {
         recent.iter().map(|(_, topic, name)| (*topic, Arc::clone(name))).collect()
     }
 
-    /// Marks a message that is about to be multicast, if it closely follows direct records. Call
-    /// [`end_direct`](Self::end_direct) once it is queued.
-    pub fn mark_after_direct(&self, topic: TopicId, draft: Draft) -> Draft {
-        let last = self.lock().direct.tails.get(&topic).and_then(|tail| tail.last);
+    /// Returns how far subscribers must read back before a message that is about to be multicast,
+    /// if it closely follows direct records. Call [`end_direct`](Self::end_direct) once it is
+    /// queued.
+    pub fn direct_reach(&self, topic: TopicId) -> Option<Duration> {
+        let last = self.lock().direct.tails.get(&topic)?.last?;
         // By a later time, subscribers have followed the offer.
-        let Some(last) = last.filter(|last| *last >= self.ago(2 * KNOWN_EVERYWHERE)) else {
-            return draft;
-        };
-        let reach = Duration::from_nanos(self.now().saturating_sub(last)) + KNOWN_EVERYWHERE;
-        let marked = with_count(draft.clone(), AFTER_DIRECT_HEADER, reach.as_millis() as u64);
-        if marked.check().is_ok() { marked } else { draft }
+        (last >= self.ago(2 * KNOWN_EVERYWHERE))
+            .then(|| Duration::from_nanos(self.now().saturating_sub(last)) + KNOWN_EVERYWHERE)
     }
 
     /// Notes that a multicast message has followed a topic's direct records.

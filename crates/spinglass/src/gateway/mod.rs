@@ -26,7 +26,7 @@ pub use crate::items::ItemSpace;
 use crate::items::Items;
 use crate::rpc::{Outgoing, QueuePolicy, Service, Shared, Way, WorkerBuilder, dispatch};
 use crate::{Alarm, Draft, MemberId, Subscription, TopicId};
-use spinglass_node::delivery::counter_header::{PRESUMED_HEADER, with_count};
+use spinglass_node::delivery::counter_header::{AFTER_DIRECT_HEADER, PRESUMED_HEADER, with_count};
 pub use spinglass_node::pubsub::topic::TopicHandle as InternalTopic;
 use spinglass_node::runtime::inbox::{Caller, Command, Refused};
 
@@ -52,6 +52,12 @@ pub trait Forward {
     /// The [token](Gateway::set_living) of another gateway, if the message holds only if that one
     /// is lost.
     fn presumed_loss(&self) -> Option<u64>;
+}
+
+/// Adds a header with a count, unless the message has no room for it.
+fn marked(draft: Draft, header: &str, count: u64) -> Draft {
+    let marked = with_count(draft.clone(), header, count);
+    if marked.check().is_ok() { marked } else { draft }
 }
 
 impl Gateway {
@@ -87,17 +93,16 @@ impl Gateway {
         let (topic, history) = (message.topic(), &self.shared.history);
         let mut draft = message.plain();
         if let Some(token) = message.presumed_loss() {
-            let marked = with_count(draft.clone(), PRESUMED_HEADER, token);
-            if marked.check().is_ok() {
-                draft = marked;
-            }
+            draft = marked(draft, PRESUMED_HEADER, token);
         }
         // The lock keeps a direct record from slipping in behind a change of the demand.
         let mut routes = self.routes();
         let route = routes.route(topic, &self.shared.node);
         let way = match &route {
             Route::Multicast(name) if history.admits(name.topic()) => {
-                draft = history.mark_after_direct(name.topic(), draft);
+                if let Some(reach) = history.direct_reach(name.topic()) {
+                    draft = marked(draft, AFTER_DIRECT_HEADER, reach.as_millis() as u64);
+                }
                 Way::Multicast(name.topic())
             }
             Route::Direct(id) if history.admits_direct() => {

@@ -16,7 +16,7 @@ use super::Gateway;
 use crate::rpc::{Shared, Way};
 use crate::{Durability, TopicId};
 
-/// What forwarded messages have yet to pass before a crash cannot lose them.
+/// The queues that forwarded messages must leave before a crash cannot lose them.
 #[derive(Debug, Default)]
 pub struct Unconfirmed {
     /// The topics whose messages wait in the send queue.

@@ -30,7 +30,7 @@ fn padded(number: usize, bytes: usize) -> String {
     number + &padding
 }
 
-/// What [`World::receive_numbers`] returns if a client gets all of a range, and no gap notice.
+/// The result of [`World::receive_numbers`] if a client gets all of a range, and no gap notice.
 fn all_of(numbers: Range<usize>) -> (Vec<usize>, usize) {
     (numbers.collect(), 0)
 }

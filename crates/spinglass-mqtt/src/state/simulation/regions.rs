@@ -135,7 +135,7 @@ fn a_session_that_changes_sides_gets_the_old_side_s_backlog_after_the_heal() {
     let link = world.resume(2, "till");
     world.publish_padded(0, "prices/0", 0..10, 0);
     assert_eq!(world.receive_numbers(2, &link).0, Vec::from_iter(0..10));
-    // What it still lacks outlasts a restart and another move.
+    // Its lag outlasts a restart and another move.
     world.start(2);
     world.resume(2, "till");
     let link = world.resume(1, "till");

@@ -115,7 +115,7 @@ impl History {
     }
 }
 
-/// What a record takes in a history beside its bytes.
+/// The size of a record in a history, beside its bytes.
 const RECORD_BYTES: usize = 256;
 
 /// How a fleet differs from the usual one.
