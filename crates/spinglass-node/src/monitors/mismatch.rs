@@ -83,7 +83,10 @@ pub(crate) async fn watch(own: SocketAddr, seeds: Vec<Seed>, shared: Arc<Shared>
         if has_received {
             shared.alarms.clear(ALONE);
         } else if checks >= patience && (checks - patience).is_multiple_of(CHECKS_PER_PROBE) {
-            shared.alarms.raise(unanswered(own, &seeds).await);
+            let mut others = seeds.clone();
+            others.retain(|seed| !shared.seeds.is_itself(seed));
+            let alarm = if others.is_empty() { None } else { Some(unanswered(own, &others).await) };
+            set_alarm(&shared, ALONE, alarm);
         }
     }
 }

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use crate::net::interfaces;
-use crate::net::seed::HostPort;
+use crate::net::seed::{HostPort, Seed};
 
 /// The maximum number of its machine's addresses that a node with a wildcard address counts as its
 /// own.
@@ -122,6 +122,16 @@ impl Seeds {
     /// use that seed too.
     pub const fn has_any(&self) -> bool {
         self.has_any
+    }
+
+    /// Whether a seed stands only for this node.
+    pub(crate) fn is_itself(&self, seed: &Seed) -> bool {
+        let addresses = match seed {
+            Seed::Address(address) => vec![*address],
+            Seed::Name(name) => lock(&self.names).get(name).cloned().unwrap_or_default(),
+        };
+        let local = lock(&self.local);
+        !addresses.is_empty() && addresses.iter().all(|address| local.contains(address))
     }
 
     /// Whether any seed is, or may resolve to, another member than this node.

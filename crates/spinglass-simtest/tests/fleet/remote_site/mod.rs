@@ -12,6 +12,7 @@ mod late_writes;
 mod leader_crash;
 mod link_alarm;
 mod lock_holders;
+mod lone_member;
 mod many_members;
 mod many_topics;
 mod mqtt_readers;
