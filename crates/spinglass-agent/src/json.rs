@@ -1,10 +1,12 @@
 //! Converts values of the table to JSON and back, and messages to JSON.
 
 use std::borrow::Cow;
+use std::collections::BTreeMap;
 use std::fmt;
 use std::time::{Duration, SystemTime};
 
 use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
 use serde_json::{Map, Value as Json};
 pub use spinglass::internal::to_json;
 use spinglass::{Row, Value};
@@ -39,6 +41,32 @@ pub fn of_json(json: &Json) -> Result<Value, InvalidValue> {
         }
         Json::Object(_) => return Err(InvalidValue),
     })
+}
+
+/// The members of a JSON object, each as it was written.
+pub type Members = BTreeMap<String, Box<RawValue>>;
+
+/// Converts like [`of_json`], but keeps a whole number beyond 64 bits as a text, where a float
+/// would change its last digits.
+///
+/// # Errors
+/// It is or contains an object, or a number that is too large.
+pub fn of_raw_json(json: &RawValue) -> Result<Value, InvalidValue> {
+    // Each level parses its text again. No value may be nested this deeply.
+    of_nested(json, 8)
+}
+
+fn of_nested(json: &RawValue, depth_left: usize) -> Result<Value, InvalidValue> {
+    let text = json.get();
+    if text.bytes().all(|byte| byte.is_ascii_digit() || byte == b'-') && text != "-0" {
+        return Ok(Value::of_text(text));
+    }
+    if !text.starts_with('[') || depth_left == 0 {
+        return of_json(&serde_json::from_str(text).map_err(|_| InvalidValue)?);
+    }
+    let items: Vec<&RawValue> = serde_json::from_str(text).map_err(|_| InvalidValue)?;
+    let items = items.into_iter().map(|item| of_nested(item, depth_left - 1));
+    Ok(Value::list(items.collect::<Result<Vec<_>, _>>()?))
 }
 
 /// The time at which a message was published, written as in RFC 3339 with milliseconds.

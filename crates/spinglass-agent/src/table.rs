@@ -4,9 +4,10 @@
 use std::net::SocketAddr;
 use std::time::{Duration, UNIX_EPOCH};
 
+use futures_util::future::join_all;
 use spinglass::{
-    ATTRIBUTE_BYTES_MAX, Budget, Function, Hosts, NewFunction, Node, PathError, Row, RowKind,
-    SqlError, SummaryFunction, TableError, TableRow, Value, Zone, ZonePath, ZoneRow,
+    ATTRIBUTE_BYTES_MAX, Budget, Function, Hosts, Name, NewFunction, Node, PathError, Query, Row,
+    RowKind, SqlError, SummaryFunction, TableError, TableRow, Value, Zone, ZonePath, ZoneRow,
 };
 
 use crate::history::FAILURES_CLEARED;
@@ -230,9 +231,14 @@ pub async fn hosts(
     sql: &str,
     within: Duration,
 ) -> Result<HostsInfo, RequestError> {
-    let found = node.table().query_in(&ZonePath::parse(zone)?, sql, within).await?;
-    let Hosts { columns, rows, reach, .. } = found;
+    let (table, zone) = (node.table(), ZonePath::parse(zone)?);
+    let (found, notices) = tokio::join!(
+        table.query_in(&zone, sql, within),
+        unknown_columns(&table, &zone, sql, within)
+    );
+    let Hosts { columns, rows, reach, .. } = found?;
     Ok(HostsInfo {
+        notices,
         columns: columns.iter().map(|name| name.as_str().to_owned()).collect(),
         rows: rows.iter().map(row_to_json).collect(),
         whole: reach.is_whole(),
@@ -243,6 +249,32 @@ pub async fn hosts(
         ruled_out: reach.ruled_out,
         cut: reach.is_cut,
     })
+}
+
+/// Returns a notice for each column of a query that no host in `zone` has, since it may be a typo.
+async fn unknown_columns(
+    table: &spinglass::Table,
+    zone: &ZonePath,
+    sql: &str,
+    within: Duration,
+) -> Vec<String> {
+    /// The most columns for which other regions are asked.
+    const ASKED_MAX: usize = 4;
+    let (Ok(query), Ok(region)) = (Query::parse(sql), table.region().await) else {
+        return Vec::new();
+    };
+    let Ok(near) = table.zone(&region).await else { return Vec::new() };
+    let is_near = |name: &str| {
+        name == "zone" || near.rows.iter().any(|it| it.row.attributes().get(name).is_some())
+    };
+    let notice = async |name: &str| {
+        let probe = format!("SELECT id FROM hosts WHERE \"{name}\" IS NOT NULL LIMIT 1");
+        let found = table.query_in(zone, &probe, within).await.ok()?;
+        let is_unknown = found.rows.is_empty() && found.reach.is_whole();
+        is_unknown.then(|| format!("no host has {name:?}, so it is NULL"))
+    };
+    let unknown = query.inputs().map(Name::as_str).filter(|name| !is_near(name));
+    join_all(unknown.take(ASKED_MAX).map(notice)).await.into_iter().flatten().collect()
 }
 
 /// Lists the summary functions (SQL aggregations of table rows) active in `zone`, by default the

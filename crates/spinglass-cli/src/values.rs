@@ -3,7 +3,7 @@
 use anyhow::{Context as _, Result};
 use serde_json::Value as Json;
 use spinglass::{NamePattern, ObjectName, Value};
-use spinglass_agent::json::of_json;
+use spinglass_agent::json::of_raw_json;
 
 /// Parses a `NAME=VALUE` argument into an attribute name and a typed value.
 pub(crate) fn assignment(text: &str) -> Result<(String, Value)> {
@@ -11,27 +11,13 @@ pub(crate) fn assignment(text: &str) -> Result<(String, Value)> {
     Ok((name.into(), parse(value)?))
 }
 
-/// Parses a value that a person typed: `null`, `true`, a number or a JSON list; all else is text.
+/// Parses a value that a person typed: `null`, a JSON list, or as [`Value::of_text`] does.
 pub(crate) fn parse(text: &str) -> Result<Value> {
     if text.starts_with('[') {
         let json = serde_json::from_str(text).context("a list is written as in JSON")?;
-        return Ok(of_json(&json)?);
+        return Ok(of_raw_json(json)?);
     }
-    if let Ok(number) = text.parse::<i64>() {
-        return Ok(Value::Int(number));
-    }
-    let is_number =
-        text.chars().next().is_some_and(|first| first.is_ascii_digit() || "+-.".contains(first));
-    match text.parse::<f64>() {
-        Ok(number) if is_number => return Ok(Value::float(number)),
-        _ => (),
-    }
-    Ok(match text.to_ascii_lowercase().as_str() {
-        "null" => Value::Null,
-        "true" => Value::Bool(true),
-        "false" => Value::Bool(false),
-        _ => Value::text(text),
-    })
+    Ok(if text == "null" { Value::Null } else { Value::of_text(text) })
 }
 
 /// Formats a value for people: text without quotes, a list's items separated by spaces.
@@ -62,7 +48,9 @@ mod tests {
     fn value_types_are_inferred_from_text() -> Result<()> {
         assert_eq!(parse("3")?, Value::Int(3));
         assert_eq!(parse("-0.5")?, Value::float(-0.5));
-        assert_eq!(parse("TRUE")?, Value::Bool(true));
+        assert_eq!(parse("true")?, Value::Bool(true));
+        assert_eq!(parse("01234")?, Value::text("01234"));
+        assert_eq!(parse("[89000000000000000012]")?, Value::list(["89000000000000000012".into()]));
         assert_eq!(parse("null")?, Value::Null);
         assert_eq!(parse("nan")?, Value::text("nan"));
         assert_eq!(parse("ithaca, NY")?, Value::text("ithaca, NY"));

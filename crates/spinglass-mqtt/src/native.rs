@@ -45,7 +45,7 @@ impl Forward for Outgoing {
         let mut draft = Draft { headers, payload: payload.clone() };
         for (name, value) in properties.iter().flat_map(|it| &it.user) {
             if !is_internal(&name.to_ascii_lowercase())
-                && let Ok(extended) = draft.clone().header(name, typed(value))
+                && let Ok(extended) = draft.clone().header(name, Value::of_text(value))
                 && extended.check().is_ok()
             {
                 draft = extended;
@@ -68,15 +68,6 @@ impl Forward for Outgoing {
 
 fn is_internal(header: &str) -> bool {
     header == FORWARDED || header.starts_with('&')
-}
-
-/// Parses a user property as a number or boolean, so that filters can compare it. It stays text
-/// unless the conversion round-trips.
-fn typed(value: &str) -> Value {
-    let number = value.parse().map(Value::Int).or_else(|_| value.parse().map(Value::float));
-    let typed = number.ok().filter(|_| value.ends_with(|it: char| it.is_ascii_digit()));
-    let typed = typed.or_else(|| value.parse().ok().map(Value::Bool));
-    typed.filter(|it| text(it) == value).unwrap_or_else(|| Value::text(value))
 }
 
 fn text(value: &Value) -> String {

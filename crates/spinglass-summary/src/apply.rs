@@ -5,6 +5,7 @@ use alloc::string::String;
 
 use crate::aggregate::bloom_has;
 use crate::arithmetic::{Number, float, round};
+use crate::dialect::Dialect;
 use crate::error::EvalError;
 use crate::eval::{Evaluated, Frame, compare};
 use crate::expr::Expr;
@@ -21,6 +22,7 @@ pub(crate) fn call<'a>(
     meter: &mut Meter,
 ) -> Evaluated<'a> {
     meter.step(scalar.steps() as usize)?;
+    let dialect = frame.dialect;
     let at = |index: usize, meter: &mut Meter| match arguments.get(index) {
         Some(argument) => argument.evaluate(frame, meter),
         None => Ok(Cow::Owned(Value::Null)),
@@ -53,7 +55,14 @@ pub(crate) fn call<'a>(
                     let has_third = arguments.len() > 2;
                     let has_second = arguments.len() > 1;
                     let second = has_second.then_some(&*second);
-                    text(scalar, &first, second, has_third.then_some(&*third), meter)?
+                    let (first, third) = (dialect.as_text(&first), has_third.then_some(&*third));
+                    text(scalar, &first, second, third, dialect, meter)?
+                }
+                Scalar::Length | Scalar::StartsWith => {
+                    plain(scalar, &dialect.as_text(&first), &second)
+                }
+                Scalar::Round if arguments.len() == 1 && dialect == Dialect::Postgres => {
+                    Number::of(&first).map_or(Value::Null, |it| float(libm::rint(it.to_float())))
                 }
                 Scalar::Contains => contains(&first, &second, meter)?,
                 Scalar::Round if arguments.len() > 1 && *second == Value::Null => Value::Null,
@@ -64,8 +73,8 @@ pub(crate) fn call<'a>(
     }
 }
 
-/// `LEAST` and `GREATEST`: null if any value is null or of another kind. Of an int and a float
-/// that are equal, `LEAST` takes the last and `GREATEST` the first, as SQLite does.
+/// `LEAST` and `GREATEST`: null if any value is of another kind, or in SQLite null. Of an int and a
+/// float that are equal, `LEAST` takes the last and `GREATEST` the first, as SQLite does.
 fn extreme<'a>(
     scalar: Scalar,
     arguments: &'a [Expr],
@@ -75,6 +84,9 @@ fn extreme<'a>(
     let mut best: Option<Cow<'a, Value>> = None;
     for argument in arguments {
         let value = argument.evaluate(frame, meter)?;
+        if *value == Value::Null && frame.dialect == Dialect::Postgres {
+            continue;
+        }
         let Some(held) = &best else {
             best = Some(value);
             continue;
@@ -203,6 +215,7 @@ fn text(
     first: &Value,
     second: Option<&Value>,
     third: Option<&Value>,
+    dialect: Dialect,
     meter: &mut Meter,
 ) -> Result<Value, EvalError> {
     let Value::Text(text) = first else { return Ok(Value::Null) };
@@ -232,7 +245,16 @@ fn text(
                 Some(Some(length)) => Some(length.to_int()),
                 Some(None) => return Ok(Value::Null),
             };
-            substr(text, start.to_int(), length)
+            let start = start.to_int();
+            if dialect == Dialect::Sqlite {
+                substr(text, start, length)
+            } else if length.is_some_and(i64::is_negative) {
+                return Ok(Value::Null);
+            } else {
+                // The positions before the first character count towards the length.
+                let before = 1_i64.saturating_sub(start).max(0);
+                substr(text, start.max(1), length.map(|it| it.saturating_sub(before).max(0)))
+            }
         }
         _ => return Ok(Value::Null),
     };

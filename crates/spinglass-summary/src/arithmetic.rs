@@ -5,6 +5,7 @@ use alloc::format;
 use alloc::string::String;
 
 use crate::expr::{Cast, Operator};
+use crate::spelling;
 use crate::value::{Time, Value};
 
 /// An operand of SQL arithmetic: an integer or a float.
@@ -21,6 +22,7 @@ impl Number {
         match value {
             Value::Int(int) => Some(Self::Int(*int)),
             Value::Float(float) if !float.get().is_nan() => Some(Self::Float(float.get())),
+            Value::Text(_) => Self::of(&value.spelled()?),
             _ => None,
         }
     }
@@ -53,6 +55,7 @@ pub(crate) const fn float(number: f64) -> Value {
 pub(crate) fn truth(value: &Value) -> Option<bool> {
     match value {
         Value::Bool(truth) => Some(*truth),
+        Value::Text(_) => truth(&value.spelled()?),
         _ => Number::of(value).map(|number| match number {
             Number::Int(int) => int != 0,
             Number::Float(float) => float != 0.0,
@@ -163,6 +166,17 @@ pub(crate) fn cast(value: &Value, cast: Cast) -> Value {
             Some(number) => Value::float(number.to_float()),
             None => Value::Null,
         },
+    }
+}
+
+/// The same as PostgreSQL does it: floats are rounded, and a text must be a number as a whole.
+pub(crate) fn cast_strictly(value: &Value, to: Cast) -> Value {
+    match value {
+        Value::Text(text) => {
+            spelling::number(text.trim()).map_or(Value::Null, |it| cast_strictly(&it, to))
+        }
+        Value::Float(number) if to == Cast::Integer => cast(&float(libm::rint(number.get())), to),
+        _ => cast(value, to),
     }
 }
 

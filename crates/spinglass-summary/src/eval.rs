@@ -10,9 +10,10 @@ use alloc::vec::Vec;
 use core::cmp::Ordering;
 
 use crate::apply;
-use crate::arithmetic::{calculate, cast, cast_to_text, negate, to_text, truth};
+use crate::arithmetic::{calculate, cast, cast_strictly, cast_to_text, negate, to_text, truth};
+use crate::dialect::{Dialect, Operand};
 use crate::error::EvalError;
-use crate::expr::{Cast, Expr, Is, Operator};
+use crate::expr::{Cast, Comparison, Expr, Is, Operator};
 use crate::like;
 use crate::meter::Meter;
 use crate::order;
@@ -24,6 +25,13 @@ use crate::value::{LIST_DEPTH_MAX, Value};
 pub(crate) struct Frame<'a> {
     pub(crate) columns: &'a [Option<&'a Value>],
     pub(crate) aggregates: &'a [Value],
+    pub(crate) dialect: Dialect,
+}
+
+impl<'a> Frame<'a> {
+    pub(crate) const fn of_row(columns: &'a [Option<&'a Value>], dialect: Dialect) -> Self {
+        Self { columns, aggregates: &[], dialect }
+    }
 }
 
 /// A value, or the error that ended the evaluation.
@@ -118,9 +126,13 @@ impl Expr {
             Self::Cast(operand, to) => operand.with(frame, meter, |value, meter| {
                 meter.read(value)?;
                 if *to != Cast::Text {
-                    return made(cast(value, *to));
+                    return made(match frame.dialect {
+                        Dialect::Sqlite => cast(value, *to),
+                        Dialect::Postgres => cast_strictly(value, *to),
+                    });
                 }
-                let Some(text) = cast_to_text(value) else { return made(Value::Null) };
+                let text = cast_to_text(&frame.dialect.as_text(value));
+                let Some(text) = text else { return made(Value::Null) };
                 meter.compose(text.len())?;
                 made(Value::text(&text))
             }),
@@ -149,8 +161,10 @@ impl Expr {
             Self::Chain(left, rest) => match &**rest {
                 [(Operator::Compare(comparison), right)] => {
                     meter.step(1)?;
-                    let ordering = compare_two(left, right, frame, meter)?;
-                    (ordering.map(|ordering| comparison.holds(ordering)), false)
+                    let holds = left.with(frame, meter, |value, meter| {
+                        holds(Operand::new(left, value), *comparison, right, frame, meter)
+                    })?;
+                    (holds, false)
                 }
                 _ => (self.with(frame, meter, |value, _| Ok(truth(value)))?, false),
             },
@@ -209,28 +223,29 @@ fn chain(
         return first.with(frame, meter, |value, _| Ok(value.clone()));
     };
     let mut left = first.with(frame, meter, |left, meter| {
-        second.with(frame, meter, |right, meter| binary(*operator, left, right, meter))
+        binary(Operand::new(first, left), *operator, second, frame, meter)
     })?;
     for (operator, next) in rest {
-        left = next.with(frame, meter, |right, meter| binary(*operator, &left, right, meter))?;
+        left = binary(Operand { value: &left, is_literal: false }, *operator, next, frame, meter)?;
     }
     Ok(left)
 }
 
 fn binary(
+    left: Operand<'_>,
     operator: Operator,
-    left: &Value,
-    right: &Value,
+    right: &Expr,
+    frame: Frame<'_>,
     meter: &mut Meter,
 ) -> Result<Value, EvalError> {
     match operator {
         Operator::Compare(comparison) => {
-            let ordering = compare(left, right, meter)?;
-            let holds = ordering.map(|ordering| comparison.holds(ordering));
-            Ok(holds.map_or(Value::Null, Value::Bool))
+            Ok(holds(left, comparison, right, frame, meter)?.map_or(Value::Null, Value::Bool))
         }
-        Operator::Join => join(left, right, meter),
-        _ => Ok(calculate(operator, left, right)),
+        Operator::Join => right.with(frame, meter, |right, meter| {
+            join(&frame.dialect.as_text(left.value), &frame.dialect.as_text(right), meter)
+        }),
+        _ => right.with(frame, meter, |right, _| Ok(calculate(operator, left.value, right))),
     }
 }
 
@@ -246,14 +261,18 @@ pub(crate) fn compare(
     Ok(order::sql(left, right))
 }
 
-fn compare_two(
-    left: &Expr,
+/// Whether a comparison holds; `None` if that is unknown.
+#[inline]
+fn holds(
+    left: Operand<'_>,
+    comparison: Comparison,
     right: &Expr,
     frame: Frame<'_>,
     meter: &mut Meter,
-) -> Result<Option<Ordering>, EvalError> {
-    left.with(frame, meter, |left, meter| {
-        right.with(frame, meter, |right, meter| compare(left, right, meter))
+) -> Result<Option<bool>, EvalError> {
+    right.with(frame, meter, |value, meter| {
+        meter.read(left.value)?;
+        Ok(frame.dialect.holds(left, comparison, Operand::new(right, value)))
     })
 }
 
@@ -278,10 +297,9 @@ fn is_in(
     operand.with(frame, meter, |value, meter| {
         let mut result = Some(false);
         for item in items {
-            let ordering = item.with(frame, meter, |item, meter| compare(value, item, meter))?;
-            match ordering {
-                Some(ordering) if ordering.is_eq() => return Ok(Some(true)),
-                Some(_) => (),
+            match holds(Operand::new(operand, value), Comparison::Equal, item, frame, meter)? {
+                Some(true) => return Ok(Some(true)),
+                Some(false) => (),
                 None => result = None,
             }
         }
@@ -297,11 +315,11 @@ fn is_between(
     let [operand, low, high] = parts;
     meter.step(1)?;
     let (low, high) = operand.with(frame, meter, |value, meter| {
-        let low = low.with(frame, meter, |low, meter| compare(value, low, meter))?;
-        let high = high.with(frame, meter, |high, meter| compare(value, high, meter))?;
-        Ok((low, high))
+        let value = Operand::new(operand, value);
+        let low = holds(value, Comparison::GreaterOrEqual, low, frame, meter)?;
+        Ok((low, holds(value, Comparison::LessOrEqual, high, frame, meter)?))
     })?;
-    Ok(match (low.map(Ordering::is_ge), high.map(Ordering::is_le)) {
+    Ok(match (low, high) {
         (Some(false), _) | (_, Some(false)) => Some(false),
         (Some(true), Some(true)) => Some(true),
         _ => None,
@@ -317,9 +335,10 @@ fn is_like(
     let [text, pattern] = parts;
     meter.step(1)?;
     text.with(frame, meter, |text, meter| {
-        pattern.with(frame, meter, |pattern, meter| match (text, pattern) {
+        let text = frame.dialect.as_text(text);
+        pattern.with(frame, meter, |pattern, meter| match (&*text, pattern) {
             (Value::Text(text), Value::Text(pattern)) => {
-                like::matches(text, pattern, escape, meter).map(Some)
+                like::matches(text, pattern, escape, frame.dialect, meter).map(Some)
             }
             _ => Ok(None),
         })
@@ -335,15 +354,13 @@ fn case<'a>(
 ) -> Evaluated<'a> {
     let value = operand.map(|operand| operand.evaluate(frame, meter)).transpose()?;
     for (when, then) in arms {
-        let is_met = match &value {
-            None => when.truth(frame, meter)? == Some(true),
-            Some(value) => {
-                let ordering =
-                    when.with(frame, meter, |when, meter| compare(value, when, meter))?;
-                ordering.is_some_and(Ordering::is_eq)
+        let is_met = match operand.zip(value.as_deref()) {
+            None => when.truth(frame, meter)?,
+            Some((operand, value)) => {
+                holds(Operand::new(operand, value), Comparison::Equal, when, frame, meter)?
             }
         };
-        if is_met {
+        if is_met == Some(true) {
             return then.evaluate(frame, meter);
         }
     }

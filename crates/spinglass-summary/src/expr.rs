@@ -126,6 +126,10 @@ impl Comparison {
         }
     }
 
+    pub(crate) const fn is_equality(self) -> bool {
+        matches!(self, Self::Equal | Self::NotEqual)
+    }
+
     /// The comparison that holds if this one does not.
     pub(crate) const fn negated(self) -> Self {
         match self {

@@ -4,7 +4,8 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use crate::error::{EvalError, SqlError};
+use crate::dialect::Dialect;
+use crate::error::SqlError;
 use crate::eval::Frame;
 use crate::expr::Expr;
 use crate::function::cell;
@@ -55,24 +56,15 @@ impl Filter {
     #[must_use]
     pub fn matches(&self, row: &Row) -> bool {
         let Condition { columns, expr } = &self.inner.condition;
-        holds(expr, columns, row, &mut Meter::new(ROW_BUDGET)) == Ok(true)
+        let cells = cells(columns, row);
+        let frame = Frame::of_row(&cells, Dialect::Sqlite);
+        expr.truth(frame, &mut Meter::new(ROW_BUDGET)) == Ok(Some(true))
     }
 }
 
 /// Looks up each of `columns` in `row`, with `None` for a missing value.
 pub(crate) fn cells<'a>(columns: &[Name], row: &'a Row) -> Vec<Option<&'a Value>> {
     columns.iter().map(|name| cell(row, name, &mut 0)).collect()
-}
-
-/// Whether a condition is true for a row.
-pub(crate) fn holds(
-    condition: &Expr,
-    columns: &[Name],
-    row: &Row,
-    meter: &mut Meter,
-) -> Result<bool, EvalError> {
-    let cells = cells(columns, row);
-    Ok(condition.truth(Frame { columns: &cells, aggregates: &[] }, meter)? == Some(true))
 }
 
 #[cfg(test)]

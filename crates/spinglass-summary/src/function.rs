@@ -9,6 +9,7 @@ use alloc::vec;
 use alloc::vec::Vec;
 
 use crate::aggregate::{Aggregate, Fold, GROUPS_MAX, Table, map};
+use crate::dialect::Dialect;
 use crate::error::{EvalError, SqlError};
 use crate::eval::Frame;
 use crate::expr::Expr;
@@ -196,7 +197,7 @@ impl Function {
             meter.step(1 + columns.len())?;
             cells.clear();
             cells.extend(columns.iter().zip(&mut hints).map(|(name, hint)| cell(row, name, hint)));
-            let frame = Frame { columns: &cells, aggregates: &[] };
+            let frame = Frame::of_row(&cells, Dialect::Sqlite);
             if let Some(filter) = filter
                 && filter.truth(frame, meter)? != Some(true)
             {
@@ -258,7 +259,7 @@ fn column(output: &Output, table: &Table<'_>, meter: &mut Meter) -> Result<Value
     }
     let aggregates: Result<Vec<Value>, _> =
         output.aggregates.iter().map(|aggregate| aggregate.evaluate(table, meter)).collect();
-    let frame = Frame { columns: &[], aggregates: &aggregates? };
+    let frame = Frame { columns: &[], aggregates: &aggregates?, dialect: Dialect::Sqlite };
     output.expr.evaluate(frame, meter).map(Cow::into_owned)
 }
 

@@ -1,10 +1,11 @@
-//! `LIKE`: `%` matches any run, `_` any character, and the case of ASCII letters does not matter.
+//! `LIKE`: `%` matches any run, `_` any character. SQLite ignores the case of ASCII letters.
 //!
 //! The matcher goes back to the last `%` only, since that one can take any text that an earlier one
 //! could. So the work is at most the text's length times the pattern's, and metered.
 
 use core::str::Chars;
 
+use crate::dialect::Dialect;
 use crate::error::EvalError;
 use crate::meter::Meter;
 
@@ -14,8 +15,13 @@ pub(crate) fn matches(
     text: &str,
     pattern: &str,
     escape: Option<char>,
+    dialect: Dialect,
     meter: &mut Meter,
 ) -> Result<bool, EvalError> {
+    let escape = match dialect {
+        Dialect::Sqlite => escape,
+        Dialect::Postgres => escape.or(Some('\\')),
+    };
     let (mut text, mut pattern) = (text.chars(), pattern.chars());
     let mut last_run: Option<(Chars<'_>, Chars<'_>)> = None;
     loop {
@@ -30,6 +36,7 @@ pub(crate) fn matches(
             Piece::End if text.as_str().is_empty() => return Ok(true),
             Piece::End | Piece::Never => false,
             Piece::One => text.next().is_some(),
+            Piece::Exactly(own) if dialect == Dialect::Postgres => text.next() == Some(own),
             Piece::Exactly(own) => {
                 text.next().is_some_and(|other| own.eq_ignore_ascii_case(&other))
             }
@@ -73,7 +80,8 @@ mod tests {
     use crate::meter::Budget;
 
     fn like(text: &str, pattern: &str) -> bool {
-        matches(text, pattern, Some('!'), &mut Meter::new(Budget::default())).unwrap()
+        matches(text, pattern, Some('!'), Dialect::Sqlite, &mut Meter::new(Budget::default()))
+            .unwrap()
     }
 
     #[test]
@@ -100,8 +108,11 @@ mod tests {
         let text = "a".repeat(1000);
         let pattern = "%a".repeat(50) + "b";
         let mut meter = Meter::new(Budget { steps: 200_000, memory_bytes: 0, output_bytes: 0 });
-        assert_eq!(matches(&text, &pattern, None, &mut meter), Ok(false));
+        assert_eq!(matches(&text, &pattern, None, Dialect::Sqlite, &mut meter), Ok(false));
         let mut meter = Meter::new(Budget { steps: 900, memory_bytes: 0, output_bytes: 0 });
-        assert_eq!(matches(&text, &pattern, None, &mut meter), Err(EvalError::Steps));
+        assert_eq!(
+            matches(&text, &pattern, None, Dialect::Sqlite, &mut meter),
+            Err(EvalError::Steps)
+        );
     }
 }

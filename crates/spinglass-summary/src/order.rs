@@ -10,7 +10,7 @@ const TWO_TO_63: f64 = 9_223_372_036_854_775_808.0;
 
 /// The order of all values, for `MIN`, `MAX` and sorting: by kind, in the order of [`Value`],
 /// except that ints and floats are one kind and compare as numbers, exactly. An int comes before
-/// the equal float.
+/// the equal float, and a [spelled](Value::spelled) value after the one that it spells.
 #[inline]
 pub(crate) fn total(left: &Value, right: &Value) -> Ordering {
     match (left, right) {
@@ -22,12 +22,20 @@ pub(crate) fn total(left: &Value, right: &Value) -> Ordering {
         (Value::Float(left), Value::Int(right)) => {
             int_with_float(*right, left.get()).reverse().then(Ordering::Greater)
         }
-        _ => left.cmp(right),
+        _ => match (left.spelled(), right.spelled()) {
+            (None, None) => left.cmp(right),
+            (own, other) => {
+                let (own, other) = (own.as_ref().unwrap_or(left), other.as_ref().unwrap_or(right));
+                by_position(own, other).then_with(|| left.cmp(right))
+            }
+        },
     }
 }
 
-/// The order of `ORDER BY`: as [`total`], but an int and an equal float tie.
+/// The order of `ORDER BY`: as [`total`], but equal numbers tie.
 pub(crate) fn by_position(left: &Value, right: &Value) -> Ordering {
+    let (own, other) = (left.spelled(), right.spelled());
+    let (left, right) = (own.as_ref().unwrap_or(left), other.as_ref().unwrap_or(right));
     match (left, right) {
         (Value::Int(_), Value::Float(_)) | (Value::Float(_), Value::Int(_)) => {
             sql(left, right).unwrap_or_else(|| total(left, right))
@@ -53,6 +61,8 @@ pub(crate) fn sql(left: &Value, right: &Value) -> Option<Ordering> {
         (Value::Text(left), Value::Text(right)) => Some(left.as_bytes().cmp(right.as_bytes())),
         (Value::Bytes(left), Value::Bytes(right)) => Some(left.cmp(right)),
         (Value::List(left), Value::List(right)) => Some(left.cmp(right)),
+        (Value::Text(_), _) => sql(&left.spelled()?, right),
+        (_, Value::Text(_)) => sql(left, &right.spelled()?),
         _ => None,
     }
 }

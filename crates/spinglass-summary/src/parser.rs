@@ -8,8 +8,8 @@
 //! operand    = - operand | literal | column | call | CASE .. END | ( expression ) | [ list ]
 //! ```
 //!
-//! These are SQLite's precedences. Every level of parentheses counts against
-//! [`DEPTH_MAX`], and so does every level of the tree.
+//! These are SQLite's precedences; PostgreSQL has `||` before `+ -`. Every level of parentheses
+//! counts against [`DEPTH_MAX`], and so does every level of the tree.
 
 use alloc::boxed::Box;
 use alloc::format;
@@ -18,6 +18,7 @@ use alloc::vec;
 use alloc::vec::Vec;
 
 use crate::aggregate::Aggregate;
+use crate::dialect::Dialect;
 use crate::error::{SqlError, SqlErrorKind};
 use crate::expr::{Comparison, DEPTH_MAX, Expr, Is, Operator};
 use crate::kinds::Kinds;
@@ -63,6 +64,7 @@ pub(crate) struct Parser<'a> {
     next: usize,
     nesting: u32,
     pub(crate) scope: Scope,
+    pub(crate) dialect: Dialect,
     /// The input columns; expressions refer to them by index.
     pub(crate) columns: Vec<Name>,
     pub(crate) aggregates: Vec<Aggregate>,
@@ -83,6 +85,7 @@ impl<'a> Parser<'a> {
             next: 0,
             nesting: 0,
             scope: Scope::Output,
+            dialect: Dialect::Sqlite,
             columns: Vec::new(),
             aggregates: Vec::new(),
             bare: None,
@@ -370,7 +373,11 @@ impl<'a> Parser<'a> {
 
     /// Parses operands joined by operators of precedence `level` or higher.
     fn chain(&mut self, level: usize) -> Result<Node, SqlError> {
-        let Some(operators) = LEVELS.get(level) else { return self.operand() };
+        let levels = match self.dialect {
+            Dialect::Sqlite => [ORDERINGS, SUMS, PRODUCTS, JOINS],
+            Dialect::Postgres => [ORDERINGS, JOINS, SUMS, PRODUCTS],
+        };
+        let Some(operators) = levels.get(level) else { return self.operand() };
         let first = self.chain(level + 1)?;
         let (at, mut depth, mut kinds) = (first.at, first.depth, first.kinds);
         let mut rest = Vec::new();
@@ -585,15 +592,16 @@ const EQUALITIES: [(&str, Operator); 4] = [
     ("!=", compare(Comparison::NotEqual)),
 ];
 
-/// Operators by precedence, the loosest first.
-const LEVELS: [&[(&str, Operator)]; 4] = [
-    &[
-        ("<", compare(Comparison::Less)),
-        ("<=", compare(Comparison::LessOrEqual)),
-        (">", compare(Comparison::Greater)),
-        (">=", compare(Comparison::GreaterOrEqual)),
-    ],
-    &[("+", Operator::Add), ("-", Operator::Subtract)],
-    &[("*", Operator::Multiply), ("/", Operator::Divide), ("%", Operator::Remainder)],
-    &[("||", Operator::Join)],
+/// Operators of one precedence.
+type Level = &'static [(&'static str, Operator)];
+
+const ORDERINGS: Level = &[
+    ("<", compare(Comparison::Less)),
+    ("<=", compare(Comparison::LessOrEqual)),
+    (">", compare(Comparison::Greater)),
+    (">=", compare(Comparison::GreaterOrEqual)),
 ];
+const SUMS: Level = &[("+", Operator::Add), ("-", Operator::Subtract)];
+const PRODUCTS: Level =
+    &[("*", Operator::Multiply), ("/", Operator::Divide), ("%", Operator::Remainder)];
+const JOINS: Level = &[("||", Operator::Join)];

@@ -12,6 +12,7 @@ use core::cell::Cell;
 
 use crate::aggregate::{bloom_has, is_bloom};
 use crate::arithmetic::truth;
+use crate::dialect::{Dialect, Operand, adapted};
 use crate::expr::{Comparison, Expr, Is, Operator};
 use crate::function::{Bound, BoundKind, Function};
 use crate::like;
@@ -19,7 +20,7 @@ use crate::meter::{Budget, Meter};
 use crate::order;
 use crate::row::{Name, Row};
 use crate::scalar::Scalar;
-use crate::value::Value;
+use crate::value::{Time, Value};
 
 /// The possible outcomes of a condition.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -59,6 +60,7 @@ pub(crate) struct Knowledge {
     /// The shared budget for matching a condition's `LIKE` patterns. Once it is spent, any outcome
     /// counts as possible.
     meter: Cell<Meter>,
+    dialect: Dialect,
 }
 
 /// The known bounds of a column's values in all hosts that have it.
@@ -80,6 +82,7 @@ impl Knowledge {
         zone_row: &Row,
         functions: &[&Function],
         ranges: &[Range],
+        dialect: Dialect,
     ) -> Self {
         let known = |column: &Name| {
             let mut known = Known::default();
@@ -99,7 +102,7 @@ impl Knowledge {
             known
         };
         let meter = Cell::new(Meter::new(Budget::default()));
-        Self { columns: columns.iter().map(known).collect(), meter }
+        Self { columns: columns.iter().map(known).collect(), meter, dialect }
     }
 
     /// Determines whether `condition` can be true, and whether it can be false, for some host in
@@ -146,7 +149,7 @@ impl Knowledge {
                 let [text, pattern] = &**parts;
                 let outcomes = self.texts(text, pattern, |text, pattern| {
                     let mut meter = self.meter.get();
-                    let matches = like::matches(text, pattern, *escape, &mut meter);
+                    let matches = like::matches(text, pattern, *escape, self.dialect, &mut meter);
                     self.meter.set(meter);
                     matches.ok()
                 });
@@ -205,8 +208,8 @@ impl Knowledge {
         };
         let Some(known) = known else { return Outcomes::UNKNOWN };
         Outcomes {
-            can_be_true: known.can_be(comparison, literal),
-            can_be_false: known.can_be(comparison.negated(), literal),
+            can_be_true: known.can_be(comparison, literal, self.dialect),
+            can_be_false: known.can_be(comparison.negated(), literal, self.dialect),
         }
     }
 
@@ -223,8 +226,10 @@ impl Knowledge {
             return Outcomes::UNKNOWN;
         };
         let can_be = |wanted: bool| {
-            let test = |text| test(text, literal).is_none_or(|is| is == wanted);
-            set.iter().filter_map(Value::as_text).any(test)
+            set.iter().any(|item| match &*self.dialect.as_text(item) {
+                Value::Text(text) => test(text, literal).is_none_or(|is| is == wanted),
+                _ => false,
+            })
         };
         Outcomes { can_be_true: can_be(true), can_be_false: can_be(false) }
     }
@@ -309,19 +314,48 @@ impl Known {
     }
 
     /// Whether any value within the column's known bounds can satisfy `comparison` with `literal`.
-    fn can_be(&self, comparison: Comparison, literal: &Value) -> bool {
+    fn can_be(&self, comparison: Comparison, literal: &Value, dialect: Dialect) -> bool {
         if self.is_absent || *literal == Value::Null {
             return false;
         }
-        // Sets hold the items of lists, not lists.
-        if let (Some(set), false) = (&self.set, matches!(literal, Value::List(_))) {
-            let compares = |value: &Value| {
-                order::sql(value, literal).is_some_and(|ordering| comparison.holds(ordering))
+        // Sets hold the items of lists, not lists, and a list differs from all their items.
+        let may_differ = dialect == Dialect::Postgres && comparison == Comparison::NotEqual;
+        if let Some(set) = &self.set
+            && !matches!(literal, Value::List(_))
+            && !may_differ
+        {
+            let literal = Operand { value: literal, is_literal: true };
+            let holds = |value| {
+                dialect.holds(Operand { value, is_literal: false }, comparison, literal)
+                    == Some(true)
             };
-            if !set.iter().any(compares) {
+            if !set.iter().any(holds) {
                 return false;
             }
         }
+        if self.may_be_misranked(comparison, literal) || self.may_reach(comparison, literal) {
+            return true;
+        }
+        let kinds = [Value::Int(0), Value::Bool(false), Value::Time(Time(0)), Value::text("")];
+        let mut readings = kinds.iter().filter_map(|kind| adapted(literal, kind, comparison));
+        dialect == Dialect::Postgres && readings.any(|it| self.may_reach(comparison, &it))
+    }
+
+    /// Whether a comparison by bytes may hold although the bounds deny it. They rank a
+    /// [spelled](Value::spelled) text by its meaning, below all others.
+    fn may_be_misranked(&self, comparison: Comparison, literal: &Value) -> bool {
+        let Value::Text(text) = literal else { return false };
+        let is_plain = |it: &Value| matches!(it, Value::Text(_)) && it.spelled().is_none();
+        match comparison {
+            Comparison::Equal => false,
+            _ if literal.spelled().is_some() => true,
+            // No spelled text begins with a later letter than `True`.
+            _ => **text < *"U" && !self.low.as_ref().is_some_and(is_plain),
+        }
+    }
+
+    /// Whether the lowest value, the highest and the Bloom filter allow a comparison to hold.
+    fn may_reach(&self, comparison: Comparison, literal: &Value) -> bool {
         let low = self.low.as_ref().map(|low| order::by_position(low, literal));
         let high = self.high.as_ref().map(|high| order::by_position(high, literal));
         let may_be_below = low.is_none_or(core::cmp::Ordering::is_lt);
@@ -344,7 +378,9 @@ impl Known {
     fn may_be_in_bloom(&self, value: &Value) -> bool {
         match (&self.bloom, value) {
             (None, _) | (_, Value::Bytes(_) | Value::List(_)) => true,
-            (Some(bloom), value) => bloom_has(bloom, value) != Some(false),
+            (Some(bloom), value) => {
+                bloom_has(bloom, value.spelled().as_ref().unwrap_or(value)) != Some(false)
+            }
         }
     }
 }

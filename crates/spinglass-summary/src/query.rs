@@ -13,6 +13,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cmp::Ordering;
 
+use crate::dialect::Dialect;
 use crate::error::{EvalError, SqlError};
 use crate::eval::Frame;
 use crate::expr::Expr;
@@ -22,7 +23,7 @@ use crate::meter::{Budget, Meter, ROW_BUDGET};
 use crate::order;
 use crate::prune::{Knowledge, Range};
 use crate::row::{Name, Row, RowBuilder};
-use crate::statement::{self, QueryText};
+use crate::statement::{self, QueryText, SortKey};
 use crate::value::{LIST_DEPTH_MAX, Value};
 
 /// The result of a query over one table's rows.
@@ -55,15 +56,19 @@ impl Query {
     /// # Errors
     /// The query is invalid. The error gives the position and the remedy.
     pub fn parse(sql: &str) -> Result<Self, SqlError> {
-        Self::parse_over(sql, "hosts")
+        Self::compile(sql, "hosts", Dialect::Postgres)
     }
 
-    /// Parses a query whose table has another name than `hosts`.
+    /// Parses a stored query over another table, which has the meaning of a summary function's SQL.
     ///
     /// # Errors
     /// As [`parse`](Self::parse).
     pub fn parse_over(sql: &str, table: &str) -> Result<Self, SqlError> {
-        let text = statement::query(sql, table)?;
+        Self::compile(sql, table, Dialect::Sqlite)
+    }
+
+    fn compile(sql: &str, table: &str, dialect: Dialect) -> Result<Self, SqlError> {
+        let text = statement::query(sql, table, dialect)?;
         Ok(Self { inner: Arc::new(Inner { sql: String::from(sql), text }) })
     }
 
@@ -112,8 +117,9 @@ impl Query {
     }
 
     fn is_match(&self, row: &Row, meter: &mut Meter) -> Result<bool, EvalError> {
-        let QueryText { filter, columns, .. } = &self.inner.text;
-        filter.as_ref().map_or(Ok(true), |filter| filter::holds(filter, columns, row, meter))
+        let Some(filter) = &self.inner.text.filter else { return Ok(true) };
+        let cells = self.cells(row);
+        Ok(filter.truth(Frame::of_row(&cells, self.inner.text.dialect), meter)? == Some(true))
     }
 
     /// Evaluates the `SELECT` list on a host's row. Columns that exceed the step or byte budget are
@@ -131,7 +137,7 @@ impl Query {
         for (index, output) in outputs.iter().enumerate() {
             let share = meter.share(outputs.len() - index);
             let mut left = share;
-            let value = evaluated(&output.expr, &cells, &mut left);
+            let value = self.evaluated(&output.expr, &cells, &mut left);
             meter.settle(share, left);
             let Ok(value) = value else { continue };
             let needed = 1 + output.name.as_str().len() + value.encoded_bytes();
@@ -152,16 +158,15 @@ impl Query {
 
     fn key(&self, row: &Row, meter: &mut Meter) -> Value {
         let cells = self.cells(row);
-        let key = |(expr, _): &(Expr, bool)| {
-            let key = evaluated(expr, &cells, meter).unwrap_or_default();
+        let key = |SortKey { expr, .. }: &SortKey| {
+            let key = self.evaluated(expr, &cells, meter).unwrap_or_default();
             if key.depth() < LIST_DEPTH_MAX { key } else { Value::Null }
         };
         Value::list(self.inner.text.order.iter().map(key).collect::<Vec<_>>())
     }
 
     /// Applies `ORDER BY` and `LIMIT` to the hosts' answers and their
-    /// [`sort_key`](Self::sort_key)s. Rows that tie are ordered by content. Null is less than all
-    /// other values.
+    /// [`sort_key`](Self::sort_key)s. Rows that tie are ordered by content.
     #[must_use]
     pub fn finish(&self, answers: Vec<(Value, Row)>) -> Vec<Row> {
         self.leading(answers).into_iter().map(|(_, row)| row).collect()
@@ -183,9 +188,10 @@ impl Query {
     /// computed by `functions` without errors.
     #[must_use]
     pub fn may_match(&self, zone_row: &Row, functions: &[&Function], known: &[Range]) -> bool {
-        let Some(filter) = &self.inner.text.filter else { return true };
-        let columns = &self.inner.text.columns;
-        let knowledge = Knowledge::new(columns, zone_row, functions, known);
+        let QueryText { filter: Some(filter), columns, dialect, .. } = &self.inner.text else {
+            return true;
+        };
+        let knowledge = Knowledge::new(columns, zone_row, functions, known, *dialect);
         knowledge.outcomes(filter).can_be_true
     }
 
@@ -197,12 +203,29 @@ impl Query {
         let key = |list: &Value, index: usize| {
             list.as_list().and_then(|keys| keys.get(index)).cloned().unwrap_or_default()
         };
-        let compare = |(index, (_, is_descending)): (usize, &(Expr, bool))| {
-            let ordering = order::by_position(&key(left, index), &key(right, index));
-            if *is_descending { ordering.reverse() } else { ordering }
-        };
-        let mut orderings = self.inner.text.order.iter().enumerate().map(compare);
-        orderings.find(|ordering| ordering.is_ne()).unwrap_or(Ordering::Equal)
+        for (index, sort) in self.inner.text.order.iter().enumerate() {
+            let (left, right) = (key(left, index), key(right, index));
+            let ordering = match (left == Value::Null, right == Value::Null) {
+                (false, false) if sort.is_descending => order::by_position(&right, &left),
+                (false, false) => order::by_position(&left, &right),
+                (left, right) if sort.has_nulls_first => right.cmp(&left),
+                (left, right) => left.cmp(&right),
+            };
+            if ordering.is_ne() {
+                return ordering;
+            }
+        }
+        Ordering::Equal
+    }
+
+    fn evaluated(
+        &self,
+        expr: &Expr,
+        cells: &[Option<&Value>],
+        meter: &mut Meter,
+    ) -> Result<Value, EvalError> {
+        let frame = Frame::of_row(cells, self.inner.text.dialect);
+        expr.evaluate(frame, meter).map(|value| value.into_owned())
     }
 }
 
@@ -214,9 +237,4 @@ fn metered<T>(left: &mut u32, work: impl FnOnce(&mut Meter) -> T) -> T {
     let done = work(&mut meter);
     *left -= steps - meter.steps;
     done
-}
-
-fn evaluated(expr: &Expr, cells: &[Option<&Value>], meter: &mut Meter) -> Result<Value, EvalError> {
-    let frame = Frame { columns: cells, aggregates: &[] };
-    expr.evaluate(frame, meter).map(|value| value.into_owned())
 }

@@ -3,7 +3,7 @@
 //! ```text
 //! function  SELECT aggregates AS name, ..  FROM zone   [WHERE condition] [GROUP BY expression]
 //! query     SELECT * | expression AS name, ..  FROM hosts  [WHERE condition]
-//!           [ORDER BY expression [DESC], ..] [LIMIT count]
+//!           [ORDER BY expression [DESC] [NULLS FIRST | LAST], ..] [LIMIT count]
 //! filter    condition
 //! ```
 
@@ -11,6 +11,7 @@ use alloc::format;
 use alloc::vec::Vec;
 
 use crate::aggregate::Aggregate;
+use crate::dialect::Dialect;
 use crate::error::{SqlError, SqlErrorKind};
 use crate::expr::Expr;
 use crate::filter::Condition;
@@ -48,9 +49,17 @@ pub(crate) struct QueryText {
     /// The columns of the `SELECT` list; `None` for `SELECT *`.
     pub(crate) outputs: Option<Vec<Output>>,
     pub(crate) filter: Option<Expr>,
-    /// The `ORDER BY` expressions, each with whether it sorts in descending order.
-    pub(crate) order: Vec<(Expr, bool)>,
+    pub(crate) order: Vec<SortKey>,
     pub(crate) limit: Option<usize>,
+    pub(crate) dialect: Dialect,
+}
+
+/// One expression of `ORDER BY`.
+#[derive(Debug)]
+pub(crate) struct SortKey {
+    pub(crate) expr: Expr,
+    pub(crate) is_descending: bool,
+    pub(crate) has_nulls_first: bool,
 }
 
 pub(crate) fn function(sql: &str) -> Result<FunctionText, SqlError> {
@@ -89,8 +98,9 @@ pub(crate) fn function(sql: &str) -> Result<FunctionText, SqlError> {
     Ok(FunctionText { columns: parser.columns, outputs, filter, group })
 }
 
-pub(crate) fn query(sql: &str, table: &str) -> Result<QueryText, SqlError> {
+pub(crate) fn query(sql: &str, table: &str, dialect: Dialect) -> Result<QueryText, SqlError> {
     let mut parser = Parser::new(sql)?;
+    parser.dialect = dialect;
     parser.select()?;
     let outputs = if parser.take_symbol("*") {
         None
@@ -114,7 +124,7 @@ pub(crate) fn query(sql: &str, table: &str) -> Result<QueryText, SqlError> {
     };
     let limit = if parser.take_word("LIMIT") { Some(parser.limit()?) } else { None };
     parser.end(&format!("a query lists {table}"))?;
-    Ok(QueryText { columns: parser.columns, outputs, filter, order, limit })
+    Ok(QueryText { columns: parser.columns, outputs, filter, order, limit, dialect })
 }
 
 pub(crate) fn condition(sql: &str) -> Result<Condition, SqlError> {
@@ -226,8 +236,8 @@ impl Parser<'_> {
         Ok(group)
     }
 
-    /// Parses the rest of `ORDER BY`. The name of an output stands for that output.
-    fn order(&mut self, outputs: &[Output]) -> Result<Vec<(Expr, bool)>, SqlError> {
+    /// Parses the rest of `ORDER BY`. The name or position of an output stands for that output.
+    fn order(&mut self, outputs: &[Output]) -> Result<Vec<SortKey>, SqlError> {
         self.expect_word("BY")?;
         self.scope = Scope::Row("ORDER BY");
         let mut order = Vec::new();
@@ -236,18 +246,34 @@ impl Parser<'_> {
                 let message = format!("ORDER BY takes at most {OUTPUTS_MAX} expressions");
                 return Err(self.error(SqlErrorKind::TooLarge, self.at(), message));
             }
-            let mut expr = self.expression()?.expr;
+            let Node { mut expr, at, .. } = self.expression()?;
             if let Expr::Column(slot) = &expr {
                 let name = self.columns.get(*slot);
                 if let Some(output) = outputs.iter().find(|output| Some(&output.name) == name) {
                     expr = output.expr.clone();
                 }
+            } else if let (Expr::Literal(position), Dialect::Postgres) = (&expr, self.dialect) {
+                let index =
+                    position.as_int().and_then(|it| usize::try_from(it).ok()?.checked_sub(1));
+                let Some(output) = index.and_then(|it| outputs.get(it)) else {
+                    let message = "a constant in ORDER BY must be the position of a column that \
+                                   SELECT names, counted from 1";
+                    return Err(self.error(SqlErrorKind::Arguments, at, message));
+                };
+                expr = output.expr.clone();
             }
             let is_descending = self.take_word("DESC");
             if !is_descending {
                 self.take_word("ASC");
             }
-            order.push((expr, is_descending));
+            let mut has_nulls_first = is_descending == (self.dialect == Dialect::Postgres);
+            if self.take_word("NULLS") {
+                has_nulls_first = self.take_word("FIRST");
+                if !has_nulls_first && !self.take_word("LAST") {
+                    return Err(self.expected("FIRST or LAST"));
+                }
+            }
+            order.push(SortKey { expr, is_descending, has_nulls_first });
             if !self.take_symbol(",") {
                 return Ok(order);
             }

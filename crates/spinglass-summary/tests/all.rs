@@ -3,6 +3,7 @@
 mod common;
 mod docs;
 mod hostile;
+mod spelling;
 #[path = "sql/main.rs"]
 mod sql;
 mod sqlite;

@@ -68,10 +68,13 @@ impl Usage {
     pub(super) fn of<'a>(rows: impl Iterator<Item = &'a Row>) -> Self {
         let mut usage = Self::default();
         for row in rows {
-            let number = |name| match row.get(name)? {
-                Value::Int(number) => Some(*number as f64),
-                Value::Float(number) => Some(number.get()).filter(|number| number.is_finite()),
-                _ => None,
+            let number = |name| {
+                let value = row.get(name)?;
+                match value.spelled().as_ref().unwrap_or(value) {
+                    Value::Int(number) => Some(*number as f64),
+                    Value::Float(number) => Some(number.get()).filter(|number| number.is_finite()),
+                    _ => None,
+                }
             };
             if let (Some(load), Some(cpus)) = (number("load"), number("cpus")) {
                 (usage.load, usage.cpus) = (usage.load + load, usage.cpus + cpus);

@@ -163,6 +163,9 @@ pub struct HostsInfo {
     pub ruled_out: u32,
     /// Whether any zone's response to the query was truncated at the size limit.
     pub cut: bool,
+    /// Names the query's columns that no host has.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notices: Vec<String>,
 }
 
 /// An active summary function: an SQL query that aggregates a zone's rows into the zone's own row.

@@ -19,7 +19,7 @@ const WITHIN_SECONDS_MAX: f64 = 60.0;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  spinglass query \"SELECT id, zone, load FROM hosts ORDER BY load DESC LIMIT 10\"
+  spinglass query \"SELECT id, zone, load FROM hosts ORDER BY load DESC NULLS LAST LIMIT 10\"
   spinglass query \"SELECT id, zone FROM hosts WHERE licence = 'x'\"
   spinglass query \"SELECT * FROM hosts WHERE load > 2\" --zone /usa
   spinglass query \"SELECT id FROM hosts WHERE zone = '/eu/paris'\" --json
@@ -65,7 +65,9 @@ pub(crate) async fn query(command: &QueryCommand, format: Format) -> Result<Verd
     };
     let answer = QueryInfo::new(hosts, warning);
     format.print(&answer, |answer| listed(&answer.hosts))?;
-    for warning in warnings(&answer.hosts).iter().chain(&answer.warning) {
+    for warning in
+        warnings(&answer.hosts).iter().chain(&answer.warning).chain(&answer.hosts.notices)
+    {
         eprintln!("spinglass: {warning}");
     }
     Ok(Verdict::from(answer.hosts.whole))
@@ -130,6 +132,7 @@ mod tests {
             answered: 2,
             silent: 1,
             ruled_out: 4,
+            notices: Vec::new(),
             cut,
         }
     }

@@ -18,11 +18,11 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
-use serde_json::{Map, Value as Json};
+use serde_json::value::RawValue;
 use spinglass::Value;
 use spinglass_agent::Agent;
 use spinglass_agent::child::{Child, Cleanup};
-use spinglass_agent::json::of_json;
+use spinglass_agent::json::{Members, of_raw_json};
 use spinglass_crypto::text_of;
 use tokio::io::AsyncReadExt as _;
 use tokio::process::Command;
@@ -106,10 +106,9 @@ async fn attributes(path: &Path) -> Result<Vec<(String, Value)>> {
     } else {
         return Ok(Vec::new());
     };
-    let members: Map<String, Json> =
-        serde_json::from_str(&text).context("it gives no JSON object")?;
-    let attribute = |(name, json): (String, Json)| -> Result<(String, Value)> {
-        let value = of_json(&json).with_context(|| name.clone())?;
+    let members: Members = serde_json::from_str(&text).context("it gives no JSON object")?;
+    let attribute = |(name, json): (String, Box<RawValue>)| -> Result<(String, Value)> {
+        let value = of_raw_json(&json).with_context(|| name.clone())?;
         Ok((name, value))
     };
     members.into_iter().map(attribute).collect()

@@ -61,6 +61,7 @@ pub(super) fn snapshot(path: Vec<ZoneInfo>) -> Snapshot {
 pub(super) fn hosts(rows: &[Json]) -> HostsInfo {
     let rows = rows.iter().map(|row| row.as_object().expect("a JSON object").clone()).collect();
     HostsInfo {
+        notices: Vec::new(),
         columns: Vec::new(),
         rows,
         whole: true,

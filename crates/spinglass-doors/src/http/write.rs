@@ -10,9 +10,9 @@ use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use serde::Deserialize;
-use serde_json::{Map, Value as Json_, json};
+use serde_json::json;
 use spinglass::{Draft, Durability, Keep, NewFunction};
-use spinglass_agent::json::of_json;
+use spinglass_agent::json::{Members, of_raw_json};
 
 use super::auth::Authenticated;
 use super::{Api, Problem};
@@ -21,12 +21,12 @@ use super::{Api, Problem};
 pub(super) async fn own(
     State(api): State<Api>,
     Authenticated(caller): Authenticated,
-    attributes: Result<Json<Map<String, Json_>>, JsonRejection>,
+    attributes: Result<Json<Members>, JsonRejection>,
 ) -> Result<StatusCode, Problem> {
     let Json(attributes) = attributes?;
     let mut set = Vec::new();
     for (name, json) in &attributes {
-        let value = of_json(json)
+        let value = of_raw_json(json)
             .map_err(|error| Problem::new(StatusCode::BAD_REQUEST, format!("{name}: {error}")))?;
         set.push((name.as_str(), value));
     }
@@ -120,10 +120,9 @@ pub(super) fn draft(message: Bytes, given: &HeaderMap) -> Result<Draft, Problem>
     let bad =
         |error: &dyn Display| Problem::new(StatusCode::BAD_REQUEST, format!("{HEADERS}: {error}"));
     let Some(given) = given.get(HEADERS) else { return Ok(message.into()) };
-    let headers: Map<String, Json_> =
-        serde_json::from_slice(given.as_bytes()).map_err(|error| bad(&error))?;
+    let headers: Members = serde_json::from_slice(given.as_bytes()).map_err(|error| bad(&error))?;
     let draft = headers.iter().try_fold(Draft::from(message), |draft, (name, json)| {
-        let value = of_json(json).map_err(|error| bad(&error))?;
+        let value = of_raw_json(json).map_err(|error| bad(&error))?;
         draft.header(name, value).map_err(|error| bad(&error))
     })?;
     draft.check().map_err(|error| bad(&error))?;

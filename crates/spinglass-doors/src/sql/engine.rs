@@ -34,6 +34,7 @@ use super::changes::{Change, Own};
 use super::error::{PgError, Remark};
 use super::lexer::{Kind, Token, quoted_name};
 use super::live::{Live, Shape};
+use super::numerals::{self, Spellings};
 use super::read_set::ReadSet;
 use super::settings::{Settings, WITHIN_MAX};
 use super::statement::no_parameter;
@@ -278,10 +279,12 @@ impl Worker {
             no_time: None,
             shapes: Arc::default(),
             fetched: Vec::new(),
+            spellings: Spellings::default(),
         };
         let desk = Arc::new(Desk { live, run: Mutex::new(run) });
         vtab::load(&connection, Arc::clone(&desk))?;
         functions::load(&connection, &desk)?;
+        numerals::load(&connection)?;
         catalogue::create(&connection)?;
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_DEFENSIVE, true)?;
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_TRIGGER, false)?;
@@ -369,6 +372,7 @@ impl Worker {
         run.configured.clear();
         run.remarks.clear();
         run.fetched.clear();
+        run.spellings = Spellings::default();
         let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
         let now = i64::try_from(now.as_micros()).unwrap_or(i64::MAX);
         run.clock = Clock { now, zone: Zone::parse(&job.settings.zone).unwrap_or(Zone::UTC) };
@@ -425,7 +429,14 @@ impl Worker {
             .columns()
             .map(|column| (column.name().to_owned(), column.decl_type().and_then(typed)))
             .collect();
-        let rows = if job.describes { Vec::new() } else { rows(&mut statement, job)? };
+        let mut rows = if job.describes { Vec::new() } else { rows(&mut statement, job)? };
+        let spellings = std::mem::take(&mut self.desk.run().spellings);
+        for (at, column) in statement.columns_with_metadata().enumerate() {
+            let Some(origin) = column.origin_name() else { continue };
+            for cell in rows.iter_mut().filter_map(|row| row.get_mut(at)) {
+                spellings.restore(origin, cell);
+            }
+        }
         let inferred = infer::columns(&job.statement, &|name| columns.get(name));
         let inferred = if inferred.len() == named.len() { inferred } else { Vec::new() };
         // PostgreSQL calls `count(*)` count, and SQLite as it is written.
@@ -445,7 +456,7 @@ impl Worker {
     }
 
     /// Whether the statement must run again because rows fetched from other agents revealed new
-    /// columns for its `*`, or column types that change its translation.
+    /// columns for its `*`, or column types that change its translation or its cells.
     fn has_learned(&self, job: &Job, sql: &str) -> bool {
         if !self.has_changed() {
             return false;
@@ -457,7 +468,13 @@ impl Worker {
         let all = job.statement.iter().any(|token| token.is_operator("*"));
         let shapes = self.desk.live.known_shapes();
         let names = |shapes: &[Shape]| -> usize { shapes.iter().map(|it| it.columns.len()).sum() };
-        all && names(&shapes) > names(&self.shared)
+        if all && names(&shapes) > names(&self.shared) {
+            return true;
+        }
+        let before = Columns::of(&job.statement, &self.installed);
+        let is_retyped =
+            |name: &str| columns.get(name).is_some_and(|it| Some(it) != before.get(name));
+        job.statement.iter().any(|token| token.is_name() && is_retyped(&token.bare()))
     }
 
     /// Makes a retry possible after "no such column" (adds it to `missing`) or "no such table"

@@ -21,6 +21,7 @@ use super::conversation::{Conversation, check_length};
 use super::error::PgError;
 use super::infer;
 use super::lexer::{statements, tokens};
+use super::numerals::is_spelled_number;
 use super::portals::{Portal, Prepared, Wanted, bytes_of};
 use super::quota::Reservation;
 use super::session::{Answer, Session, Taken, no_statement};
@@ -260,11 +261,14 @@ fn wanted(
         let assigned = assigned.iter().find(|(index, _)| *index == at).map(|(_, of)| of.clone());
         let is_assigned = assigned.is_some();
         let explicit = declared.get(at).cloned().flatten().filter(|of| *of != Type::UNKNOWN);
+        let is_inferred = inferred.is_some();
         let implied = inferred.or_else(|| assigned.flatten());
         // A driver that declares no types at all may send a number as a text. One that declares
         // some, and leaves this one open, sends a text.
         let other = if is_assigned && declared.is_empty() { Type::UNKNOWN } else { Type::TEXT };
-        Wanted { of: explicit.or(implied).unwrap_or(other), is_assigned }
+        let is_implied_by_column = is_assigned && explicit.is_none() && !is_inferred;
+        let of = explicit.or(implied).unwrap_or(other);
+        Wanted { of, is_assigned, is_implied_by_column }
     });
     wanted.collect()
 }
@@ -289,6 +293,7 @@ fn read(
     let text = || String::from_utf8_lossy(bytes);
     let of = match &wanted.of {
         of if *of == Type::UNKNOWN && !is_binary => guessed(&text()),
+        _ if wanted.is_implied_by_column && !is_binary && is_spelled_number(&text()) => Type::TEXT,
         of => of.clone(),
     };
     let is_plain = matches!(of, Type::BOOL | Type::INT2 | Type::INT4 | Type::INT8 | Type::FLOAT8);
@@ -346,7 +351,7 @@ mod tests {
     fn a_sql_parameter_is_decoded_as_its_type_or_rejected() {
         let text = |text: &str| Cell::Text(text.into());
         let read = |text: &str, of: &Type, is_assigned| {
-            let wanted = Wanted { of: of.clone(), is_assigned };
+            let wanted = Wanted { of: of.clone(), is_assigned, is_implied_by_column: false };
             read(text.as_bytes(), &wanted, false, 1).map_err(|fault| fault.code)
         };
         assert_eq!(read("5", &Type::UNKNOWN, true), Ok((Cell::Integer(5), Type::INT8)));

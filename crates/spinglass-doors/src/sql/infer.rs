@@ -2,6 +2,7 @@
 //! types of values, but clients need those of columns before there are any rows.
 
 mod context;
+mod numbers;
 mod texts;
 mod truths;
 
@@ -341,12 +342,12 @@ impl Typer<'_> {
 
     fn of(self, expression: &[Token]) -> Option<Type> {
         let inner = Typer { depth: self.depth.checked_sub(1)?, ..self };
-        if let [case, .., end] = expression
+        if let [case, arms @ .., end] = expression
             && case.is("case")
             && end.is("end")
         {
-            let then = expression.iter().position(|it| it.is("then"))?;
-            let rest = expression.get(then + 1..)?;
+            let (then, _) = at_depth_0(arms).find(|(_, it)| it.is("then"))?;
+            let rest = expression.get(then + 2..)?;
             let ends = |it: &Token| it.is("when") || it.is("else") || it.is("end");
             let end = at_depth_0(rest).find(|(_, it)| ends(it));
             return inner.of(rest.get(..end.map_or(rest.len() - 1, |(at, _)| at))?);

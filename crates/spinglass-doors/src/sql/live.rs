@@ -38,6 +38,7 @@ use tokio::runtime::Handle;
 
 use super::changes::Own;
 use super::fleet_tables::{self, FleetTable};
+use super::numerals;
 use super::types::{Holds, cell};
 
 /// Maximum number of row attributes that are exposed as SQL columns. Further attributes get no
@@ -258,6 +259,18 @@ impl Live {
     pub(super) fn see_own(&self, own: &Own) {
         self.change(|known| {
             see(&mut known.agents, own.iter().map(|(name, value)| (name.as_str(), value)));
+            true
+        });
+    }
+
+    /// Makes texts of the numbers in these columns from now on.
+    pub(super) fn keep_spellings(&self, names: &[String]) {
+        self.change(|known| {
+            for (name, holds) in known.agents.iter_mut().chain(&mut known.zones) {
+                if names.contains(name) {
+                    *holds = holds.or(Holds::Numerals);
+                }
+            }
             true
         });
     }
@@ -551,8 +564,12 @@ fn named(row: &Row) -> impl Iterator<Item = (&str, &Value)> {
 /// Merges the names and types of a row's attributes into `attributes`. Skips internal attributes,
 /// whose names start with `&`.
 fn see<'a>(attributes: &mut Attributes, row: impl IntoIterator<Item = (&'a str, &'a Value)>) {
-    for (name, value) in row.into_iter().filter(|(name, _)| !name.starts_with('&')) {
-        let Some(holds) = Holds::of(value) else { continue };
+    merge(attributes, row.into_iter().map(|(name, value)| (name, numerals::holds(value))));
+}
+
+fn merge<'a>(attributes: &mut Attributes, row: impl Iterator<Item = (&'a str, Option<Holds>)>) {
+    for (name, holds) in row.filter(|(name, _)| !name.starts_with('&')) {
+        let Some(holds) = holds else { continue };
         let has_capacity = attributes.len() < ATTRIBUTES_MAX;
         match attributes.get_mut(name) {
             Some(it) => *it = it.or(holds),

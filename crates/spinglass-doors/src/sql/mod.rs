@@ -35,6 +35,7 @@ mod lexer;
 mod listen;
 mod live;
 pub(crate) mod login;
+mod numerals;
 mod portals;
 mod quota;
 mod read_set;

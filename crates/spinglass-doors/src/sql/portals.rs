@@ -36,6 +36,8 @@ pub(super) struct Wanted {
     /// Whether an `UPDATE` assigns the parameter to an attribute, which accepts a value of any
     /// type.
     pub(super) is_assigned: bool,
+    /// Whether only that attribute's column gives it a type.
+    pub(super) is_implied_by_column: bool,
 }
 
 /// The memory that a statement's tokens take, in bytes.

@@ -9,7 +9,9 @@ use pgwire::api::Type;
 use rusqlite::types::Value as Cell;
 use serde::Serialize;
 use serde_json::Value as Json;
+use spinglass::Value;
 use spinglass_agent::Agent;
+use spinglass_agent::json::to_json;
 use tokio::runtime::Handle;
 use tokio::time::timeout;
 
@@ -135,6 +137,7 @@ fn json(cell: &Cell, of: &Type) -> Json {
         Cell::Integer(number) if *of == Type::BOOL => Json::Bool(*number != 0),
         Cell::Integer(number) => Json::from(*number),
         Cell::Real(number) if number.is_finite() => Json::from(*number),
+        Cell::Text(text) if *of == Type::VARCHAR => to_json(&Value::of_text(text)),
         _ => types::text_of(cell, of).map_or(Json::Null, Json::String),
     }
 }

@@ -32,6 +32,10 @@ pub(super) enum Holds {
     Bytes,
     Time,
     List,
+    /// Only decimals that are texts for their spelling, such as `0.50`. See [`super::numerals`].
+    Decimals,
+    /// Such numbers of any spelling, among numbers or texts.
+    Numerals,
     /// A column whose values have mixed types, or that has no values yet. Clients receive it as
     /// text.
     Any,
@@ -61,7 +65,14 @@ impl Holds {
     pub(super) fn or(self, other: Self) -> Self {
         match (self, other) {
             _ if self == other => self,
-            (Self::Int, Self::Float) | (Self::Float, Self::Int) => Self::Float,
+            (
+                Self::Int | Self::Float | Self::Decimals,
+                Self::Int | Self::Float | Self::Decimals,
+            ) => Self::Float,
+            (Self::Decimals | Self::Numerals, other) | (other, Self::Decimals | Self::Numerals) => {
+                let is_plain = !matches!(other, Self::Bool | Self::Bytes | Self::Time | Self::List);
+                if is_plain { Self::Numerals } else { Self::Any }
+            }
             _ => Self::Any,
         }
     }
@@ -79,6 +90,7 @@ impl Holds {
             // SQLite's affinity is that of texts, and the collation compares the texts as times.
             Self::Time => "TIMESTAMPTZ TEXT",
             Self::List => "JSON",
+            Self::Decimals | Self::Numerals => "VARCHAR",
             Self::Any => "",
         }
     }
@@ -91,6 +103,7 @@ pub(super) fn typed(declared: &str) -> Option<Type> {
         "BIGINT" => Type::INT8,
         "DOUBLE" => Type::FLOAT8,
         "TEXT" => Type::TEXT,
+        "VARCHAR" => Type::VARCHAR,
         "BLOB" => Type::BYTEA,
         "TIMESTAMPTZ" | "TIMESTAMPTZ TEXT" => Type::TIMESTAMPTZ,
         "JSON" => Type::JSON,

@@ -35,6 +35,7 @@ use super::error::Remark;
 use super::fleet_tables::{self, FleetTable};
 use super::lexer::quoted_name;
 use super::live::{self, Condition, Live, Shape, Source};
+use super::numerals::{COLUMN_COLLATION, Spellings};
 use super::read_set::ReadSet;
 use super::settings::Settings;
 use super::types::{Clock, Holds};
@@ -92,6 +93,7 @@ pub(super) struct Run {
     /// Caches the rows fetched for this statement, so that repeated scans see the same data and
     /// [`QUESTIONS_MAX`] can limit a join's remote queries.
     pub(super) fetched: Vec<Fetched>,
+    pub(super) spellings: Spellings,
 }
 
 impl Run {
@@ -185,8 +187,13 @@ unsafe impl VTab for LiveTable {
         let mut text = String::from("CREATE TABLE x(");
         for (at, (name, holds)) in shape.columns.iter().enumerate() {
             let comma = if at == 0 { "" } else { ", " };
-            let order = if *holds == Holds::Time { " COLLATE times" } else { "" };
-            let _ = write!(text, "{comma}{} {}{order}", quoted_name(name), holds.declared());
+            let collation = match holds {
+                Holds::Time => "times",
+                Holds::Decimals | Holds::Numerals => COLUMN_COLLATION,
+                _ => "binary",
+            };
+            let (name, declared) = (quoted_name(name), holds.declared());
+            let _ = write!(text, "{comma}{name} {declared} COLLATE {collation}");
         }
         let text = CString::new(text + ")").map_err(|_| failed("a name with a zero byte"))?;
         let base = sqlite3_vtab::default();
@@ -339,8 +346,14 @@ impl LiveCursor {
             .filter(|at| used & (1 << (*at).min(COLUMN_MASK_BITS - 1)) != 0)
             .collect();
         let found = self.desk.live.rows(&self.shape, &conditions, &columns, within, &own);
-        let found = found.map_err(|error| failed(&error))?;
+        let mut found = found.map_err(|error| failed(&error))?;
         run = self.desk.run();
+        if self.shape.source.has_attributes() {
+            let ambiguous = run.spellings.convert(&self.shape, &mut found.rows);
+            if !ambiguous.is_empty() {
+                self.desk.live.keep_spellings(&ambiguous);
+            }
+        }
         if self.shape.source == Source::FleetTable(FleetTable::Keys) {
             run.reads.note(fleet_tables::only_key(&conditions), &found.rows);
         }

@@ -12,6 +12,7 @@ mod sum;
 use alloc::vec::Vec;
 
 use crate::arithmetic::{Number, truth};
+use crate::dialect::Dialect;
 use crate::error::EvalError;
 use crate::eval::Frame;
 use crate::expr::Expr;
@@ -125,7 +126,7 @@ impl<'a> Table<'a> {
         (0..self.row_count).map(|index| {
             let start = index * self.width;
             let columns = self.cells.get(start..start + self.width).unwrap_or_default();
-            Frame { columns, aggregates: &[] }
+            Frame::of_row(columns, Dialect::Sqlite)
         })
     }
 

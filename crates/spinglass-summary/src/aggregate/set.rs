@@ -93,10 +93,7 @@ pub(super) fn first(
             }
             meter.step(1 + list.len() / 8)?;
             meter.read(item)?;
-            let is_same = |own: &Value| match order::sql(own, item) {
-                Some(ordering) => ordering.is_eq(),
-                None => own == item,
-            };
+            let is_same = |own: &Value| order::canonical(own) == order::canonical(item);
             if *item != Value::Null && !list.iter().any(is_same) {
                 meter.allocate(ITEM_BYTES)?;
                 list.push(item.clone());

@@ -150,9 +150,11 @@ pub(super) fn bloom(
             return Ok(());
         }
         for item in spliced(value) {
-            for bit in bloom_bits(hash(item, &mut buffer), bits as u64) {
-                if let Some(byte) = filter.get_mut(1 + bit / 8) {
-                    *byte |= 1 << (bit % 8);
+            for reading in [Some(item), item.spelled().as_ref()].into_iter().flatten() {
+                for bit in bloom_bits(hash(reading, &mut buffer), bits as u64) {
+                    if let Some(byte) = filter.get_mut(1 + bit / 8) {
+                        *byte |= 1 << (bit % 8);
+                    }
                 }
             }
         }

@@ -91,7 +91,8 @@ impl ServicePolicy for SqlPolicy {
         for row in self.0.finish(found) {
             let index = row.get("place").and_then(|it| usize::try_from(it.as_int()?).ok());
             let Some(weight) = index.and_then(|index| weights.get_mut(index)) else { continue };
-            *weight = match row.get(WEIGHT) {
+            let spelled = row.get(WEIGHT).and_then(Value::spelled);
+            *weight = match spelled.as_ref().or_else(|| row.get(WEIGHT)) {
                 Some(Value::Int(whole)) => *whole as f64,
                 Some(Value::Float(number)) => number.get(),
                 Some(other) => return Err(format!("a weight is a number, not {other}")),

@@ -1,4 +1,4 @@
-//! Functions on numbers that PostgreSQL has and this build of SQLite lacks.
+//! PostgreSQL's functions with numbers that this build of SQLite lacks, or defines otherwise.
 
 use rusqlite::functions::{Context, FunctionFlags};
 use rusqlite::types::{Value as Cell, ValueRef};
@@ -38,6 +38,13 @@ pub(super) fn load(connection: &Connection, flags: FunctionFlags) -> Result<()> 
             Ok(both.map(|(one, two)| function(one, two)))
         })?;
     }
+    // The further arguments only tell this from SQLite's function, which rounds as for `numeric`.
+    connection.create_scalar_function("round", 3, flags, |context| {
+        Ok(number(context, 0)?.map(f64::round_ties_even))
+    })?;
+    for (name, arguments) in [("substr", 2), ("substr", 3), ("substring", 2), ("substring", 3)] {
+        connection.create_scalar_function(name, arguments, flags, |context| substring(context))?;
+    }
     connection.create_scalar_function("pg_size_pretty", 1, flags, |context| {
         Ok(number(context, 0)?.map(|bytes| size(bytes as i64)))
     })?;
@@ -57,6 +64,23 @@ pub(super) fn load(connection: &Connection, flags: FunctionFlags) -> Result<()> 
             Some((number, by)) => Ok(Cell::Real(number % by)),
             None => Ok(Cell::Null),
         }
+    })
+}
+
+/// Unlike in SQLite, a position below 1 lies before the text, and counts towards the length.
+fn substring(context: &Context<'_>) -> Result<Cell> {
+    let length = if context.len() > 2 { number(context, 2)? } else { Some(f64::INFINITY) };
+    let Some((start, length)) = number(context, 1)?.zip(length) else { return Ok(Cell::Null) };
+    if length < 0.0 {
+        return Err(user("negative substring length not allowed"));
+    }
+    let (skipped, end) = ((start - 1.0) as usize, (start - 1.0 + length) as usize);
+    Ok(match context.get_raw(0) {
+        ValueRef::Blob(bytes) => {
+            Cell::Blob(bytes.iter().take(end).skip(skipped).copied().collect())
+        }
+        _ => super::text(context, 0)
+            .map_or(Cell::Null, |text| Cell::Text(text.chars().take(end).skip(skipped).collect())),
     })
 }
 

@@ -7,9 +7,11 @@ use rusqlite::types::Value as Cell;
 use super::super::catalogue::element_of;
 use super::super::error::PgError;
 use super::super::lexer::{Kind, Token, quoted};
-use super::super::types::{list, parameter};
+use super::super::numerals::{COLUMN_COLLATION, NUMBER_COLLATION, is_spelled_number};
+use super::super::types::{guessed, list, parameter};
 use super::Columns;
 use super::context::{Context, Place, assigned};
+use super::numbers::with_numbers;
 use super::truths::with_truths;
 
 /// Converts string literals that are compared with numbers, booleans or arrays to that type, and
@@ -23,11 +25,23 @@ pub(in super::super) fn with_typed_texts(
     columns: &Columns<'_>,
 ) -> Result<Vec<Token>, PgError> {
     let context = Context::new(statement, columns);
-    let typed = statement.iter().enumerate().map(|(at, token)| match token.kind {
-        Kind::Text => compared(token, context.place(at)),
-        _ => Ok(token.clone()),
-    });
-    Ok(with_truths(&typed.collect::<Result<Vec<_>, _>>()?, columns))
+    let mut typed = Vec::with_capacity(statement.len());
+    for (at, token) in statement.iter().enumerate() {
+        let is_value = matches!(token.kind, Kind::Text | Kind::Number | Kind::Parameter);
+        let place = context.place(at);
+        if is_value && place.is_whole() && place.compared() == Some(Type::VARCHAR) {
+            let collation = match token.kind {
+                Kind::Number => NUMBER_COLLATION,
+                _ => COLUMN_COLLATION,
+            };
+            typed.extend([token.clone(), Token::word("COLLATE"), Token::word(collation)]);
+        } else if token.kind == Kind::Text {
+            typed.push(compared(token, place)?);
+        } else {
+            typed.push(token.clone());
+        }
+    }
+    Ok(with_truths(&with_numbers(&typed, columns), columns))
 }
 
 fn compared(text: &Token, place: Place<'_>) -> Result<Token, PgError> {
@@ -101,7 +115,12 @@ pub(in super::super) fn with_assigned_texts(values: &[Token], columns: &Columns<
                 values.splice(at + 1..at + 1, cast.into_iter().filter(|_| is_time));
             }
             Some(Type::JSON) => text.text = quoted(&list(&text.bare())),
-            Some(of) if is_converted(&of) => {
+            Some(Type::VARCHAR) => {
+                if let Some(value) = value(text, &guessed(&text.bare())) {
+                    *text = value;
+                }
+            }
+            Some(of) if is_converted(&of) && !is_spelled_number(&text.bare()) => {
                 if let Some(value) = value(text, &of) {
                     *text = value;
                 }

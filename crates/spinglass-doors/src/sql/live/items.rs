@@ -11,7 +11,7 @@ use spinglass_agent::items::Listing;
 use spinglass_agent::json::row_to_json;
 use spinglass_agent::{ErrorKind, Result};
 
-use super::{ATTRIBUTES_MAX, Attributes, Live, Shape, Source, named, see};
+use super::{ATTRIBUTES_MAX, Attributes, Live, Shape, Source, merge, named};
 use crate::sql::fleet_tables::FleetTable;
 use crate::sql::types::{Holds, cell};
 
@@ -103,7 +103,7 @@ impl Live {
         // Decoded outside the lock, which the node's thread takes too.
         let mut fields = Attributes::new();
         for item in listings.iter().flat_map(|listing| &listing.items) {
-            see(&mut fields, named(&item.fields()));
+            merge(&mut fields, named(&item.fields()).map(|(name, value)| (name, Holds::of(value))));
         }
         self.change(|known| {
             for (name, holds) in fields {

@@ -10,6 +10,7 @@ use std::net::IpAddr;
 use pgwire::api::Type;
 use rusqlite::types::Value as Cell;
 use serde_json::Value as Json;
+use spinglass::Value;
 
 use super::super::catalogue::element_of;
 use super::{Clock, DAY_MICROS, EPOCH_MICROS, Moment, Span, arrays, text_of, truth, unhex};
@@ -294,12 +295,10 @@ pub(in super::super) fn list(text: &str) -> String {
 /// Guesses the type of an untyped text parameter: a number or boolean if the text is exactly its
 /// canonical form, otherwise text.
 pub(in super::super) fn guessed(text: &str) -> Type {
-    let is_whole = |it: i64| it.to_string() == text;
-    let is_real = |it: f64| it.is_finite() && it.to_string() == text;
-    match text {
-        "true" | "false" => Type::BOOL,
-        _ if text.parse().is_ok_and(is_whole) => Type::INT8,
-        _ if text.parse().is_ok_and(is_real) => Type::FLOAT8,
+    match Value::of_text(text) {
+        Value::Bool(_) => Type::BOOL,
+        Value::Int(_) => Type::INT8,
+        Value::Float(_) => Type::FLOAT8,
         _ => Type::TEXT,
     }
 }
