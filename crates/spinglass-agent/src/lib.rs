@@ -12,6 +12,7 @@ pub mod atomic_file;
 mod attributes;
 pub mod bans;
 pub mod bookmark;
+mod built_in;
 mod caller;
 pub mod child;
 pub mod duration;

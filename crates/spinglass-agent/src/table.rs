@@ -13,7 +13,7 @@ use spinglass::{
 use crate::history::FAILURES_CLEARED;
 use crate::json::{row_to_json, to_json};
 use crate::types::{Explained, HostsInfo, RowInfo, SummaryInfo, ZoneInfo};
-use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
+use crate::{Agent, Caller, Error, ErrorKind, Permission, Result, built_in};
 
 impl Agent {
     /// Returns the table rows of `zone` or, if it is `None`, of each zone from the root down to the
@@ -87,7 +87,7 @@ impl Agent {
     /// summary row.
     ///
     /// # Errors
-    /// The write is denied, or as [`install`].
+    /// The write is denied, the function would displace a built-in one, or as [`install`].
     pub async fn install_summary(
         &self,
         caller: &Caller,
@@ -96,6 +96,7 @@ impl Agent {
         function: NewFunction<'_>,
     ) -> Result<()> {
         caller.authorize(Permission::Write)?;
+        built_in::check_install(caller, zone, name, &function)?;
         install(&*self.node()?, zone, name, function).await?;
         self.functions_saved().await
     }
@@ -103,9 +104,10 @@ impl Agent {
     /// Uninstalls the summary function `name` from the zone where it was installed.
     ///
     /// # Errors
-    /// The write is denied, or as [`remove`].
+    /// The write is denied, the function is built in, or as [`remove`].
     pub async fn remove_summary(&self, caller: &Caller, zone: &str, name: &str) -> Result<()> {
         caller.authorize(Permission::Write)?;
+        built_in::check_remove(zone, name)?;
         remove(&*self.node()?, zone, name).await?;
         self.functions_saved().await
     }

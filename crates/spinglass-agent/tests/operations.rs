@@ -66,6 +66,34 @@ async fn a_read_only_caller_is_denied_every_write_operation() {
 }
 
 #[tokio::test]
+async fn no_caller_displaces_or_removes_a_built_in_summary_function() {
+    let (node, agent) = start().await;
+    let (owner, client) = (&Caller::owner(), &Caller::client("ann", true));
+    let install = async |caller, name, sql| {
+        kind(agent.install_summary(caller, "/", name, NewFunction { sql, lasts: None }).await)
+    };
+    for (name, sql) in [
+        ("core", "SELECT SUM(nmembers) AS machines FROM zone"),
+        ("fleet", "SELECT SUM(nmembers) AS machines FROM zone"),
+        ("count", "SELECT SUM(nmembers) AS machines, 0 AS fleet_down FROM zone"),
+        ("a", "SELECT COUNT(*) AS contacts FROM zone"),
+    ] {
+        assert_eq!(install(owner, name, sql).await, Some(ErrorKind::Denied), "{name}");
+    }
+    let fleet = "SELECT 0 AS fleet_down, 0 AS fleet_alarms, 0 AS fleet_cpus, 0 AS fleet_load, \
+                 0 AS fleet_memory, COUNT(*) AS fleet_memory_used FROM zone";
+    assert_eq!(install(client, "fleet", fleet).await, Some(ErrorKind::Denied));
+    assert_eq!(install(owner, "fleet", fleet).await, None, "the owner restores it");
+    assert_eq!(kind(agent.remove_summary(owner, "/", "fleet").await), Some(ErrorKind::Denied));
+
+    // A replacement that a program has installed through the library can be removed.
+    let core = agent.summaries(None).await.unwrap().remove(0).sql;
+    let function = NewFunction { sql: &core, lasts: None };
+    spinglass_agent::table::install(&node, "/", "core", function).await.unwrap();
+    assert_eq!(kind(agent.remove_summary(client, "/", "core").await), None);
+}
+
+#[tokio::test]
 async fn only_the_agents_owner_may_register_commands_or_repair_the_store_and_partitions() {
     let (_node, agent) = start().await;
     let (name, scripted) = read("[service.a]\nport = 80\ncheck = 'run:true'").unwrap().remove(0);

@@ -487,8 +487,6 @@ fn surviving_agents_report_a_failed_machine() {
     wait_for("nothing is down", || first.json("/v1/down") == serde_json::json!([]));
     wait_for("it has restarted", || is_there("restarted", "m2") && !is_there("failed", "m2"));
     wait_for("the root knows that, too", || fleet(&first)["fleet_down"] == 0);
-    assert_eq!(first.text(&["summary", "remove", "fleet"]), "removed; gossip spreads it");
-    wait_for("nobody computes it", || fleet(&third)["fleet_cpus"].is_null());
     let installed = first.text(&["summary", "install", "fleet", "--no-wait"]);
     assert_eq!(installed, "installed; gossip spreads it");
 }
