@@ -23,7 +23,16 @@ impl Agent {
     /// # Errors
     /// The agent is shutting down.
     pub fn alarms(&self) -> Result<Vec<AlarmInfo>> {
-        Ok(alarms(&*self.node()?))
+        let mut alarms = alarms(&*self.node()?);
+        // The node knows a lost site only by its path.
+        for alarm in alarms.iter_mut().filter(|alarm| alarm.kind == "zone_lost") {
+            for (zone, name) in self.history().lone_machines() {
+                if alarm.says.split([' ', ',']).any(|word| word == zone.as_str()) {
+                    alarm.says += &format!("; {name} is the only machine of {zone}");
+                }
+            }
+        }
+        Ok(alarms)
     }
 
     /// Ends the alarms about losses, and returns how many there were.

@@ -6,13 +6,14 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use futures_util::future::join_all;
 use spinglass::{
-    ATTRIBUTE_BYTES_MAX, Budget, Function, Hosts, Name, NewFunction, Node, PathError, Query, Row,
-    RowKind, SqlError, SummaryFunction, TableError, TableRow, Value, Zone, ZonePath, ZoneRow,
+    ATTRIBUTE_BYTES_MAX, Budget, Function, Hosts, LostZone, Name, NewFunction, Node, PathError,
+    Query, Row, RowKind, SqlError, SummaryFunction, TableError, TableRow, Value, Zone, ZonePath,
+    ZoneRow,
 };
 
 use crate::history::FAILURES_CLEARED;
 use crate::json::{row_to_json, to_json};
-use crate::types::{Explained, HostsInfo, RowInfo, SummaryInfo, ZoneInfo};
+use crate::types::{Explained, HostsInfo, RowInfo, SummaryInfo, ZoneInfo, iso_8601};
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result, built_in};
 
 impl Agent {
@@ -40,6 +41,21 @@ impl Agent {
     pub async fn lost_warning(&self, zone: &str) -> Result<Option<String>> {
         let zone = ZonePath::parse(zone).map_err(RequestError::from)?;
         Ok(lost_warning(&self.node()?.table(), &zone).await)
+    }
+
+    /// Lists the lost zones among the siblings of the zones that contain this agent.
+    ///
+    /// # Errors
+    /// The agent is shutting down.
+    pub async fn lost_zones(&self) -> Result<Vec<LostZoneInfo>> {
+        let names = self.history().lone_machines();
+        let describe = |LostZone { path, members, silent_for, .. }| LostZoneInfo {
+            machine: names.get(&path).cloned().filter(|_| members == 1),
+            path: path.to_string(),
+            machines: members,
+            since: iso_8601(spinglass::env::wall().checked_sub(silent_for).unwrap_or(UNIX_EPOCH)),
+        };
+        Ok(self.node()?.table().lost_zones().await?.into_iter().map(describe).collect())
     }
 
     /// Removes a lost zone at all agents or, for this agent's region, its failed machines.
@@ -116,6 +132,20 @@ impl Agent {
         let table = self.node()?.table();
         spinglass::internal::functions_saved(&table).await.map_err(crate::attributes::unsaved)
     }
+}
+
+/// A zone whose agents all stopped answering, and did not announce their departure.
+#[derive(Debug, Clone, serde::Serialize)]
+#[non_exhaustive]
+pub struct LostZoneInfo {
+    /// The zone's path.
+    pub path: String,
+    /// The number of machines that it had.
+    pub machines: usize,
+    /// The name of its machine, if it had only one and this agent has learned it.
+    pub machine: Option<String>,
+    /// When its last summary arrived, in ISO 8601.
+    pub since: String,
 }
 
 /// The result of a query, as front ends show it.

@@ -2,7 +2,7 @@
 //!
 //! [`Verdict::of`] is a pure function, so that commands can apply it to an agent's report.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::Serialize;
@@ -106,6 +106,7 @@ impl Verdict {
         reasons.extend(services.zip(failed).into_iter().flat_map(lost_services));
         reasons.extend(alarms.into_iter().flatten().map(Reason::from));
         reasons.extend(faults_elsewhere(zones, failed.map_or(0, <[_]>::len)).into_iter().flatten());
+        reasons.extend(store.and_then(store_obstacle));
         let parts = [
             ("failed members", failed.is_none()),
             ("the store", store.is_none()),
@@ -137,15 +138,17 @@ pub async fn verdict(agent: &Agent) -> Result<Verdict> {
     }))
 }
 
-fn failed_members(failed: &[FailedMachineInfo]) -> Option<Reason> {
-    let names = failed.iter().take(NAMES_MAX).map(|it| Machine::from(it.clone()).name);
-    let names = Vec::from_iter(names).join(", ");
-    let text = match failed.len() {
-        0 => return None,
-        1 => format!("{names} is down"),
+fn are_down(machines: &[String]) -> String {
+    let names = machines[..machines.len().min(NAMES_MAX)].join(", ");
+    match machines.len() {
+        ..=1 => format!("{names} is down"),
         2..=NAMES_MAX => format!("{names} are down"),
         count => format!("{names} and {} more are down", count - NAMES_MAX),
-    };
+    }
+}
+
+fn failed_members(failed: &[FailedMachineInfo]) -> Option<Reason> {
+    let text = are_down(&Vec::from_iter(failed.iter().map(|it| Machine::from(it.clone()).name)));
     let advice = format!(
         "start the agent there, or allow UDP 7710 to it if it runs; after a machine was removed \
          or replaced, run `spinglass members --forget {}`",
@@ -156,25 +159,40 @@ fn failed_members(failed: &[FailedMachineInfo]) -> Option<Reason> {
 
 /// The services that only failed machines have offered. The catalogue no longer lists them.
 fn lost_services((services, failed): (&[ServiceInfo], &[FailedMachineInfo])) -> Vec<Reason> {
-    let mut lost = BTreeMap::new();
+    let mut lost = BTreeMap::<_, BTreeSet<_>>::new();
     for machine in failed {
         let list = machine.attributes.get(SERVICES_ATTRIBUTE).and_then(Json::as_str);
         let offered = list.unwrap_or_default().split(", ").filter_map(Service::parse);
-        lost.extend(offered.map(|it| (it.name, machine)));
+        let name = Machine::from(machine.clone()).name;
+        for service in offered {
+            lost.entry(service.name).or_default().insert(name.clone());
+        }
     }
     services.iter().for_each(|it| _ = lost.remove(&it.name));
-    let reason = |(name, machine): (String, &FailedMachineInfo)| {
-        let machine = Machine::from(machine.clone()).name;
-        let text = format!("service {name} has no healthy instance: {machine} is down");
+    let reason = |(name, machines): (String, BTreeSet<String>)| {
+        let machines = are_down(&Vec::from_iter(machines));
+        let text = format!("service {name} has no healthy instance: {machines}");
         let reason = Reason::degraded("services", text, "start that machine, or another instance");
         Reason { status: Level::Failing, name: Some(name), ..reason }
     };
     lost.into_iter().map(reason).collect()
 }
 
+/// The states of an agent that has no store, and sees too few others to create one. It reports
+/// them even if nothing has ever asked for a store.
+const NOT_CREATED: [Availability; 2] =
+    [Availability::NoPeers, Availability::TooFewAgents { seen: 0, expected: 0 }];
+
+fn store_obstacle((availability, description): (&str, &str)) -> Option<Reason> {
+    NOT_CREATED.iter().any(|it| it.name() == availability).then(|| Reason {
+        name: Some(availability.into()),
+        ..Reason::degraded("store", "no store can be created now".into(), description)
+    })
+}
+
 fn store_outage((availability, description): (&str, &str)) -> Option<Reason> {
     let harmless = [Availability::Available, Availability::Unused, Availability::Denied];
-    harmless.iter().all(|it| it.name() != availability).then(|| Reason {
+    harmless.iter().chain(&NOT_CREATED).all(|it| it.name() != availability).then(|| Reason {
         status: Level::Failing,
         name: Some(availability.into()),
         ..Reason::degraded("store", "the store is unavailable".into(), description)
@@ -242,6 +260,7 @@ mod tests {
         let unknown = Observations { alarms: None, ..HEALTHY };
         assert_eq!(Verdict::of(unknown).status, Level::Degraded);
         let with_store = |name| Verdict::of(Observations { store: Some((name, "")), ..unknown });
+        assert_eq!(with_store("no_peers").status, Level::Degraded, "it may never have been used");
         assert_eq!(with_store("denied").status, Level::Degraded);
         let Verdict { status, reasons } = with_store("no_quorum");
         assert_eq!((status, reasons[0].subject, reasons.len()), (Level::Failing, "store", 2));

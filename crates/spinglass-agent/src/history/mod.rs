@@ -8,11 +8,13 @@
 mod charts;
 mod failures;
 mod log;
+mod lone;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, SystemTime};
 
+use futures_util::stream::{FuturesUnordered, StreamExt as _};
 use spinglass::env::{self, Ticks};
 use spinglass::{
     Alarm, DownReason, Event, Incarnation, MemberId, Node, Offence, RowKind, Stats, Table,
@@ -25,6 +27,7 @@ use self::charts::{Charts, EVERY, Usage};
 pub(crate) use self::log::EventInfo;
 pub use self::log::{EventKind, FailedMachineInfo, HistoryInfo};
 use self::log::{Log, Sizes, Subject};
+use self::lone::LoneMachines;
 use crate::events;
 
 /// The time allowed for a new agent to discover its fleet. Members found within it are not logged
@@ -53,12 +56,14 @@ pub struct Recorder(Arc<watch::Sender<Record>>);
 struct Record {
     log: Log,
     charts: Charts,
+    lone: LoneMachines,
 }
 
 impl Default for Recorder {
     fn default() -> Self {
         let now = env::wall();
-        let record = Record { log: Log::new(now), charts: Charts::new(now) };
+        let record =
+            Record { log: Log::new(now), charts: Charts::new(now), lone: LoneMachines::default() };
         Self(Arc::new(watch::Sender::new(record)))
     }
 }
@@ -90,6 +95,11 @@ impl Recorder {
         self.0.borrow().log.lost_within(env::wall(), within)
     }
 
+    /// The last known names of the machines that are alone in their zones, by zone.
+    pub(crate) fn lone_machines(&self) -> BTreeMap<ZonePath, String> {
+        self.0.borrow().lone.named().map(|(zone, name)| (zone.clone(), name.into())).collect()
+    }
+
     /// Returns a stream of the events that are recorded from now on.
     pub fn follow(&self) -> EventStream {
         let record = self.0.subscribe();
@@ -104,6 +114,7 @@ impl Recorder {
         let (mut members, mut watcher) = (events::subscribe(&begun), Watcher::new(&begun));
         drop(begun);
         let (mut ticks, mut refreshes) = (Ticks::every(EVERY), Ticks::every(REFRESH_INTERVAL));
+        let mut questions = FuturesUnordered::new();
         loop {
             tokio::select! {
                 biased;
@@ -114,11 +125,20 @@ impl Recorder {
                     let alarms = node.alarms();
                     drop(node);
                     self.poll(&mut watcher, &stats, &rows, alarms);
+                    let Ok(lost) = watcher.table.lost_zones().await else { return };
+                    self.change_lone(|lone| lone.tidy(&rows, &lost));
                 }
                 () = refreshes.tick() => {
                     let Ok(rows) = watcher.table.rows().await else { return };
                     self.change(|log| watcher.refresh(log, &rows));
                     self.fetch_services(&watcher.table).await;
+                    self.change_lone(|lone| {
+                        let zone = lone.next_question(&rows, watcher.own);
+                        questions.extend(zone.map(|it| lone::ask(watcher.table.clone(), it)));
+                    });
+                }
+                Some((zone, name)) = questions.next() => {
+                    self.change_lone(|lone| lone.on_answer(zone, name));
                 }
                 event = members.next() => {
                     let Some(event) = event else { return };
@@ -146,6 +166,14 @@ impl Recorder {
             watcher.on_region(log, region);
             watcher.on_alarms(log, alarms);
             watcher.on_zones(log, rows);
+        });
+    }
+
+    fn change_lone(&self, change: impl FnOnce(&mut LoneMachines)) {
+        self.0.send_if_modified(|record| {
+            change(&mut record.lone);
+            // Only events wake followers.
+            false
         });
     }
 

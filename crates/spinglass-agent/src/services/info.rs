@@ -15,8 +15,15 @@ pub struct ServiceInfo {
     pub instances: usize,
     /// The number of instances that new clients may use.
     pub usable: usize,
+    /// The number of usable instances whose check warns.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub warning: usize,
     /// The union of the tags of the service's instances, sorted.
     pub tags: Vec<String>,
+}
+
+const fn is_zero(count: &usize) -> bool {
+    *count == 0
 }
 
 /// The location and health of one service instance, and whether this agent sends clients to it.
@@ -87,7 +94,8 @@ fn summarize(catalogue: &Catalogue, zone: &ZonePath) -> Vec<ServiceInfo> {
         tags.sort();
         tags.dedup();
         let usable = instances.iter().filter(|it| it.service.health.is_usable()).count();
-        ServiceInfo { name: name.into(), instances: instances.len(), usable, tags }
+        let warning = instances.iter().filter(|it| it.service.health == Health::Warning).count();
+        ServiceInfo { name: name.into(), instances: instances.len(), usable, warning, tags }
     };
     catalogue.iter().map(describe).filter(|it| it.instances > 0).collect()
 }
