@@ -100,6 +100,12 @@ interface InstallRequest {
   seconds?: number;
 }
 
+interface Subscription {
+  topic: string;
+  send: (update: object) => void;
+  end: () => void;
+}
+
 const CORE: Summary = {
   name: "core",
   zone: null,
@@ -142,7 +148,10 @@ export class SimulatedAgent {
         + "SUM(fleet_memory) AS fleet_memory FROM zone",
     },
   ];
-  private readonly listeners = new Set<(event: { kind: string; data: string }) => void>();
+  /** The open streams of events, by name. */
+  private readonly listeners = new Map<string, (event: { kind: string; data: string }) => void>();
+  /** By path, which has the names of the stream and the subscription. */
+  private readonly subscriptions = new Map<string, Subscription>();
   private readonly charts: Record<Series, (number | null)[]>;
   private readonly stats: Record<string, number> = {};
   private knobs: ExperimentSettings = { sleepers: 0.25, asleep: 0.5, loss: 0.05 };
@@ -235,7 +244,7 @@ export class SimulatedAgent {
 
   private route(request: MockRequest): MockResponse | undefined {
     const { method, path, query, body } = request;
-    const isWrite = method !== "GET" && path !== "/v1/explain";
+    const isWrite = method !== "GET" && path !== "/v1/explain" && !path.startsWith("/v1/events/");
     if (isWrite && this.settings.token !== undefined) {
       const token = request.headers["spinglass-token"];
       if (token === undefined)
@@ -246,8 +255,9 @@ export class SimulatedAgent {
     const json = (value: unknown): MockResponse => ({ status: 200, json: value });
     const service = /^\/v1\/services\/(.+)$/.exec(path)?.[1];
     if (service !== undefined) return json(this.instances(decodeURIComponent(service)));
-    if (path.startsWith("/v1/kv/")) {
-      const text = this.store.value(decodeURIComponent(path.slice("/v1/kv/".length)));
+    if (path.startsWith("/v1/events/")) return this.subscription(request);
+    if (path === "/v1/store/value") {
+      const text = this.store.value(query.get("key") ?? "");
       return text === undefined ? undefined : { status: 200, text };
     }
     switch (`${method} ${path}`) {
@@ -315,8 +325,13 @@ export class SimulatedAgent {
       case "GET /v1/events":
         return {
           open: (send) => {
-            this.listeners.add(send);
-            return () => this.listeners.delete(send);
+            const name = query.get("stream") ?? String(Math.random());
+            this.listeners.set(name, send);
+            return () => {
+              this.listeners.delete(name);
+              for (const key of this.subscriptions.keys())
+                if (key.startsWith(`/v1/events/${name}/`)) this.unsubscribe(key);
+            };
           },
         };
       case "GET /v1/zones": {
@@ -564,10 +579,7 @@ export class SimulatedAgent {
     return { status: 204 };
   }
 
-  private topic(
-    name: string,
-    { method, query, headers, body }: MockRequest,
-  ): MockResponse | undefined {
+  private topic(name: string, { method, headers, body }: MockRequest): MockResponse | undefined {
     if (method === "POST") {
       const messageHeaders = JSON.parse(headers["spinglass-headers"] ?? "{}") as Attributes;
       this.topics.publish(
@@ -577,22 +589,40 @@ export class SimulatedAgent {
       );
       return { status: 202 };
     }
-    if (method !== "GET") return undefined;
-    const where = query.get("where");
+    return undefined;
+  }
+
+  /** Adds a topic to a stream of events, or removes it. */
+  private subscription({ method, path, query }: MockRequest): MockResponse {
+    this.unsubscribe(path);
+    if (method === "DELETE") return { status: 204 };
+    const [stream = "", subscription] = path.split("/").slice(3);
+    const listener = this.listeners.get(stream);
+    if (!listener) return problem(404, "no stream of this name is open");
+    const [topic, where] = [query.get("topic") ?? "", query.get("where")];
     const matches = where === null ? () => true : compileCondition(where);
-    return {
-      open: (send) =>
-        this.topics.subscribe(
-          name,
-          (message) => {
-            if (!matches(message.headers)) return;
-            send({
-              data: query.get("json") === "true" ? JSON.stringify(message) : (message.text ?? ""),
-            });
-          },
-          query.get("buffered") === "true",
-        ),
-    };
+    const send = (update: object): void =>
+      listener({ kind: "topic", data: JSON.stringify({ subscription, id: "t", ...update }) });
+    send({});
+    const end = this.topics.subscribe(
+      topic,
+      (message) => matches(message.headers) && send({ message }),
+      query.has("buffered"),
+    );
+    this.subscriptions.set(path, { topic, send, end });
+    return { status: 204 };
+  }
+
+  private unsubscribe(path: string): void {
+    this.subscriptions.get(path)?.end();
+    this.subscriptions.delete(path);
+  }
+
+  /** Sends updates to a topic's subscribers. Returns whether it has any. */
+  deliver(topic: string, updates: readonly object[]): boolean {
+    const all = [...this.subscriptions.values()].filter((it) => it.topic === topic);
+    for (const { send } of all) updates.forEach(send);
+    return all.length > 0;
   }
 
   private experiment(): Experiment {

@@ -13,7 +13,7 @@
 // /dev/alarm, /dev/calm, /dev/still (freezes loads), and /dev/silent, after which the agent
 // does not answer until /dev/answer. /dev/store/AVAILABILITY sets the state of the store,
 // /dev/outage/SERVICE fails all instances of a service, and /dev/unnamed/HOST adds a machine
-// without a name.
+// without a name. /dev/deliver/TOPIC sends the updates in its body to the topic's subscribers.
 
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -43,6 +43,7 @@ const CONTENT_SECURITY_POLICY =
 const FILES: Readonly<Record<string, [string, string]>> = {
   "/": ["index.html", "text/html; charset=utf-8"],
   "/console.css": ["console.css", "text/css; charset=utf-8"],
+  "/console-worker.js": ["console-worker.js", "text/javascript; charset=utf-8"],
   "/console.js": ["console.js", "text/javascript; charset=utf-8"],
 };
 const BODY_MAX = 1 << 20;
@@ -59,13 +60,13 @@ let page: Promise<Map<string, string>> | undefined;
 
 async function readAsset(name: string): Promise<string> {
   if (options.built) return readFileSync(join(OUT_DIR, name), "utf8");
-  // A reload requests index.html first, so all three files come from the same build.
+  // A reload requests index.html first, so all files come from the same build.
   if (!page || (name === "index.html" && !options["build-once"])) page = buildPage();
   return (await page).get(name) ?? "";
 }
 
 /** Injects an event for a test. Returns false if the action or its target is invalid. */
-function injectEvent(action: string, name: string): boolean {
+function injectEvent(action: string, name: string, body: string): boolean {
   switch (action) {
     case "fail":
       return agent.fleet.fail(name);
@@ -87,6 +88,8 @@ function injectEvent(action: string, name: string): boolean {
     case "unnamed":
       agent.fleet.joinUnnamed(name);
       return true;
+    case "deliver":
+      return agent.deliver(name, JSON.parse(body) as object[]);
     case "calm":
       isCalm = true;
       return true;
@@ -159,7 +162,7 @@ async function serve(request: IncomingMessage, response: ServerResponse): Promis
   }
   const [, action, target] = /^\/dev\/([a-z]+)(?:\/(.+))?$/.exec(path) ?? [];
   if (method === "POST" && action !== undefined) {
-    const isDone = injectEvent(action, target ?? "");
+    const isDone = injectEvent(action, target ?? "", body);
     send(response, isDone ? { status: 204 } : { status: 404, text: "this can't happen\n" });
     return;
   }

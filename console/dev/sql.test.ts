@@ -19,8 +19,8 @@ test("conditions, order and limit select hosts", () => {
   assert.deepEqual(ids("SELECT id FROM hosts WHERE users IS NULL"), ["b2"]);
   assert.deepEqual(
     ids("SELECT id FROM hosts ORDER BY users"),
-    ["b2", "b1", "a1"],
-    "NULL comes first",
+    ["b1", "a1", "b2"],
+    "NULL comes last",
   );
   assert.deepEqual(ids("SELECT \"id\" FROM hosts WHERE NOT CONTAINS(id, 'b')"), ["a1"]);
   assert.deepEqual(

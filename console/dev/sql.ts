@@ -329,22 +329,23 @@ export function queryHosts(
   const table = parser.name();
   if (table !== "hosts") throw new SqlError(`there is no table ${table}: FROM hosts`);
   const where = parser.accept("where") === undefined ? undefined : parser.or();
-  let order: { expression: Expression; isDescending: boolean }[] = [];
+  let order: { expression: Expression; isDescending: boolean; isNullLast: boolean }[] = [];
   if (parser.accept("order") !== undefined) {
     parser.expect("by");
-    order = parser.list(() => ({
-      expression: parser.or(),
-      isDescending: parser.accept("asc", "desc") === "desc",
-    }));
+    order = parser.list(() => {
+      const [expression, isDescending] = [parser.or(), parser.accept("asc", "desc") === "desc"];
+      const nulls = parser.accept("nulls") && parser.accept("first", "last");
+      return { expression, isDescending, isNullLast: nulls ? nulls === "last" : !isDescending };
+    });
   }
   const limit = parser.accept("limit") === undefined ? Infinity : parser.number();
   parser.end();
   const matches = where ? all.filter((row) => isTrue(where(row, all))) : [...all];
   matches.sort((a, b) => {
-    for (const { expression, isDescending } of order) {
+    for (const { expression, isDescending, isNullLast } of order) {
       const [x, y] = [expression(a, all), expression(b, all)];
-      const ordering =
-        x === null || y === null ? Number(x !== null) - Number(y !== null) : (compare(x, y) ?? 0);
+      if ((x === null) !== (y === null)) return (x === null) === isNullLast ? 1 : -1;
+      const ordering = compare(x, y) ?? 0;
       if (ordering !== 0) return isDescending ? -ordering : ordering;
     }
     return 0;

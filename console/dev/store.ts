@@ -1,4 +1,4 @@
-// A simulated store. Like the real one, it is created by the first read of a key or the locks.
+// A simulated store. Like the real one, it is created by the first read of the locks.
 
 import type { KeyPage, Lock, SqlResult, StoreStatus } from "../src/api-types";
 import type { Fleet } from "./fleet";
@@ -39,6 +39,16 @@ export class SimulatedStore {
       replica: true,
       keepers: 3,
       tolerated_failures: 1,
+      keeper_list: [...this.fleet.hosts.values()]
+        .slice(0, 3)
+        .map(({ member, name }, index) => ({
+          id: member,
+          name,
+          role: index ? "follower" : "leader",
+          state: "healthy",
+        })),
+      size_bytes: 910_000,
+      limit_bytes: 64 << 20,
     };
   }
 
@@ -63,7 +73,6 @@ export class SimulatedStore {
   }
 
   value(key: string): string | Buffer | undefined {
-    this.ensureCreated();
     return VALUES.get(key);
   }
 

@@ -1,6 +1,9 @@
 // Response types of the agent's API, as specified by /openapi.json.
 
-export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
+import type { ExactNumber } from "./values";
+
+export type Json =
+  null | boolean | number | ExactNumber | string | Json[] | { [name: string]: Json };
 export type Attributes = Record<string, Json>;
 
 export interface Agent {
@@ -55,6 +58,17 @@ export interface ZoneResponse {
   summary: Attributes;
   errors: string[];
   whole: boolean;
+  /** Only for the zones of the agent's own path. */
+  lost?: LostZone[];
+}
+
+/** A child zone in which no agent answers. */
+export interface LostZone {
+  path: string;
+  machines: number;
+  /** The name of its only machine, if known. */
+  machine: string | null;
+  since: string;
 }
 
 /** A machine in the local region that failed and has not recovered. */
@@ -79,6 +93,10 @@ export interface HostsResponse {
   silent: number;
   ruled_out: number;
   cut: boolean;
+  /** Names the lost zones, whose machines are missing. */
+  warning?: string;
+  /** Hints, such as about a column that no machine has. */
+  notices?: string[];
 }
 
 export type HistoryKind =
@@ -174,6 +192,18 @@ export interface StoreStatus {
   replica: boolean;
   keepers: number;
   tolerated_failures: number;
+  keeper_list: Keeper[];
+  /** Known only with a replica. */
+  size_bytes?: number;
+  limit_bytes: number;
+}
+
+/** A voting replica of the store. */
+export interface Keeper {
+  id: string;
+  name: string | null;
+  role: "leader" | "follower";
+  state: "healthy" | "failing" | "reachable" | "unreachable" | "unknown";
 }
 
 /** A key with the start of its value, in `text` or `hex`. */
@@ -215,6 +245,8 @@ export interface Service {
   instances: number;
   /** The number of instances available to new clients. */
   usable: number;
+  /** How many of those have a check that warns. */
+  warning?: number;
   tags: string[];
 }
 
@@ -257,6 +289,16 @@ export interface Message {
   text?: string;
   /** The payload, if it is binary. */
   hex?: string;
+}
+
+/** An event of a subscription: its start, a message or a loss. */
+export interface TopicUpdate {
+  subscription: string;
+  /** The position after which the subscription resumes. */
+  id: string;
+  message?: Message;
+  /** An amount, such as `3 messages`. */
+  missed?: string | null;
 }
 
 export interface Summary {

@@ -36,6 +36,7 @@ import type {
   Verdict,
   ZoneResponse,
 } from "./api-types";
+import { parseResponse } from "./values";
 
 /** An error response from the agent. */
 export class ApiError extends Error {
@@ -124,7 +125,7 @@ async function request<T>(path: string, options: RequestOptions = {}): Promise<T
   }
   if (response.ok && options.isBinary) return (await response.arrayBuffer()) as T;
   const isJson = response.headers.get("Content-Type")?.includes("json") ?? false;
-  const payload: unknown = isJson ? await response.json() : undefined;
+  const payload = isJson ? parseResponse(await response.text()) : undefined;
   if (response.ok) return payload as T;
   const reason = (payload as { detail?: string } | undefined)?.detail;
   throw new ApiError(response.status, reason ?? response.statusText);
@@ -140,7 +141,12 @@ function queryString(parameters: Record<string, string | number | boolean | unde
     : "";
 }
 
-export const keyPath = (key: string): string => `v1/kv/${encode(key)}`;
+export const keyPath = (key: string): string => `v1/store/value${queryString({ key })}`;
+
+/** The URL of a query's result as CSV. Unless it is `partial`, an incomplete one is refused. */
+export function csvUrl(endpoint: "query" | "sql", sql: string, partial: boolean): string {
+  return apiUrl(`v1/${endpoint}${queryString({ sql, format: "csv", partial })}`);
+}
 
 /** Checks the store's status before reading, because a read would create a missing store. */
 async function readStore<T>(path: string, options: RequestOptions): Promise<T> {
@@ -209,7 +215,7 @@ export const api = {
   keys: (page: { prefix: string; after: string; internal: boolean }, signal?: AbortSignal) =>
     request<KeyPage>(`v1/store/keys${queryString(page)}`, { signal, timeoutMs: STORE_TIMEOUT_MS }),
   value: (key: string, signal?: AbortSignal) =>
-    readStore<ArrayBuffer>(keyPath(key), { signal, isBinary: true }),
+    request<ArrayBuffer>(keyPath(key), { signal, isBinary: true, timeoutMs: STORE_TIMEOUT_MS }),
   locks: (signal?: AbortSignal) => readStore<Lock[]>("v1/locks", { signal }),
 
   summaries: (zone: string, signal?: AbortSignal) =>
@@ -238,6 +244,13 @@ export const api = {
         headers && Object.keys(headers).length ? { "Spinglass-Headers": toAsciiJson(headers) } : {},
     }),
 
+  /** Adds a topic to an open stream of events. */
+  subscribe: (
+    stream: string,
+    name: string,
+    wanted: { topic: string; where: string | undefined } & ({ after: string } | { buffered: true }),
+  ) => request<undefined>(`v1/events/${stream}/${name}${queryString(wanted)}`, { method: "PUT" }),
+
   experiment: (signal?: AbortSignal) => request<Experiment>("v1/experiment", { signal }),
   updateExperiment: (settings: ExperimentSettings) =>
     request<undefined>("v1/experiment", { method: "PATCH", body: settings }),
@@ -249,19 +262,4 @@ function toAsciiJson(value: unknown): string {
     /[^ -~]/g,
     (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
   );
-}
-
-/** The URL of a topic's event stream. Each event is a `Message`. */
-export function messageStreamUrl(
-  topic: string,
-  { where, buffered }: { where?: string; buffered?: boolean } = {},
-): string {
-  const parameters = {
-    json: "true",
-    // An open page must not slow down the fleet's publishers.
-    lossy: "true",
-    where: where === "" ? undefined : where,
-    buffered: buffered ? "true" : undefined,
-  };
-  return apiUrl(`v1/topics/${encode(topic)}${queryString(parameters)}`);
 }

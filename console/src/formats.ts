@@ -10,7 +10,6 @@ export const integerFormat = lazy(() => new Intl.NumberFormat("en", { maximumFra
 export const oneDecimalFormat = lazy(
   () => new Intl.NumberFormat("en", { maximumFractionDigits: 1, minimumFractionDigits: 1 }),
 );
-export const decimalFormat = lazy(() => new Intl.NumberFormat("en", { maximumFractionDigits: 3 }));
 
 export const timeFormat = lazy(
   () => new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute: "2-digit" }),

@@ -1,8 +1,18 @@
-// The agent's event stream and the connection state.
+// This tab's share of the agent's events, its subscriptions to topics, and the connection state.
 
 import { signal } from "@preact/signals";
-import type { HistoryEvent } from "./api-types";
-import { apiUrl, api, reachability } from "./api";
+import type { HistoryEvent, TopicUpdate } from "./api-types";
+import { ApiError, apiUrl, api, reachability } from "./api";
+import {
+  Hub,
+  RETRY_MS,
+  WORKER_NAME,
+  randomName,
+  subscriptionName,
+  type ToHub,
+  type ToTab,
+} from "./hub";
+import { parseResponse } from "./values";
 
 export type Connection = { status: "new" } | { status: "live" } | { status: "lost"; since: Date };
 
@@ -28,10 +38,14 @@ function emit(type: EventType, event?: HistoryEvent): void {
   for (const listener of [...listeners[type]]) listener(event);
 }
 
-/** The delay before reconnecting. */
-const RETRY_MS = 2000;
-let stream: EventSource | undefined;
-let retryTimer: ReturnType<typeof setTimeout> | undefined;
+const tab = randomName();
+let hub: MessagePort | undefined;
+const tellHub = (message: ToHub): void => hub?.postMessage(message);
+/** The name of the browser's stream, while it is open. */
+const stream = signal<string | undefined>(undefined);
+const subscriptions = new Map<string, (update: TopicUpdate) => void>();
+let lastSerial = 0;
+let probeTimer: ReturnType<typeof setTimeout> | undefined;
 let lastResponseAt = new Date();
 
 /** Connects to the agent, and stays connected. */
@@ -40,26 +54,104 @@ export function start(): void {
     if (isReachable) markConnected();
     else markDisconnected();
   };
-  connect();
+  addEventListener("pagehide", () => tellHub({ type: "leave", tab }));
+  // A page from the browser's cache has left the hub.
+  addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
+  // Only secure origins have locks.
+  if (!isSecureContext) {
+    findHub(false);
+    return;
+  }
+  void navigator.locks.request(tab, () => {
+    findHub(true);
+    return new Promise(() => undefined);
+  });
 }
 
-function connect(): void {
-  stream?.close();
-  stream = new EventSource(apiUrl("v1/events"));
-  stream.addEventListener("open", markConnected);
-  stream.addEventListener("table", () => emit("table"));
-  stream.addEventListener("history", (event: MessageEvent<string>) => {
-    emit("history", JSON.parse(event.data) as HistoryEvent);
+/** Joins the browser's hub or, where a shared worker cannot run, one of this tab's own. */
+function findHub(holdsLock: boolean): void {
+  const join = (port: MessagePort): void => {
+    hub = port;
+    port.onmessage = ({ data }: MessageEvent<ToTab>) => onHubMessage(data);
+    tellHub({ type: "join", tab, holdsLock });
+  };
+  const joinOwn = (): void => {
+    const { port1, port2 } = new MessageChannel();
+    new Hub(apiUrl("v1/events")).accept(port1);
+    join(port2);
+  };
+  try {
+    const worker = new SharedWorker(apiUrl("console-worker.js"), { name: WORKER_NAME });
+    worker.onerror = joinOwn;
+    join(worker.port);
+  } catch {
+    joinOwn();
+  }
+}
+
+function onHubMessage(message: ToTab): void {
+  switch (message.type) {
+    case "stream":
+      stream.value = message.name;
+      // A proxy may close the stream while the agent is up.
+      if (message.name === undefined) probe();
+      else markConnected();
+      break;
+    case "table":
+      emit("table");
+      break;
+    case "history":
+      emit("history", parseResponse(message.data) as HistoryEvent);
+      break;
+    case "topic": {
+      const update = parseResponse(message.data) as TopicUpdate;
+      const listener = subscriptions.get(update.subscription);
+      if (listener) listener(update);
+      else tellHub({ type: "unsubscribe", subscription: update.subscription });
+    }
+  }
+}
+
+interface Subscriber {
+  /** The first call says that the agent has accepted the subscription. */
+  onUpdate: (update: TopicUpdate) => void;
+  onRefusal: (reason: string) => void;
+}
+
+/** Statuses of requests that would be refused again. */
+const REFUSALS: ReadonlySet<number> = new Set([400, 403, 429]);
+
+/**
+ * Subscribes to a topic or a pattern, beginning with its retained messages. After a break it
+ * resumes behind its last message. Returns a function that unsubscribes.
+ */
+export function subscribe(topic: string, where: string, subscriber: Subscriber): () => void {
+  const name = subscriptionName(tab, ++lastSerial);
+  let after: string | undefined;
+  subscriptions.set(name, (update) => {
+    after = update.id;
+    subscriber.onUpdate(update);
   });
-  // A proxy may close the stream while the agent is up, so probe the agent with a request.
-  stream.addEventListener(
-    "error",
-    () =>
-      void api
-        .agent()
-        .catch(() => undefined)
-        .then(scheduleRetry),
-  );
+  const addTo = async (target: string): Promise<void> => {
+    const isWanted = (): boolean => subscriptions.has(name) && stream.peek() === target;
+    if (!isWanted()) return;
+    const from = after === undefined ? { buffered: true as const } : { after };
+    try {
+      await api.subscribe(target, name, { topic, where: where || undefined, ...from });
+    } catch (error) {
+      if (!(error instanceof ApiError && REFUSALS.has(error.status)))
+        setTimeout(() => void addTo(target), RETRY_MS);
+      else if (isWanted()) subscriber.onRefusal(error.message);
+    }
+  };
+  const stop = stream.subscribe((target) => {
+    if (target !== undefined) void addTo(target);
+  });
+  return () => {
+    stop();
+    subscriptions.delete(name);
+    tellHub({ type: "unsubscribe", subscription: name });
+  };
 }
 
 function markConnected(): void {
@@ -73,14 +165,13 @@ function markConnected(): void {
 function markDisconnected(): void {
   if (connection.value.status !== "lost")
     connection.value = { status: "lost", since: lastResponseAt };
-  scheduleRetry();
+  probeTimer ??= setTimeout(() => {
+    probeTimer = undefined;
+    if (connection.value.status === "lost") probe();
+  }, RETRY_MS);
 }
 
-/** Browsers reconnect automatically, but not after an error response. */
-function scheduleRetry(): void {
-  retryTimer ??= setTimeout(() => {
-    retryTimer = undefined;
-    if (stream?.readyState !== EventSource.OPEN) connect();
-    else if (connection.value.status === "lost") void api.agent().catch(() => undefined);
-  }, RETRY_MS);
+/** Sends a request, whose outcome updates the connection state. */
+function probe(): void {
+  api.agent().catch(() => undefined);
 }

@@ -15,6 +15,16 @@ theme.start();
 now.start();
 router.start();
 live.start();
+// A double click acts once. Its second click would repeat the action, or hit the next row's button.
+addEventListener(
+  "click",
+  (event) => {
+    if (event.detail < 2 || !(event.target as Element).closest("button.button")) return;
+    event.preventDefault();
+    event.stopPropagation();
+  },
+  { capture: true },
+);
 const root = document.getElementById("page");
 // Waiting for the data saves a second render.
 if (root) void prefetched.then(() => render(<Shell />, root));

@@ -8,7 +8,7 @@ import {
   formatUsage,
   formatPercent,
   pluralise,
-  formatValue,
+  formatSpan,
   formatDuration,
 } from "./units";
 
@@ -38,7 +38,9 @@ test("times are as exact as is useful", () => {
   assert.equal(formatClock(new Date(2026, 11, 2, 14, 5), now), "2 Dec");
 });
 
-test("any attribute is shown as text", () => {
-  const values = [null, true, 0.12345, ["a", 1], { a: 1 }, "<b>"];
-  assert.deepEqual(values.map(formatValue), ["", "true", "0.123", "a, 1", '{"a":1}', "<b>"]);
+test("time that is left is not rounded down", () => {
+  assert.deepEqual(
+    [-1, 0.2, 119, 3599.5, 5400, 7195, 172_790, 255_000].map((value) => plain(formatSpan(value))),
+    ["0 s", "1 s", "1 min 59 s", "1 h", "1 h 30 min", "2 h", "2 days", "2 days 23 h"],
+  );
 });

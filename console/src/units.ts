@@ -1,13 +1,6 @@
-// Human-readable formatting of numbers and times.
+// Measurements and times, rounded for reading. Users' values are formatted in values.ts.
 
-import {
-  decimalFormat,
-  dayFormat,
-  dateTimeFormat,
-  oneDecimalFormat,
-  timeFormat,
-  integerFormat,
-} from "./formats";
+import { dayFormat, dateTimeFormat, oneDecimalFormat, timeFormat, integerFormat } from "./formats";
 
 /** A non-breaking space. */
 const NBSP = "\u00a0";
@@ -67,7 +60,7 @@ export function pluralise(count: number, noun: string, plural = `${noun}s`): str
 
 const DAY_S = 86_400;
 
-/** A time span in its largest unit: `12 min`. */
+/** An age, in whole units of the largest that fits: `12 min`. */
 export function formatDuration(seconds: number): string {
   const units: [number, string, string][] = [
     [DAY_S, "day", "days"],
@@ -79,6 +72,15 @@ export function formatDuration(seconds: number): string {
     if (count >= (size === DAY_S ? 2 : 1)) return `${count}${NBSP}${count === 1 ? single : plural}`;
   }
   return `${Math.max(0, Math.floor(seconds))}${NBSP}s`;
+}
+
+/** A time that is left, or a limit: rounded up, in two units. `2 h`, `1 h 30 min`. */
+export function formatSpan(seconds: number): string {
+  const step = seconds > 2 * DAY_S ? 3600 : seconds > 3600 ? 60 : 1;
+  const total = Math.ceil(seconds / step) * step;
+  const rest = total % (total >= 2 * DAY_S ? DAY_S : total >= 3600 ? 3600 : 60);
+  const parts = [total - rest, rest].filter((part) => part > 0);
+  return parts.map(formatDuration).join(" ") || formatDuration(0);
 }
 
 /** `now`, `3 min ago`. */
@@ -99,11 +101,7 @@ export function formatDateTime(date: Date): string {
   return dateTimeFormat().format(date);
 }
 
-/** Any value of an attribute as text. */
-export function formatValue(value: unknown): string {
-  if (value === null || value === undefined) return "";
-  if (Array.isArray(value)) return value.map(formatValue).join(", ");
-  if (typeof value === "number") return decimalFormat().format(value);
-  if (typeof value === "string") return value;
-  return JSON.stringify(value);
+/** An average of users' values, which may have any magnitude. */
+export function formatMean(value: number): string {
+  return String(Number(value.toPrecision(6)));
 }

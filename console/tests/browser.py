@@ -31,17 +31,17 @@ expect.set_options(timeout=HANG_LIMIT_MS)
 
 # Stops the date, and the timers by which the page polls machines, alarms and charts. Events still update them.
 NO_POLLING = """{
-    const { Date: RealDate, EventSource: RealEventSource, setTimeout: realSetTimeout } = window;
+    const { Date: RealDate, SharedWorker: RealWorker, setTimeout: realSetTimeout } = window;
     const now = RealDate.now();
     window.Date = class extends RealDate {
         constructor(...parts) { super(...(parts.length ? parts : [now])); }
         static now() { return now; }
     };
     window.setTimeout = (action, delay) => delay >= 10_000 ? 0 : realSetTimeout(action, delay);
-    window.EventSource = class extends RealEventSource {
-        constructor(url) {
-            super(url);
-            this.addEventListener("open", () => { window.hearsEvents = true; });
+    window.SharedWorker = class extends RealWorker {
+        constructor(...parts) {
+            super(...parts);
+            this.port.addEventListener("message", ({ data }) => { window.hearsEvents ||= !!data.name; });
         }
     };
 }"""
@@ -83,6 +83,11 @@ UNREACHED = """() => [...window.unreached].filter((it) => it.isConnected && it.c
     .map((it) => it.outerHTML.slice(0, 200))"""
 STEPS_MAX = 300
 
+CUT_CELLS = """() => [...document.querySelectorAll("[role=table]")].filter((it) => it.checkVisibility())
+    .flatMap((it) => [...it.querySelectorAll(".body [role=cell]")])
+    .filter((it) => it.textContent && (!it.clientWidth || it.scrollWidth > it.clientWidth + 1))
+    .map((it) => it.textContent)"""
+
 # Computes the milliseconds from the agent's failure event until the heading shows it.
 WATCH = """() => {
     const events = new EventSource("v1/events");
@@ -116,7 +121,7 @@ def launch(*flags: str) -> Browser:
 
 def new_page(browser: Browser, **options: object) -> Page:
     """A page with its own cache and storage."""
-    page = browser.new_page(**options)
+    page = browser.new_context(**options).new_page()
     page.context.set_default_timeout(HANG_LIMIT_MS)
     return page
 
@@ -127,13 +132,15 @@ class BrowserTest(unittest.TestCase):
     # The console's URL, with a trailing slash.
     site: str
 
-    def open(self, address: str = "", site: str | None = None, *, polls: bool = True, **options: object) -> Page:
+    def open(self, address: str = "", site: str | None = None, *, polls: bool = True, beside: Page | None = None,
+             **options: object) -> Page:
         """Opens a page such as `#/machines`. The test fails if its script does.
 
         Unless it `polls`, the page changes only on input and on the agent's events, however long the test takes.
+        A page `beside` another is a tab of the same browser.
         """
-        page = new_page(launch(), **options)
-        self.addCleanup(page.close)
+        page = beside.context.new_page() if beside else new_page(launch(), **options)
+        self.addCleanup(page.close if beside else page.context.close)
         errors: list[str] = []
         page.on("pageerror", lambda error: errors.append(str(error)))
         page.on("console", lambda message: message.type == "error" and not EXPECTED_ERROR.search(message.text)
@@ -173,6 +180,10 @@ class BrowserTest(unittest.TestCase):
             page.set_viewport_size({"width": width, "height": 900})
             self.assert_fits(page)
         page.set_viewport_size({"width": 1280, "height": 900})
+
+    def assert_whole(self, page: Page) -> None:
+        """Fails if a table hides a cell, or cuts its content."""
+        self.assertEqual(page.evaluate(CUT_CELLS), [])
 
     def assert_reachable(self, page: Page) -> None:
         """Fails if the Tab key does not reach every interactive element and then leave the content."""

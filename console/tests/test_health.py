@@ -16,10 +16,11 @@ class Health(ConsoleTest):
 
     def test_alarms_have_remedies(self) -> None:
         page = self.open("#/health", polls=False)
-        expect(page.get_by_role("heading", level=1)).to_have_text("1 alarm at fra-001")
-        expect(page.get_by_role("region", name="Needs attention")).to_contain_text("timedatectl set-ntp true")
+        expect(page.get_by_role("heading", level=1)).to_contain_text("2 machines are down")
+        issues = page.get_by_role("region", name="Needs attention")
+        expect(issues).to_contain_text("timedatectl set-ntp true")
         self.inject_fault("alarm", undo="alarm")
-        expect(page.get_by_role("heading", level=1)).to_have_text("No alarms at fra-001")
+        expect(issues).not_to_contain_text("timedatectl")
 
     def test_paths_to_other_regions_show_round_trip_loss_and_rate(self) -> None:
         paths = self.open("#/health").locator("#paths")

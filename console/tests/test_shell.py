@@ -4,7 +4,7 @@ import json
 import re
 import time
 
-from console import PHONE, ConsoleTest, alarm, expect
+from console import PHONE, ConsoleTest, expect
 
 PAGES = ("overview", "machines", "topics", "services", "sql", "summaries", "health")
 
@@ -121,9 +121,10 @@ class LostSite(ConsoleTest):
     options = ("--machines", "3", "--calm")
 
     def test_one_banner_names_it_even_beside_a_worse_alarm(self) -> None:
-        lost = alarm("zone_lost", "contact with /b is lost: no agent there answers, and none has left")
-        for alarms in ([lost], [alarm("disk", "the disk is full", severe=True), lost]):
-            page = self.open_with("", {"alarms": alarms}, viewport=PHONE)
+        reason = {"status": "degraded", "subject": "alarm", "advice": "check it"}
+        lost = {**reason, "name": "zone_lost", "text": "contact with /b is lost: no agent there answers"}
+        for alarms in ([lost], [{**reason, "status": "failing", "name": "disk", "text": "the disk is full"}, lost]):
+            page = self.open_with("", {"status": {"status": alarms[0]["status"], "reasons": alarms}}, viewport=PHONE)
             for name in ("machines", "mqtt", "services"):
                 self.show(page, name)
                 expect(page.locator(".bar", has_text="/b")).to_contain_text("missing from this page")

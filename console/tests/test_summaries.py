@@ -11,7 +11,7 @@ class Summaries(ConsoleTest):
         functions = page.get_by_role("listitem")
         expect(functions).to_have_count(2)
         expect(functions.first).to_contain_text(re.compile(r"core.*built in.*nmembers.*341", re.DOTALL))
-        expect(functions.last).to_contain_text(re.compile(r"fleet.*from /.*memory.*TiB", re.DOTALL))
+        expect(functions.last).to_contain_text(re.compile(r"fleet.*built in.*memory.*TiB", re.DOTALL))
         functions.last.get_by_role("link").click()
         expect(page.get_by_label("SQL over the zone's rows")).to_have_value(re.compile(r"SUM\(fleet_cpus\)"))
         expect(page.get_by_text(re.compile(r"^\d+ of 250,000$"))).to_be_visible()

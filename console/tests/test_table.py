@@ -4,6 +4,22 @@ import re
 
 from console import ConsoleTest, expect
 
+# Scrolls a table down in steps, and returns the indexes of the rows that came into view.
+SCROLL_THROUGH = """async (table) => {
+    const seen = new Set();
+    for (let step = 0, last = -1; step < 500 && table.scrollTop !== last; step++) {
+        last = table.scrollTop;
+        await new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(resolve)));
+        const { top, bottom } = table.getBoundingClientRect();
+        for (const row of table.querySelectorAll(".body > *")) {
+            const box = row.getBoundingClientRect();
+            if (box.bottom > top && box.top < bottom) seen.add(Number(row.ariaRowIndex));
+        }
+        table.scrollTop += table.clientHeight - 40;
+    }
+    return [...seen];
+}"""
+
 
 class Table(ConsoleTest):
     def test_only_visible_rows_are_rendered(self) -> None:
@@ -36,6 +52,14 @@ class Table(ConsoleTest):
         expect(page).to_have_url(re.compile("sort=-load"))
         expect(page.get_by_role("columnheader", name="Load")).to_have_attribute("aria-sort", "descending")
         expect(page.get_by_role("row").nth(1)).to_contain_text("tok-")
+
+    def test_rows_of_any_height_scroll_to_their_end(self) -> None:
+        rows = [{"n": at, "text": "word " * (at % 7 * 60)} for at in range(150)]
+        result = {"columns": ["n", "text"], "rows": rows, "whole": True, "age": 1, "notices": ["no host has laod"]}
+        page = self.open_with("#/sql", {"query?*": result})
+        expect(page.get_by_text("No host has laod.")).to_be_visible()
+        self.assert_whole(page)
+        self.assertEqual(page.get_by_role("table").evaluate(SCROLL_THROUGH), list(range(2, 152)))
 
 
 class Empty(ConsoleTest):

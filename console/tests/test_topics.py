@@ -4,11 +4,18 @@ import json
 import re
 from datetime import datetime
 
-from console import PHONE, ConsoleTest, expect
+from console import PHONE, ConsoleTest, Page, expect
 
 
 class Topics(ConsoleTest):
     options = ("--machines", "5", "--calm")
+
+    def open_topic(self, topic: str, updates: list[dict[str, object]]) -> Page:
+        """Opens a topic, and sends it these updates."""
+        page = self.open(f"#/topics/{topic}")
+        expect(page.get_by_role("log")).to_contain_text("No message since")
+        self.request("POST", f"dev/deliver/{topic}", updates)
+        return page
 
     def test_the_table_has_rates(self) -> None:
         page = self.open("#/topics")
@@ -77,14 +84,11 @@ class Topics(ConsoleTest):
         self.assert_fits(page)
 
     def test_a_message_shows_its_time_of_publishing(self) -> None:
-        page = self.open()
         message = {"topic": "old", "from": "0" * 32, "for_all": False, "headers": {}}
         published = datetime(2020, 3, 4, 5, 6, 7).astimezone()
         messages = [{**message, "text": "dated", "time": published.isoformat()},
                     {**message, "text": "timeless", "time": None}]
-        page.route("**/v1/topics/old?*", lambda route: route.fulfill(
-            content_type="text/event-stream", body="".join(f"data: {json.dumps(it)}\n\n" for it in messages)))
-        page.goto(f"{self.site}#/topics/old")
+        page = self.open_topic("old", [{"message": it} for it in messages])
         lines = page.get_by_role("log").get_by_role("listitem")
         expect(lines.filter(has_text="dated").first.locator("time")).to_have_text("4 Mar 05:06:07")
         timeless = lines.filter(has_text="timeless").first.locator("time")
@@ -116,19 +120,25 @@ class Topics(ConsoleTest):
         resume.click()
         expect(first).not_to_have_text(held, use_inner_text=True)
 
-    def test_missed_messages_are_reported_and_old_ones_dropped(self) -> None:
-        page = self.open()
+    def test_a_loss_stays_visible_when_old_lines_are_dropped(self) -> None:
         message = {"topic": "busy", "from": "0" * 32, "for_all": False, "headers": {}}
-        events = [f"data: {json.dumps({**message, 'text': f'message {at}'})}\n\n" for at in range(700)]
-        events += ["event: missed\ndata: 12 messages\n\n", f"data: {json.dumps({**message, 'hex': '00ff'})}\n\n"]
-        page.route("**/v1/topics/busy?*", lambda route: route.fulfill(
-            content_type="text/event-stream", body="".join(events)))
-        page.goto(f"{self.site}#/topics/busy")
+        texts = [{"text": f"message {at}"} for at in range(700)]
+        bodies = [*texts, {"hex": "00ff"}, {"text": "x" * 5000 + "end"}]
+        messages = [{"message": {**message, **it}} for it in bodies]
+        page = self.open_topic("busy", [{"missed": "7 messages"}, *messages, {"missed": "12 messages"}])
         lines = page.get_by_role("log").get_by_role("listitem")
+        expect(lines.first).to_contain_text("12 messages missed")
         expect(lines).to_have_count(500)
-        expect(lines.filter(has_text="12 messages missed").first).to_be_visible()
-        expect(lines.filter(has_text="00ff").first).to_contain_text("Bytes, in hex")
-        expect(lines.filter(has_text="The connection broke").first).to_be_visible()
+        expect(page.get_by_text("This page has missed")).to_contain_text(re.compile("12 messages at .*, 7 messages at"))
+        expect(lines.nth(2)).to_contain_text("00ffBytes, in hex")
+        page.get_by_role("button", name="Show 1,003 more characters").click()
+        expect(lines.nth(1)).to_contain_text("xend")
+
+    def test_a_browser_without_shared_workers_has_its_own_stream(self) -> None:
+        page = self.open("v1/agent")
+        page.add_init_script("delete window.SharedWorker")
+        page.goto(f"{self.site}#/topics/metrics%2Fload")
+        expect(page.get_by_role("log").get_by_role("listitem").first).to_be_visible()
 
     def test_messages_are_published_with_headers(self) -> None:
         page = self.open("#/topics")

@@ -79,9 +79,11 @@ ${head}
  */
 export async function buildPage() {
   const { script, style } = await bundlePage("src/main.tsx");
+  const { script: worker } = await bundlePage("src/worker.ts");
   const files = new Map([
     ["index.html", readFileSync(join(ROOT, "src/index.html"), "utf8")],
     ["console.js", script],
+    ["console-worker.js", worker],
     ["console.css", style],
   ]);
   const bytes = [...files.values()].reduce((sum, text) => sum + gzipSync(text).length, 0);
@@ -105,5 +107,6 @@ function licences(inputs) {
     if (file === undefined) throw new Error(`the package ${name} has no file with its licence`);
     return [`${name}\n\n${readFileSync(file, "utf8").trim()}`];
   });
+  if (!texts.length) return "";
   return `/*! This file contains these packages:\n\n${texts.join("\n\n").replaceAll("*/", "* /")}\n*/\n`;
 }

@@ -1,7 +1,8 @@
 // One machine at a glance, for small fleets.
 
 import type { VNode } from "preact";
-import { loadOf, asNumber, type Machine } from "../fleet/model";
+import { loadOf, type Machine } from "../fleet/model";
+import { asNumber } from "../values";
 import { displayName } from "../fleet/names";
 import { machineUrl } from "../router";
 import { formatClock, formatUsage, formatPercent, pluralise } from "../units";
@@ -20,7 +21,7 @@ export function MachineCard({ machine }: { machine: Machine }): VNode {
   return (
     <a class={`panel machine-card ${state}`} href={machineUrl(machine)}>
       <p>
-        <StatusIcon kind={state} label={state} /> <b class="cut">{displayName(machine)}</b>
+        <StatusIcon kind={state} label={state} /> <b>{displayName(machine)}</b>
         <span>{zone}</span>
       </p>
       {state === "down" ? (

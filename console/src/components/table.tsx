@@ -1,9 +1,11 @@
-// A virtualised table: only visible rows are in the DOM. On phones each row takes two lines.
+// A virtualised table: only visible rows are in the DOM. Nothing is cut: cells wrap, so rows differ
+// in height, and those that were never rendered count as one line, or two on a phone.
 
-import { byName } from "../formats";
 import type { ComponentChildren, VNode } from "preact";
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from "preact/hooks";
+import type { Json } from "../api-types";
 import { navigate } from "../router";
+import { compareValues } from "../values";
 import "./table.css";
 
 export interface Column<Row> {
@@ -11,11 +13,11 @@ export interface Column<Row> {
   title: string;
   cell: (row: Row) => ComponentChildren;
   /** The sort key. Columns without one are not sortable. */
-  value?: (row: Row) => string | number | undefined;
+  value?: (row: Row) => Json | undefined;
   isNumber?: boolean;
   /** A width for `grid-template-columns`, such as `2fr` or `90px`; `1fr` by default. */
   width?: string;
-  /** The column's slot on phones. Columns without one are hidden there. */
+  /** The column's slot on phones. A column without one gets a line with its title. */
   narrow?: "first" | "end" | "below" | "below-end";
 }
 
@@ -44,12 +46,10 @@ export function sortRows<Row>(
   if (!sort || !value) return [...rows];
   const sign = sort.isDescending ? -1 : 1;
   return [...rows].sort((a, b) => {
-    const [x, y] = [value(a), value(b)];
+    const [x, y] = [value(a) ?? undefined, value(b) ?? undefined];
     if (x === undefined || y === undefined)
       return Number(x === undefined) - Number(y === undefined);
-    return (
-      sign * (typeof x === "number" && typeof y === "number" ? x - y : byName(String(x), String(y)))
-    );
+    return sign * compareValues(x, y);
   });
 }
 
@@ -104,10 +104,16 @@ interface Props<Row> {
 }
 
 const NARROW_QUERY = "(max-width: 700px)";
-/** As in table.css. */
+/** The least heights, as in table.css. */
 const ROW_HEIGHTS = { wide: 35, narrow: 57 };
 /** Extra rows rendered outside the viewport. */
 const OVERSCAN = 12;
+
+/** The top of each row, and the bottom of the last one. */
+function offsetsOf(heights: readonly number[]): number[] {
+  let sum = 0;
+  return [0, ...heights.map((height) => (sum += height))];
+}
 
 export function Table<Row>(props: Props<Row>): VNode {
   const {
@@ -127,15 +133,20 @@ export function Table<Row>(props: Props<Row>): VNode {
   const [view, setView] = useState({ first: 0, count: 40, height: ROW_HEIGHTS.wide });
   /** The row to focus once it is rendered. */
   const pendingFocus = useRef<number | undefined>(undefined);
+  /** The heights of the rows that have been rendered, by key. */
+  const [heights, setHeights] = useState<ReadonlyMap<string, number>>(new Map());
+  const offsets = useMemo(
+    () => offsetsOf(rows.map((row) => heights.get(keyOf(row)) ?? view.height)),
+    [rows, heights, view.height],
+  );
   const measure = (): void => {
     const { current } = scroller;
     if (!current) return;
     const height = matchMedia(NARROW_QUERY).matches ? ROW_HEIGHTS.narrow : ROW_HEIGHTS.wide;
     // Quantised, to avoid a render for every scrolled pixel.
-    const first = Math.max(
-      0,
-      Math.floor(current.scrollTop / height / OVERSCAN) * OVERSCAN - OVERSCAN,
-    );
+    const { scrollTop } = current;
+    const top = offsets.findLastIndex((offset) => offset <= scrollTop);
+    const first = Math.max(0, Math.floor(top / OVERSCAN) * OVERSCAN - OVERSCAN);
     const count = Math.ceil(current.clientHeight / height) + 3 * OVERSCAN;
     setView((previous) =>
       previous.first === first && previous.count === count && previous.height === height
@@ -143,13 +154,31 @@ export function Table<Row>(props: Props<Row>): VNode {
         : { first, count, height },
     );
   };
+  const [size, setSize] = useState("");
   useLayoutEffect(() => {
-    const observer = new ResizeObserver(measure);
+    const observer = new ResizeObserver(([entry]) =>
+      setSize(`${entry?.contentRect.width ?? 0} ${entry?.contentRect.height ?? 0}`),
+    );
     if (scroller.current) observer.observe(scroller.current);
     return () => observer.disconnect();
   }, []);
-  const { first, count, height } = view;
+  useLayoutEffect(measure, [size, offsets]);
+  const { count, height } = view;
+  // The rows may have become fewer since the last scroll.
+  const first = view.first < rows.length ? view.first : 0;
   const end = Math.min(rows.length, first + count);
+  useLayoutEffect(() => {
+    const elements = scroller.current?.querySelectorAll(".body > [role=row]") ?? [];
+    const changed = rows.slice(first, end).flatMap((row, offset): [string, number][] => {
+      const actual = elements[offset]?.getBoundingClientRect().height;
+      // A hidden table has no heights.
+      const isKnown = !actual || Math.abs(actual - (heights.get(keyOf(row)) ?? height)) < 0.5;
+      return isKnown ? [] : [[keyOf(row), actual]];
+    });
+    if (!changed.length) return;
+    const keys = new Set(rows.map(keyOf));
+    setHeights(new Map([...[...heights].filter(([key]) => keys.has(key)), ...changed]));
+  }, [rows, columns, view, size]);
   const [focused, setFocused] = useState(0);
   // Roving tabindex: only one row is a tab stop, and arrow keys move between rows.
   const firstVisible = first && first + 2 * OVERSCAN;
@@ -160,9 +189,10 @@ export function Table<Row>(props: Props<Row>): VNode {
   }, [end, rows.length, total]);
   useLayoutEffect(() => {
     if (pendingFocus.current === undefined) return;
-    scroller.current
-      ?.querySelector<HTMLElement>(`[aria-rowindex="${pendingFocus.current + 2}"] a`)
-      ?.focus({ preventScroll: true });
+    const row = scroller.current?.querySelector(`[aria-rowindex="${pendingFocus.current + 2}"]`);
+    row?.querySelector("a")?.focus({ preventScroll: true });
+    // Its place was only estimated.
+    row?.scrollIntoView({ block: "nearest" });
     pendingFocus.current = undefined;
   });
   const handleKeyDown = (event: KeyboardEvent): void => {
@@ -183,7 +213,10 @@ export function Table<Row>(props: Props<Row>): VNode {
     if (!current || step === undefined || !(from >= 0) || !hrefOf) return;
     event.preventDefault();
     const to = Math.min(rows.length - 1, Math.max(0, from + step));
-    const [above, below] = [to * height, (to + 2) * height - current.clientHeight];
+    const [above, below] = [
+      offsets[to] ?? 0,
+      (offsets[to + 1] ?? 0) + height - current.clientHeight,
+    ];
     current.scrollTop = Math.min(above, Math.max(below, current.scrollTop));
     pendingFocus.current = to;
     measure();
@@ -250,7 +283,14 @@ export function Table<Row>(props: Props<Row>): VNode {
           </div>
         </div>
       ) : (
-        <div role="rowgroup" class="body" style={{ height: `${rows.length * height}px` }}>
+        <div
+          role="rowgroup"
+          class="body"
+          style={{
+            paddingTop: `${offsets[first] ?? 0}px`,
+            paddingBottom: `${(offsets.at(-1) ?? 0) - (offsets[end] ?? 0)}px`,
+          }}
+        >
           {rows.slice(first, end).map((row, offset) => {
             const key = keyOf(row);
             const isOpen = key === selected;
@@ -261,10 +301,14 @@ export function Table<Row>(props: Props<Row>): VNode {
                 aria-rowindex={first + offset + 2}
                 class={isOpen ? "open" : ""}
                 onFocusIn={() => setFocused(first + offset)}
-                style={{ top: `${(first + offset) * height}px` }}
               >
                 {columns.map((column, index) => (
-                  <div key={column.name} role="cell" class={cellClass(column)}>
+                  <div
+                    key={column.name}
+                    role="cell"
+                    class={cellClass(column)}
+                    data-title={column.title}
+                  >
                     {index === 0 && hrefOf ? (
                       <a
                         href={hrefOf(row)}

@@ -127,7 +127,7 @@ test("a burst of similar events becomes one entry", () => {
     timeline.map((entry) => toPlainText(entry.title)),
     [
       "4 machines in /eu/paris restarted",
-      "Alarm at a: the disk is full",
+      "Alarm at a: the disk is full, so nothing is kept",
       "4 machines joined /na",
       "d joined /eu/paris",
       "b in /eu/paris failed",

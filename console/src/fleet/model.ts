@@ -1,7 +1,8 @@
 // The fleet model: a tree of zones whose leaves are regions with machines.
 
 import { byName } from "../formats";
-import type { Attributes, FailedMachine, Json, Row, ZoneResponse } from "../api-types";
+import type { Attributes, FailedMachine, Json, LostZone, Row, ZoneResponse } from "../api-types";
+import { asNumber } from "../values";
 import { displayName } from "./names";
 
 export type State = "up" | "doubtful" | "down";
@@ -30,6 +31,8 @@ export interface Zone {
   /** The last part of its path. */
   name: string;
   isRegion: boolean;
+  /** Whether no agent in it answers. Its machines then count as down. */
+  isLost?: boolean;
   /** The number of machines, those that are down included. */
   total: number;
   counts: Counts;
@@ -48,10 +51,6 @@ export interface Zone {
   zones: readonly Zone[];
   /** Its machines, if it is a region and they are loaded. */
   machines: readonly Machine[];
-}
-
-export function asNumber(value: Json | undefined): number | undefined {
-  return typeof value === "number" && Number.isFinite(value) ? value : undefined;
 }
 
 export function asText(value: Json | undefined): string | undefined {
@@ -200,11 +199,11 @@ function buildZone(
 ): Zone {
   const response = data.zones.get(path);
   const isRegion = response?.region ?? (asNumber(summary.depth) ?? 1) <= 1;
-  const zones = isRegion
-    ? []
-    : (response?.rows ?? []).map((row) =>
-        buildZone(childPath(path, row.name), row.attributes, data, hosts),
-      );
+  const lost = response?.lost ?? [];
+  const zones = (isRegion ? [] : (response?.rows ?? []))
+    .map((row) => buildZone(childPath(path, row.name), row.attributes, data, hosts))
+    .filter((zone) => !lost.some((it) => it.path === zone.path))
+    .concat(lost.map(lostZone));
   const failed = path === data.region ? data.down.map(downMachine) : [];
   // The lists come from separate requests, so a machine that has just failed may be in both.
   const hasFailed = (row: Row): boolean => failed.some((machine) => machine.member === row.member);
@@ -253,6 +252,22 @@ function buildZone(
     total: up + doubtful + down,
     alarms: asNumber(summary.fleet_alarms) ?? 0,
     reportsFailures: path === data.region || asNumber(summary.fleet_down) !== undefined,
+  };
+}
+
+function lostZone({ path, machines: total, machine: name, since }: LostZone): Zone {
+  const down = { zone: path, state: "down" as const, since: new Date(since), suspectedBy: [] };
+  return {
+    path,
+    name: path.slice(path.lastIndexOf("/") + 1),
+    isRegion: true,
+    isLost: true,
+    total,
+    counts: { up: 0, doubtful: 0, down: total },
+    reportsFailures: true,
+    alarms: 0,
+    zones: [],
+    machines: name === null ? [] : [{ ...down, name, attributes: {} }],
   };
 }
 

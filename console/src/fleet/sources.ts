@@ -1,18 +1,12 @@
 // Shared data sources for the fleet.
 
 import { computed, effect, signal } from "@preact/signals";
-import type { Attributes, ZoneResponse } from "../api-types";
+import { useEffect } from "preact/hooks";
+import type { Attributes, FailedMachine, Verdict, ZoneResponse } from "../api-types";
 import { api } from "../api";
 import { Source, useQuery, useData } from "../data";
-import {
-  childPath,
-  runningMachine,
-  machinesOf,
-  asNumber,
-  buildTree,
-  markDoubtful,
-  type Zone,
-} from "./model";
+import { childPath, runningMachine, machinesOf, buildTree, markDoubtful, type Zone } from "./model";
+import { asNumber } from "../values";
 import { setHostNames } from "./names";
 
 export const agent = new Source(api.agent, { intervalMs: 60_000 });
@@ -24,11 +18,7 @@ export const paths = new Source(api.paths, { intervalMs: 3000 });
 export const services = new Source(api.services, { intervalMs: 3000 });
 /** The agent asks other regions for these, so they refresh less often. */
 export const fleetServices = new Source(api.fleetServices, { intervalMs: 10_000 });
-export const verdict = new Source(api.verdict, {
-  intervalMs: 10_000,
-  events: ["history"],
-  throttleMs: 2000,
-});
+export const verdict = new Source(api.verdict, { intervalMs: 10_000, urgentEvents: ["history"] });
 export const storeStatus = new Source(api.store, { intervalMs: 3000 });
 export const charts = new Source(api.charts, { intervalMs: 10_000 });
 
@@ -39,8 +29,7 @@ export const lastHour = new Source(
   { intervalMs: 60_000, urgentEvents: ["history"] },
 );
 
-const down = new Source(api.down, { intervalMs: 60_000, urgentEvents: ["history"] });
-const ownZones = new Source(api.ownZones, {
+const ownZones = new Source(loadOwnZones, {
   intervalMs: 30_000,
   events: ["table"],
   urgentEvents: ["history"],
@@ -52,6 +41,13 @@ const remoteZones = new Source(loadRemoteZones, {
   throttleMs: 2000,
 });
 const hosts = new Source(loadHosts, { intervalMs: 30_000, events: ["history"], throttleMs: 5000 });
+
+/** Loads the failed machines after the zones, so that one that has just failed is in either. */
+async function loadOwnZones(
+  abortSignal: AbortSignal,
+): Promise<{ zones: ZoneResponse[]; down: FailedMachine[] }> {
+  return { zones: await api.ownZones(abortSignal), down: await api.down(abortSignal) };
+}
 
 /** Maximum number of remote zones that the map loads. The rest are treated as leaves. */
 const REMOTE_ZONES_MAX = 64;
@@ -70,7 +66,7 @@ let zoneCache = new Map<string, CachedZone>();
 
 /** Loads the non-leaf zones off the agent's own path. Their regions are known only by counts. */
 async function loadRemoteZones(abortSignal: AbortSignal): Promise<ZoneResponse[]> {
-  const own = ownZones.data.value.value ?? (await api.ownZones(abortSignal));
+  const own = ownZones.data.value.value?.zones ?? (await api.ownZones(abortSignal));
   const ownPaths = new Set(own.map((zone) => zone.path));
   const loaded = new Map<string, CachedZone>();
   let level = own;
@@ -134,7 +130,7 @@ const COLUMNS = [
 const extraAttribute = signal<string | undefined>(undefined);
 
 async function loadHosts(abortSignal: AbortSignal): Promise<Attributes[]> {
-  const [root] = ownZones.data.value.value ?? (await api.ownZones(abortSignal));
+  const [root] = ownZones.data.value.value?.zones ?? (await api.ownZones(abortSignal));
   const isSmall = (asNumber(root?.summary.nmembers) ?? 0) <= HOSTS_MAX;
   const columns = [
     ...COLUMNS,
@@ -158,7 +154,7 @@ export function setExtraAttribute(name: string | undefined): void {
 }
 
 const fleet = computed((): Zone | undefined => {
-  const own = ownZones.data.value.value;
+  const own = ownZones.data.value.value?.zones;
   const region = own?.at(-1)?.path;
   if (!own || region === undefined) return undefined;
   const others = remoteZones.data.value.value ?? [];
@@ -166,7 +162,7 @@ const fleet = computed((): Zone | undefined => {
   return buildTree({
     zones,
     region,
-    down: down.data.value.value ?? [],
+    down: ownZones.data.value.value?.down ?? [],
     hosts: hosts.data.value.value ?? [],
   });
 });
@@ -178,7 +174,7 @@ const PREFETCH_TIMEOUT_MS = 60;
 
 /** Prefetches data for the first render. Resolves when it arrives, or after a short timeout. */
 export async function prefetch(): Promise<void> {
-  const all = Promise.all([ownZones, agent, alarms, down].map((source) => source.prefetch()));
+  const all = Promise.all([ownZones, agent, alarms].map((source) => source.prefetch()));
   await Promise.race([all, new Promise((resolve) => setTimeout(resolve, PREFETCH_TIMEOUT_MS))]);
 }
 
@@ -186,14 +182,32 @@ export async function prefetch(): Promise<void> {
 export function useFleet(): Zone | undefined {
   useData(ownZones);
   useData(remoteZones);
-  useData(down);
   useData(hosts);
   return fleet.value;
 }
 
+/** How often a verdict that lags behind the machines is fetched. */
+const CATCH_UP_MS = 1000;
+
+/**
+ * The verdict, for a page that also shows the machines. The two come from separate requests, so it
+ * is undefined while it says "ok" beside a machine that is down.
+ */
+export function useVerdict(shown: Zone | undefined): Verdict | undefined {
+  const data = useData(verdict);
+  const downCount = shown?.counts.down ?? 0;
+  const isBehind = downCount > 0 && data.value?.status === "ok";
+  useEffect(() => void verdict.prefetch(), [downCount]);
+  useEffect(() => {
+    const timer = isBehind ? setTimeout(() => void verdict.prefetch(), CATCH_UP_MS) : undefined;
+    return () => clearTimeout(timer);
+  }, [isBehind, data]);
+  return isBehind ? undefined : data.value;
+}
+
 /** Names of attributes that machines of the agent's region have. */
 export const attributeNames = computed((): string[] => {
-  const region = ownZones.data.value.value?.at(-1);
+  const region = ownZones.data.value.value?.zones.at(-1);
   const names = new Set(region?.rows.flatMap((row) => Object.keys(row.attributes)));
   return [...names].filter((name) => !name.startsWith("&")).sort();
 });

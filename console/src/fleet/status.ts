@@ -2,7 +2,15 @@
 
 import type { Agent, Alarm, HistoryEvent, Reason, Verdict } from "../api-types";
 import { pageUrl, machineUrl, zoneUrl } from "../router";
-import { firstCode, joinList, toSentence, type Segment, type Text, parseInlineCode } from "../text";
+import {
+  firstCode,
+  joinList,
+  toSentence,
+  type Segment,
+  toPlainText,
+  type Text,
+  parseInlineCode,
+} from "../text";
 import { formatClock, formatCount, pluralise } from "../units";
 import {
   childPath,
@@ -33,6 +41,9 @@ export const VERDICT_ICONS: Readonly<Record<Verdict["status"], StatusKind>> = {
 export function machinesHeadline(fleet: Zone, now: Date): string {
   const { total, counts, reportsFailures } = fleet;
   const { down, doubtful } = counts;
+  const lost = regionsOf(fleet).filter((zone) => zone.isLost);
+  // From here, a dead site and a dead link look the same.
+  if (lost.length) return `Contact with ${toPlainText(joinList(lost.map(siteName)))} is lost`;
   if (down > 0) {
     const failed = machinesOf(fleet).filter((machine) => machine.state === "down");
     const [only] = failed;
@@ -50,6 +61,20 @@ export function machinesHeadline(fleet: Zone, now: Date): string {
   if (doubtful > 0) return `${pluralise(doubtful, "machine is", "machines are")} suspect`;
   if (total === 1) return "1 machine is up";
   return `${reportsFailures ? "All " : ""}${pluralise(total, "machine")} are up`;
+}
+
+function siteName({ path, machines: [only] }: Zone): string {
+  return only ? `${displayName(only)} in ${path}` : path;
+}
+
+/** A reason of the verdict as a heading. Those about members may begin with a machine's name. */
+export function reasonHeading({ subject, text }: Reason): string {
+  return subject === "members" && text.endsWith(" down") ? text : toHeading(text);
+}
+
+/** Whether a reason is the store's state, or one of its alarms. */
+export function isAboutStore({ subject, name }: Reason): boolean {
+  return subject === "store" || (subject === "alarm" && /^store(_|$)/.test(name ?? ""));
 }
 
 /** A problem that needs an operator's attention. */
@@ -82,25 +107,31 @@ export function listIssues(
   const isRepeated = (alarmKind: string | null): boolean =>
     alarmKind === "store" && reasons.some(({ subject }) => subject === "store");
   const own = alarms.filter((alarm) => !isRepeated(alarm.kind));
+  // An alarm describes the lost zones.
+  const failures = regions.filter((region) => !region.isLost).flatMap(failureIssues);
   const details = [
     ...own.filter((alarm) => alarm.severe).map((alarm) => alarmIssue(alarm, agent)),
-    ...regions.flatMap(failureIssues),
+    ...failures,
     ...regions.flatMap(doubtfulIssues),
     ...own.filter((alarm) => !alarm.severe).map((alarm) => alarmIssue(alarm, agent)),
     ...regions.flatMap((region) => remoteAlarmIssues(region, agent, alarms.length > 0)),
   ];
-  // The details, if there are any, replace the reasons about members and alarms.
-  const others = reasons.filter(({ subject, name }) =>
-    subject === "members" || subject === "alarm" ? !details.length && !isRepeated(name) : true,
-  );
+  // A reason is left out only if a detail says the same.
+  const hasDetail = ({ subject, name, text }: Reason): boolean => {
+    if (subject === "alarm") return isRepeated(name) || own.some((alarm) => alarm.kind === name);
+    if (subject !== "members") return false;
+    return text.includes("down") ? failures.length > 0 : fleet.alarms > 0;
+  };
+  const others = reasons.filter((reason) => !hasDetail(reason));
   return [...others.map(reasonIssue), ...details];
 }
 
-function reasonIssue({ status, subject, name, text, advice }: Reason): Issue {
+export function reasonIssue(reason: Reason): Issue {
+  const { status, subject, name, advice } = reason;
   const service = pageUrl("services", [name ?? ""], { zone: "/" });
   return {
     kind: VERDICT_ICONS[status],
-    title: [toHeading(text)],
+    title: [reasonHeading(reason)],
     remedy: parseInlineCode(toSentence(advice)),
     ...((subject === "store" || subject === "services") && {
       link: { href: subject === "store" ? pageUrl("store") : service, label: "Show" },
@@ -155,6 +186,9 @@ function failureIssues(region: Zone): Issue[] {
         isPlural
           ? `They stopped within ${seconds}\u00a0s of each other. ${checks}`
           : `It does not respond. ${checks}`,
+        ` If ${isPlural ? "they are" : "it is"} gone for good, run `,
+        { code: `spinglass members --forget ${region.path}` },
+        ".",
       ],
       ...(last && { since: last }),
       link: showLink(group, region.path, "down"),
@@ -215,8 +249,8 @@ export function alarmIssue(alarm: Alarm, agent: Agent | undefined): Issue {
   return {
     kind: "alarm",
     title: agent
-      ? [machineLink({ name: agent.name, zone: agent.region }), `: ${alarmTitle(alarm.says)}`]
-      : [toHeading(alarmTitle(alarm.says))],
+      ? [machineLink({ name: agent.name, zone: agent.region }), `: ${alarm.says}`]
+      : [toHeading(alarm.says)],
     remedy,
     since: new Date(alarm.since),
     ...(command !== undefined && { command }),
@@ -330,7 +364,7 @@ function toEntry(group: readonly HistoryEvent[]): TimelineEntry | undefined {
     case "false_summary":
       return detailedEntry("alarm", [...subject, " sent a false summary of ", zoneLink(zone)]);
     case "alarm":
-      return baseEntry("alarm", ["Alarm at ", ...subject, `: ${alarmTitle(last.detail ?? "")}`]);
+      return baseEntry("alarm", ["Alarm at ", ...subject, `: ${last.detail ?? ""}`]);
     case "alarm_over":
       return baseEntry("up", [
         "Alarm cleared at ",

@@ -1,7 +1,9 @@
 // The colours of the map: by health, or by an attribute of machines.
 
-import { loadOf, machinesOf, asNumber, versionOf, type Machine, type Zone } from "../fleet/model";
-import { formatCount, formatPercent, formatValue } from "../units";
+import type { Json } from "../api-types";
+import { loadOf, machinesOf, versionOf, type Machine, type Zone } from "../fleet/model";
+import { formatCount, formatPercent } from "../units";
+import { asNumber, compareValues, formatValue, isNumber } from "../values";
 
 /** Classes in map.css. `none`: the value is not known. */
 export type Colour = "up" | "doubtful" | "down" | "h0" | "h1" | "h2" | "h3" | "h4" | "none";
@@ -43,7 +45,7 @@ export function colourScale(colourBy: string, fleet: Zone): Scale {
   const valueOf =
     colourBy === "version" ? versionOf : (machine: Machine) => machine.attributes[colourBy];
   const values = machinesOf(fleet).flatMap((machine) => valueOf(machine) ?? []);
-  if (values.length && values.every((item) => typeof item === "number"))
+  if (values.length && values.every(isNumber))
     return rangeScale(values, (machine) => asNumber(machine.attributes[colourBy]));
   return categoryScale(values.map(formatValue), (machine) => formatValue(valueOf(machine)));
 }
@@ -76,13 +78,11 @@ function ratioScale(
 }
 
 function rangeScale(
-  values: readonly number[],
+  values: readonly Json[],
   getValue: (machine: Machine) => number | undefined,
 ): Scale {
-  const [min, max] = values.reduce(
-    ([a, b], value) => [Math.min(a, value), Math.max(b, value)],
-    [Infinity, -Infinity],
-  );
+  const sorted = values.toSorted(compareValues);
+  const [min, max] = [asNumber(sorted[0]) ?? 0, asNumber(sorted.at(-1)) ?? 0];
   const normalise = (machine: Machine): number | undefined => {
     const value = getValue(machine);
     return value === undefined ? undefined : (value - min) / (max - min || 1);
@@ -90,7 +90,7 @@ function rangeScale(
   return {
     ...ratioScale(normalise, () => undefined),
     valueLabel: () => undefined,
-    legend: { from: formatCount(min), to: formatCount(max) },
+    legend: { from: formatValue(sorted[0]), to: formatValue(sorted.at(-1)) },
   };
 }
 

@@ -42,7 +42,10 @@ function Cell({ machine }: { machine: Machine }): VNode {
   return (
     <a class={state} href={machineUrl(machine)} title={name}>
       <span>
-        <StatusIcon kind={state} size={12} label={state} /> <b class="cut">{name}</b>
+        <StatusIcon kind={state} size={12} label={state} />{" "}
+        <b class="cut" title={name}>
+          {name}
+        </b>
       </span>
       {state === "down" ? (
         <strong>{since ? `since ${formatClock(since)}` : "down"}</strong>

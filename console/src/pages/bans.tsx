@@ -8,7 +8,7 @@ import { Filter } from "../components/filter";
 import { Table, type Column } from "../components/table";
 import { useQuery } from "../data";
 import { setParameters, type Route } from "../router";
-import { formatCount, formatDateTime, pluralise, formatDuration } from "../units";
+import { formatCount, formatDateTime, pluralise, formatSpan } from "../units";
 import type { Page } from "./page";
 import "./bans.css";
 
@@ -38,11 +38,11 @@ const COLUMNS: readonly Column<Ban>[] = [
     name: "until",
     title: "Ends in",
     isNumber: true,
-    width: "90px",
+    width: "110px",
     narrow: "below-end",
     cell: ({ until }) => (
       <span title={formatDateTime(new Date(until * 1000))}>
-        {formatDuration(Math.max(0, until - Date.now() / 1000))}
+        {formatSpan(until - Date.now() / 1000)}
       </span>
     ),
   },
@@ -58,7 +58,11 @@ function View({ route }: { route: Route }): VNode {
   return (
     <>
       <h1 class="unseen">Bans</h1>
-      <Filter value={prefix} placeholder="Address prefix" onChange={(q) => setParameters({ q })} />
+      <Filter
+        value={prefix}
+        placeholder="Address, or its beginning"
+        onChange={(q) => setParameters({ q })}
+      />
       {error ? (
         <EmptyState kind="failed" message={error.message} />
       ) : !value ? (

@@ -1,16 +1,15 @@
-// The local agent's alarms, traffic, connections and event log.
+// The verdict with its remedies, and the local agent's traffic, connections and event log.
 
 import type { VNode } from "preact";
 import { useEffect, useMemo } from "preact/hooks";
 import { IssueList } from "../components/issue-list";
-import { StatusIcon } from "../components/status-icon";
+import { Headline } from "../components/headline";
 import { Panel } from "../components/panel";
 import { useData } from "../data";
 import { agentName } from "../fleet/names";
-import { agent, alarms, charts } from "../fleet/sources";
-import { alarmIssue } from "../fleet/status";
+import { agent, alarms, charts, useFleet, useVerdict } from "../fleet/sources";
+import { listIssues } from "../fleet/status";
 import { setParameters, type Route } from "../router";
-import { pluralise } from "../units";
 import { Connections } from "./health/connections";
 import { Groups } from "./health/groups";
 import { Log, selectTime, log } from "./health/log";
@@ -46,7 +45,9 @@ function View({
   route: Route;
 }): VNode {
   const { value: agentInfo } = useData(agent);
-  const { value: active } = useData(alarms);
+  const { value: active = [] } = useData(alarms);
+  const fleet = useFleet();
+  const current = useVerdict(fleet);
   const queries = [useData(alarms), useData(charts), useData(log)];
   const areLoaded = queries.every((item) => item.value ?? item.error);
   const at = useMemo(() => parseTimeParameter(timeParameter, new Date()), [timeParameter]);
@@ -65,19 +66,10 @@ function View({
     <div class="columns">
       <div class="first">
         <div>
-          {active ? (
-            <h1>
-              <StatusIcon kind={active.length ? "alarm" : "well"} size={24} />
-              <span>
-                {active.length ? pluralise(active.length, "alarm") : "No alarms"} at {name}
-              </span>
-            </h1>
-          ) : (
-            <h1>Health of {name}</h1>
-          )}
+          {fleet ? <Headline fleet={fleet} current={current} /> : <h1>Health of {name}</h1>}
           <p class="second">This page shows what {name} itself measures and receives.</p>
         </div>
-        {active && <IssueList issues={active.map((alarm) => alarmIssue(alarm, agentInfo))} />}
+        {fleet && <IssueList issues={listIssues(fleet, active, agentInfo, current?.reasons)} />}
         <Rates at={at} onSelect={selectTime} />
         <Paths />
         <Groups />

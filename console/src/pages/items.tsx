@@ -9,7 +9,8 @@ import { StatusIcon } from "../components/status-icon";
 import { Table, type Column } from "../components/table";
 import { useQuery } from "../data";
 import { navigate, pageUrl, type Route } from "../router";
-import { formatBytes, formatCount, pluralise, formatDuration } from "../units";
+import { formatBytes, formatCount, pluralise, formatDuration, formatSpan } from "../units";
+import { formatValue } from "../values";
 import type { Page } from "./page";
 import "./items.css";
 
@@ -38,10 +39,8 @@ const COLUMNS: readonly Column<Item>[] = [
     width: "4fr",
     narrow: "below",
     cell: ({ fields }) => {
-      const pairs = Object.entries(fields).map(
-        ([name, item]) => `${name}: ${JSON.stringify(item)}`,
-      );
-      return <span title={pairs.join("\n")}>{pairs.join(", ")}</span>;
+      const pairs = Object.entries(fields).map(([name, item]) => `${name}: ${formatValue(item)}`);
+      return pairs.join(", ");
     },
   },
   {
@@ -56,7 +55,7 @@ const COLUMNS: readonly Column<Item>[] = [
     title: "Expires in",
     isNumber: true,
     width: "100px",
-    cell: (item) => formatDuration(item.expires_in),
+    cell: (item) => formatSpan(item.expires_in),
   },
 ];
 

@@ -2,13 +2,13 @@
 
 import type { VNode } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import type { Agent, Verdict } from "../api-types";
+import type { Agent } from "../api-types";
 import { IssueList } from "../components/issue-list";
 import { SegmentedControl } from "../components/segmented-control";
 import { Command, shellQuote } from "../components/command";
 import { EmptyState } from "../components/empty-state";
 import { MachineCard } from "../components/machine-card";
-import { StatusIcon } from "../components/status-icon";
+import { Headline } from "../components/headline";
 import { Panel } from "../components/panel";
 import { Timeline } from "../components/timeline";
 import { useData } from "../data";
@@ -22,16 +22,9 @@ import {
   useFleet,
   useRegion,
   setExtraAttribute,
-  verdict,
+  useVerdict,
 } from "../fleet/sources";
-import {
-  VERDICT_ICONS,
-  alarmTitle,
-  listIssues,
-  machinesHeadline,
-  timelineEntries,
-  toHeading,
-} from "../fleet/status";
+import { listIssues, timelineEntries } from "../fleet/status";
 import { useKey } from "../keyboard";
 import { Legend } from "../map/legend";
 import { RegionMap } from "../map/machines";
@@ -54,7 +47,7 @@ function View({ route }: { route: Route }): VNode {
   const fleet = useFleet();
   const { value: agentInfo } = useData(agent);
   const { value: activeAlarms = [] } = useData(alarms);
-  const { value: currentVerdict } = useData(verdict);
+  const currentVerdict = useVerdict(fleet);
   const [highlighted, setHighlighted] = useState<string>();
   if (!fleet) return <EmptyState kind="loading" message="The fleet is loading" />;
   const path = `/${route.path.join("/")}`;
@@ -77,19 +70,6 @@ function View({ route }: { route: Route }): VNode {
         <LastHour onHover={setHighlighted} />
       </aside>
     </div>
-  );
-}
-
-function Headline({ fleet, current }: { fleet: Zone; current: Verdict | undefined }): VNode {
-  // Short of an outage, machines that are down come first, as the likely cause of other faults.
-  const worst = current?.reasons[0];
-  const reason = worst?.status === "failing" || fleet.counts.down === 0 ? worst : undefined;
-  const text = reason?.subject === "alarm" ? alarmTitle(reason.text) : reason?.text;
-  return (
-    <h1>
-      {current && <StatusIcon kind={VERDICT_ICONS[current.status]} size={24} />}
-      <span>{text === undefined ? machinesHeadline(fleet, now.value) : toHeading(text)}</span>
-    </h1>
   );
 }
 

@@ -2,17 +2,19 @@
 
 import type { VNode } from "preact";
 import { useMemo } from "preact/hooks";
-import type { Instance, Service } from "../api-types";
+import type { Instance, Reason, Service } from "../api-types";
 import { api } from "../api";
 import { SegmentedControl } from "../components/segmented-control";
 import { EmptyState } from "../components/empty-state";
 import { Filter } from "../components/filter";
+import { IssueList } from "../components/issue-list";
 import { StatusIcon } from "../components/status-icon";
 import { Panel } from "../components/panel";
 import { Table, formatSort, parseSort, useStableSort, type Column } from "../components/table";
 import { useQuery, useData } from "../data";
 import { displayName } from "../fleet/names";
-import { fleetServices, services as regionServices, useFleet } from "../fleet/sources";
+import { fleetServices, services as regionServices, useFleet, verdict } from "../fleet/sources";
+import { reasonIssue } from "../fleet/status";
 import { useKey } from "../keyboard";
 import { setParameters, navigate, pageUrl, type Route } from "../router";
 import type { Page } from "./page";
@@ -20,23 +22,39 @@ import "./services.css";
 
 const keyOf = (service: Service): string => service.name;
 const keyOfInstance = (instance: Instance): string => `${instance.agent} ${instance.address}`;
-const kindOf = ({ usable, instances }: Service): "up" | "doubtful" | "down" =>
-  usable === instances ? "up" : usable > 0 ? "doubtful" : "down";
+const kindOf = ({ usable, instances, warning }: Service): "up" | "doubtful" | "down" =>
+  usable === 0 ? "down" : usable < instances || warning ? "doubtful" : "up";
+
+function describeHealth({ usable, instances, warning }: Service): string {
+  if (!instances) return "Its machines are down";
+  return `${usable} of ${instances}${warning ? `, ${warning} with a warning` : ""}`;
+}
+
+/** The verdict's reason for each service that only failed machines offer, which no list has. */
+function useLostServices(): Reason[] {
+  const { value } = useData(verdict);
+  return useMemo(
+    () =>
+      value?.reasons.filter((it) => it.subject === "services" && it.text.endsWith(" down")) ?? [],
+    [value],
+  );
+}
+
+function describeRouting({ used, state, why }: Instance): string {
+  if (!used) return `Not in rotation: ${why}`;
+  return state === "passing" ? "In rotation" : `In rotation, but ${state}: ${why}`;
+}
 
 const COLUMNS: readonly Column<Service>[] = [
   { name: "service", title: "Service", value: keyOf, narrow: "first", width: "1.6fr", cell: keyOf },
   {
     name: "working",
     title: "Healthy",
-    value: (service) => service.usable / service.instances,
+    value: (service) => service.usable / (service.instances || 1),
     narrow: "end",
     cell: (service) => (
       <>
-        <StatusIcon
-          kind={kindOf(service)}
-          label={`${String(service.usable)} of ${String(service.instances)} healthy`}
-        />{" "}
-        {service.usable} of {service.instances}
+        <StatusIcon kind={kindOf(service)} /> {describeHealth(service)}
       </>
     ),
   },
@@ -86,16 +104,9 @@ const INSTANCE_COLUMNS: readonly Column<Instance>[] = [
     value: (instance) => instance.weight,
     isNumber: true,
     width: "70px",
-    narrow: "end",
     cell: (instance) => instance.weight,
   },
-  {
-    name: "why",
-    title: "Routing",
-    width: "1.6fr",
-    narrow: "below-end",
-    cell: (instance) => (instance.used ? "In rotation" : `Not in rotation: ${instance.why}`),
-  },
+  { name: "why", title: "Routing", width: "1.6fr", cell: describeRouting },
 ];
 
 function ServiceDetail({
@@ -109,6 +120,7 @@ function ServiceDetail({
 }): VNode {
   // Loads the host names of machines without a name.
   useFleet();
+  const lost = useLostServices().find((reason) => reason.name === name);
   const { value, error } = useQuery(
     async (signal) => api.instances(name, zone, signal),
     [name, zone],
@@ -130,7 +142,9 @@ function ServiceDetail({
         rows={value ?? []}
         keyOf={keyOfInstance}
         empty={
-          value ? (
+          lost ? (
+            <IssueList issues={[reasonIssue(lost)].map(({ link, ...issue }) => issue)} />
+          ) : value ? (
             <EmptyState kind="none" message="No machine offers it any more." />
           ) : error ? (
             <EmptyState kind="failed" message={error.message} />
@@ -152,7 +166,13 @@ function View({
   route: Route;
 }): VNode {
   const zone = parameters.zone === "/" ? "/" : undefined;
-  const { value: all, error } = useData(zone ? fleetServices : regionServices);
+  const { value: offered, error } = useData(zone ? fleetServices : regionServices);
+  const lost = useLostServices();
+  const all = useMemo(() => {
+    const names = lost.flatMap((reason) => reason.name ?? []);
+    const gone = names.map((it): Service => ({ name: it, instances: 0, usable: 0, tags: [] }));
+    return offered && [...gone.filter((it) => !offered.map(keyOf).includes(it.name)), ...offered];
+  }, [offered, lost]);
   const { q = "" } = parameters;
   const sort = parseSort(parameters.sort);
   const needle = q.trim().toLowerCase();

@@ -7,12 +7,14 @@ import { api } from "../api";
 import { SegmentedControl } from "../components/segmented-control";
 import { Command } from "../components/command";
 import { EmptyState } from "../components/empty-state";
+import { StatusIcon } from "../components/status-icon";
 import { Table, formatSort, parseSort, useStableSort, type Column } from "../components/table";
 import { useQuery, useData } from "../data";
 import { agentName } from "../fleet/names";
 import { agent } from "../fleet/sources";
 import { setParameters, type Route } from "../router";
-import { formatValue } from "../units";
+import { toSentence } from "../text";
+import { formatValue, isNumber } from "../values";
 import { ResultChart } from "./sql/chart";
 import { columnsOf, identifier } from "./sql/complete";
 import { Editor } from "./sql/editor";
@@ -123,9 +125,17 @@ function View({ route: { parameters } }: { route: Route }): VNode {
       )}
       {result && (
         <div class="about">
-          <p class="second" role="status">
-            {result.summary}
-          </p>
+          <div class="grow" role="status">
+            <p class="second">{result.summary}</p>
+            {result.notices.map((notice) => (
+              <p key={notice}>
+                <StatusIcon kind="doubtful" /> {toSentence(notice)}
+              </p>
+            ))}
+          </div>
+          <a class="button" href={result.csvUrl} download>
+            Download CSV
+          </a>
           <SegmentedControl
             title="Result"
             value={as === "chart" ? as : "table"}
@@ -172,16 +182,12 @@ function ResultTable({
     () =>
       result.columns
         .filter(isVisible)
-        .map((name, index): Column<IndexedRow> => ({
+        .map((name): Column<IndexedRow> => ({
           name,
           title: name,
-          isNumber: result.rows.some((row) => typeof row[name] === "number"),
-          value: ({ values: { [name]: value } }) =>
-            typeof value === "number" ? value : formatValue(value) || undefined,
-          cell: ({ values: { [name]: value } }) => (
-            <span title={formatValue(value)}>{formatValue(value)}</span>
-          ),
-          ...(index < 4 && { narrow: (["first", "end", "below", "below-end"] as const)[index] }),
+          isNumber: result.rows.some((row) => isNumber(row[name])),
+          value: ({ values }) => values[name],
+          cell: ({ values }) => formatValue(values[name]),
         })),
     [result],
   );

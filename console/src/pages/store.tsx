@@ -5,15 +5,13 @@ import { useRef } from "preact/hooks";
 import type { StoreStatus } from "../api-types";
 import { ApiError } from "../api";
 import { EmptyState } from "../components/empty-state";
-import { StatusIcon } from "../components/status-icon";
-import { RichText } from "../components/rich-text";
 import { useData } from "../data";
 import { storeStatus } from "../fleet/sources";
 import { useKey } from "../keyboard";
 import { navigate, pageUrl, type Route } from "../router";
-import { toSentence, parseInlineCode } from "../text";
-import { pluralise } from "../units";
+import { toSentence } from "../text";
 import type { Page } from "./page";
+import { Condition } from "./store/condition";
 import { KeyList } from "./store/list";
 import { Locks } from "./store/locks";
 import { Value } from "./store/value";
@@ -53,13 +51,7 @@ function Contents({ status, route }: { status: StoreStatus; route: Route }): VNo
   isReadable.current = isAvailable || (isReadable.current && status.availability === "starting");
   return (
     <>
-      <p role="status">
-        <StatusIcon kind={isAvailable ? "up" : isReadable.current ? "doubtful" : "down"} />{" "}
-        <RichText text={parseInlineCode(toSentence(status.detail))} />
-        {isAvailable
-          && ` It has ${pluralise(status.keepers, "keeper")}`
-            + ` and tolerates ${pluralise(status.tolerated_failures, "failure")}.`}
-      </p>
+      <Condition status={status} />
       {isReadable.current && (
         <div class={key === undefined ? "parts" : "parts with-one"}>
           <KeyList parameters={parameters} selected={key} hasReplica={status.replica} />

@@ -10,7 +10,7 @@ import { isWithin } from "../fleet/model";
 import { agent } from "../fleet/sources";
 import { setParameters, pageUrl, type Route } from "../router";
 import { Editor } from "./summaries/editor";
-import { Functions, functionsIn } from "./summaries/functions";
+import { Functions, describeOrigin, functionsIn } from "./summaries/functions";
 import type { Page } from "./page";
 import "./summaries.css";
 
@@ -93,7 +93,7 @@ function View({
               draft={sql}
               onInstall={(installedName, text) =>
                 void attempt(
-                  () => api.installSummary({ zone, name: installedName, sql: text }),
+                  () => install(zone, installedName, text, open === undefined),
                   installedName,
                   `${installedName} is installed. Zones have its values within seconds.`,
                 )
@@ -120,6 +120,17 @@ function View({
       </div>
     </>
   );
+}
+
+/** Installs a new function without replacing another, or an edited one with its expiry. */
+async function install(zone: string, name: string, sql: string, isNew: boolean): Promise<void> {
+  // The page's own list may be half a minute old.
+  const existing = (await api.summaries(zone)).find((summary) => summary.name === name);
+  if (isNew && existing)
+    throw new Error(`${name} exists already (${describeOrigin(existing)}): choose another name.`);
+  if (!isNew && !existing) throw new Error(`${name} has expired, or was removed.`);
+  const left = existing?.seconds_left ?? undefined;
+  await api.installSummary({ zone, name, sql, ...(left !== undefined && { seconds: left || 1 }) });
 }
 
 /** Links from the root to the local region, with the displayed zone marked. */

@@ -1,50 +1,39 @@
-// Banners for the most severe alarm, a lost site and a lost connection.
+// Banners for the verdict, a lost site and a lost connection.
 
 import type { VNode } from "preact";
+import type { Reason } from "../api-types";
 import { Command } from "../components/command";
 import { StatusIcon } from "../components/status-icon";
-import { RichText } from "../components/rich-text";
 import { useData } from "../data";
 import { agentName } from "../fleet/names";
-import { agent, alarms } from "../fleet/sources";
-import { alarmIssue, alarmTitle, toHeading } from "../fleet/status";
+import { agent, verdict } from "../fleet/sources";
+import { VERDICT_ICONS, reasonHeading, toHeading } from "../fleet/status";
 import { connection } from "../live";
 import { pageUrl } from "../router";
 import { formatClock } from "../units";
 
-export function AlarmBanner(): VNode | null {
-  const all = useData(alarms).value?.filter((alarm) => alarm.kind !== "zone_lost") ?? [];
-  const { value: agentInfo } = useData(agent);
-  const worst = all.find((alarm) => alarm.severe) ?? all[0];
-  if (!worst) return null;
-  const { title, remedy } = alarmIssue(worst, agentInfo);
+const isLostSite = ({ subject, name }: Reason): boolean =>
+  subject === "alarm" && name === "zone_lost";
+
+/** The verdict with its worst reason. A lost site is always named, since pages lack its data. */
+export function VerdictBanners(): VNode {
+  const reasons = useData(verdict).value?.reasons ?? [];
+  const lost = reasons.find(isLostSite);
+  const [worst, ...others] = reasons.filter((reason) => reason !== lost);
   return (
-    <p class={`bar ${worst.severe ? "severe" : ""}`} role="status">
-      <StatusIcon kind="alarm" label="Alarm" />
-      <span class="grow cut">
-        <b>
-          <RichText text={title} />.
-        </b>{" "}
-        {remedy && (
-          <span>
-            <RichText text={remedy} />
-          </span>
-        )}
-      </span>
-      {all.length > 1 && <span>and {all.length - 1} more</span>}
-      <a href={pageUrl("health")}>Details</a>
-    </p>
+    <>
+      {worst && <Banner reason={worst} note={others.length ? `And ${others.length} more.` : ""} />}
+      {lost && <Banner reason={lost} note="What runs there is missing from this page." />}
+    </>
   );
 }
 
-export function LostSiteBanner(): VNode | null {
-  const lost = useData(alarms).value?.find((alarm) => alarm.kind === "zone_lost");
-  if (!lost) return null;
+function Banner({ reason, note }: { reason: Reason; note: string }): VNode {
   return (
-    <p class="bar" role="status">
-      <StatusIcon kind="alarm" label="Alarm" />
+    <p class={`bar ${reason.status === "failing" ? "severe" : ""}`} role="status">
+      <StatusIcon kind={VERDICT_ICONS[reason.status]} />
       <span class="grow">
-        <b>{toHeading(alarmTitle(lost.says))}.</b> What runs there is missing from this page.
+        <b>{toHeading(reason.status)}:</b> {reasonHeading(reason)}. {note}
       </span>
       <a href={pageUrl("health")}>Details</a>
     </p>

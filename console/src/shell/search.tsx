@@ -179,7 +179,9 @@ function Hits({ text, hits, selected, onResults, onOpen }: HitsProps): VNode {
           onClick={() => onOpen(hit)}
         >
           {hit.state && <StatusIcon kind={hit.state} label={hit.state} />}
-          <span class="cut">{hit.label}</span>
+          <span class="cut" title={hit.label}>
+            {hit.label}
+          </span>
           {hit.detail !== undefined && <span class="second cut">{hit.detail}</span>}
           <small>{hits[index - 1]?.category === hit.category ? "" : hit.category}</small>
         </div>

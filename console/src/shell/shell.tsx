@@ -1,4 +1,4 @@
-// The app shell: header, navigation, alarms and dialogs.
+// The app shell: header, navigation, banners and dialogs.
 
 import { Component, type ComponentChildren, type VNode } from "preact";
 import { useEffect, useRef } from "preact/hooks";
@@ -9,15 +9,15 @@ import { pages } from "../pages";
 import { route, pageUrl, type PageName } from "../router";
 import { EmptyState } from "../components/empty-state";
 import { AgentMenu } from "./agent-menu";
-import { AlarmBanner, DisconnectedBanner, LostSiteBanner } from "./banners";
+import { DisconnectedBanner, VerdictBanners } from "./banners";
 import { Shortcuts } from "./shortcuts";
 import { Login } from "./login";
 import { NAV_ITEMS, EXPERIMENT_ITEM, MORE_ICON } from "./navigation";
 import { Search } from "./search";
 import "./shell.css";
 
-/** Pages that list all alarms themselves. */
-const PAGES_WITH_ALARMS: ReadonlySet<PageName> = new Set(["overview", "health"]);
+/** Pages that show the verdict and all its reasons themselves. */
+const PAGES_WITH_VERDICT: ReadonlySet<PageName> = new Set(["overview", "health"]);
 const LOGO = (
   <svg width="20" height="20" viewBox="0 0 20 20" aria-hidden="true">
     <path d="M5 1.5 9 9H1Z" />
@@ -78,12 +78,7 @@ export function Shell(): VNode {
       {isDisconnected ? (
         <DisconnectedBanner />
       ) : (
-        !PAGES_WITH_ALARMS.has(activeRoute.page) && (
-          <>
-            <AlarmBanner />
-            <LostSiteBanner />
-          </>
-        )
+        !PAGES_WITH_VERDICT.has(activeRoute.page) && <VerdictBanners />
       )}
       <main
         id="main"

@@ -1,27 +1,29 @@
 // Display titles and formatting for attributes.
 
 import type { Attributes, Json } from "../../api-types";
-import { asNumber } from "../../fleet/model";
-import { formatBytes, formatPercent, formatValue, formatDuration } from "../../units";
+import { formatBytes, formatPercent, formatDuration } from "../../units";
+import { asNumber, formatValue } from "../../values";
 
 interface AttributeFormat {
   title: string;
   format?: (value: Json) => string;
 }
 
-const inBytes = (value: Json): string =>
-  typeof value === "number" ? formatBytes(value) : formatValue(value);
+/** Formats one of the agent's measurements, unless a user has put something else there. */
+const measured =
+  (format: (value: number) => string) =>
+  (value: Json): string => {
+    const number = asNumber(value);
+    return number === undefined ? formatValue(value) : format(number);
+  };
 
 /** Attributes that agents set themselves, in the order in which they are shown. */
 const BUILT_IN: Readonly<Record<string, AttributeFormat>> = {
   cpus: { title: "CPUs" },
-  memory: { title: "Memory", format: inBytes },
+  memory: { title: "Memory", format: measured(formatBytes) },
   booted: {
     title: "Booted",
-    format: (value) =>
-      typeof value === "number"
-        ? `${formatDuration(Date.now() / 1000 - value)} ago`
-        : formatValue(value),
+    format: measured((time) => `${formatDuration(Date.now() / 1000 - time)} ago`),
   },
   agent: { title: "Version", format: (value) => formatValue(value).replace(/^spinglass /, "") },
   os: {
@@ -34,12 +36,9 @@ const BUILT_IN: Readonly<Record<string, AttributeFormat>> = {
   arch: { title: "Processor" },
   kernel: { title: "Kernel" },
   hostname: { title: "Host name" },
-  contacts: { title: "Address" },
+  contacts: { title: "Address", format: (value) => [value].flat().map(formatValue).join(", ") },
   load: { title: "Load average" },
-  memory_used: {
-    title: "Memory in use",
-    format: (value) => (typeof value === "number" ? formatPercent(value) : formatValue(value)),
-  },
+  memory_used: { title: "Memory in use", format: measured(formatPercent) },
   alarms: { title: "Alarms" },
   services: { title: "Services", format: (value) => formatValue(value).replaceAll(" ?", ": ") },
   mqtt_clients: { title: "MQTT clients" },

@@ -4,10 +4,11 @@ import type { VNode } from "preact";
 import { StatusIcon } from "../../components/status-icon";
 import { Meter } from "../../components/meter";
 import type { Column, Sort } from "../../components/table";
-import type { Attributes, Json } from "../../api-types";
-import { loadOf, asNumber } from "../../fleet/model";
+import type { Attributes } from "../../api-types";
+import { loadOf } from "../../fleet/model";
 import { displayName } from "../../fleet/names";
-import { formatUsage, formatPercent, formatValue, formatDuration } from "../../units";
+import { formatUsage, formatPercent, formatDuration, formatSpan } from "../../units";
+import { asNumber, formatValue } from "../../values";
 import { isUserVisible, attributeTitle, formatAttribute } from "./attributes";
 import { quoteIdentifier } from "./filter";
 import type { MachineRow, Query } from "./listing";
@@ -102,7 +103,7 @@ function memoryCell({ state, attributes }: MachineRow): string {
 function formatLastSeen({ since, age, maxAge }: MachineRow): string {
   const seconds = since ? (Date.now() - since.getTime()) / 1000 : age;
   if (seconds !== undefined) return seconds < 1 ? "now" : `${formatDuration(seconds)} ago`;
-  return maxAge === undefined ? "–" : `within ${formatDuration(maxAge)}`;
+  return maxAge === undefined ? "–" : `within ${formatSpan(maxAge)}`;
 }
 
 function attributeColumn(name: string, isNumber: boolean): MachineColumn {
@@ -112,13 +113,9 @@ function attributeColumn(name: string, isNumber: boolean): MachineColumn {
     requiredAttributes: [name],
     sql: quoteIdentifier(name),
     isNumber,
-    value: ({ attributes: { [name]: value } }) => sortable(value),
+    value: ({ attributes }) => attributes[name],
     cell: ({ attributes }) => formatAttribute(name, attributes[name]) || "–",
   };
-}
-
-function sortable(value: Json | undefined): string | number | undefined {
-  return typeof value === "number" ? value : formatValue(value) || undefined;
 }
 
 /** Parses the URL parameter, such as `zone,load,role`. `sample` determines which are numeric. */
@@ -131,7 +128,7 @@ export function parseColumns(
   return [
     NAME,
     ...DEFAULT_COLUMNS.filter((column) => names.includes(column.name)),
-    ...[...custom].map((name) => attributeColumn(name, typeof sample[name] === "number")),
+    ...[...custom].map((name) => attributeColumn(name, asNumber(sample[name]) !== undefined)),
   ];
 }
 

@@ -1,7 +1,8 @@
 // Parses the filter: words, comparisons such as `role=db`, or a SQL condition.
 
-import type { Json } from "../../api-types";
+import type { Attributes, Json } from "../../api-types";
 import type { Machine } from "../../fleet/model";
+import { compareNumbers, formatValue, isNumber, parseValue } from "../../values";
 
 export interface Condition {
   /** The server-side condition; undefined if all machines match. */
@@ -29,8 +30,7 @@ const ALIASES: Readonly<Record<string, string>> = { name: "id", machine: "id", r
 /** Formats a SQL literal. Lists are not ordered, so they become NULL. */
 export function sqlLiteral(value: Json): string {
   if (typeof value === "string") return `'${value.replaceAll("'", "''")}'`;
-  const isPlain = typeof value === "number" || typeof value === "boolean";
-  return isPlain ? String(value).toUpperCase() : "NULL";
+  return isNumber(value) || typeof value === "boolean" ? formatValue(value).toUpperCase() : "NULL";
 }
 
 /** Quotes an attribute name for SQL. */
@@ -65,7 +65,7 @@ function parseTerms(text: string): Term[] | undefined {
       !comparison
         ? substringTerm(token.toLowerCase())
         : isRange
-          ? rangeTerm(name.toLowerCase(), operator, Number(value))
+          ? rangeTerm(name.toLowerCase(), operator, value)
           : equalityTerm(name.toLowerCase(), operator === "=", value),
     );
     rest = rest.slice(token.length).trimStart();
@@ -87,14 +87,14 @@ function substringTerm(part: string): Term {
   };
 }
 
-function rangeTerm(name: string, operator: string, bound: number): Term {
+function rangeTerm(name: string, operator: string, bound: string): Term {
   return {
     sql: `${quoteIdentifier(name)} ${operator} ${bound}`,
     matches: ({ attributes }) => {
-      const value = attributes[name];
-      if (typeof value !== "number") return false;
-      if (value === bound) return operator.endsWith("=");
-      return value < bound === operator.startsWith("<");
+      const order = compareNumbers(attributes[name], bound);
+      if (order === undefined) return false;
+      if (order === 0) return operator.endsWith("=");
+      return order < 0 === operator.startsWith("<");
     },
   };
 }
@@ -102,8 +102,8 @@ function rangeTerm(name: string, operator: string, bound: number): Term {
 function equalityTerm(field: string, isEqual: boolean, value: string): Term {
   const name = ALIASES[field] ?? field;
   const values: [string, Json][] = [[name, value]];
-  if (NUMBER.test(value)) values.push([name, Number(value)]);
-  if (value === "true" || value === "false") values.push([name, value === "true"]);
+  const typed = parseValue(value);
+  if (isNumber(typed) || typeof typed === "boolean") values.push([name, typed]);
   // The column "Machine" shows the host name of a machine without a name.
   if (ALIASES[field] === "id") values.push(["hostname", value]);
   // The column "Version" is derived from the `agent` attribute.
@@ -114,8 +114,10 @@ function equalityTerm(field: string, isEqual: boolean, value: string): Term {
   return {
     sql: isEqual ? `(${any})` : `NOT COALESCE(${any}, FALSE)`,
     matches: ({ name: id, zone, attributes }) => {
-      const row = { ...attributes, id, zone };
-      return values.some(([column, item]) => row[column as keyof typeof row] === item) === isEqual;
+      const row: Attributes = { ...attributes, id, zone };
+      const equals = ([column, item]: [string, Json]): boolean =>
+        row[column] === item || compareNumbers(row[column], item) === 0;
+      return values.some(equals) === isEqual;
     },
   };
 }

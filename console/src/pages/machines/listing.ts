@@ -179,7 +179,7 @@ function cursorOf(row: Attributes): Cursor {
 
 /** Machines without a value come last. */
 function orderByClause({ sql, isDescending }: { sql: string; isDescending: boolean }): string {
-  return isDescending ? `${sql} DESC` : `${sql} IS NULL, ${sql}`;
+  return isDescending ? `${sql} DESC NULLS LAST` : `${sql} IS NULL, ${sql}`;
 }
 
 /** The SQL condition for all machines after a cursor. */

@@ -84,7 +84,7 @@ test("attributes have titles and units", () => {
   const values = Object.fromEntries(rows.map((row) => [row.title, row.value]));
   assert.deepEqual(Object.keys(values).slice(0, 4), ["rack", "role", "tags", "CPUs"]);
   assert.equal(values.System, "Debian 12");
-  assert.equal(values.tags, "a, b");
+  assert.equal(values.tags, '["a","b"]');
   assert.match(values.Memory ?? "", /^\d+\.5\u00a0GiB$/);
   assert.equal(formatAttribute("doc", `object:${"0a".repeat(16)}:2048`), "file of 2.0\u00a0KiB");
   assert.equal(formatAttribute("doc", "object:none"), "object:none");

@@ -2,8 +2,8 @@
 
 import type { VNode } from "preact";
 import { useState } from "preact/hooks";
-import type { Json } from "../../api-types";
 import { api } from "../../api";
+import { parseValue } from "../../values";
 
 /** Only for the local agent: others accept this only from their own machines. */
 export function SetAttribute(): VNode {
@@ -12,8 +12,9 @@ export function SetAttribute(): VNode {
     const formData = new FormData(form);
     const [key, value] = [formData.get("name") as string, formData.get("value") as string];
     try {
-      await api.setAttributes({ [key]: parseValue(value) });
-      setOutcome({ isSuccess: true, message: `${key} is set` });
+      const parsed = value === "" ? null : parseValue(value);
+      await api.setAttributes({ [key]: parsed });
+      setOutcome({ isSuccess: true, message: `${key} is ${parsed === null ? "removed" : "set"}` });
     } catch (error) {
       setOutcome({ isSuccess: false, message: error instanceof Error ? error.message : "failed" });
     }
@@ -40,14 +41,4 @@ export function SetAttribute(): VNode {
       )}
     </form>
   );
-}
-
-/** Parses the input as JSON, falling back to a string. Empty input becomes null. */
-function parseValue(input: string): Json {
-  if (input === "") return null;
-  try {
-    return JSON.parse(input) as Json;
-  } catch {
-    return input;
-  }
 }

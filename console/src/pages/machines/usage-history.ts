@@ -1,7 +1,8 @@
 // Load and memory of single machines since the page was opened: agents keep no such history.
 
 import type { Samples } from "../../components/sparkline";
-import { loadOf, asNumber, type Machine } from "../../fleet/model";
+import { loadOf, type Machine } from "../../fleet/model";
+import { asNumber } from "../../values";
 import { keyOf } from "./listing";
 
 export const INTERVAL_S = 10;

@@ -4,25 +4,25 @@ import type { VNode } from "preact";
 import type { Service, StoreStatus, Verdict } from "../../api-types";
 import { useData } from "../../data";
 import { regionsOf, type Zone } from "../../fleet/model";
-import { alarms, fleetServices, storeStatus } from "../../fleet/sources";
-import { toHeading } from "../../fleet/status";
+import { fleetServices, storeStatus } from "../../fleet/sources";
+import { isAboutStore, toHeading } from "../../fleet/status";
 import { pageUrl } from "../../router";
+import { joinList, toPlainText } from "../../text";
 import { formatCount, pluralise } from "../../units";
 
 export function Parts({ fleet, current }: { fleet: Zone; current: Verdict | undefined }): VNode {
   const { value: store } = useData(storeStatus);
   const { value: services } = useData(fleetServices);
-  const { value: activeAlarms } = useData(alarms);
   const { up, doubtful } = fleet.counts;
   const suspects = doubtful > 0 ? `, ${formatCount(doubtful)} suspect` : "";
-  const lost = activeAlarms?.some((alarm) => alarm.kind === "zone_lost") ? ", others lost" : "";
-  const outage = current?.reasons.find(
-    ({ subject, name }) => subject === "store" && name === store?.availability,
-  );
+  const regions = regionsOf(fleet);
+  const lost = regions.filter((zone) => zone.isLost).map((zone) => zone.path);
+  const lostSites = lost.length ? `, ${toPlainText(joinList(lost))} lost` : "";
+  const outage = current?.reasons.find(isAboutStore);
   const parts = [
     ["Status", "health", current && toHeading(current.status), current?.status],
     ["Machines", "machines", `${formatCount(up)} of ${formatCount(fleet.total)} up${suspects}`],
-    ["Sites", "health", `${pluralise(regionsOf(fleet).length, "region")}${lost}`],
+    ["Sites", "health", `${pluralise(regions.length, "region")}${lostSites}`],
     ["Store", "store", store && describeStore(store), outage?.status],
     ["Services", "services", services && describeServices(services)],
   ] as const;
@@ -46,12 +46,14 @@ export function Parts({ fleet, current }: { fleet: Zone; current: Verdict | unde
 
 function describeStore({ availability, tolerated_failures: failures }: StoreStatus): string {
   if (availability === "available") return `Tolerates ${pluralise(failures, "failure")}`;
+  if (availability === "no_peers" || availability === "too_few_agents") return "Not created";
   return toHeading(availability.replaceAll("_", " "));
 }
 
 function describeServices(services: readonly Service[]): string {
   if (!services.length) return "None";
-  const sum = (key: "usable" | "instances"): number =>
-    services.reduce((total, service) => total + service[key], 0);
-  return `${formatCount(sum("usable"))} of ${pluralise(sum("instances"), "instance")} healthy`;
+  const sum = (key: "usable" | "instances" | "warning"): number =>
+    services.reduce((total, service) => total + (service[key] ?? 0), 0);
+  const warnings = sum("warning") ? `, ${formatCount(sum("warning"))} with a warning` : "";
+  return `${formatCount(sum("usable"))} of ${pluralise(sum("instances"), "instance")} healthy${warnings}`;
 }

@@ -17,9 +17,9 @@ test("single rows keep their order, groups have their mean", () => {
     ["a1", "b1", "a2", "c1"],
   );
   assert.deepEqual(barsOf(ROWS, "zone", "load"), [
-    { name: "/b", value: 4, rows: 1 },
-    { name: "no zone", value: 3, rows: 1 },
-    { name: "/a", value: 1.5, rows: 2 },
+    { name: "/b", value: 4, text: "4", rows: 1 },
+    { name: "no zone", value: 3, text: "3", rows: 1 },
+    { name: "/a", value: 1.5, text: "1.5", rows: 2 },
   ]);
   assert.deepEqual(
     barsOf(ROWS, "zone", MACHINES).map((bar) => bar.value),

@@ -5,7 +5,8 @@ import { useMemo } from "preact/hooks";
 import type { Attributes } from "../../api-types";
 import { EmptyState } from "../../components/empty-state";
 import { Meter } from "../../components/meter";
-import { pluralise, formatValue } from "../../units";
+import { pluralise } from "../../units";
+import { isNumber } from "../../values";
 import { MACHINES, barsOf } from "./bars";
 
 /** Beyond this many bars, a table is more readable. */
@@ -23,7 +24,7 @@ interface Props {
 }
 
 export function ResultChart({ columns, rows, noun, by, of, onChange }: Props): VNode {
-  const numbers = columns.filter((name) => rows.some((row) => typeof row[name] === "number"));
+  const numbers = columns.filter((name) => rows.some((row) => isNumber(row[name])));
   const names = columns.filter((name) => !numbers.includes(name));
   const validColumn = (name: string | undefined): string | undefined =>
     name !== undefined && columns.includes(name) ? name : undefined;
@@ -64,11 +65,11 @@ export function ResultChart({ columns, rows, noun, by, of, onChange }: Props): V
       </header>
       {bars.length === 0 && <EmptyState kind="filtered" message={`No ${noun} has such a value.`} />}
       <ol>
-        {visibleBars.map(({ name, value, rows: count }) => (
+        {visibleBars.map(({ name, value, text, rows: count }) => (
           <li key={name} title={isMean ? `${name}: ${pluralise(count, noun)}` : name}>
-            <span class="cut">{name}</span>
+            <span>{name}</span>
             <Meter value={value} max={top} />
-            <b>{formatValue(value)}</b>
+            <b>{text}</b>
           </li>
         ))}
       </ol>

@@ -1,7 +1,7 @@
 // SQL autocompletion.
 
 import type { Attributes } from "../../api-types";
-import { formatValue } from "../../units";
+import { formatValue } from "../../values";
 
 export interface Suggestion {
   /** What is inserted. */
@@ -39,6 +39,7 @@ const KEYWORDS: readonly Suggestion[] = [
   ["WHERE", "a condition"],
   ["ORDER BY", "the order"],
   ["DESC", "the highest first"],
+  ["NULLS LAST", "missing values at the end"],
   ["LIMIT", "the most rows"],
   ["AS", "a name"],
   ["AND", "both"],

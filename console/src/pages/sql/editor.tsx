@@ -12,9 +12,6 @@ interface Props {
   onRun: () => void;
 }
 
-/** The agent's limit, in bytes. */
-const LENGTH_MAX = 768;
-
 export function Editor({ value, columns, schema, onChange, onRun }: Props): VNode {
   const field = useRef<HTMLTextAreaElement>(null);
   const mark = useRef<HTMLSpanElement>(null);
@@ -86,7 +83,6 @@ export function Editor({ value, columns, schema, onChange, onRun }: Props): VNod
           "aria-controls": "suggestions",
           "aria-activedescendant": `way-${selected}`,
         })}
-        maxLength={LENGTH_MAX}
         spellcheck={false}
         autocomplete="off"
         autocapitalize="off"

@@ -14,7 +14,7 @@ export interface Example {
 export const EXAMPLES: readonly Example[] = [
   {
     label: "The busiest machines",
-    sql: "SELECT id, zone, load, cpus FROM hosts ORDER BY load / cpus DESC LIMIT 100",
+    sql: "SELECT id, zone, load, cpus FROM hosts ORDER BY load / cpus DESC NULLS LAST LIMIT 100",
   },
   {
     label: "Load of each region",

@@ -10,11 +10,13 @@ import { InternalSwitch, showsInternal } from "../../components/internal";
 import { Table, type Column } from "../../components/table";
 import { Source, useData } from "../../data";
 import { setParameters, pageUrl, type Parameters } from "../../router";
-import { formatBytes, formatCount, pluralise, formatDuration } from "../../units";
+import { formatBytes, formatCount, pluralise, formatSpan } from "../../units";
 
 const REFRESH_MS = 3000;
 /** Each listing makes the agent scan all matching keys, so longer ones refresh only on request. */
 const REFRESH_KEYS_MAX = 10_000;
+/** The agent lists this much of each value. */
+const PREVIEW_BYTES = 128;
 
 const keyOf = (entry: KeyPreview): string => entry.key;
 const COLUMNS: readonly Column<KeyPreview>[] = [
@@ -23,7 +25,12 @@ const COLUMNS: readonly Column<KeyPreview>[] = [
     name: "value",
     title: "Value",
     narrow: "below",
-    cell: (entry) => entry.text ?? <span class="second">binary: {entry.hex}</span>,
+    cell: ({ text, hex, bytes }) => (
+      <>
+        {text ?? <span class="second">binary: {hex}</span>}
+        {bytes > PREVIEW_BYTES && "…"}
+      </>
+    ),
   },
   {
     name: "size",
@@ -45,7 +52,7 @@ const COLUMNS: readonly Column<KeyPreview>[] = [
     title: "TTL",
     isNumber: true,
     width: "70px",
-    cell: (entry) => (entry.ttl === undefined ? "–" : formatDuration(entry.ttl)),
+    cell: (entry) => (entry.ttl === undefined ? "–" : formatSpan(entry.ttl)),
   },
 ];
 

@@ -15,7 +15,7 @@ function decode(buffer: ArrayBuffer): { text: string; size: number; isBinary: bo
   const start = new Uint8Array(buffer).subarray(0, PREVIEW_BYTES);
   try {
     // Streaming accepts a character that is cut at the end.
-    const text = new TextDecoder("utf-8", { fatal: true }).decode(start, {
+    const text = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(start, {
       stream: size > PREVIEW_BYTES,
     });
     if (!text.includes("\0")) return { text, size, isBinary: false };

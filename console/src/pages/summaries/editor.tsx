@@ -4,14 +4,14 @@ import type { VNode } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import type { ExplainResponse, Summary } from "../../api-types";
 import { api } from "../../api";
-import { CopyButton } from "../../components/command";
+import { CopyButton, shellQuote } from "../../components/command";
 import { EmptyState } from "../../components/empty-state";
 import { Meter } from "../../components/meter";
 import { Panel } from "../../components/panel";
 import { useQuery } from "../../data";
 import { setParameters } from "../../router";
 import { formatCount, pluralise } from "../../units";
-import { describeOrigin } from "./functions";
+import { describeOrigin, isBuiltIn } from "./functions";
 import { ConfirmDialog } from "../../components/confirm-dialog";
 import { Values } from "./values";
 
@@ -38,6 +38,7 @@ export function Editor({ zone, isRegion, summary, draft, onInstall, onRemove }: 
   const [previewSql, setPreviewSql] = useState(sql);
   const [name, setName] = useState(summary?.name ?? "");
   const [isConfirming, setConfirming] = useState(false);
+  const isProtected = summary !== undefined && isBuiltIn(summary);
   useEffect(() => {
     if (sql === previewSql) return;
     const timer = setTimeout(() => {
@@ -77,29 +78,33 @@ export function Editor({ zone, isRegion, summary, draft, onInstall, onRemove }: 
           <textarea
             class="field code"
             rows={4}
+            readOnly={isProtected}
             spellcheck={false}
             value={sql}
             onInput={(event) => setSql(event.currentTarget.value)}
           />
         </label>
         <Preview zone={zone} isRegion={isRegion} sql={previewSql} />
-        {summary?.zone === null && (
-          <p class="second">
-            It is built in. Agents find each other by its values, so a function that replaces it has
-            to give them, too.
+        {isProtected ? (
+          <p class="second">It is built in. The agents depend on it, so it cannot be changed.</p>
+        ) : (
+          <p class="buttons">
+            <button class="button main">
+              {zone === "/" ? "Install everywhere" : `Install in ${zone} and below`}
+            </button>
+            {summary && (
+              <button type="button" class="button" onClick={() => setConfirming(true)}>
+                Remove…
+              </button>
+            )}
+            {name !== "" && (
+              <CopyButton
+                text={command(name, sql, zone, summary?.seconds_left ?? null)}
+                label="Copy as command"
+              />
+            )}
           </p>
         )}
-        <p class="buttons">
-          <button class="button main">
-            {zone === "/" ? "Install everywhere" : `Install in ${zone} and below`}
-          </button>
-          {summary && summary.zone !== null && (
-            <button type="button" class="button" onClick={() => setConfirming(true)}>
-              Remove…
-            </button>
-          )}
-          {name !== "" && <CopyButton text={command(name, sql, zone)} label="Copy as command" />}
-        </p>
       </form>
       {isConfirming && summary && (
         <ConfirmDialog
@@ -121,9 +126,9 @@ export function Editor({ zone, isRegion, summary, draft, onInstall, onRemove }: 
 }
 
 /** Builds the command that installs a function. */
-function command(name: string, sql: string, zone: string): string {
-  const quoted = `'${sql.replaceAll("'", String.raw`'\''`)}'`;
-  return `spinglass summary install ${name} ${quoted}${zone === "/" ? "" : ` --zone ${zone}`}`;
+function command(name: string, sql: string, zone: string, seconds: number | null): string {
+  const options = `${zone === "/" ? "" : ` --zone ${zone}`}${seconds === null ? "" : ` --for ${seconds}s`}`;
+  return `spinglass summary install ${shellQuote(name)} ${shellQuote(sql)}${options}`;
 }
 
 /** The function's result and cost. Keeps the last valid result while the SQL is invalid. */

@@ -5,7 +5,7 @@ import type { Summary, ZoneResponse } from "../../api-types";
 import { api, ApiError } from "../../api";
 import { Source } from "../../data";
 import { moveFocus } from "../../keyboard";
-import { formatDuration } from "../../units";
+import { formatSpan } from "../../units";
 import { Values } from "./values";
 
 /** A function with the names of its output attributes. */
@@ -36,10 +36,16 @@ export function functionsIn(zone: string): Source<ActiveFunction[]> {
   return new Source(load, { intervalMs: 30_000 });
 }
 
+/** Whether the agent refuses to replace or remove a function. */
+export function isBuiltIn({ name, zone }: Summary): boolean {
+  return zone === null || (name === "fleet" && zone === "/");
+}
+
 /** Describes where a function is installed, and when it expires. */
-export function describeOrigin({ zone, seconds_left: left }: Summary): string {
-  if (zone === null) return "built in";
-  return `from ${zone}${left === null ? "" : `, ends in ${formatDuration(left)}`}`;
+export function describeOrigin(summary: Summary): string {
+  const { zone, seconds_left: left } = summary;
+  if (zone === null || isBuiltIn(summary)) return "built in";
+  return `from ${zone}${left === null ? "" : `, ends in ${formatSpan(left)}`}`;
 }
 
 interface Props {

@@ -2,13 +2,19 @@
 
 import type { VNode } from "preact";
 import type { Attributes, Json } from "../../api-types";
-import { formatBytes, formatPercent, formatValue } from "../../units";
+import { formatBytes, formatMean, formatPercent } from "../../units";
+import { asNumber, formatValue } from "../../values";
 
-/** Formats well-known attributes with their units. */
+/** The outputs of the built-in function `fleet` that are measurements. */
+const MEASUREMENTS = new Map([
+  ["fleet_load", formatMean],
+  ["fleet_memory", formatBytes],
+  ["fleet_memory_used", formatPercent],
+]);
+
 function formatOutput(name: string, value: Json): string {
-  if (typeof value !== "number") return formatValue(value);
-  if (/(^|_)memory$/.test(name)) return formatBytes(value);
-  return /(^|_)memory_used$/.test(name) ? formatPercent(value) : formatValue(value);
+  const [format, number] = [MEASUREMENTS.get(name), asNumber(value)];
+  return format && number !== undefined ? format(number) : formatValue(value);
 }
 
 export function Values({

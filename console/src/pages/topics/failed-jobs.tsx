@@ -53,16 +53,11 @@ export function FailedJobs({ group }: { group: string }): VNode {
       narrow: "first",
       cell: payloadOf,
     },
-    {
-      name: "reason",
-      title: "Reason",
-      width: "3fr",
-      narrow: "below",
-      cell: ({ reason }) => <span title={reason}>{reason}</span>,
-    },
+    { name: "reason", title: "Reason", width: "3fr", cell: ({ reason }) => reason },
     {
       name: "attempts",
       title: "Attempts",
+      width: "70px",
       isNumber: true,
       cell: ({ attempts }) => formatCount(attempts),
     },

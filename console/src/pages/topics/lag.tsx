@@ -11,7 +11,7 @@ import { Table, type Column } from "../../components/table";
 import { useQuery } from "../../data";
 import { useMembers } from "../../fleet/members";
 import { displayName } from "../../fleet/names";
-import { formatBytes, formatDuration, formatUsage } from "../../units";
+import { formatBytes, formatDuration, formatSpan, formatUsage } from "../../units";
 
 interface ReaderRow extends LagReader {
   key: string;
@@ -67,7 +67,7 @@ export function HistoryLag(): VNode | null {
         <span>
           {formatUsage(lag.bytes, lag.bytes_max)}.{" "}
           {lag.seconds !== null && `The oldest message is ${formatDuration(lag.seconds)} old. `}
-          Messages are kept for up to {formatDuration(lag.seconds_max)}
+          Messages are kept for up to {formatSpan(lag.seconds_max)}
           {lag.durable ? "." : ", but a restart loses them."}
         </span>
       </p>

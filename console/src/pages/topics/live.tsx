@@ -8,14 +8,17 @@ import { EmptyState } from "../../components/empty-state";
 import { StatusIcon } from "../../components/status-icon";
 import { useDebouncedInput } from "../../components/debounce";
 import { machineUrl } from "../../router";
-import { formatClock, formatCount, formatDateTime, pluralise, formatValue } from "../../units";
-import { MessageStream, type Line } from "./messages";
+import { formatClock, formatCount, formatDateTime, pluralise } from "../../units";
+import { formatValue } from "../../values";
+import { MessageStream, type Line, type Losses } from "./messages";
 import { useMembers, type KnownMember } from "../../fleet/members";
 
 /** The delay between the last keystroke and applying the condition. */
 const DEBOUNCE_MS = 400;
 /** Maximum number of publishers listed by name. */
 const PUBLISHERS_MAX = 8;
+/** The rest of a longer message is shown on request. */
+const TEXT_MAX = 4000;
 
 interface Props {
   topic: string;
@@ -55,6 +58,7 @@ export function LiveMessages({ topic, isPattern, where, onWhere }: Props): VNode
           {frozenLines ? `Resume${newCount ? `: ${formatCount(newCount)} new` : ""}` : "Pause"}
         </button>
       </header>
+      <Missed losses={messages.losses.value} />
       <Publishers senders={senders} find={find} />
       {/* Not announced: a busy topic would overwhelm a screen reader. */}
       <div
@@ -112,6 +116,21 @@ function HeaderFilter({
         {error}
       </p>
     </div>
+  );
+}
+
+function Missed({ losses: { count, latest } }: { losses: Losses }): VNode {
+  const listed = latest.map(({ at, amount }) => `${amount} at ${exactTimeFormat().format(at)}`);
+  const earlier = count - latest.length;
+  return (
+    <p role="status" class="losses">
+      {count > 0 && (
+        <>
+          <StatusIcon kind="doubtful" /> This page has missed {listed.join(", ")}
+          {earlier > 0 && `, and more in ${pluralise(earlier, "earlier gap")}`}.
+        </>
+      )}
+    </p>
   );
 }
 
@@ -191,6 +210,20 @@ function Timestamp({
   );
 }
 
+function Payload({ text }: { text: string }): VNode {
+  const [isWhole, setWhole] = useState(false);
+  const omitted = isWhole ? 0 : text.length - TEXT_MAX;
+  if (omitted <= 0) return <code>{text}</code>;
+  return (
+    <>
+      <code>{text.slice(0, TEXT_MAX)}</code>{" "}
+      <button type="button" class="button" onClick={() => setWhole(true)}>
+        Show {pluralise(omitted, "more character")}
+      </button>
+    </>
+  );
+}
+
 function renderLine(
   { at, message, notice }: Line,
   isPattern: boolean,
@@ -205,22 +238,21 @@ function renderLine(
         <span>{notice}</span>
       </li>
     );
-  const { from, topic, text, isHex, omitted, headers } = message;
+  const { from, topic, text, isHex, headers } = message;
   const headerPairs = Object.entries(headers).map(
     ([name, value]) => `${name}=${formatValue(value)}`,
   );
   return (
     <li>
       {timestamp}
-      <span class="cut">
+      <span>
         <Agent id={from} publisher={publisher} />
       </span>
       <div>
         {isPattern && <p class="second">{topic ?? "a topic without a known name"}</p>}
-        <code>{text}</code>
-        {omitted > 0 && <span class="second"> … and {pluralise(omitted, "more character")}</span>}
+        <Payload text={text} />
         {isHex && <p class="second">Bytes, in hex</p>}
-        {headerPairs.length > 0 && <p class="second">{headerPairs.join(", ")}</p>}
+        {headerPairs.length > 0 && <p class="second headers">{headerPairs.join(", ")}</p>}
       </div>
     </li>
   );

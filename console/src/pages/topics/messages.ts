@@ -1,18 +1,19 @@
 // A topic's live message stream.
 
 import { signal } from "@preact/signals";
-import type { Attributes, Message } from "../../api-types";
-import { messageStreamUrl } from "../../api";
+import type { Attributes, Message, TopicUpdate } from "../../api-types";
+import { subscribe } from "../../live";
 
 /** Older lines are dropped. */
 const LINES_MAX = 500;
-/** Messages are truncated to this many characters. */
-const TEXT_MAX = 4000;
+/** So are those beyond this many characters in all, since one message may have millions. */
+const CHARACTERS_MAX = 1 << 24;
 /** Maximum number of publishers tracked. */
 const SENDERS_MAX = 1000;
 /** Updates are batched at this interval, since there may be thousands per second. */
 const FLUSH_MS = 100;
-const RETRY_MS = 2000;
+/** Older losses are only counted. */
+const LOSSES_MAX = 5;
 
 export interface Line {
   id: number;
@@ -24,10 +25,8 @@ export interface Line {
     topic: string | null;
     publishedAt: Date | undefined;
     text: string;
-    /** Whether the text is the beginning of the message's bytes in hex. */
+    /** Whether the text is the message's bytes in hex. */
     isHex: boolean;
-    /** The number of characters that are left out. */
-    omitted: number;
     headers: Attributes;
   };
   /** Why messages are missing. */
@@ -35,35 +34,33 @@ export interface Line {
 }
 
 function lineOf({ from, topic, time, text, hex = "", headers }: Message): Omit<Line, "id" | "at"> {
-  const payload = text ?? hex;
   return {
     message: {
       from,
       topic,
       publishedAt: typeof time === "string" ? new Date(time) : undefined,
       headers,
-      text: payload.slice(0, TEXT_MAX),
+      text: text ?? hex,
       isHex: text === undefined,
-      omitted: Math.max(0, payload.length - TEXT_MAX),
     },
   };
 }
 
-/** Fetches the reason why a stream was rejected, which EventSource does not expose. */
-async function fetchStreamError(url: string): Promise<string | undefined> {
-  const controller = new AbortController();
-  try {
-    const response = await fetch(url, { signal: controller.signal });
-    if (response.ok || response.status === 502) return undefined;
-    const { detail } = (await response.json()) as { detail?: string };
-    return detail ?? response.statusText;
-  } catch {
-    // The agent is unreachable, which a global banner reports.
-    return undefined;
-  } finally {
-    controller.abort();
-  }
+/** The newest lines that fit. */
+function withinLimits(lines: readonly Line[]): Line[] {
+  let characters = 0;
+  return lines
+    .slice(0, LINES_MAX)
+    .filter((line) => (characters += line.message?.text.length ?? 0) <= CHARACTERS_MAX);
 }
+
+/** The gaps in a stream. They stay on the page when their lines have scrolled away. */
+export interface Losses {
+  count: number;
+  /** The newest first. */
+  latest: readonly { at: Date; amount: string }[];
+}
+const NO_LOSSES: Losses = { count: 0, latest: [] };
 
 /** Subscribes to a topic or pattern until closed. */
 export class MessageStream {
@@ -71,9 +68,10 @@ export class MessageStream {
   readonly lines = signal<readonly Line[]>([]);
   /** Message counts by publisher id. */
   readonly senders = signal<ReadonlyMap<string, number>>(new Map());
-  /** When the stream connected; undefined while disconnected. */
+  readonly losses = signal(NO_LOSSES);
+  /** When the agent accepted the subscription. */
   readonly since = signal<Date | undefined>(undefined);
-  /** Why the agent rejected the last condition. The previous stream stays open. */
+  /** Why the agent rejected the last condition. The previous subscription stays open. */
   readonly error = signal<string | undefined>(undefined);
 
   private lastId = 0;
@@ -81,88 +79,66 @@ export class MessageStream {
   private pending: Line[] = [];
   private senderCounts = new Map<string, number>();
   private flushTimer: ReturnType<typeof setTimeout> | undefined;
-  private retryTimer: ReturnType<typeof setTimeout> | undefined;
-  private stream: EventSource | undefined;
-  /** A stream that the agent has not accepted yet. */
-  private connecting: EventSource | undefined;
-  private attempts = 0;
-  private isClosed = false;
+  /** Ends the subscription whose messages are shown. */
+  private endShown: (() => void) | undefined;
+  /** Ends a subscription that the agent has not accepted yet. */
+  private endRequested: (() => void) | undefined;
 
   constructor(private readonly topic: string) {}
 
   /** Shows only messages whose headers fulfil the condition; all if it is empty. */
   subscribe(where: string): void {
-    this.open(where, true);
+    this.endRequested?.();
+    const end = subscribe(this.topic, where, {
+      onUpdate: (update) => {
+        if (this.endRequested === end) this.showRequested();
+        this.onUpdate(update);
+      },
+      onRefusal: (reason) => (this.error.value = reason),
+    });
+    this.endRequested = end;
   }
 
   close(): void {
-    this.isClosed = true;
-    this.stream?.close();
-    this.connecting?.close();
-    clearTimeout(this.retryTimer);
+    this.endShown?.();
+    this.endRequested?.();
     clearTimeout(this.flushTimer);
   }
 
-  /** Starts a new subscription, or resumes after a disconnect. */
-  private open(where: string, isNew: boolean): void {
-    this.attempts++;
-    this.connecting?.close();
-    clearTimeout(this.retryTimer);
-    // Request retained messages only once, or a reconnect would repeat them.
-    const url = messageStreamUrl(this.topic, { where, buffered: isNew });
-    const stream = (this.connecting = new EventSource(url));
-    stream.onopen = () => {
-      this.stream?.close();
-      this.stream = stream;
-      this.connecting = undefined;
-      this.error.value = undefined;
-      this.since.value = new Date();
-      if (!isNew) return;
-      this.pending = [];
-      this.senderCounts.clear();
-      this.lines.value = [];
-      this.senders.value = new Map();
-    };
-    stream.onmessage = ({ data }: MessageEvent<string>) => {
-      const message = JSON.parse(data) as Message;
-      const count = this.senderCounts.get(message.from);
-      if (count !== undefined || this.senderCounts.size < SENDERS_MAX)
-        this.senderCounts.set(message.from, (count ?? 0) + 1);
-      this.add(lineOf(message));
-    };
-    stream.addEventListener("missed", ({ data }: MessageEvent<string>) =>
-      this.add({ notice: `${data} missed` }),
-    );
-    // Prevent the automatic reconnect, which would repeat the retained messages.
-    stream.onerror = () => {
-      stream.close();
-      if (stream === this.stream) {
-        this.stream = undefined;
-        this.since.value = undefined;
-        this.add({ notice: "The connection broke: messages may be missing" });
-        if (!this.connecting) void this.retry(where, false, url);
-      } else if (stream === this.connecting) void this.retry(where, isNew, url);
-    };
+  private showRequested(): void {
+    this.endShown?.();
+    [this.endShown, this.endRequested] = [this.endRequested, undefined];
+    this.pending = [];
+    this.senderCounts.clear();
+    this.error.value = undefined;
+    this.since.value = new Date();
+    this.lines.value = [];
+    this.senders.value = new Map();
+    this.losses.value = NO_LOSSES;
   }
 
-  /** Reconnects, unless the agent rejects the request. */
-  private async retry(where: string, isNew: boolean, url: string): Promise<void> {
-    const { attempts } = this;
-    const reason = await fetchStreamError(url);
-    // The condition may have changed in the meantime.
-    if (this.isClosed || this.attempts !== attempts) return;
-    this.connecting = undefined;
-    if (reason !== undefined) this.error.value = reason;
-    else this.retryTimer = setTimeout(() => this.open(where, isNew), RETRY_MS);
+  private onUpdate({ message, missed }: TopicUpdate): void {
+    if (missed) {
+      const { count, latest } = this.losses.value;
+      const all = [{ at: new Date(), amount: missed }, ...latest];
+      this.losses.value = { count: count + 1, latest: all.slice(0, LOSSES_MAX) };
+      this.add({ notice: `${missed} missed` });
+    }
+    if (!message) return;
+    const count = this.senderCounts.get(message.from);
+    if (count !== undefined || this.senderCounts.size < SENDERS_MAX)
+      this.senderCounts.set(message.from, (count ?? 0) + 1);
+    this.add(lineOf(message));
   }
 
   private add(line: Omit<Line, "id" | "at">): void {
     this.pending.push({ id: ++this.lastId, at: new Date(), ...line });
     // Timers may be throttled to once a minute while the page is hidden.
-    if (this.pending.length >= 2 * LINES_MAX) this.pending.splice(0, LINES_MAX);
+    if (this.pending.length >= 2 * LINES_MAX)
+      this.pending = withinLimits(this.pending.reverse()).reverse();
     this.flushTimer ??= setTimeout(() => {
       this.flushTimer = undefined;
-      this.lines.value = [...this.pending.reverse(), ...this.lines.value].slice(0, LINES_MAX);
+      this.lines.value = withinLimits([...this.pending.reverse(), ...this.lines.value]);
       this.pending = [];
       this.senders.value = new Map(this.senderCounts);
     }, FLUSH_MS);

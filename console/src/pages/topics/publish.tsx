@@ -2,7 +2,7 @@
 
 import { exactTimeFormat } from "../../formats";
 import type { VNode } from "preact";
-import { useState } from "preact/hooks";
+import { useRef, useState } from "preact/hooks";
 import { api } from "../../api";
 import { parseHeaders } from "./headers";
 
@@ -17,7 +17,11 @@ const KEEP_MAX = 4096;
 
 export function Publish({ topic, onDone }: Props): VNode {
   const [outcome, setOutcome] = useState<{ isSuccess: boolean; message: string }>();
+  const isBusy = useRef(false);
+  const text = useRef<HTMLTextAreaElement>(null);
   const publish = async (form: HTMLFormElement): Promise<void> => {
+    if (isBusy.current) return;
+    isBusy.current = true;
     const formData = new FormData(form);
     const field = (name: string): string => formData.get(name) as string;
     const [target, keep] = [topic ?? field("topic"), field("keep")];
@@ -26,6 +30,8 @@ export function Publish({ topic, onDone }: Props): VNode {
         headers: parseHeaders(field("headers")),
         ...(keep !== "" && { keep: Number(keep) }),
       });
+      // An empty field cannot be sent again by accident. What was typed meanwhile stays.
+      if (text.current?.value === field("text")) text.current.value = "";
       setOutcome({
         isSuccess: true,
         message: `Published on ${target} at ${exactTimeFormat().format(new Date())}.`,
@@ -36,6 +42,8 @@ export function Publish({ topic, onDone }: Props): VNode {
         isSuccess: false,
         message: error instanceof Error ? error.message : "It failed.",
       });
+    } finally {
+      isBusy.current = false;
     }
   };
   return (
@@ -54,6 +62,7 @@ export function Publish({ topic, onDone }: Props): VNode {
       <label class="named">
         Message{" "}
         <textarea
+          ref={text}
           class="field code"
           name="text"
           rows={2}

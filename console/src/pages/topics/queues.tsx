@@ -11,8 +11,14 @@ import { FailedJobs } from "./failed-jobs";
 const keyOf = (queue: Queue): string => JSON.stringify([queue.group, queue.topic]);
 
 const COLUMNS: readonly Column<Queue>[] = [
-  { name: "group", title: "Queue group", narrow: "first", cell: (queue) => queue.group },
-  { name: "topic", title: "Topic", narrow: "below", cell: (queue) => queue.topic },
+  {
+    name: "group",
+    title: "Queue group",
+    width: "1.5fr",
+    narrow: "first",
+    cell: (queue) => queue.group,
+  },
+  { name: "topic", title: "Topic", width: "1.7fr", narrow: "below", cell: (queue) => queue.topic },
   {
     name: "workers",
     title: "Workers",

@@ -33,6 +33,7 @@ mod read;
 mod refusals;
 mod requests;
 mod services;
+mod shared_streams;
 mod sql;
 mod sse;
 mod standalone;
@@ -73,6 +74,7 @@ use experiment::Experiment;
 pub use guard::Origin;
 pub use metrics::counters;
 use problem::Problem;
+use shared_streams::SharedStreams;
 
 /// The HTTP server's limits on the number of connections, and on the time to send a request.
 #[derive(Debug, Clone, Copy)]
@@ -140,6 +142,7 @@ struct Api {
     agent: Agent,
     options: Arc<Options>,
     streams: Arc<Semaphore>,
+    shared: Arc<SharedStreams>,
     /// Limits the number of concurrent long-poll requests that wait for a change in service
     /// instances.
     waits: Arc<Semaphore>,
@@ -159,10 +162,12 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, mut options: Optio
     let proxied: Arc<[Origin]> = options.proxied.as_slice().into();
     let api = Api::new(agent, options, closed);
     let summaries = get(read::summaries).put(write::install).delete(write::remove);
+    let subscription = put(shared_streams::subscribe).delete(shared_streams::unsubscribe);
     let router = health()
         .route("/", get(pages::page))
         .route("/console.css", get(pages::style))
         .route("/console.js", get(pages::script))
+        .route("/console-worker.js", get(pages::worker))
         .route("/openapi.json", get(pages::openapi))
         .route("/v1/agent", get(read::agent))
         .route("/v1/status", get(read::status))
@@ -196,6 +201,7 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, mut options: Optio
         .route("/v1/mqtt/clients", get(mqtt::clients))
         .route("/v1/store", get(store_browse::status))
         .route("/v1/store/keys", get(store_browse::keys))
+        .route("/v1/store/value", get(store_browse::value))
         .route("/v1/kv", get(store::list).delete(store::delete_prefix))
         .route("/v1/kv/{*key}", get(store::get).put(store::put).delete(store::delete))
         .route("/v1/locks", get(locks::list))
@@ -213,6 +219,7 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, mut options: Optio
         .route("/v1/discovery/traefik", get(discovery::traefik))
         .route("/v3/discovery:endpoints", post(discovery::endpoints))
         .route("/v1/events", get(streams::changes))
+        .route("/v1/events/{stream}/{subscription}", subscription)
         .route("/v1/history", get(read::history))
         .route("/v1/charts", get(read::charts))
         .route("/v1/down", get(read::down))
@@ -310,7 +317,8 @@ impl Api {
         let waits = Arc::new(Semaphore::new(WAITS_MAX));
         let requests = Arc::new(Semaphore::new(requests::OPEN_MAX));
         let receipts = Arc::new(Semaphore::new(write::RECEIPTS_MAX));
-        Self { agent, options: Arc::new(options), streams, waits, requests, receipts, closed }
+        let (options, shared) = (Arc::new(options), Arc::new(SharedStreams::new()));
+        Self { agent, options, streams, shared, waits, requests, receipts, closed }
     }
 
     /// Runs a task that outlives its request, until the server stops.

@@ -6,6 +6,7 @@ use axum::response::{IntoResponse, Response};
 const HTML: &str = include_str!("../console/index.html");
 const STYLE: &str = include_str!("../console/console.css");
 const SCRIPT: &str = include_str!("../console/console.js");
+const WORKER: &str = include_str!("../console/console-worker.js");
 /// The OpenAPI description of the HTTP API.
 const OPENAPI: &str = include_str!("openapi.json");
 /// The console's Content Security Policy, which allows only its own scripts and styles, and forbids
@@ -27,6 +28,10 @@ pub(super) async fn style() -> Response {
 
 pub(super) async fn script() -> Response {
     asset("text/javascript; charset=utf-8", SCRIPT)
+}
+
+pub(super) async fn worker() -> Response {
+    asset("text/javascript; charset=utf-8", WORKER)
 }
 
 pub(super) async fn openapi() -> Response {

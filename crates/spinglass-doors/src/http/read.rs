@@ -14,7 +14,7 @@ use spinglass::Time;
 use spinglass_agent::history::{ChartsInfo, FailedMachineInfo, HistoryInfo};
 use spinglass_agent::internal::{self, Verdict};
 use spinglass_agent::lag::LagInfo;
-use spinglass_agent::table::QueryInfo;
+use spinglass_agent::table::{LostZoneInfo, QueryInfo};
 use spinglass_agent::types::{
     AlarmInfo, Explained, MemberInfo, PathInfo, SummaryInfo, TopicInfo, ZoneInfo,
 };
@@ -185,8 +185,24 @@ pub(super) async fn topics(
     Ok(Json(api.agent.topics(internal).await?))
 }
 
-pub(super) async fn own_zones(State(api): State<Api>) -> Result<Json<Vec<ZoneInfo>>, Problem> {
-    Ok(Json(api.agent.zones(None).await?))
+/// A zone on the agent's path. With its lost children, a dead site stays in a client's counts.
+#[derive(Debug, Serialize)]
+pub(super) struct OwnZone {
+    #[serde(flatten)]
+    zone: ZoneInfo,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    lost: Vec<LostZoneInfo>,
+}
+
+pub(super) async fn own_zones(State(api): State<Api>) -> Result<Json<Vec<OwnZone>>, Problem> {
+    // In this order, a zone that is lost meanwhile is in both lists, and not in neither.
+    let (zones, lost) = (api.agent.zones(None).await?, api.agent.lost_zones().await?);
+    let with_lost = |zone: ZoneInfo| {
+        let parent = zone.path.trim_end_matches('/');
+        let is_child = |it: &&LostZoneInfo| it.path.rsplit_once('/').unzip().0 == Some(parent);
+        OwnZone { lost: lost.iter().filter(is_child).cloned().collect(), zone }
+    };
+    Ok(Json(zones.into_iter().map(with_lost).collect()))
 }
 
 /// Query parameters that select one row of a zone's table. Without `of`, the response has all rows.

@@ -13,7 +13,7 @@ use axum::response::{IntoResponse as _, Response};
 use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
 use serde_json::json;
-use spinglass::{Position, Snapshot};
+use spinglass::{Entry, Position, Snapshot};
 use spinglass_agent::{Error, ErrorKind, kv};
 
 use super::auth::Authenticated;
@@ -124,7 +124,10 @@ pub(super) async fn get(
     query: Result<Query<NoParameters>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let (Path(key), _) = (key?, query?);
-    let entry = api.agent.get_key(&key).await?;
+    value_response(&key, api.agent.get_key(&key).await?)
+}
+
+pub(super) fn value_response(key: &str, entry: Option<Entry>) -> Result<Response, Problem> {
     let none = || Problem::new(StatusCode::NOT_FOUND, format!("there is no key {key:?}"));
     let entry = entry.ok_or_else(none)?;
     let headers = [

@@ -1,15 +1,16 @@
-//! The store's status, and its keys in pages of bounded size. Neither request founds a store.
+//! The store's status, its keys in pages of bounded size, and a value. No request founds a store.
 
 use axum::Json;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
+use axum::response::Response;
 use serde::{Deserialize, Serialize};
 use spinglass::internal::store_details;
 use spinglass::{Entry, STORE_BYTES_MAX, StoreRole};
 use spinglass_agent::internal::{KeeperInfo, keepers};
 use spinglass_agent::types::EntryInfo;
 
-use super::store::NoParameters;
+use super::store::{NoParameters, value_response};
 use super::{Api, Problem};
 
 /// Maximum number of keys in one page of a key-value store listing.
@@ -112,4 +113,20 @@ pub(super) async fn keys(
     let page = entries.into_iter().skip(start).take(PAGE_KEYS);
     let keys = page.map(|(key, entry)| Preview::new(key, entry)).collect();
     Ok(Json(Page { keys, total, more: total - start > PAGE_KEYS }))
+}
+
+/// A key in the query. In a path, browsers and proxies would rewrite `..` or `a//b`.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Key {
+    key: String,
+}
+
+pub(super) async fn value(
+    State(api): State<Api>,
+    key: Result<Query<Key>, QueryRejection>,
+) -> Result<Response, Problem> {
+    let Query(Key { key }) = key?;
+    let entry = if api.agent.store_exists()? { api.agent.get_key(&key).await? } else { None };
+    value_response(&key, entry)
 }

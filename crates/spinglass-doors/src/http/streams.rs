@@ -50,9 +50,20 @@ struct Changes {
     _permit: OwnedSemaphorePermit,
 }
 
+/// The query parameters of `/v1/events`.
+#[derive(Debug, Deserialize)]
+pub(super) struct ChangesOptions {
+    /// The name under which subscriptions to topics are added to the stream.
+    stream: Option<String>,
+}
+
 /// Serves `/v1/events`: table changes, membership events and new entries of the agent's history, as
 /// server-sent events.
-pub(super) async fn changes(State(api): State<Api>) -> Result<Response, Problem> {
+pub(super) async fn changes(
+    State(api): State<Api>,
+    options: Result<Query<ChangesOptions>, QueryRejection>,
+) -> Result<Response, Problem> {
+    let Query(ChangesOptions { stream: name }) = options?;
     let node = api.agent.node()?;
     let members = events::subscribe(&node);
     let history = api.agent.history().follow();
@@ -81,7 +92,10 @@ pub(super) async fn changes(State(api): State<Api>) -> Result<Response, Problem>
             }
         }
     });
-    Ok(sse::answer(frames))
+    Ok(match name {
+        Some(name) => sse::answer(api.shared.open(name, frames.boxed())?),
+        None => sse::answer(frames),
+    })
 }
 
 /// The query parameters of a topic subscription over HTTP: where it starts, its filter, and the
@@ -189,7 +203,8 @@ impl TopicReader {
         client: Option<Identified>,
     ) -> Result<Self, Problem> {
         if options.names_journal() {
-            let text = "a WebSocket does not read journals: GET the topic as a stream of events";
+            let text = "a WebSocket or a shared stream does not read journals: GET the topic as a \
+                        stream of events";
             return Err(Problem::new(StatusCode::BAD_REQUEST, text));
         }
         let now = now_ms();
