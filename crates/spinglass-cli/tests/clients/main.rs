@@ -208,6 +208,16 @@ fn a_browser_shows_failed_machines() {
 }
 
 #[test]
+fn a_browser_shows_what_the_other_front_ends_show() {
+    run_python("with_operator.py", &[env!("CARGO_BIN_EXE_spinglass"), "Running", "LoneStore"]);
+}
+
+#[test]
+fn a_browser_follows_restarts_and_deaths() {
+    run_python("with_operator.py", &[env!("CARGO_BIN_EXE_spinglass"), "Restart", "Deaths"]);
+}
+
+#[test]
 fn a_browser_operates_the_demo_controls() {
     run_python("with_demo.py", &[env!("CARGO_BIN_EXE_spinglass")]);
 }
