@@ -489,7 +489,7 @@ impl Typer<'_> {
 
     /// The type of an arithmetic expression. `None` if the expression has no arithmetic operator.
     fn reckoned(self, expression: &[Token], outside: &[(usize, &Token)]) -> Option<Option<Type>> {
-        let find = |signs: [&str; 2]| {
+        let find = |signs: &[&str]| {
             let mut operators = outside.iter().rev().filter(|(at, token)| {
                 let before = at.checked_sub(1).and_then(|at| expression.get(at));
                 let is_binary = before.is_some_and(|it| it.kind != Kind::Operator);
@@ -497,7 +497,7 @@ impl Typer<'_> {
             });
             operators.next()
         };
-        let (at, operator) = find(["+", "-"]).or_else(|| find(["*", "/"]))?;
+        let (at, operator) = find(&["+", "-"]).or_else(|| find(&["*", "/", "%"]))?;
         let (left, right) = (expression.get(..*at)?, expression.get(at + 1..)?);
         let (mut of_left, mut of_right) = (self.of(left), self.of(right));
         // A text beside a number is a number, too.

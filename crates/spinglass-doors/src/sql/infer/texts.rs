@@ -160,6 +160,7 @@ mod tests {
             ("own IN ('t', 'no')", "own IN (true, false)"),
             ("own IS DISTINCT FROM 'off'", "own IS DISTINCT FROM false"),
             ("cpus*2 = '4'", "cpus * 2 = 4"),
+            ("cpus%2 = '1'", "cpus % 2 = 1"),
             ("length(id) = ('5')", "length (id) = (5)"),
             ("count(*) > '1' AND id = '1'", "count (*) > 1 AND id = '1'"),
             ("load*2 BETWEEN '1' AND '2.5'", "load * 2 BETWEEN 1.0 AND 2.5"),
