@@ -131,6 +131,7 @@ class Disconnected(ConsoleTest):
     def test_data_stays_visible_after_a_disconnect(self) -> None:
         page = self.open("#/machines/web-1")
         expect(page.get_by_role("region", name="web-1")).to_contain_text("Set at this agent")
+        expect(page.get_by_role("link", name="web-2")).to_be_visible()
         self.inject_fault("silent", undo="answer")
         expect(page.get_by_role("alert")).to_contain_text("has not responded")
         expect(page.get_by_role("link", name="web-2")).to_be_visible()
