@@ -14,6 +14,7 @@
 // does not answer until /dev/answer. /dev/store/AVAILABILITY sets the state of the store,
 // /dev/outage/SERVICE fails all instances of a service, and /dev/unnamed/HOST adds a machine
 // without a name. /dev/deliver/TOPIC sends the updates in its body to the topic's subscribers.
+// /dev/stall/PATTERN leaves requests whose path matches unanswered, until /dev/answer.
 
 import { readFileSync } from "node:fs";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
@@ -56,6 +57,7 @@ const agent = new SimulatedAgent({
 });
 let isCalm = options.calm;
 let isSilent = false;
+let stalledPaths: RegExp | undefined;
 let page: Promise<Map<string, string>> | undefined;
 
 async function readAsset(name: string): Promise<string> {
@@ -101,7 +103,11 @@ function injectEvent(action: string, name: string, body: string): boolean {
       // Send the response to this request first.
       setImmediate(() => server.closeAllConnections());
       return true;
+    case "stall":
+      stalledPaths = new RegExp(decodeURIComponent(name));
+      return true;
     case "answer":
+      stalledPaths = undefined;
       isSilent = false;
       return true;
     default:
@@ -166,6 +172,7 @@ async function serve(request: IncomingMessage, response: ServerResponse): Promis
     send(response, isDone ? { status: 204 } : { status: 404, text: "this can't happen\n" });
     return;
   }
+  if (stalledPaths?.test(path)) return;
   const headers = Object.fromEntries(
     Object.entries(request.headers).map(([header, value]) => [header, value?.toString()]),
   );

@@ -36,6 +36,7 @@ import type {
   Verdict,
   ZoneResponse,
 } from "./api-types";
+import type { Outcome, Read } from "./turns";
 import { parseResponse } from "./values";
 
 /** An error response from the agent. */
@@ -64,6 +65,12 @@ interface ReachabilityHook {
 /** Reports whether requests reach the agent. */
 export const reachability: ReachabilityHook = { report: () => undefined };
 
+interface Scheduler {
+  /** Decides when a request that can be slow is sent. */
+  run: (read: Read, send: () => Promise<Outcome>, signal?: AbortSignal) => Promise<Outcome>;
+}
+export const scheduler: Scheduler = { run: (_read, send) => send() };
+
 interface Login {
   /** Prompts for the agent's token. `wasRejected` is set if the previous token was invalid. */
   prompt: (wasRejected: boolean) => Promise<string | undefined>;
@@ -86,31 +93,59 @@ interface RequestOptions {
   isBinary?: boolean;
 }
 
+const PROBE_PATH = "v1/agent";
+const VERDICT_PATH = "v1/status";
+/**
+ * Paths that the agent answers from its own memory, also in an outage. Any other may wait for the
+ * store or for other agents, and so waits for a turn.
+ */
+const IMMEDIATE_PATHS: readonly RegExp[] = [
+  /^v1\/(agent|alarms|charts|down|experiment|members|ordered|paths|services|stats|store|zones)$/,
+  /^v1\/(history|topics)(\?|$)/,
+];
+
+/** Sends a request and reads the whole response, which frees the connection. */
+async function exchange(path: string, init: RequestInit, timeoutMs: number): Promise<Outcome> {
+  const timeout = AbortSignal.timeout(timeoutMs);
+  const signal = init.signal ? AbortSignal.any([init.signal, timeout]) : timeout;
+  try {
+    const response = await fetch(apiUrl(path), { ...init, signal });
+    return {
+      status: response.status,
+      statusText: response.statusText,
+      isJson: response.headers.get("Content-Type")?.includes("json") ?? false,
+      body: await response.arrayBuffer(),
+    };
+  } catch {
+    return timeout.aborted ? "timeout" : "failure";
+  }
+}
+
 /** Sends a request. Writes carry the token; the user is prompted if it is missing or rejected. */
 async function request<T>(path: string, options: RequestOptions = {}): Promise<T> {
   const { method = "GET", body, signal, timeoutMs = REQUEST_TIMEOUT_MS } = options;
+  signal?.throwIfAborted();
   const headers = new Headers(options.headers);
   const isText = typeof body === "string";
   if (body !== undefined) headers.set("Content-Type", isText ? "text/plain" : "application/json");
   const token = sessionStorage.getItem(TOKEN_KEY);
   // Not in Authorization: a proxy may need that header for its own password.
   if (method !== "GET" && token !== null) headers.set("Spinglass-Token", token);
-  const timeout = AbortSignal.timeout(timeoutMs);
-  let response: Response;
-  try {
-    response = await fetch(apiUrl(path), {
-      method,
-      headers,
-      body: body === undefined || isText ? (body ?? null) : JSON.stringify(body),
-      signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
-    });
-  } catch (error) {
-    if (signal?.aborted) throw error;
-    reachability.report(false);
-    throw new UnreachableError("the agent does not answer");
+  const content = body === undefined || isText ? (body ?? null) : JSON.stringify(body);
+  const send = (): Promise<Outcome> =>
+    exchange(path, { method, headers, body: content, signal: signal ?? null }, timeoutMs);
+  const needsTurn = method === "GET" && !IMMEDIATE_PATHS.some((pattern) => pattern.test(path));
+  const response = await (needsTurn
+    ? scheduler.run({ path, isLimited: path !== VERDICT_PATH, timeoutMs }, send, signal)
+    : send());
+  signal?.throwIfAborted();
+  if (response === "timeout" && path !== PROBE_PATH) {
+    // The agent may be waiting for others. This throws if it is gone itself.
+    await api.agent(signal);
+    throw new ApiError(504, `the agent runs, but has not answered this in ${timeoutMs / 1000} s`);
   }
   // A proxy returns 502 when the agent is down.
-  if (response.status === 502) {
+  if (response === "timeout" || response === "failure" || response.status === 502) {
     reachability.report(false);
     throw new UnreachableError("the agent does not answer");
   }
@@ -123,10 +158,12 @@ async function request<T>(path: string, options: RequestOptions = {}): Promise<T
       return request(path, options);
     }
   }
-  if (response.ok && options.isBinary) return (await response.arrayBuffer()) as T;
-  const isJson = response.headers.get("Content-Type")?.includes("json") ?? false;
-  const payload = isJson ? parseResponse(await response.text()) : undefined;
-  if (response.ok) return payload as T;
+  const isOk = response.status >= 200 && response.status < 300;
+  if (isOk && options.isBinary) return response.body as T;
+  const payload = response.isJson
+    ? parseResponse(new TextDecoder().decode(response.body))
+    : undefined;
+  if (isOk) return payload as T;
   const reason = (payload as { detail?: string } | undefined)?.detail;
   throw new ApiError(response.status, reason ?? response.statusText);
 }
@@ -156,8 +193,8 @@ async function readStore<T>(path: string, options: RequestOptions): Promise<T> {
 }
 
 export const api = {
-  agent: (signal?: AbortSignal) => request<Agent>("v1/agent", { signal, timeoutMs: 3000 }),
-  verdict: (signal?: AbortSignal) => request<Verdict>("v1/status", { signal }),
+  agent: (signal?: AbortSignal) => request<Agent>(PROBE_PATH, { signal, timeoutMs: 3000 }),
+  verdict: (signal?: AbortSignal) => request<Verdict>(VERDICT_PATH, { signal }),
   alarms: (signal?: AbortSignal) => request<Alarm[]>("v1/alarms", { signal }),
   paths: (signal?: AbortSignal) => request<Path[]>("v1/paths", { signal }),
   stats: (signal?: AbortSignal) => request<Record<string, number>>("v1/stats", { signal }),

@@ -3,22 +3,29 @@
 // A browser opens six connections to the agent for all its tabs together, so the tabs share a
 // stream, which a shared worker holds. They add their topics to it themselves, under names that
 // begin with their own. The hub ends the subscriptions of a tab that is gone.
+// It also gives the tabs their turns for slow requests.
 
 import type { TopicUpdate } from "./api-types";
+import { type Outcome, type Read, type TurnEvent, Turns } from "./turns";
 
 /** Tabs of another release may still be open: change this name with the messages below. */
-export const WORKER_NAME = "events-1";
+export const WORKER_NAME = "events-2";
 
 export type ToTab =
   /** The name of the stream; undefined while it is broken. */
   | { type: "stream"; name: string | undefined }
-  | { type: "table" | "history" | "topic"; data: string };
+  | { type: "table" | "history" | "topic"; data: string }
+  | TurnEvent;
 
 export type ToHub =
   /** A tab that `holdsLock` has a Web Lock of its name for as long as it lives. */
   | { type: "join"; tab: string; holdsLock: boolean }
   | { type: "leave"; tab: string }
-  | { type: "unsubscribe"; subscription: string };
+  | { type: "unsubscribe"; subscription: string }
+  /** Requests are named like subscriptions. */
+  | { type: "ask"; id: string; read: Read }
+  | { type: "finish"; id: string; outcome: Outcome }
+  | { type: "cancel"; id: string };
 
 /** The delay before reconnecting. */
 export const RETRY_MS = 2000;
@@ -36,6 +43,7 @@ export class Hub {
   private stream: string | undefined;
   /** The subscriptions that the stream has carried. Each begins with an event. */
   private readonly subscriptions = new Map<string, "open" | "ended">();
+  private readonly turns = new Turns((event) => this.send(tabOf(event.id), event));
 
   /** `url` is that of /v1/events. */
   constructor(private readonly url: string) {
@@ -47,6 +55,9 @@ export class Hub {
     port.onmessage = ({ data }: MessageEvent<ToHub>) => {
       if (data.type === "join") this.join(data.tab, data.holdsLock, port);
       else if (data.type === "leave") this.leave(data.tab);
+      else if (data.type === "ask") this.turns.ask(data.id, data.read);
+      else if (data.type === "finish") this.turns.finish(data.id, data.outcome);
+      else if (data.type === "cancel") this.turns.cancel((id) => id === data.id);
       else this.unsubscribe(data.subscription);
     };
   }
@@ -60,6 +71,7 @@ export class Hub {
 
   private leave(tab: string): void {
     this.tabs.delete(tab);
+    this.turns.cancel((id) => tabOf(id) === tab);
     for (const name of this.subscriptions.keys()) if (tabOf(name) === tab) this.unsubscribe(name);
   }
 

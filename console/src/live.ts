@@ -2,7 +2,7 @@
 
 import { signal } from "@preact/signals";
 import type { HistoryEvent, TopicUpdate } from "./api-types";
-import { ApiError, apiUrl, api, reachability } from "./api";
+import { ApiError, apiUrl, api, reachability, scheduler } from "./api";
 import {
   Hub,
   RETRY_MS,
@@ -12,6 +12,7 @@ import {
   type ToHub,
   type ToTab,
 } from "./hub";
+import type { Outcome, Read } from "./turns";
 import { parseResponse } from "./values";
 
 export type Connection = { status: "new" } | { status: "live" } | { status: "lost"; since: Date };
@@ -44,6 +45,12 @@ const tellHub = (message: ToHub): void => hub?.postMessage(message);
 /** The name of the browser's stream, while it is open. */
 const stream = signal<string | undefined>(undefined);
 const subscriptions = new Map<string, (update: TopicUpdate) => void>();
+interface PendingRead {
+  read: Read;
+  onTurn: () => void;
+  onOutcome: (outcome: Outcome) => void;
+}
+const pendingReads = new Map<string, PendingRead>();
 let lastSerial = 0;
 let probeTimer: ReturnType<typeof setTimeout> | undefined;
 let lastResponseAt = new Date();
@@ -54,6 +61,7 @@ export function start(): void {
     if (isReachable) markConnected();
     else markDisconnected();
   };
+  scheduler.run = runInTurn;
   addEventListener("pagehide", () => tellHub({ type: "leave", tab }));
   // A page from the browser's cache has left the hub.
   addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
@@ -74,6 +82,7 @@ function findHub(holdsLock: boolean): void {
     hub = port;
     port.onmessage = ({ data }: MessageEvent<ToTab>) => onHubMessage(data);
     tellHub({ type: "join", tab, holdsLock });
+    for (const [id, { read }] of pendingReads) tellHub({ type: "ask", id, read });
   };
   const joinOwn = (): void => {
     const { port1, port2 } = new MessageChannel();
@@ -97,6 +106,12 @@ function onHubMessage(message: ToTab): void {
       if (message.name === undefined) probe();
       else markConnected();
       break;
+    case "turn":
+      pendingReads.get(message.id)?.onTurn();
+      break;
+    case "outcome":
+      pendingReads.get(message.id)?.onOutcome(message.outcome);
+      break;
     case "table":
       emit("table");
       break;
@@ -110,6 +125,35 @@ function onHubMessage(message: ToTab): void {
       else tellHub({ type: "unsubscribe", subscription: update.subscription });
     }
   }
+}
+
+/** Sends a request when the hub gives it a turn, unless another tab's response serves it. */
+function runInTurn(
+  read: Read,
+  send: () => Promise<Outcome>,
+  abortSignal?: AbortSignal,
+): Promise<Outcome> {
+  const id = subscriptionName(tab, ++lastSerial);
+  return new Promise((resolve) => {
+    const settle = (outcome: Outcome): void => {
+      pendingReads.delete(id);
+      abortSignal?.removeEventListener("abort", onAbort);
+      resolve(outcome);
+    };
+    const onAbort = (): void => {
+      tellHub({ type: "cancel", id });
+      settle("failure");
+    };
+    const onTurn = (): void =>
+      void send().then((outcome) => {
+        // A failure may be this tab's own, as when it unloads, so other tabs try for themselves.
+        tellHub(outcome === "failure" ? { type: "cancel", id } : { type: "finish", id, outcome });
+        settle(outcome);
+      });
+    abortSignal?.addEventListener("abort", onAbort);
+    pendingReads.set(id, { read, onTurn, onOutcome: settle });
+    tellHub({ type: "ask", id, read });
+  });
 }
 
 interface Subscriber {

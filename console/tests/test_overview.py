@@ -36,6 +36,17 @@ class Overview(ConsoleTest):
         for name in ("Failing", "No quorum"):
             expect(page.get_by_role("link", name=name)).to_have_css("color", "rgb(192, 38, 45)")
 
+    def test_an_agent_that_is_cut_off_calls_its_counts_the_last_known(self) -> None:
+        page = self.open_with("", {"alarms": [alarm("cut_off", "this agent has lost contact", severe=True)]})
+        expect(page.locator(".parts")).to_contain_text("Last known: 997 of 1,000 up")
+        expect(page.get_by_text("This agent has been cut off from all others since")).to_be_visible()
+        self.assert_accessible(page)
+        self.assert_fits_everywhere(page)
+        page.unroute("**/v1/alarms")
+        page.reload()
+        expect(page.get_by_role("link", name="997 of 1,000 up, 1 suspect", exact=True)).to_be_visible()
+        expect(page.get_by_text("cut off from all others")).to_be_hidden()
+
     def test_the_map_zooms_by_keyboard(self) -> None:
         page = self.open()
         page.get_by_role("link", name="/eu/frankfurt: 78 machines, 2 down").focus()

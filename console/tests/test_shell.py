@@ -4,9 +4,16 @@ import json
 import re
 import time
 
-from console import PHONE, ConsoleTest, expect
+from console import PHONE, ConsoleTest, expect, wait
 
 PAGES = ("overview", "machines", "topics", "services", "sql", "summaries", "health")
+
+# Collects the banners about a lost connection, however briefly they show.
+RECORD_ALERTS = """window.alerts = [];
+new MutationObserver(() => {
+    const text = document.querySelector(".bar[role=alert]")?.textContent;
+    if (text && !alerts.includes(text)) alerts.push(text);
+}).observe(document, { childList: true, subtree: true });"""
 
 
 class Shell(ConsoleTest):
@@ -87,6 +94,25 @@ class Disconnected(ConsoleTest):
         expect(page.get_by_text("All 3 machines are up")).to_be_visible()
         answer()
         expect(page.get_by_role("alert")).to_be_hidden()
+
+
+class SlowRequests(ConsoleTest):
+    options = ("--machines", "3", "--calm")
+
+    def test_they_do_not_make_the_agent_look_dead_in_any_tab(self) -> None:
+        self.inject_fault("stall/v1/(journals|queues|lag|sql)", undo="answer")
+        first = self.open()
+        first.context.add_init_script(RECORD_ALERTS)
+        first.reload()
+        timed_out: list[str] = []
+        first.context.on("requestfailed", lambda request: timed_out.append(request.url))
+        tabs = [first, *(self.open("#/topics", beside=first) for _ in range(7))]
+        # The page gives up on each of the stalled requests.
+        wait(lambda: first.evaluate("true") and all(
+            any(url.endswith(name) for url in timed_out) for name in ("journals", "queues", "lag")))
+        self.inject_fault("fail/web-2", undo="back/web-2")
+        expect(first.get_by_role("link", name="Degraded")).to_be_visible()
+        self.assertEqual([tab.evaluate("window.alerts") for tab in tabs], [[]] * len(tabs))
 
 
 class Header(ConsoleTest):

@@ -10,6 +10,7 @@ import { EmptyState } from "../components/empty-state";
 import { MachineCard } from "../components/machine-card";
 import { Headline } from "../components/headline";
 import { Panel } from "../components/panel";
+import { StatusIcon } from "../components/status-icon";
 import { Timeline } from "../components/timeline";
 import { useData } from "../data";
 import { findZone, machinesOf, type Zone } from "../fleet/model";
@@ -51,11 +52,13 @@ function View({ route }: { route: Route }): VNode {
   const [highlighted, setHighlighted] = useState<string>();
   if (!fleet) return <EmptyState kind="loading" message="The fleet is loading" />;
   const path = `/${route.path.join("/")}`;
+  const cutOff = activeAlarms.find(({ kind }) => kind === "cut_off");
   return (
     <div class="columns">
       <div class="first">
         <Headline fleet={fleet} current={currentVerdict} />
-        <Parts fleet={fleet} current={currentVerdict} />
+        {cutOff && <CutOffNotice since={new Date(cutOff.since)} />}
+        <Parts fleet={fleet} current={currentVerdict} isCutOff={cutOff !== undefined} />
         <IssueList issues={listIssues(fleet, activeAlarms, agentInfo, currentVerdict?.reasons)} />
         <Regions
           fleet={fleet}
@@ -70,6 +73,19 @@ function View({ route }: { route: Route }): VNode {
         <LastHour onHover={setHighlighted} />
       </aside>
     </div>
+  );
+}
+
+/** An agent that hears nobody cannot tell who has failed, so it goes on counting all as up. */
+function CutOffNotice({ since }: { since: Date }): VNode {
+  return (
+    <p class="panel cut-off" role="status">
+      <StatusIcon kind="doubtful" />
+      <span>
+        <b>This agent has been cut off from all others since {formatClock(since)}.</b> The counts
+        and the states of other machines are the last that it knew.
+      </span>
+    </p>
   );
 }
 

@@ -10,18 +10,31 @@ import { pageUrl } from "../../router";
 import { joinList, toPlainText } from "../../text";
 import { formatCount, pluralise } from "../../units";
 
-export function Parts({ fleet, current }: { fleet: Zone; current: Verdict | undefined }): VNode {
+interface Props {
+  fleet: Zone;
+  current: Verdict | undefined;
+  /** Whether the agent hears no other, and so keeps its last counts. */
+  isCutOff: boolean;
+}
+
+export function Parts({ fleet, current, isCutOff }: Props): VNode {
   const { value: store } = useData(storeStatus);
   const { value: services } = useData(fleetServices);
   const { up, doubtful } = fleet.counts;
   const suspects = doubtful > 0 ? `, ${formatCount(doubtful)} suspect` : "";
+  const machines = `${formatCount(up)} of ${formatCount(fleet.total)} up${suspects}`;
   const regions = regionsOf(fleet);
   const lost = regions.filter((zone) => zone.isLost).map((zone) => zone.path);
   const lostSites = lost.length ? `, ${toPlainText(joinList(lost))} lost` : "";
   const outage = current?.reasons.find(isAboutStore);
   const parts = [
     ["Status", "health", current && toHeading(current.status), current?.status],
-    ["Machines", "machines", `${formatCount(up)} of ${formatCount(fleet.total)} up${suspects}`],
+    [
+      "Machines",
+      "machines",
+      isCutOff ? `Last known: ${machines}` : machines,
+      isCutOff ? "degraded" : undefined,
+    ],
     ["Sites", "health", `${pluralise(regions.length, "region")}${lostSites}`],
     ["Store", "store", store && describeStore(store), outage?.status],
     ["Services", "services", services && describeServices(services)],
