@@ -10,7 +10,7 @@ use spinglass::items::{
 use spinglass::{Draft, Filter, Name, Row};
 
 use crate::attributes::unsaved;
-use crate::json::{of_json, row_to_json};
+use crate::json::{Members, of_raw_json, row_to_json};
 use crate::types::ValueInfo;
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
 
@@ -160,7 +160,7 @@ fn parse_condition(text: Option<&str>) -> Result<Option<Filter>> {
 ///
 /// # Errors
 /// The text is not a JSON object, or the item would be too large.
-pub fn parse_object(text: &[u8]) -> Result<(Draft, Map<String, Json>)> {
+pub fn parse_object(text: &[u8]) -> Result<(Draft, Members)> {
     let not_text = || Error::invalid("invalid JSON: it must be text in UTF-8");
     let text = spinglass::internal::text_of(text).map_err(|_| not_text())?;
     let text = text.as_bytes().trim_ascii();
@@ -170,14 +170,16 @@ pub fn parse_object(text: &[u8]) -> Result<(Draft, Map<String, Json>)> {
     if text.contains(&0) {
         return Err(not_text());
     }
-    let members = match serde_json::from_slice(text) {
-        Ok(Json::Object(members)) => members,
-        Ok(_) => return Err(Error::invalid("an item must be a JSON object")),
+    let members: Members = match serde_json::from_slice(text) {
+        Ok(members) => members,
+        Err(error) if error.is_data() => {
+            return Err(Error::invalid("an item must be a JSON object"));
+        }
         Err(error) => return Err(Error::invalid(format!("invalid JSON: {error}"))),
     };
-    let scalars = members.iter().filter(|(_, value)| !value.is_array());
+    let scalars = members.iter().filter(|(_, value)| !value.get().starts_with('['));
     let headers: Row =
-        scalars.filter_map(|(name, value)| Name::new(name).zip(of_json(value).ok())).collect();
+        scalars.filter_map(|(name, value)| Name::new(name).zip(of_raw_json(value).ok())).collect();
     let bytes = headers.encoded_bytes() + text.len();
     if bytes > ITEM_BYTES_MAX {
         return Err(ItemError::TooLarge(bytes).into());

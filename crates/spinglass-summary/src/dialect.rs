@@ -29,6 +29,14 @@ impl<'a> Operand<'a> {
         Self { value, is_literal: matches!(expr, Expr::Literal(_)) }
     }
 
+    /// Whether this is a literal such as `'1.10'` beside a number. It asks for its characters,
+    /// which no number has: version 1.1 is another one.
+    fn is_other_spelling(self, other: &Value) -> bool {
+        self.is_literal
+            && matches!(other, Value::Int(_) | Value::Float(_))
+            && self.value.spells_number()
+    }
+
     fn beside(self, other: &Value, comparison: Comparison) -> Cow<'a, Value> {
         let adapted = self.is_literal.then(|| adapted(self.value, other, comparison)).flatten();
         adapted.map_or(Cow::Borrowed(self.value), Cow::Owned)
@@ -44,6 +52,11 @@ impl Dialect {
         comparison: Comparison,
         right: Operand<'_>,
     ) -> Option<bool> {
+        if comparison.is_equality()
+            && (left.is_other_spelling(right.value) || right.is_other_spelling(left.value))
+        {
+            return Some(comparison == Comparison::NotEqual);
+        }
         if self == Self::Sqlite {
             return order::sql(left.value, right.value).map(|it| comparison.holds(it));
         }
@@ -79,8 +92,10 @@ pub(crate) fn adapted(literal: &Value, other: &Value, comparison: Comparison) ->
         (Value::Text(text), Value::Time(_)) => Time::parse(text).map(Value::Time),
         // '1.10' is no other text, but lies below '9.5'.
         (Value::Text(text), Value::Text(_)) if !comparison.is_equality() => {
-            let is_number = matches!(other.spelled()?, Value::Int(_) | Value::Float(_));
-            spelling::number(text).filter(|_| is_number)
+            spelling::number(text).filter(|_| other.spells_number())
+        }
+        (Value::Text(text), Value::Text(_)) if matches!(other.spelled(), Some(Value::Bool(_))) => {
+            truth(text.trim()).map(Value::Bool)
         }
         (Value::Int(int @ (0 | 1)), Value::Bool(_)) => Some(Value::Bool(*int == 1)),
         (Value::Int(_) | Value::Float(_), Value::Text(_)) => {

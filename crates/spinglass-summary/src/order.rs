@@ -44,6 +44,15 @@ pub(crate) fn by_position(left: &Value, right: &Value) -> Ordering {
     }
 }
 
+/// The order of a query's `ORDER BY`: as [`by_position`], but each spelling of a number has a
+/// place of its own, after the usual one.
+pub(crate) fn by_position_and_spelling(left: &Value, right: &Value) -> Ordering {
+    by_position(left, right).then_with(|| {
+        let own = left.as_text().filter(|_| left.spells_number());
+        own.cmp(&right.as_text().filter(|_| right.spells_number()))
+    })
+}
+
 /// SQL's comparison: `None`, which is null, for null, NaN and values of different kinds.
 #[inline]
 pub(crate) fn sql(left: &Value, right: &Value) -> Option<Ordering> {

@@ -205,9 +205,14 @@ impl Query {
         };
         for (index, sort) in self.inner.text.order.iter().enumerate() {
             let (left, right) = (key(left, index), key(right, index));
+            // An SQL client sorts the results of an expression as numbers, without spellings.
+            let compare = match sort.expr {
+                Expr::Column(_) => order::by_position_and_spelling,
+                _ => order::by_position,
+            };
             let ordering = match (left == Value::Null, right == Value::Null) {
-                (false, false) if sort.is_descending => order::by_position(&right, &left),
-                (false, false) => order::by_position(&left, &right),
+                (false, false) if sort.is_descending => compare(&right, &left),
+                (false, false) => compare(&left, &right),
                 (left, right) if sort.has_nulls_first => right.cmp(&left),
                 (left, right) => left.cmp(&right),
             };

@@ -36,6 +36,10 @@ impl Value {
         let text = self.as_text()?;
         meaning(text).filter(|value| !is_usual(text, value))
     }
+
+    pub(crate) fn spells_number(&self) -> bool {
+        matches!(self.spelled(), Some(Self::Int(_) | Self::Float(_)))
+    }
 }
 
 fn meaning(text: &str) -> Option<Value> {

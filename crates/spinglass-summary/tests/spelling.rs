@@ -38,6 +38,9 @@ fn only_queries_follow_postgresql() {
         ("2", "LEAST(x, NULL) = 2", false, true),
         ("2.75", "CAST(x AS INTEGER) = 3", false, true),
         ("01234", "x = 1234 AND x = '01234' AND x <> '1234'", true, true),
+        ("1.1", "x <> '1.10' AND x = '1.1' AND x >= '1.10'", false, true),
+        ("1.1", "x = '1.10'", false, false),
+        ("True", "x = 'true'", false, true),
         ("True", "x AND x = TRUE", true, true),
     ] {
         let row = host(Value::of_text(value));
@@ -53,7 +56,9 @@ fn no_summary_rules_out_a_zone_whose_host_matches() {
     let mut values = typed.map(Value::of_text).to_vec();
     values.extend([Value::text("40"), Value::text("1.9"), Value::list([Value::Int(40)])]);
     let mut queries = Vec::new();
-    for literal in "40 '40' '9' '0.50' 0.5 1 1234 '01234' '2.10' TRUE 't' '0' '!' 'x'".split(' ') {
+    for literal in
+        "40 '40' '9' '0.50' 0.5 1 1234 '01234' '2.10' TRUE 't' '0' '!' 'x' '040'".split(' ')
+    {
         for test in ["x = L", "x <> L", "x < L", "x >= L", "NOT x <= L", "x NOT IN (L)"] {
             queries.push(test.replace('L', literal));
         }

@@ -217,6 +217,50 @@ def fill(peer):
         )
 
 
+def compare_spellings(front_ends):
+    """Columns that no type of PostgreSQL holds: numbers that keep their characters."""
+    columns = {
+        "twice": ["1.10", "1.9", "1.1"],
+        "once": ["1.10", "1.20", "2.5"],
+        "zip": ["1234", "5", "6"],
+        "flag": ["True", "false", "TRUE"],
+    }
+    for name, values in columns.items():
+        for agent, value in zip(AGENTS, values, strict=False):
+            agent.run("table set", name, value)
+    front_ends = {it: ask for it, ask in front_ends.items() if it != "PostgreSQL"}
+
+    def found(condition):
+        rows = answers(f"SELECT id FROM hosts WHERE {condition}", front_ends)
+        assert len(rows) == len(front_ends), condition
+        return {" ".join(sorted(row[0] for row in it)) for it in rows.values()}
+
+    wait(lambda: found("twice + once + zip > 0 AND flag IS NOT NULL") == {"h0 h1 h2"})
+    for condition, expected in [
+        ("twice = '1.10'", "h0"),
+        ("twice <> '1.10'", "h1 h2"),
+        ("twice IN ('1.10', '1.9')", "h0 h1"),
+        ("twice = 1.1", "h0 h2"),
+        ("once = '1.10'", "h0"),
+        ("'1.10' = once", "h0"),
+        ("once = '1.1' OR once = '2.50'", ""),
+        ("once NOT IN ('1.10', '2.5', '1.2')", "h1"),
+        ("once >= '1.2'", "h1 h2"),
+        ("once LIKE '%0'", "h0 h1"),
+        ("LENGTH(once) = 4", "h0 h1"),
+        ("'v' || once || '-x' = 'v1.10-x'", "h0"),
+        ("CAST(once AS TEXT) = '1.20'", "h1"),
+        ("COALESCE(once, 'none') = '1.20'", "h1"),
+        ("zip = '01234'", ""),
+        ("flag = 'true'", "h0 h2"),
+        ("UPPER(flag) = 'TRUE'", "h0 h2"),
+    ]:
+        assert found(condition) == {expected}, (condition, found(condition))
+    sql = "SELECT id FROM hosts WHERE twice > 0 ORDER BY twice, id"
+    for name, rows in answers(sql, front_ends).items():
+        assert rows == [["h2"], ["h0"], ["h1"]], name
+
+
 def main():
     agent = AGENTS[0]
     with postgresql() as peer:
@@ -265,6 +309,7 @@ def main():
     faults.sort(key=len)
     assert not faults, f"seed {SEED}, {len(faults)} queries:\n" + "\n".join(faults[:12])
     assert compared > QUERIES * 0.7, f"only {compared} queries were accepted by all"
+    compare_spellings(front_ends)
     typo = "SELECT id FROM hosts WHERE haet > 0"
     assert "haet" in agent.run("query", typo).stderr
     assert "haet" in agent.get("query", sql=typo)["notices"][0]

@@ -175,6 +175,21 @@ def conditions():
     wait(lambda: AGENT.get("sql", sql='SELECT level * 2 FROM "/"')["rows"] == [[21.0]])
 
 
+def without_quotes():
+    """Numbers in JSON and in SQL that a float would change."""
+    long = "12345678901234567890123"
+    AGENT.sql.execute(f"UPDATE self SET serial = {long}, release = -1.10")
+    wait(lambda: is_set("serial"))
+    assert texts(AGENT.sql, "SELECT serial, release FROM self") == [[long, "-1.10"]]
+    subprocess.run(
+        AGENT.words("item put", "parts", "--key=k", "--ttl=10m"),
+        input=f'{{"k": "a", "serial": {long}}}'.encode(),
+        timeout=HANG_LIMIT,
+        check=True,
+    )
+    wait(lambda: long in AGENT.run("item list", "parts").stdout)
+
+
 def follow(lines, parse):
     """Returns a queue of the headers that a stream brings."""
     found = queue.Queue()
@@ -250,4 +265,5 @@ def headers():
 
 attributes()
 conditions()
+without_quotes()
 headers()

@@ -284,7 +284,7 @@ impl Worker {
         let desk = Arc::new(Desk { live, run: Mutex::new(run) });
         vtab::load(&connection, Arc::clone(&desk))?;
         functions::load(&connection, &desk)?;
-        numerals::load(&connection)?;
+        numerals::load(&connection, &desk)?;
         catalogue::create(&connection)?;
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_DEFENSIVE, true)?;
         connection.set_db_config(DbConfig::SQLITE_DBCONFIG_ENABLE_TRIGGER, false)?;

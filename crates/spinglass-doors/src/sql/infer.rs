@@ -3,6 +3,7 @@
 
 mod context;
 mod numbers;
+mod spellings;
 mod texts;
 mod truths;
 
@@ -11,6 +12,7 @@ use pgwire::api::Type;
 use super::lexer::{Kind, Token};
 use super::translate::split_distinct_on;
 pub(super) use context::{assigned, parameters, times};
+pub(super) use spellings::quoted_literal;
 pub(super) use texts::{with_assigned_texts, with_typed_texts};
 
 /// Looks up the type of a column by its name.
@@ -93,7 +95,8 @@ const RESULTS: [(&str, Type); 67] = [
 const RECKONS: [(&str, &str); 4] =
     [("pg_minus", "-"), ("pg_per", "/"), ("pg_plus", "+"), ("pg_times", "*")];
 /// Functions that return the type of their first argument.
-const SAME: [&str; 13] = [
+const SAME: [&str; 14] = [
+    super::numerals::AS_TYPED,
     "abs",
     "coalesce",
     "first_value",

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use super::error::PgError;
+use super::infer::quoted_literal;
 use super::lexer::{Kind, Token};
 
 /// The name of the store's SQL table.
@@ -102,8 +103,33 @@ fn insert(mut rest: &[Token]) -> Result<Keys, PgError> {
     if rows.is_empty() {
         return Err(refused("INSERT needs VALUES or a query"));
     }
-    let (change, rows) = (KeysChange::Insert { columns, clash }, Arc::new(rows.to_vec()));
-    Ok(Keys { change, rows })
+    let value_at =
+        if columns.is_empty() { Some(1) } else { columns.iter().position(|it| it == "value") };
+    let rows = Arc::new(with_quoted_values(rows, value_at));
+    Ok(Keys { change: KeysChange::Insert { columns, clash }, rows })
+}
+
+/// Quotes the numbers and truth values in one column of `VALUES`, so that they keep their spelling.
+fn with_quoted_values(rows: &[Token], column: Option<usize>) -> Vec<Token> {
+    let column = column.filter(|_| rows.first().is_some_and(|it| it.is("values")));
+    let mut out: Vec<Token> = Vec::with_capacity(rows.len());
+    let (mut depth, mut position, mut start) = (0_usize, 0, 0);
+    for token in rows {
+        if depth == 1 && matches!(token.kind, Kind::Comma | Kind::Close) {
+            if column == Some(position)
+                && let Some(text) = quoted_literal(&out[start..])
+            {
+                out.splice(start.., [text]);
+            }
+            (position, start) = (position + 1, out.len() + 1);
+        } else if depth == 0 && token.kind == Kind::Open {
+            (position, start) = (0, out.len() + 1);
+        }
+        depth += usize::from(token.kind == Kind::Open);
+        depth = depth.saturating_sub(usize::from(token.kind == Kind::Close));
+        out.push(token.clone());
+    }
+    out
 }
 
 /// Reads the words after `ON CONFLICT`.
@@ -141,7 +167,9 @@ fn update(rest: &[Token]) -> Result<Keys, PgError> {
             return Err(refused("SET needs a name and a value"));
         }
         match name.bare().as_str() {
-            "value" => value = assigned.to_vec(),
+            "value" => {
+                value = quoted_literal(assigned).map_or_else(|| assigned.to_vec(), |it| vec![it])
+            }
             "ttl" => ttl = assigned.to_vec(),
             other => return Err(refused(&format!("{other} can't be set"))),
         }
@@ -193,6 +221,8 @@ mod tests {
     fn kv_writes_are_rewritten_as_queries_for_the_affected_rows() {
         let insert = keys("INSERT INTO kv (key, value) VALUES ('a', 'b'), ('c', 'd')");
         assert_eq!(joined(&insert.rows), "VALUES ('a', 'b'), ('c', 'd')");
+        let numbers = keys("INSERT INTO kv VALUES ('a', -1.10, 60), ('b', true, f(1, 2))");
+        assert_eq!(joined(&numbers.rows), "VALUES ('a', '-1.10', 60), ('b', 'true', f (1, 2))");
         let columns = vec!["key".into(), "value".into()];
         assert_eq!(insert.change, KeysChange::Insert { columns, clash: Clash::Fails });
         for (end, clash) in [

@@ -3,28 +3,41 @@
 //! SQLite has no number that keeps its characters. So a column takes one of two forms:
 //!
 //! - Decimals among numbers are measurements. They are numbers in the statement, and get their
-//!   characters back where the result has the column itself.
+//!   characters back in the result, and where the statement reads them as texts.
 //! - In any other column all numbers are texts, which a collation compares as numbers.
 
 use std::cmp::Ordering;
 use std::collections::HashMap;
+use std::sync::Arc;
 
+use rusqlite::functions::FunctionFlags;
 use rusqlite::types::Value as Cell;
 use rusqlite::{Connection, Result};
 use spinglass::Value;
 
 use super::live::Shape;
 use super::types::{Holds, cell};
+use super::vtab::Desk;
 
-/// Orders numbers by value, and then by their characters. Other texts follow.
+/// Orders numbers by value, and then by their characters, the usual ones first. Other texts follow.
 pub(super) const COLUMN_COLLATION: &str = "numerals";
 /// The same for a comparison with a number, which equals all of its spellings.
 pub(super) const NUMBER_COLLATION: &str = "numbers";
 
-pub(super) fn load(connection: &Connection) -> Result<()> {
+/// The function that gives a number its characters back. It takes the cell and its column's name.
+pub(super) const AS_TYPED: &str = "pg_as_typed";
+
+pub(super) fn load(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
+    let desk = Arc::clone(desk);
+    connection.create_scalar_function(AS_TYPED, 2, FunctionFlags::SQLITE_UTF8, move |context| {
+        let (mut cell, column): (Cell, String) = (context.get(0)?, context.get(1)?);
+        desk.run().spellings.restore(&column, &mut cell);
+        Ok(cell)
+    })?;
     connection.create_collation(NUMBER_COLLATION, by_value)?;
     connection.create_collation(COLUMN_COLLATION, |one, other| {
-        by_value(one, other).then_with(|| one.cmp(other))
+        by_value(one, other)
+            .then_with(|| (is_spelled_number(one), one).cmp(&(is_spelled_number(other), other)))
     })
 }
 

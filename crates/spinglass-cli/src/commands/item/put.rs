@@ -122,8 +122,9 @@ impl Feed<'_> {
 
 impl Put {
     fn parse(&self, line: &[u8]) -> Result<ItemWrite> {
-        let (_, mut members) = parse_object(line)?;
-        let key = match members.remove(&self.key) {
+        let (_, members) = parse_object(line)?;
+        let key = members.get(&self.key).map(|it| serde_json::from_str(it.get())).transpose()?;
+        let key = match key {
             Some(Json::String(key)) => key,
             // Other numbers are rounded, so two keys could become one.
             Some(Json::Number(key)) if !key.is_f64() => key.to_string(),

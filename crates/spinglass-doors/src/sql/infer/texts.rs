@@ -12,6 +12,7 @@ use super::super::types::{guessed, list, parameter};
 use super::Columns;
 use super::context::{Context, Place, assigned};
 use super::numbers::with_numbers;
+use super::spellings::{quoted_literal, with_spellings};
 use super::truths::with_truths;
 
 /// Converts string literals that are compared with numbers, booleans or arrays to that type, and
@@ -24,6 +25,7 @@ pub(in super::super) fn with_typed_texts(
     statement: &[Token],
     columns: &Columns<'_>,
 ) -> Result<Vec<Token>, PgError> {
+    let statement = &with_spellings(statement, columns);
     let context = Context::new(statement, columns);
     let mut typed = Vec::with_capacity(statement.len());
     for (at, token) in statement.iter().enumerate() {
@@ -126,6 +128,25 @@ pub(in super::super) fn with_assigned_texts(values: &[Token], columns: &Columns<
                 }
             }
             _ => {}
+        }
+    }
+    with_assigned_numbers(values)
+}
+
+/// Quotes the numbers that an `UPDATE` assigns, if they would lose characters.
+fn with_assigned_numbers(mut values: Vec<Token>) -> Vec<Token> {
+    let outside: Vec<usize> = super::at_depth_0(&values).map(|(at, _)| at).collect();
+    let begins = |at: &&usize| **at == 0 || values[**at].kind == Kind::Comma;
+    let starts: Vec<usize> = outside.iter().filter(begins).map(|at| at + 1).collect();
+    for start in starts.into_iter().rev() {
+        let Some(length) = values[start..].iter().take(3).position(|it| it.is("as")) else {
+            continue;
+        };
+        let literal = quoted_literal(&values[start..start + length]);
+        // An exponent is how drivers write floats.
+        let is_kept = |it: &Token| is_spelled_number(&it.bare()) && !it.text.contains(['e', 'E']);
+        if let Some(text) = literal.filter(is_kept) {
+            values.splice(start..start + length, [text]);
         }
     }
     values
