@@ -9,7 +9,11 @@ use crate::shell::{cargo, root, run_shown};
 use crate::{clients, console, python, tidy};
 
 const LINTED_PYTHON: &[&str] = &[
+    "crates/spinglass-cli/tests/clients/front_ends.py",
     "crates/spinglass-cli/tests/clients/with_libreoffice.py",
+    "crates/spinglass-cli/tests/clients/with_operator.py",
+    "crates/spinglass-cli/tests/clients/with_queries.py",
+    "crates/spinglass-cli/tests/clients/with_values.py",
     "crates/spinglass-cli/tests/guard",
     "crates/spinglass-cli/tests/mqtt",
     "crates/spinglass-cli/tests/services",

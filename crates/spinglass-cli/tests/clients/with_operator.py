@@ -17,7 +17,7 @@ from urllib.parse import quote
 
 sys.path.insert(0, str(Path(__file__).parents[4] / "console/tests"))
 
-from browser import HANG_LIMIT, PHONE, BrowserTest, Daemon, Page, expect, wait  # noqa: E402
+from browser import HANG_LIMIT, PHONE, BrowserTest, Daemon, Page, expect, wait
 
 PROGRAM = sys.argv[1]
 AWKWARD = ["0.0004", "8080", "2.0", "9007199254740993", "-9223372036854775808", "1.10", "01234", "1e3",

@@ -257,7 +257,7 @@ def other_clients_read_past_mqtt_messages_and_journals_keep_them():
         readers = [agent.recv("--since 5m home/#") for agent in (a, b)]
         publisher.publish_all(sent[20:])
         for received in readers:
-            wait(lambda: sorted((it["topic"], it["text"]) for it in received()), sorted(sent))
+            wait(lambda received=received: sorted((it["topic"], it["text"]) for it in received()), sorted(sent))
         b.agent.run("send --ack quorum till/0 first")
         publisher.publish_all(("till/1", str(number)) for number in range(30))
         wait(lambda: json.loads(b.agent.run("journal --json"))[0]["next_offset"], 32)

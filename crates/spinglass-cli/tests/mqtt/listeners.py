@@ -8,7 +8,7 @@ import accounts
 import packets as p
 from client import Client, texts
 from runner import equal, isolate, run, run_all, scenarios_in, wait
-from testbed import ANONYMOUS, PORT, Mosquitto, Network
+from testbed import PORT, Mosquitto, Network
 
 USERS = """
 [users.meter]
