@@ -58,6 +58,10 @@ class Health(ConsoleTest):
 
     def test_a_click_on_a_chart_selects_its_time(self) -> None:
         page = self.open("#/health", polls=False)
+        # The verdict stands above the chart, and would push it away from under the pointer.
+        expect(page.get_by_role("region", name="Needs attention")).to_contain_text("timedatectl")
+        expect(page.get_by_role("heading", level=1)).to_contain_text("2 machines are down")
+        expect(page.get_by_role("main").locator(".loading")).to_have_count(0)
         chart = page.get_by_role("img", name="Traffic over time")
         chart.hover(position={"x": 400, "y": 60})
         times = page.locator("figcaption time")
