@@ -176,7 +176,8 @@ async fn datacenter(table: &Table, zone: &ZonePath) -> Result<ZonePath, TableErr
 /// `name`.
 async fn machine(table: &Table, name: &str, zone: &ZonePath) -> Result<Found, TableError> {
     let (quoted, length) = (name.replace('\'', "''"), name.chars().count());
-    let ends = |column| format!("LOWER(SUBSTR({column}, -{length})) = '{quoted}'");
+    let ends =
+        |column| format!("LOWER(SUBSTR({column}, LENGTH({column}) + 1 - {length})) = '{quoted}'");
     let (id, hostname) = (ends("id"), ends("hostname"));
     let sql = format!("SELECT id, hostname, contacts FROM hosts WHERE {id} OR {hostname}");
     let hosts = table.query_in(zone, &sql, QUERY_TIMEOUT).await?;
