@@ -3,7 +3,7 @@
 use spinglass_summary::{Budget, Filter, Function, Name, Query, Row, RowBuilder, Value};
 
 fn host(value: Value) -> Row {
-    RowBuilder::default().with(Name::new("x").unwrap(), value).build()
+    RowBuilder::default().with(Name::new("x").expect("a valid name"), value).build()
 }
 
 fn summary(function: &Function, hosts: &[Row]) -> Row {

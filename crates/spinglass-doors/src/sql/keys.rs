@@ -168,7 +168,7 @@ fn update(rest: &[Token]) -> Result<Keys, PgError> {
         }
         match name.bare().as_str() {
             "value" => {
-                value = quoted_literal(assigned).map_or_else(|| assigned.to_vec(), |it| vec![it])
+                value = quoted_literal(assigned).map_or_else(|| assigned.to_vec(), |it| vec![it]);
             }
             "ttl" => ttl = assigned.to_vec(),
             other => return Err(refused(&format!("{other} can't be set"))),

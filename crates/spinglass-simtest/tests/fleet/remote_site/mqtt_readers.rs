@@ -43,7 +43,7 @@ async fn read_numbers(from: Duration, last: u32) -> Vec<u32> {
     {
         match event {
             Event::Message(it) => {
-                numbers.push(str::from_utf8(&it.payload).unwrap().parse().unwrap())
+                numbers.push(str::from_utf8(&it.payload).unwrap().parse().unwrap());
             }
             Event::Gap(gap) => panic!("{gap:?}"),
             _ => (),
