@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use spinglass::internal::{KeeperState, StoreDetails, current_member_names};
 use spinglass::{Group, Node};
 
+pub use crate::built_in::{FLEET_NAME, FLEET_SQL};
 use crate::topics::Publisher;
 pub use crate::verdict::{Level, OBSERVATION_TIMEOUT, Observations, Reason, Verdict, verdict};
 use crate::{Agent, machines};

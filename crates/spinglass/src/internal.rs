@@ -7,6 +7,7 @@ use spinglass_core::internal::functions_revision;
 use spinglass_crypto::{GroupKeys, KeyError, SigningKey};
 
 pub use spinglass_core::internal::{NOTICE_TOPICS, as_heartbeat};
+pub use spinglass_core::table::CORE_SQL;
 pub use spinglass_crypto::{read_pem, text_of};
 
 pub use crate::directives::unsaved_directives;

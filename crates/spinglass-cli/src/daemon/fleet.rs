@@ -2,8 +2,8 @@
 //! for each zone. The console and other programs find the numbers in the zones' rows.
 //!
 //! Agents offer the function to the whole fleet: [`Table::offer`] installs it once. It is a row
-//! like any other function, so agents of all releases compute the same from it, users may replace
-//! or remove it, and rules may forbid agents to `install fleet in /`.
+//! like any other function, so agents of all releases compute the same from it, and
+//! rules may forbid agents to `install fleet in /`.
 //!
 //! Its outputs have names of their own, since users install functions such as
 //! `MIN(load) AS load`: a zone has one `load`, and can't give it two meanings. They are rounded: a
@@ -14,24 +14,10 @@ use std::time::Duration;
 use spinglass::{Node, Table, TableError, Value, ZonePath};
 use spinglass_agent::Agent;
 use spinglass_agent::history::Recorder;
+use spinglass_agent::internal::{FLEET_NAME, FLEET_SQL};
 use spinglass_mqtt::{Broker, BrokerStats};
 
 use super::facts::publish_fact;
-
-/// The name of the default summary function.
-pub(crate) const NAME: &str = "fleet";
-/// The SQL that aggregates each zone's health and resource use by default, with load and memory
-/// rounded to 5 % of capacity. Failed machines are summed only across zones, since several agents
-/// of a region report the same count.
-pub(crate) const SQL: &str = "\
-SELECT COALESCE(SUM(fleet_down), MAX(CASE WHEN down > 0 THEN down END), 0) AS fleet_down, \
-SUM(COALESCE(fleet_alarms, CASE WHEN alarms > 0 THEN 1 ELSE 0 END)) AS fleet_alarms, \
-SUM(COALESCE(fleet_cpus, cpus)) AS fleet_cpus, \
-ROUND(20.0 * SUM(COALESCE(fleet_load, load)) / SUM(COALESCE(fleet_cpus, cpus))) \
-* SUM(COALESCE(fleet_cpus, cpus)) / 20 AS fleet_load, \
-SUM(COALESCE(fleet_memory, memory)) AS fleet_memory, \
-ROUND(20 * AVG(COALESCE(fleet_memory_used, memory_used), COALESCE(fleet_memory, memory))) / 20 \
-AS fleet_memory_used FROM zone";
 
 /// The name of the attribute that holds an agent's number of active alarms. It is unset while there
 /// are none.
@@ -66,8 +52,8 @@ impl Fleet {
     pub(crate) async fn publish(&mut self, node: &Node, agent: &Agent) {
         let table = node.table();
         // The group's rules may forbid both.
-        if let Err(error) = table.offer(&ZonePath::root(), NAME, SQL).await {
-            tracing::debug!(%error, "the summary {NAME} is not offered");
+        if let Err(error) = table.offer(&ZonePath::root(), FLEET_NAME, FLEET_SQL).await {
+            tracing::debug!(%error, "the summary {FLEET_NAME} is not offered");
         }
         let down = self.down(node, &table).await.unwrap_or(Value::Null);
         let stats = agent.broker().map(Broker::stats);
@@ -125,7 +111,7 @@ mod tests {
     }
 
     fn summary(rows: &[Row]) -> Row {
-        let function = Function::parse(SQL).expect("the summary SQL parses");
+        let function = Function::parse(FLEET_SQL).expect("the summary SQL parses");
         let rows: Vec<(&str, &Row)> = rows.iter().map(|row| ("", row)).collect();
         let evaluation = function.evaluate(&rows, Budget::default());
         assert!(evaluation.errors.is_empty(), "{:?}", evaluation.errors);

@@ -8,9 +8,9 @@ use anyhow::{Context as _, Result, bail};
 use clap::Subcommand;
 use serde_json::{Map, Value as Json};
 use spinglass_agent::escape::{plain, plain_lines};
+use spinglass_agent::internal::{FLEET_NAME, FLEET_SQL};
 use spinglass_agent::types::{Explained, SummaryInfo};
 
-use crate::daemon::fleet;
 use crate::duration;
 use crate::error::Code;
 use crate::output::{Format, Verdict};
@@ -95,7 +95,7 @@ pub(crate) async fn summary(command: &SummaryCommand, format: Format) -> Result<
         SummaryCommand::Install { name, sql, zone, lasts: ttl, no_wait, client } => {
             let sql = match sql.as_deref() {
                 Some(sql) => sql,
-                None if name == fleet::NAME => fleet::SQL,
+                None if name == FLEET_NAME => FLEET_SQL,
                 None => bail!(
                     Code::Invalid
                         .with(format!("missing the SQL of {name:?}: SELECT ... AS name FROM zone"))
