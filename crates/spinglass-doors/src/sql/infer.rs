@@ -2,6 +2,7 @@
 //! types of values, but clients need those of columns before there are any rows.
 
 mod context;
+mod insertions;
 mod numbers;
 mod spellings;
 mod texts;
@@ -111,6 +112,9 @@ const SAME: [&str; 14] = [
     "nullif",
     "sum",
 ];
+/// The maximum number of tokens in an operand that is examined. It bounds the work, as a statement
+/// may have many overlapping operands.
+const OPERAND_MAX: usize = 500;
 /// The type names that may prefix a string literal, as in `date '2026-11-28'`.
 const BEFORE_TEXTS: [&str; 5] = ["date", "interval", "time", "timestamp", "timestamptz"];
 /// Keywords and operators whose result is a boolean.
@@ -596,6 +600,10 @@ fn noted(parameter: &Token) -> Option<Type> {
 }
 
 /// Whether this token ends an operand of a comparison.
+fn is_arithmetic(token: &Token) -> bool {
+    ["+", "-", "*", "/", "%"].iter().any(|sign| token.is_operator(sign))
+}
+
 fn ends_operand(token: &Token) -> bool {
     let is_word = ENDS.iter().any(|it| token.is(it));
     let compares = token.kind == Kind::Operator && TRUTHS.contains(&&*token.text);

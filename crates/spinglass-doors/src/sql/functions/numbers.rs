@@ -38,7 +38,7 @@ pub(super) fn load(connection: &Connection, flags: FunctionFlags) -> Result<()> 
             Ok(both.map(|(one, two)| function(one, two)))
         })?;
     }
-    // The further arguments only tell this from SQLite's function, which rounds as for `numeric`.
+    // Two unused arguments select this overload. SQLite's own function rounds as for `numeric`.
     connection.create_scalar_function("round", 3, flags, |context| {
         Ok(number(context, 0)?.map(f64::round_ties_even))
     })?;

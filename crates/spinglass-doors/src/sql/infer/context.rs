@@ -2,21 +2,19 @@
 //! comparison, or the column that they are assigned to.
 
 use std::cell::RefCell;
+use std::ops::Range;
 
 use pgwire::api::Type;
 
 use super::super::PARAMETERS_MAX;
 use super::super::lexer::{Kind, Token};
 use super::{
-    BEFORE_TEXTS, Columns, at_depth_0, ends_operand, first, is_moment, named, number,
+    BEFORE_TEXTS, Columns, OPERAND_MAX, at_depth_0, ends_operand, first, is_moment, named, number,
     of_expression, operand_after, operand_before,
 };
 
 /// Maximum number of tokens that type inference scans in the lower bound of a `BETWEEN`.
 const BOUND_MAX: usize = 50;
-/// The maximum number of tokens in an operand whose type is inferred. It bounds the work, as a
-/// statement may have many overlapping operands.
-const OPERAND_MAX: usize = 500;
 /// The maximum number of parameter occurrences in a statement that type inference examines.
 const TRIES_MAX: usize = 2 * PARAMETERS_MAX;
 /// Operators that compare two values of the same type.
@@ -76,7 +74,13 @@ impl<'a> Context<'a> {
     /// The token range of the value at index `at`, widened over any redundant parentheses around
     /// it.
     pub(super) fn place(&'a self, at: usize) -> Place<'a> {
-        let mut place = Place { context: self, knows_columns: true, from: at, to: at + 1 };
+        self.place_of(at..at + 1)
+    }
+
+    /// The same for a value of several tokens.
+    pub(super) fn place_of(&'a self, tokens: Range<usize>) -> Place<'a> {
+        let (from, to) = (tokens.start, tokens.end);
+        let mut place = Place { context: self, knows_columns: true, from, to };
         let groups = |before: Option<&Token>| {
             before.is_none_or(|it| !it.is_name() || ends_operand(it) && !it.is("in"))
         };
@@ -90,7 +94,7 @@ impl<'a> Context<'a> {
     }
 }
 
-/// The token range of a parameter or a string literal, whose type is inferred from the surrounding
+/// The token range of a value, such as a parameter whose type is inferred from the surrounding
 /// tokens.
 #[derive(Clone, Copy)]
 pub(super) struct Place<'a> {
@@ -105,11 +109,15 @@ pub(super) struct Place<'a> {
 }
 
 impl<'a> Place<'a> {
-    fn before(&self, less: usize) -> Option<&'a Token> {
+    pub(super) const fn tokens(&self) -> Range<usize> {
+        self.from..self.to
+    }
+
+    pub(super) fn before(&self, less: usize) -> Option<&'a Token> {
         self.context.statement.get(self.from.checked_sub(less)?)
     }
 
-    fn after(&self, more: usize) -> Option<&'a Token> {
+    pub(super) fn after(&self, more: usize) -> Option<&'a Token> {
         self.context.statement.get(self.to + more)
     }
 

@@ -5,42 +5,29 @@ use std::ops::Range;
 use pgwire::api::Type;
 
 use super::super::lexer::{Kind, Token};
-use super::{Columns, of_expression, operand_after, operand_before};
-
-/// The most tokens of an operand that are examined. It bounds the work for a long chain of `||`.
-const OPERAND_MAX: usize = 500;
-const ARITHMETIC: [&str; 5] = ["+", "-", "*", "/", "%"];
+use super::insertions::Insertions;
+use super::{Columns, OPERAND_MAX, is_arithmetic, of_expression, operand_after, operand_before};
 
 /// Lets arithmetic precede `||`, writes floats there as a cast does, and marks the calls of `round`
 /// whose halves go to the even number.
 pub(super) fn with_numbers(statement: &[Token], columns: &Columns<'_>) -> Vec<Token> {
-    let mut insertions: Vec<(usize, Vec<Token>)> = Vec::new();
+    let mut insertions = Insertions::default();
     for (at, token) in statement.iter().enumerate() {
         if token.is_operator("||") {
             for operand in joined_operands(statement, at) {
-                insertions.extend(enclosed(statement, operand, columns));
+                enclose(&mut insertions, statement, operand, columns);
             }
         } else if token.is("round")
             && let Some(close) = end_of_float_argument(statement, at, columns)
         {
             let null = [Token::new(Kind::Comma, ","), Token::word("NULL")];
-            insertions.push((close, [null.clone(), null].concat()));
+            insertions.begin(close, [null.clone(), null].concat());
         }
     }
-    // At one position, a closing parenthesis goes first.
-    insertions
-        .sort_by_key(|(at, tokens)| (*at, tokens.first().is_some_and(|it| it.kind != Kind::Close)));
-    let (mut insertions, mut out) = (insertions.into_iter().peekable(), Vec::new());
-    for at in 0..=statement.len() {
-        while let Some((_, tokens)) = insertions.next_if(|it| it.0 == at) {
-            out.extend(tokens);
-        }
-        out.extend(statement.get(at).cloned());
-    }
-    out
+    insertions.apply(statement)
 }
 
-/// The tokens that are outside all parentheses and `CASE`, with their positions.
+/// The tokens outside all parentheses and `CASE`, and those that delimit them, with positions.
 fn outermost(tokens: &[Token]) -> Vec<(usize, &Token)> {
     let (mut depth, mut found) = (0_usize, Vec::new());
     for (at, token) in tokens.iter().enumerate() {
@@ -82,23 +69,24 @@ fn joined_operands(statement: &[Token], at: usize) -> Vec<Range<usize>> {
     operands
 }
 
-/// The tokens that an operand of `||` needs around it, each with its position.
-fn enclosed(
+/// Puts an operand of `||` in parentheses if it calculates, and casts it if it is a float.
+fn enclose(
+    insertions: &mut Insertions,
     statement: &[Token],
     operand: Range<usize>,
     columns: &Columns<'_>,
-) -> Vec<(usize, Vec<Token>)> {
+) {
     let tokens = &statement[operand.clone()];
     let is_float = of_expression(tokens, columns) == Some(Type::FLOAT8);
-    let calculates = |(_, it): &(usize, &Token)| ARITHMETIC.iter().any(|sign| it.is_operator(sign));
-    if !is_float && !outermost(tokens).iter().any(calculates) {
-        return Vec::new();
+    if !is_float && !outermost(tokens).iter().any(|(_, it)| is_arithmetic(it)) {
+        return;
     }
     let mut end = vec![Token::new(Kind::Close, ")")];
     if is_float {
         end.extend([Token::new(Kind::Operator, "::"), Token::word("text")]);
     }
-    vec![(operand.start, vec![Token::new(Kind::Open, "(")]), (operand.end, end)]
+    insertions.begin(operand.start, [Token::new(Kind::Open, "(")]);
+    insertions.end(operand.end, end);
 }
 
 /// The position of the closing parenthesis, if the function at `at` has one argument that is

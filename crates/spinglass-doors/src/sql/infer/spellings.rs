@@ -1,13 +1,15 @@
 //! Keeps the characters of numbers such as `1.10` where a statement needs them, and not the value:
 //! in functions of texts, in an equality with a quoted number, and in what is stored.
 
-use std::collections::BTreeMap;
+use std::ops::Range;
 
 use pgwire::api::Type;
 
 use super::super::lexer::{Kind, Token, quoted};
 use super::super::numerals::{AS_TYPED, is_spelled_number, number};
-use super::Columns;
+use super::context::{Context, Place};
+use super::insertions::Insertions;
+use super::{Columns, is_arithmetic};
 
 /// Functions whose first argument is a text.
 const OF_TEXTS: [&str; 17] = [
@@ -29,148 +31,120 @@ const OF_TEXTS: [&str; 17] = [
     "substring",
     "upper",
 ];
-/// The most tokens of an `IN` list that are examined.
-const LIST_MAX: usize = 2000;
-
-/// The tokens on both sides of a column.
-#[derive(Clone, Copy)]
-struct Around<'a> {
-    statement: &'a [Token],
-    from: usize,
-    to: usize,
-}
-
-impl<'a> Around<'a> {
-    fn before(self, less: usize) -> Option<&'a Token> {
-        self.statement.get(self.from.checked_sub(less)?)
-    }
-
-    fn after(self, more: usize) -> Option<&'a Token> {
-        self.statement.get(self.to + more)
-    }
-
-    /// Includes parentheses that only group, such as those that a `CAST` leaves.
-    fn grouped(mut self) -> Self {
-        let is_call = |it: &Token| it.is_name() && !super::ends_operand(it) || it.is("in");
-        while self.before(1).is_some_and(|it| it.kind == Kind::Open)
-            && self.after(0).is_some_and(|it| it.kind == Kind::Close)
-            && !self.before(2).is_some_and(is_call)
-        {
-            (self.from, self.to) = (self.from - 1, self.to + 1);
-        }
-        self
-    }
-
-    fn is_first_argument_of(self, functions: &[&str]) -> bool {
-        self.before(1).is_some_and(|it| it.kind == Kind::Open)
-            && self.before(2).is_some_and(|it| functions.iter().any(|name| it.is(name)))
-            && self.after(0).is_some_and(|it| matches!(it.kind, Kind::Comma | Kind::Close))
-    }
-
-    fn is_read_as_text(self) -> bool {
-        let Some(next) = self.after(0) else {
-            return self.before(1).is_some_and(|it| it.is_operator("||"));
-        };
-        if next.is_operator("::") {
-            return self.after(1).is_some_and(|it| it.is("text") || it.is("varchar"));
-        }
-        if calculates(self.before(1)) || calculates(Some(next)) {
-            return false;
-        }
-        let word = if next.is("not") { self.after(1) } else { Some(next) };
-        let is_word = |it: &Token| it.kind == Kind::Text && number(it.bare().trim()).is_none();
-        next.is_operator("||")
-            || self.before(1).is_some_and(|it| it.is_operator("||"))
-            || word.is_some_and(|it| it.is("like") || it.is("ilike") || it.is_operator("~"))
-            || self.is_first_argument_of(&OF_TEXTS)
-            || self.is_first_argument_of(&["coalesce"]) && self.after(1).is_some_and(is_word)
-    }
-
-    /// The positions of the quoted numbers that the column must equal, or differ from.
-    fn quoted_equals(self) -> Vec<usize> {
-        let is_equality = |it: &Token| ["=", "<>", "!="].iter().any(|sign| it.is_operator(sign));
-        let is_operator = |it: Option<&Token>| it.is_some_and(|it| it.kind == Kind::Operator);
-        let list = usize::from(self.after(0).is_some_and(|it| it.is("not")));
-        let mut positions = Vec::new();
-        if self.before(1).is_some_and(is_equality) {
-            if !is_operator(self.after(0)) && !is_operator(self.before(3)) {
-                positions.extend(self.from.checked_sub(2));
-            }
-        } else if is_operator(self.before(1)) {
-            return positions;
-        } else if self.after(0).is_some_and(is_equality) && !is_operator(self.after(2)) {
-            positions.push(self.to + 1);
-        } else if self.after(list).is_some_and(|it| it.is("in")) {
-            let is_plain = |it: &Token| matches!(it.kind, Kind::Text | Kind::Number | Kind::Comma);
-            let items = (list + 2..LIST_MAX).take_while(|at| self.after(*at).is_some_and(is_plain));
-            positions.extend(items.map(|at| self.to + at));
-            // A number among them equals each of its spellings.
-            if positions.iter().any(|at| self.statement[*at].kind == Kind::Number) {
-                positions.clear();
-            }
-        }
-        positions.retain(|at| {
-            let token = self.statement.get(*at);
-            token.is_some_and(|it| it.kind == Kind::Text && number(it.bare().trim()).is_some())
-        });
-        positions
-    }
-}
-
-fn calculates(token: Option<&Token>) -> bool {
-    token.is_some_and(|it| ["+", "-", "*", "/", "%"].iter().any(|sign| it.is_operator(sign)))
-}
 
 /// Lets columns of numbers have their characters where the statement reads those.
 pub(super) fn with_spellings(statement: &[Token], columns: &Columns<'_>) -> Vec<Token> {
-    // New tokens, by the position that they precede.
-    let mut insertions: BTreeMap<usize, Vec<Token>> = BTreeMap::new();
-    let mut insert = |at: usize, tokens: &[Token]| {
-        insertions.entry(at).or_default().extend_from_slice(tokens);
-    };
-    let (open, close) = (Token::new(Kind::Open, "("), Token::new(Kind::Close, ")"));
-    let as_text = [Token::new(Kind::Operator, "::"), Token::word("text")];
-    for (at, token) in statement.iter().enumerate().filter(|(_, it)| it.is_name()) {
+    let (context, mut insertions) = (Context::new(statement, columns), Insertions::default());
+    let as_text = || [Token::new(Kind::Operator, "::"), Token::word("text")];
+    for (at, token) in statement.iter().enumerate() {
+        let Some(column) = column_at(statement, at) else { continue };
         let Some(of) = columns(&token.bare()) else { continue };
-        let mut column = Around { statement, from: at, to: at + 1 };
-        while column.from >= 2 && column.before(1).is_some_and(|it| it.kind == Kind::Dot) {
-            column.from -= 2;
-        }
-        if column.after(0).is_some_and(|it| matches!(it.kind, Kind::Open | Kind::Dot))
-            || column.before(1).is_some_and(|it| it.is_operator("::") || it.is("as"))
-        {
-            continue;
-        }
-        if of == Type::BOOL && column.is_first_argument_of(&["length", "lower", "upper"]) {
-            insert(column.to, &as_text);
+        let place = context.place_of(column.clone());
+        if of == Type::BOOL && is_first_argument(place, &["length", "lower", "upper"]) {
+            insertions.end(column.end, as_text());
         }
         if of != Type::FLOAT8 && of != Type::INT8 {
             continue;
         }
-        let equals = column.grouped().quoted_equals();
-        let is_spelled = |at: &&usize| is_spelled_number(&statement[**at].bare());
-        let is_text = of == Type::FLOAT8 && column.grouped().is_read_as_text();
-        let is_compared = equals.iter().any(|at| of == Type::FLOAT8 || is_spelled(&at));
+        let equals = quoted_equals(statement, place);
+        let mut spelled = equals.clone();
+        spelled.retain(|at| is_spelled_number(&statement[*at].bare()));
+        // No cell of a column of integers has a spelling.
+        let is_text = of == Type::FLOAT8 && is_read_as_text(place);
+        let is_compared = !spelled.is_empty() || of == Type::FLOAT8 && !equals.is_empty();
         if !is_text && !is_compared {
             continue;
         }
         let name = Token::new(Kind::Text, quoted(&token.bare()));
-        insert(column.from, &[Token::word(AS_TYPED), open.clone()]);
-        insert(column.to, &[Token::new(Kind::Comma, ","), name, close.clone()]);
+        let mut end = vec![Token::new(Kind::Comma, ","), name, Token::new(Kind::Close, ")")];
         if is_text {
-            insert(column.to, &as_text);
+            end.extend(as_text());
         }
+        insertions.begin(column.start, [Token::word(AS_TYPED), Token::new(Kind::Open, "(")]);
+        insertions.end(column.end, end);
         // With a collation, a text is not converted to the column's type.
-        for at in equals.iter().filter(is_spelled) {
-            insert(at + 1, &[Token::word("COLLATE"), Token::word("binary")]);
+        for at in spelled {
+            insertions.end(at + 1, [Token::word("COLLATE"), Token::word("binary")]);
         }
     }
-    let mut out = Vec::with_capacity(statement.len());
-    for at in 0..=statement.len() {
-        out.extend(insertions.remove(&at).unwrap_or_default());
-        out.extend(statement.get(at).cloned());
+    insertions.apply(statement)
+}
+
+/// The tokens of a column with its qualifiers, if the token at `at` may be a column's name.
+fn column_at(statement: &[Token], at: usize) -> Option<Range<usize>> {
+    let is_continued =
+        statement.get(at + 1).is_some_and(|it| matches!(it.kind, Kind::Open | Kind::Dot));
+    if !statement[at].is_name() || is_continued {
+        return None;
     }
-    out
+    let mut start = at;
+    while start >= 2 && statement[start - 1].kind == Kind::Dot {
+        start -= 2;
+    }
+    let is_type_or_alias =
+        statement[..start].last().is_some_and(|it| it.is_operator("::") || it.is("as"));
+    (!is_type_or_alias).then_some(start..at + 1)
+}
+
+fn is_first_argument(place: Place<'_>, functions: &[&str]) -> bool {
+    place.before(1).is_some_and(|it| it.kind == Kind::Open)
+        && place.before(2).is_some_and(|it| functions.iter().any(|name| it.is(name)))
+        && place.after(0).is_some_and(|it| matches!(it.kind, Kind::Comma | Kind::Close))
+}
+
+fn is_read_as_text(place: Place<'_>) -> bool {
+    let (before, after) = (place.before(1), place.after(0));
+    if place.is_cast() {
+        return place.after(1).is_some_and(|it| it.is("text") || it.is("varchar"));
+    }
+    if before.is_some_and(is_arithmetic) || after.is_some_and(is_arithmetic) {
+        return false;
+    }
+    let is_join = |it: &Token| it.is_operator("||");
+    let is_match = |it: &Token| it.is("like") || it.is("ilike") || it.is_operator("~");
+    let is_word = |it: &Token| it.kind == Kind::Text && !is_quoted_number(it);
+    before.is_some_and(is_join)
+        || after.is_some_and(is_join)
+        || place.after(negations(place)).is_some_and(is_match)
+        || is_first_argument(place, &OF_TEXTS)
+        || is_first_argument(place, &["coalesce"]) && place.after(1).is_some_and(is_word)
+}
+
+/// The positions of the quoted numbers that a column must equal, or differ from.
+fn quoted_equals(statement: &[Token], column: Place<'_>) -> Vec<usize> {
+    let is_equality = |it: &Token| ["=", "<>", "!="].iter().any(|sign| it.is_operator(sign));
+    let is_operator = |it: Option<&Token>| it.is_some_and(|it| it.kind == Kind::Operator);
+    let Range { start, end } = column.tokens();
+    let mut positions = Vec::new();
+    if column.before(1).is_some_and(is_equality) {
+        if start >= 2 && !is_operator(column.after(0)) && !is_operator(column.before(3)) {
+            positions.push(start - 2);
+        }
+    } else if is_operator(column.before(1)) {
+        return positions;
+    } else if column.after(0).is_some_and(is_equality) && !is_operator(column.after(2)) {
+        positions.push(end + 1);
+    } else if column.after(negations(column)).is_some_and(|it| it.is("in")) {
+        for (at, item) in statement.iter().enumerate().skip(end + negations(column) + 2) {
+            match item.kind {
+                Kind::Text | Kind::Comma => positions.push(at),
+                // A number among them equals each of its spellings.
+                Kind::Number => return Vec::new(),
+                _ => break,
+            }
+        }
+    }
+    positions.retain(|at| statement.get(*at).is_some_and(is_quoted_number));
+    positions
+}
+
+/// The number of `NOT` between a value and its `IN` or `LIKE`.
+fn negations(place: Place<'_>) -> usize {
+    usize::from(place.after(0).is_some_and(|it| it.is("not")))
+}
+
+fn is_quoted_number(token: &Token) -> bool {
+    token.kind == Kind::Text && number(token.bare().trim()).is_some()
 }
 
 /// Returns the characters of an expression that is only a number or a truth value, in quotes.
@@ -184,4 +158,40 @@ pub(in super::super) fn quoted_literal(expression: &[Token]) -> Option<Token> {
         _ => return None,
     };
     Some(Token::new(Kind::Text, quoted(&text)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::super::lexer::{joined, tokens};
+    use super::*;
+
+    fn rewritten(sql: &str) -> String {
+        let column = |name: &str| match name {
+            "v" => Some(Type::FLOAT8),
+            "zip" => Some(Type::INT8),
+            _ => None,
+        };
+        joined(&with_spellings(&tokens(sql), &column)).replace("pg_as_typed", "typed")
+    }
+
+    #[test]
+    fn a_column_gets_its_characters_only_where_they_are_read() {
+        for (from, to) in [
+            ("v || 'x'", "typed (v, 'v') :: text || 'x'"),
+            ("(v) NOT LIKE '1%'", "(typed (v, 'v') :: text) NOT LIKE '1%'"),
+            ("'1.10' = v", "'1.10' COLLATE binary = typed (v, 'v')"),
+            ("zip = '01234'", "typed (zip, 'zip') = '01234' COLLATE binary"),
+        ] {
+            assert_eq!(rewritten(from), to, "{from}");
+        }
+        for sql in ["v * 2 || 'x'", "v < '1.10'", "v IN ('1.10', 2)", "zip = '7'", "1 AS v"] {
+            assert_eq!(rewritten(sql), sql);
+        }
+    }
+
+    #[test]
+    fn the_last_item_of_a_long_list_is_compared_like_the_first() {
+        let sql = format!("v IN ({}'1.10')", "'1.5', ".repeat(5000));
+        assert!(rewritten(&sql).ends_with("'1.10' COLLATE binary)"));
+    }
 }
