@@ -97,6 +97,28 @@ impl Doors {
 }
 
 #[tokio::test]
+async fn a_shared_stream_refuses_past_its_bounds_and_frees_its_subscriptions_when_it_ends() {
+    let doors = Doors::open(100).await;
+    let status = async |request: &str| {
+        let (answer, _) = doors.ask(&format!("{request} HTTP/1.1\r\nHost: localhost")).await;
+        answer[9..12].to_owned()
+    };
+    assert_eq!(status("PUT /v1/events/a/x?topic=news").await, "404");
+    assert_eq!(status(&format!("GET /v1/events?stream={}", "x".repeat(65))).await, "400");
+    let first = doors.ask("GET /v1/events?stream=a HTTP/1.1\r\nHost: localhost").await;
+    let _second = doors.ask("GET /v1/events?stream=b HTTP/1.1\r\nHost: localhost").await;
+    assert_eq!(status("GET /v1/events?stream=a").await, "409");
+    for number in 0..512 {
+        assert_eq!(status(&format!("PUT /v1/events/a/{number}?topic=news")).await, "204");
+    }
+    assert_eq!(status("PUT /v1/events/b/x?topic=news").await, "429");
+    drop(first);
+    while status("PUT /v1/events/b/x?topic=news").await != "204" {
+        tokio::time::sleep(std::time::Duration::from_millis(20)).await;
+    }
+}
+
+#[tokio::test]
 async fn sse_delivers_empty_multiline_and_binary_messages() {
     let doors = Doors::open(100).await;
     let (answer, mut events) = doors.ask("GET /v1/topics/news HTTP/1.1\r\nHost: localhost").await;

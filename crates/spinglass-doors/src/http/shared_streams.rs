@@ -68,7 +68,8 @@ impl SharedStreams {
         let (sender, added) = mpsc::unbounded_channel();
         let mut by_name = self.lock();
         if by_name.contains_key(&name) {
-            return Err(Problem::new(StatusCode::CONFLICT, "a stream of this name is open"));
+            let text = "a stream of this name is open: choose another name";
+            return Err(Problem::new(StatusCode::CONFLICT, text));
         }
         let shared = SharedStream { added: sender, subscriptions: BTreeMap::new() };
         by_name.insert(name.clone(), shared);
@@ -100,7 +101,7 @@ impl Drop for Registration {
 
 fn check_name(name: &str) -> Result<(), Problem> {
     if name.len() > NAME_BYTES_MAX {
-        let text = format!("a name has at most {NAME_BYTES_MAX} bytes");
+        let text = format!("a name has at most {NAME_BYTES_MAX} bytes: choose a shorter one");
         return Err(Problem::new(StatusCode::BAD_REQUEST, text));
     }
     Ok(())
@@ -133,7 +134,10 @@ pub(super) async fn subscribe(
         update["subscription"] = label.as_str().into();
         SseEvent::of_kind("topic", &update.to_string())
     }));
-    let closed = || Problem::new(StatusCode::NOT_FOUND, "no stream of this name is open");
+    let closed = || {
+        let text = "no stream of this name is open: first GET /v1/events?stream=NAME";
+        Problem::new(StatusCode::NOT_FOUND, text)
+    };
     let mut streams = api.shared.lock();
     let shared = streams.get_mut(&stream).ok_or_else(closed)?;
     shared.added.send(events.boxed()).map_err(|_| closed())?;
@@ -150,7 +154,9 @@ pub(super) async fn unsubscribe(
 ) -> Result<StatusCode, Problem> {
     let Path((stream, name)) = names?;
     let handle = api.shared.lock().get_mut(&stream).and_then(|it| it.subscriptions.remove(&name));
-    handle.inspect(AbortHandle::abort);
+    if let Some(handle) = handle {
+        handle.abort();
+    }
     Ok(StatusCode::NO_CONTENT)
 }
 
