@@ -76,7 +76,7 @@ function View({ route }: { route: Route }): VNode {
   );
 }
 
-/** An agent that hears nobody cannot tell who has failed, so it goes on counting all as up. */
+/** An isolated agent cannot detect failures, so it still counts all machines as up. */
 function CutOffNotice({ since }: { since: Date }): VNode {
   return (
     <p class="panel cut-off" role="status">

@@ -1,8 +1,9 @@
 //! One regular expression of a pattern, and where it finds the address in a message.
 //!
-//! A client may write an address into its user name. The expression then has two readings, which
-//! its greedy and its lazy form tell apart. If a logger has cut the real address off, only the
-//! injected one is left. So a second pair of forms reads a message as the start of a longer one.
+//! A client may write an address into its user name. The expression then has two readings: its
+//! greedy and its lazy form find different addresses. If a logger has truncated the real address,
+//! only the injected one is left. So a second pair of forms reads a message as the start of a
+//! longer one.
 
 use std::sync::LazyLock;
 
