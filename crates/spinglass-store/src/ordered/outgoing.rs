@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::task::Context;
 
 use bytes::Bytes;
-use spinglass_core::Draft;
+use spinglass_core::{Draft, Driver};
 use tokio::sync::futures::OwnedNotified;
 
 use super::sequence::{self, TOGETHER_BYTES_MAX, TOGETHER_MAX};
@@ -154,7 +154,8 @@ impl Outgoing {
         let (inbox, mut bytes) = (&group.shared().inbox, 0);
         let (capacity, is_free) = inbox.capacity(group.topic());
         self.capacity = capacity;
-        let is_small = store.is_some() && self.payload_bytes <= OVERTAKING_BYTES_MAX;
+        let is_store = store.is_some();
+        let is_small = is_store && self.payload_bytes <= OVERTAKING_BYTES_MAX;
         let overtakes = is_small && inbox.may_overtake(group.topic());
         if !is_free && !overtakes {
             return None;
@@ -177,6 +178,11 @@ impl Outgoing {
             Ok(()) => {
                 let drafts = sequence::drafts(first, &messages, expiry);
                 inbox.publish_together(group.topic(), drafts, overtakes);
+                // Each caller of the store waits for its write, so a timer would gather no more of
+                // them. Those that come while this batch is signed share the next signature.
+                if is_store {
+                    group.shared().act_detached(Driver::on_answered);
+                }
             }
             Err(error) => tracing::debug!(%error, topic = group.name(), "failed to send messages"),
         }
