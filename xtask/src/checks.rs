@@ -10,6 +10,7 @@ use crate::{clients, console, python, tidy};
 
 const LINTED_PYTHON: &[&str] = &[
     "crates/spinglass-cli/tests/clients/front_ends.py",
+    "crates/spinglass-cli/tests/clients/with_crowds.py",
     "crates/spinglass-cli/tests/clients/with_libreoffice.py",
     "crates/spinglass-cli/tests/clients/with_operator.py",
     "crates/spinglass-cli/tests/clients/with_queries.py",

@@ -8,6 +8,7 @@ use spinglass::{Node, Store};
 
 use crate::attributes::UserAttributes;
 use crate::bans::GuardSlot;
+use crate::budget::Budget;
 use crate::history::Recorder;
 use crate::retained::Retained;
 use crate::services::Registry;
@@ -26,6 +27,7 @@ pub struct Agent {
     registry: Option<Registry>,
     broker: Option<Broker>,
     history: Recorder,
+    budget: Budget,
     pub(crate) user_attributes: UserAttributes,
     pub(crate) guard: GuardSlot,
     pub(crate) guard_file: Option<Arc<Path>>,
@@ -49,6 +51,7 @@ impl Agent {
             registry: None,
             broker: None,
             history,
+            budget: Budget::default(),
             user_attributes,
             guard,
             guard_file: None,
@@ -104,6 +107,12 @@ impl Agent {
     #[must_use]
     pub fn with_history(self, history: Recorder) -> Self {
         Self { history, ..self }
+    }
+
+    /// The memory that all of the agent's clients share.
+    #[must_use]
+    pub const fn budget(&self) -> &Budget {
+        &self.budget
     }
 
     /// Returns the agent's node. Do not hold the `Arc` while waiting for a client: the node stops

@@ -10,6 +10,7 @@ use spinglass::items::{
 use spinglass::{Draft, Filter, Name, Row};
 
 use crate::attributes::unsaved;
+use crate::budget::Charge;
 use crate::json::{Members, of_raw_json, row_to_json};
 use crate::types::ValueInfo;
 use crate::{Agent, Caller, Error, ErrorKind, Permission, Result};
@@ -103,7 +104,8 @@ impl Agent {
     /// fetched, waits up to `timeout`, capped at [`QUERY_TIMEOUT_MAX`].
     ///
     /// # Errors
-    /// The rules deny it, an argument is invalid, or the agent follows too many topics.
+    /// The rules deny it, an argument is invalid, the agent follows too many topics, or its
+    /// budget has no room.
     pub async fn query_items(
         &self,
         topics: &str,
@@ -113,7 +115,8 @@ impl Agent {
         let (handle, condition) = (self.items()?, parse_condition(condition)?);
         let Answer { items, complete, .. } =
             handle.query(topics, condition.as_ref(), timeout.min(QUERY_TIMEOUT_MAX)).await?;
-        Ok(Listing { items, complete, now: handle.now() })
+        let charge = self.budget().charge(items.capacity() * size_of::<Item>())?;
+        Ok(Listing { items, complete, now: handle.now(), charge })
     }
 
     /// Watches the items on `topics` that match `condition`. The feed reports the current matches,
@@ -123,7 +126,8 @@ impl Agent {
     /// As [`query_items`](Self::query_items).
     pub async fn watch_items(&self, topics: &str, condition: Option<&str>) -> Result<ItemFeed> {
         let items = self.items()?;
-        Ok(ItemFeed { watch: items.watch(topics, parse_condition(condition)?).await?, items })
+        let watch = items.watch(topics, parse_condition(condition)?).await?;
+        Ok(ItemFeed { watch, items, charge: self.budget().account() })
     }
 
     /// Returns the size of the agent's item index, and the topics whose items it replicates.
@@ -198,6 +202,8 @@ pub struct Listing {
     pub complete: bool,
     /// The time at which the query was answered, on the same clock as the items' expiry times.
     pub now: SystemTime,
+    /// The memory of `items`. Keep it for as long as those.
+    pub charge: Charge,
 }
 
 /// The JSON form of one version of an item, which is a keyed record that expires.
@@ -292,16 +298,18 @@ impl ItemUpdate {
 pub struct ItemFeed {
     watch: ItemWatch,
     items: Items,
+    charge: Charge,
 }
 
 impl ItemFeed {
     /// Waits for the next update about the watched items. Cancel-safe.
     ///
     /// # Errors
-    /// The watch has ended: the agent is shutting down, or has no room for the pattern.
+    /// The watch has ended: the agent is shutting down, or has no room for the pattern or the items.
     pub async fn next(&mut self) -> Result<ItemUpdate> {
         loop {
             let event = self.watch.next().await?;
+            self.charge.resize(self.watch.memory())?;
             let info = |item| ItemInfo::new(&item, self.items.now());
             return Ok(match event {
                 ItemEvent::Entered(item) => ItemUpdate::Entered(info(item)),

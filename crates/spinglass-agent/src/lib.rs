@@ -12,6 +12,7 @@ pub mod atomic_file;
 mod attributes;
 pub mod bans;
 pub mod bookmark;
+pub mod budget;
 mod built_in;
 mod caller;
 pub mod child;

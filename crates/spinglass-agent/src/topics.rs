@@ -77,6 +77,7 @@ impl Agent {
         } else {
             node.group(filter).subscribe_to(wanted)
         };
+        subscription.charge_to(self.budget());
         Ok(Subscriber { subscription, node: Arc::downgrade(&node) })
     }
 

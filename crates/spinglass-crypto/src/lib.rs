@@ -50,7 +50,7 @@ use saved::Mirror;
 use seal_key::SealKey;
 pub use session::{KeyShare, SESSION_TAG_BYTES, SessionKey};
 use signers::Signers;
-pub use text::{read_pem, read_text, text_of};
+pub use text::{read_file, read_pem, read_text, text_of};
 
 /// Items for the project's own crates, which may change in any release.
 #[doc(hidden)]

@@ -1,19 +1,22 @@
 //! Text files that people edit: keys, certificates, rules, settings. They are in UTF-8, unless a
 //! byte-order mark says UTF-16, as in files from Notepad and PowerShell.
 
-use std::fs;
-use std::io::{self, Error, ErrorKind};
+use std::fs::File;
+use std::io::{self, Error, ErrorKind, Read as _};
 use std::path::Path;
 
 use encoding_rs::UTF_8;
 use zeroize::Zeroizing;
+
+/// The size of a file of settings, keys, users or a template. A million MQTT users fit.
+const FILE_BYTES_MAX: u64 = 256 << 20;
 
 /// Reads a text file.
 ///
 /// # Errors
 /// The file can't be read, or is in another encoding: the error then says where, and what to do.
 pub fn read_text(path: &Path) -> io::Result<String> {
-    text_of(&Zeroizing::new(fs::read(path)?))
+    text_of(&read_file(path, FILE_BYTES_MAX)?)
 }
 
 /// Reads a PEM file, as `pem_of` decodes it.
@@ -21,7 +24,28 @@ pub fn read_text(path: &Path) -> io::Result<String> {
 /// # Errors
 /// The file can't be read.
 pub fn read_pem(path: &Path) -> io::Result<Vec<u8>> {
-    Ok(pem_of(&Zeroizing::new(fs::read(path)?)))
+    Ok(pem_of(&read_file(path, FILE_BYTES_MAX)?))
+}
+
+/// Reads a whole file, or a pipe or a device to its end.
+///
+/// # Errors
+/// It can't be read, or has more than `bytes_max` bytes. The size of a regular file is checked
+/// first.
+pub fn read_file(path: &Path, bytes_max: u64) -> io::Result<Zeroizing<Vec<u8>>> {
+    let file = File::open(path)?;
+    let mut size = file.metadata()?.len();
+    let mut bytes = Zeroizing::new(Vec::new());
+    if size <= bytes_max {
+        // Growing would leave copies of a secret behind.
+        bytes.reserve_exact(size as usize);
+        size = file.take(bytes_max + 1).read_to_end(&mut bytes)? as u64;
+    }
+    if size > bytes_max {
+        let what = format!("it exceeds the limit of {} MiB: check the path", bytes_max >> 20);
+        return Err(Error::new(ErrorKind::FileTooLarge, what));
+    }
+    Ok(bytes)
 }
 
 /// Decodes a PEM file to UTF-8. The text around its blocks may be in any encoding.

@@ -14,6 +14,8 @@ pub mod traces;
 
 use std::sync::Arc;
 
+pub use listener::{FILES_WANTED, clients_max};
+
 /// A callback that receives the name of each row attribute that a user sets, so that the agent
 /// stops overwriting that attribute.
 pub type Claims = Arc<dyn Fn(&str) + Send + Sync>;

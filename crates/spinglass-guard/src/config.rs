@@ -69,7 +69,7 @@ pub struct Rule {
 
 impl Config {
     pub fn read(path: &Path) -> Result<Self> {
-        let text = std::fs::read_to_string(path);
+        let text = spinglass::internal::read_text(path);
         let text = text.with_context(|| format!("cannot read {}", path.display()))?;
         let mut directory = std::path::absolute(path)?;
         directory.pop();

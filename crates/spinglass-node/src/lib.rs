@@ -5,6 +5,7 @@
 //!
 //! ```text
 //!  env, defaults                 the machine, or its simulation
+//!  budget                        the memory of an agent's clients
 //!  member_names, alarms          messages for people
 //!  storage, account, security    files
 //!  history_log                   the messages that this member has published, on disk
@@ -21,6 +22,7 @@ pub mod account;
 pub mod agent_mark;
 pub mod agent_socket;
 pub mod alarms;
+pub mod budget;
 #[expect(missing_docs, reason = "internal")]
 pub mod connection;
 pub mod defaults;

@@ -8,7 +8,7 @@ use spinglass_crypto::{GroupKeys, KeyError, SigningKey};
 
 pub use spinglass_core::internal::{NOTICE_TOPICS, as_heartbeat};
 pub use spinglass_core::table::CORE_SQL;
-pub use spinglass_crypto::{read_pem, text_of};
+pub use spinglass_crypto::{read_pem, read_text, text_of};
 
 pub use crate::directives::unsaved_directives;
 use crate::gateway::Gateway;
@@ -24,6 +24,7 @@ pub use spinglass_node::account::{
     tcp_client_user,
 };
 pub use spinglass_node::agent_mark::AgentMark;
+pub use spinglass_node::budget::{Budget, Charge, OverBudget, SMALL_BYTES};
 pub use spinglass_node::delivery::past::{StreamPosition, stream_key};
 pub use spinglass_node::delivery::subscription::ReadProgress;
 pub use spinglass_node::delivery::topics::id_of as topic_id;

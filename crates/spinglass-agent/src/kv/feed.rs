@@ -3,14 +3,16 @@
 
 use futures_util::stream::{self, Stream};
 use serde::{Deserialize, Serialize};
-use spinglass::{Entry, Position, Snapshot, Store, StoreError, Watch, WatchEvent};
+use spinglass::{Entry, OrderedError, Position, Snapshot, Store, StoreError, Watch, WatchEvent};
 use tokio::task::yield_now;
 
+use crate::budget::{Budget, Charge};
 use crate::types::EntryInfo;
+use crate::{Error, ErrorKind, Result};
 
 /// The bytes of store entries that are encoded before yielding to other tasks. One large value may
 /// exceed this.
-const BATCH_BYTES: usize = 64 << 10;
+const BATCH_BYTES: usize = 16 << 10;
 /// The overhead in bytes that each store entry adds to a batch's size, besides its key and value.
 const ENTRY_OVERHEAD: usize = 64;
 
@@ -18,9 +20,22 @@ fn weight(key: &str, entry: Option<&Entry>) -> usize {
     ENTRY_OVERHEAD + key.len() + entry.map_or(0, |entry| entry.value.len())
 }
 
+/// The memory of a copy of these entries. Their values are shared with the store.
+fn memory<T>(entries: &[(String, T)]) -> usize {
+    size_of_val(entries) + entries.iter().map(|(key, _)| key.len()).sum::<usize>()
+}
+
 /// The entries of a snapshot in order, in small batches, none of which is empty.
-pub fn batches(snapshot: Snapshot) -> impl Stream<Item = Vec<EntryInfo>> + Send {
-    stream::unfold(snapshot.entries.into_iter(), |mut entries| async move {
+///
+/// # Errors
+/// The budget has no room for the snapshot.
+pub fn batches(
+    snapshot: Snapshot,
+    budget: &Budget,
+) -> Result<impl Stream<Item = Vec<EntryInfo>> + Send + use<>> {
+    let charge = budget.charge(memory(&snapshot.entries))?;
+    let state = (snapshot.entries.into_iter(), charge);
+    Ok(stream::unfold(state, |(mut entries, charge)| async move {
         yield_now().await;
         let (mut batch, mut bytes) = (Vec::new(), 0);
         while bytes < BATCH_BYTES
@@ -29,8 +44,16 @@ pub fn batches(snapshot: Snapshot) -> impl Stream<Item = Vec<EntryInfo>> + Send 
             bytes += weight(&key, Some(&entry));
             batch.push(EntryInfo::new(key, &entry));
         }
-        (!batch.is_empty()).then_some((batch, entries))
-    })
+        (!batch.is_empty()).then_some((batch, (entries, charge)))
+    }))
+}
+
+/// A watch that ends with [`ErrorKind::Closed`] can resume at the next agent.
+fn end_of_watch(error: StoreError) -> Error {
+    match error {
+        StoreError::Group(OrderedError::Closed) => Error::new(ErrorKind::Closed, error.to_string()),
+        _ => Error::new(ErrorKind::Unavailable, error.to_string()),
+    }
 }
 
 /// The point in the store's history from which a [`Feed`] starts reporting keys.
@@ -56,9 +79,9 @@ impl Start {
         self,
         store: &Store,
         known: Option<&str>,
-    ) -> Result<(Self, Option<String>), StoreError> {
+    ) -> Result<(Self, Option<String>)> {
         // Once a read has succeeded, the agent knows which store it is in.
-        store.get("-").await?;
+        store.get("-").await.map_err(end_of_watch)?;
         let id = store.report().id.map(|id| id.to_string());
         Ok((if known.is_some() && known != id.as_deref() { Self::Reset } else { self }, id))
     }
@@ -106,6 +129,8 @@ pub struct Feed {
     /// The key updates from the current store snapshot or revision that the watch has not yet
     /// returned.
     pending: std::vec::IntoIter<(String, Option<Entry>)>,
+    /// The memory of `pending`.
+    charge: Charge,
     /// The bytes delivered since the feed last yielded to other tasks.
     bytes: usize,
 }
@@ -113,17 +138,19 @@ pub struct Feed {
 impl Feed {
     /// Watches the keys that begin with a prefix.
     #[must_use]
-    pub fn new(store: &Store, prefix: &str, start: Start) -> Self {
+    pub fn new(store: &Store, budget: &Budget, prefix: &str, start: Start) -> Self {
         let after = if let Start::After(revision) = start { Some(revision) } else { None };
         let (watch, must_reset) = (store.watch(prefix, after), start == Start::Reset);
-        Self { watch, must_reset, revision: None, pending: Vec::new().into_iter(), bytes: 0 }
+        let (pending, charge) = (Vec::new().into_iter(), budget.account());
+        Self { watch, must_reset, revision: None, pending, charge, bytes: 0 }
     }
 
     /// Waits for the next update of the watched keys. Cancel-safe.
     ///
     /// # Errors
-    /// The watch has ended: the agent is leaving, or the store was replaced.
-    pub async fn next(&mut self) -> Result<Update, StoreError> {
+    /// The watch has ended: the agent is leaving, the store was replaced, or the budget has no
+    /// room for a snapshot.
+    pub async fn next(&mut self) -> Result<Update> {
         if self.bytes >= BATCH_BYTES {
             self.bytes = 0;
             yield_now().await;
@@ -132,15 +159,17 @@ impl Feed {
             if let Some(revision) = self.revision {
                 return Ok(self.pop(revision));
             }
-            let (revision, changes, is_reset) = match self.watch.next().await? {
-                WatchEvent::Snapshot { snapshot, is_reset, .. } => {
-                    let entries = snapshot.entries.into_iter();
-                    let entries = entries.map(|(key, entry)| (key, Some(entry)));
-                    (snapshot.revision, entries.collect(), is_reset)
-                }
-                WatchEvent::Changes { revision, changes, .. } => (revision, changes, false),
-                _ => continue,
-            };
+            let (revision, changes, is_reset) =
+                match self.watch.next().await.map_err(end_of_watch)? {
+                    WatchEvent::Snapshot { snapshot, is_reset, .. } => {
+                        let entries = snapshot.entries.into_iter();
+                        let entries = entries.map(|(key, entry)| (key, Some(entry)));
+                        (snapshot.revision, entries.collect(), is_reset)
+                    }
+                    WatchEvent::Changes { revision, changes, .. } => (revision, changes, false),
+                    _ => continue,
+                };
+            self.charge.resize_buffer(memory(&changes))?;
             (self.revision, self.pending) = (Some(revision), Vec::into_iter(changes));
             if std::mem::take(&mut self.must_reset) || is_reset {
                 return Ok(Update { kind: UpdateKind::Reset, resume: None });
@@ -159,6 +188,7 @@ impl Feed {
         let is_last = self.pending.len() == 0;
         if is_last {
             (self.revision, self.pending) = (None, Vec::new().into_iter());
+            self.charge.release();
         }
         Update { kind, resume: is_last.then_some(revision.0) }
     }

@@ -1,5 +1,6 @@
 //! `spinglass keygen`: a group's key, which all its members share, and a member's own identity key.
 
+use std::io::{BufRead as _, Read as _};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result, ensure};
@@ -11,6 +12,9 @@ use spinglass_doors::mqtt;
 
 use super::ca;
 use crate::output::{Format, Verdict};
+
+/// The longest password that MQTT can carry.
+const PASSWORD_BYTES_MAX: u64 = 65_535;
 
 /// Command-line options of `spinglass keygen`, which generates keys and password hashes.
 #[derive(Debug, Args)]
@@ -238,11 +242,12 @@ fn read_hidden_line(prompt: &str) -> Result<String> {
         tcsetattr(&input, OptionalActions::Flush, &unseen)?;
     }
     let mut line = String::new();
-    let read = input.read_line(&mut line);
+    let read = input.lock().take(PASSWORD_BYTES_MAX + 1).read_line(&mut line);
     if let Some(before) = &before {
         tcsetattr(&input, OptionalActions::Flush, before)?;
         eprintln!();
     }
-    read.context("no password was given")?;
+    let bytes = read.context("no password was given")? as u64;
+    ensure!(bytes <= PASSWORD_BYTES_MAX, "a password has at most {PASSWORD_BYTES_MAX} bytes");
     Ok(line.trim_end_matches(['\r', '\n']).to_owned())
 }

@@ -209,6 +209,7 @@ async fn start(options: &AgentOptions, format: Format) -> Result<(Server, shutdo
     let listener = socket.listen().await?;
     let keys = Keys::load(options)?;
     let is_strict = keys.are_strict();
+    mqtt::raise_file_limit(spinglass_doors::FILES_WANTED);
     let http_listener = ports::HTTP.open(options.http, options.no_http, false).await?;
     let remote_listener = options.http_options.open_remote().await?;
     let metrics_listener = options.http_options.open_metrics().await?;

@@ -8,6 +8,7 @@ use anyhow::{Context as _, Result, ensure};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use spinglass::Alarm;
 use spinglass_agent::Agent;
+use spinglass_doors::FILES_WANTED;
 use spinglass_doors::mqtt::{self, Access, HANDSHAKES_MAX, Options};
 use tokio::net::TcpSocket;
 use tokio::sync::{oneshot, watch};
@@ -61,7 +62,7 @@ impl Bound {
 
         let wanted = settings.mqtt_max_connections;
         let needed = wanted + HANDSHAKES_MAX + RESERVED_FILES;
-        let files = raise_file_limit(needed);
+        let files = raise_file_limit(needed + FILES_WANTED);
         (options.connections_max, options.handshakes_max) = share_files(files, wanted);
         if options.connections_max < wanted {
             tracing::warn!(
@@ -142,7 +143,7 @@ fn overlap(one: SocketAddr, other: SocketAddr) -> bool {
 }
 
 /// Raises the soft limit on open files towards `needed`, and returns the limit in force.
-fn raise_file_limit(needed: usize) -> usize {
+pub(super) fn raise_file_limit(needed: usize) -> usize {
     let Rlimit { current, maximum } = getrlimit(Resource::Nofile);
     let (current, raised) =
         (current.unwrap_or(u64::MAX), maximum.unwrap_or(u64::MAX).min(needed as u64));

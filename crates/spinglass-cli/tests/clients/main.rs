@@ -4,6 +4,7 @@
 //! `cargo xtask test` installs them, and sets `SPINGLASS_CLIENTS` to the folder of the Python
 //! clients. Without it their tests are skipped: `cargo test` alone needs nothing but psql.
 
+mod crowds;
 mod front_ends;
 mod spreadsheets;
 mod values;

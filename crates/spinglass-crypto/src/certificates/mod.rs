@@ -132,12 +132,8 @@ pub fn date(seconds: u64) -> String {
     date.map_or_else(|_| format!("{seconds} s after 1970"), |date| date.to_string())
 }
 
-/// Reads the first [`FILE_BYTES_MAX`] bytes of a file.
 fn read_file(path: &Path) -> Result<Vec<u8>, CertificateError> {
-    use std::io::Read as _;
     let io = |source| CertificateError::Io { path: path.into(), source };
-    let file = std::fs::File::open(path).map_err(io)?;
-    let mut bytes = Vec::new();
-    file.take(FILE_BYTES_MAX).read_to_end(&mut bytes).map_err(io)?;
+    let bytes = crate::read_file(path, FILE_BYTES_MAX).map_err(io)?;
     Ok(pem_of(&bytes))
 }

@@ -28,15 +28,14 @@ use self::answers::{Found, Refusal, Request};
 pub use self::clients::{Clients, IpNet};
 use self::query::Code;
 use self::recent::Recent;
-use crate::listener::accept;
+use crate::listener::{Activity, Admission, accept, clients_max};
 
 /// The maximum size of a DNS request.
 const REQUEST_BYTES_MAX: usize = 4096;
 /// Maximum number of UDP queries that may wait concurrently for data from other agents. Further
 /// ones get SERVFAIL.
 const SLOW_MAX: usize = 64;
-/// Maximum number of concurrent DNS connections over TCP. `IDLE_MAX` is their idle timeout.
-const CLIENTS_MAX: usize = 64;
+/// How long a connection over TCP may be idle.
 const IDLE_MAX: Duration = Duration::from_secs(10);
 /// The delay before receiving again after an error on the DNS server's UDP socket.
 const AGAIN: Duration = Duration::from_millis(100);
@@ -123,18 +122,19 @@ pub async fn serve_agent(
         services,
         settings,
     });
-    let serve_connection = |stream: TcpStream| {
+    let serve_connection = |stream: TcpStream, admission| {
         let allows = |it: &Clients| stream.peer_addr().is_ok_and(|peer| it.allows(peer.ip()));
         let resolver = clients.as_ref().is_none_or(allows).then(|| Arc::clone(&resolver));
         async move {
-            if let Some(resolver) = resolver {
-                resolver.serve_connection(stream).await;
+            // A server refuses by closing the connection [RFC 7766, section 6.2.3].
+            if let (Some(resolver), Admission::Admitted(activity)) = (resolver, admission) {
+                resolver.serve_connection(stream, activity).await;
             }
         }
     };
     tokio::join!(
         Arc::clone(&resolver).by_udp(udp, clients.clone()),
-        accept(tcp, CLIENTS_MAX, serve_connection)
+        accept(tcp, clients_max(), serve_connection)
     );
 }
 
@@ -201,9 +201,10 @@ impl Resolver {
     }
 
     /// Answers the length-prefixed DNS queries on one TCP connection, until it closes or idles out.
-    async fn serve_connection(self: Arc<Self>, mut stream: TcpStream) {
+    async fn serve_connection(self: Arc<Self>, mut stream: TcpStream, activity: Activity) {
         let _ = stream.set_nodelay(true);
         while let Ok(Ok(request)) = timeout(IDLE_MAX, next(&mut stream)).await {
+            let _busy = activity.busy();
             let Some(answer) = self.answer(&request, Some(usize::from(u16::MAX))).await else {
                 return;
             };

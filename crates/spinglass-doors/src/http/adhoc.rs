@@ -12,15 +12,20 @@ use prometheus_client::registry::Registry;
 use spinglass::adhoc::{AdHoc, Figure};
 use tokio::net::TcpListener;
 
+use super::connection::{Limits, serve_within};
 use super::read::OPEN_METRICS_TYPE;
-use super::{LIMITS, serve_within};
 
 /// Serves `/metrics`, and nothing else.
 pub async fn serve_adhoc(listener: TcpListener, node: AdHoc) {
     let metrics =
         move || async move { ([(header::CONTENT_TYPE, OPEN_METRICS_TYPE)], exposition(&node)) };
-    serve_within(LIMITS, listener, Router::new().route("/metrics", get(metrics)), Arc::default())
-        .await;
+    serve_within(
+        Limits::default(),
+        listener,
+        Router::new().route("/metrics", get(metrics)),
+        Arc::default(),
+    )
+    .await;
 }
 
 fn exposition(node: &AdHoc) -> String {

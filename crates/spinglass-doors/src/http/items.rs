@@ -20,8 +20,8 @@ use tokio::sync::OwnedSemaphorePermit;
 use super::auth::Authenticated;
 use super::sse::{self, SseEvent};
 use super::store::{NoParameters, bad_request};
-use super::streams::stream_permit;
 use super::{Api, Problem};
+use crate::listener::UNSENT_BYTES_MAX;
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -46,7 +46,7 @@ pub(super) async fn list(
         if timeout.is_some() || limit.is_some() {
             return Err(bad_request("timeout= and limit= apply to a listing, not to a watch"));
         }
-        let permit = stream_permit(&api.streams)?;
+        let permit = api.place()?;
         return Ok(events(api.agent.watch_items(&topic, condition.as_deref()).await?, permit));
     }
     let timeout = timeout.as_deref().map_or(Ok(QUERY_TIMEOUT), parse_duration)?;
@@ -60,13 +60,28 @@ pub(super) async fn list(
 
 /// Encodes up to `limit` items as a streaming JSON body, serializing each only when the client is
 /// ready for it.
-fn encode(Listing { items, complete, now, .. }: Listing, limit: usize) -> Body {
+fn encode(Listing { items, complete, now, charge, .. }: Listing, limit: usize) -> Body {
     let head = format!(r#"{{"complete":{complete},"total":{},"items":["#, items.len());
     let items = items.into_iter().take(limit).enumerate().map(move |(index, item)| {
+        let _until_the_last = &charge;
         let json = serde_json::to_string(&ItemInfo::new(&item, now));
         json.map(|json| if index == 0 { json } else { format!(",{json}") })
     });
-    Body::from_stream(stream::iter([Ok(head)].into_iter().chain(items).chain([Ok("]}".into())])))
+    let mut parts = [Ok(head)].into_iter().chain(items).chain([Ok("]}".into())]);
+    let frames = std::iter::from_fn(move || {
+        let mut frame = parts.next()?;
+        while let Ok(text) = &mut frame
+            && text.len() < UNSENT_BYTES_MAX
+            && let Some(part) = parts.next()
+        {
+            match part {
+                Ok(part) => text.push_str(&part),
+                error => frame = error,
+            }
+        }
+        Some(frame)
+    });
+    Body::from_stream(stream::iter(frames))
 }
 
 /// Streams item changes as server-sent events. The first event is `reset`, so that a reconnecting

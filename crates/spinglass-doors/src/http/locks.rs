@@ -20,7 +20,6 @@ use tokio::sync::watch;
 
 use super::auth::Authenticated;
 use super::store::NoParameters;
-use super::streams::stream_permit;
 use super::{Api, Problem};
 
 /// Lists the locks that are held.
@@ -51,7 +50,7 @@ pub(super) async fn acquire(
     options: Result<Query<Options>, QueryRejection>,
 ) -> Result<Response, Problem> {
     let (Path(name), Query(Options { wait, lease })) = (name?, options?);
-    let permit = stream_permit(&api.streams)?;
+    let permit = api.place()?;
     let options = LockOptions::default().wait(wait).lease(lease.map(Duration::from_secs));
     let Locked::Held(guard) = api.agent.lock_with(&caller, &name, &options, None).await? else {
         let detail = format!("somebody else holds {name:?}: ?wait=true waits for it");

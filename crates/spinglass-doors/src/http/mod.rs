@@ -7,13 +7,13 @@
 //! Beyond loopback every request needs the token ([`Options::remote`]), except for health and
 //! metrics ([`serve_health`]).
 //!
-//! Invariants: `LIMITS` bounds the number of connections; further ones wait to be accepted. A
-//! connection that sends no complete request in time is closed, and makes room. All connections end
-//! with the server.
+//! Invariants: `connection` bounds the number of clients, and `memory` what they hold. A connection
+//! that sends no complete request in time is closed. All connections end with the server.
 
 mod adhoc;
 mod auth;
 mod bans;
+mod connection;
 mod csv;
 mod discovery;
 pub mod experiment;
@@ -23,6 +23,7 @@ mod items;
 mod journal_metrics;
 mod journals;
 mod locks;
+mod memory;
 mod metrics;
 mod mqtt;
 mod ordered;
@@ -47,52 +48,30 @@ mod write;
 
 use std::fmt;
 use std::sync::Arc;
-use std::time::Duration;
 
 use axum::extract::DefaultBodyLimit;
-use axum::http::{Request, StatusCode};
+use axum::http::StatusCode;
 use axum::routing::{get, patch, post, put};
 use axum::{Router, middleware};
-use futures_util::TryFutureExt as _;
-use hyper::body::Incoming;
-use hyper::server::conn::http1;
-use hyper::service::{Service as _, service_fn};
-use hyper_util::rt::{TokioIo, TokioTimer};
-use hyper_util::service::TowerToHyperService;
 use spinglass_agent::Agent;
-use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{Semaphore, watch};
+use tokio::net::TcpListener;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, watch};
 
 pub use self::adhoc::serve_adhoc;
 pub use self::standalone::{Settings, serve};
-use crate::account::Ends;
 use crate::dns::Counts;
-use crate::listener::accept;
+use crate::listener::clients_max;
 use crate::sql::reader::Reader;
-use auth::{Admitted, HasToken, Peer};
+use auth::{Admitted, HasToken};
+use connection::{Limits, serve_within};
 use experiment::Experiment;
 pub use guard::Origin;
 pub use metrics::counters;
 use problem::Problem;
 use shared_streams::SharedStreams;
 
-/// The HTTP server's limits on the number of connections, and on the time to send a request.
-#[derive(Debug, Clone, Copy)]
-struct Limits {
-    /// Maximum number of concurrent HTTP connections.
-    connections: usize,
-    /// How long an HTTP client may take to send a request, after connecting and after each
-    /// response.
-    request_within: Duration,
-}
-
-/// The HTTP server's connection limits. They are low, since one machine's dashboards, scripts and
-/// consoles need few connections.
-const LIMITS: Limits = Limits { connections: 128, request_within: Duration::from_secs(30) };
 /// Maximum size of a request's body, such as a message for a topic.
 const BODY_BYTES_MAX: usize = 1 << 20;
-/// Maximum number of concurrent long-poll requests that wait for a change in service instances.
-const WAITS_MAX: usize = 32;
 
 /// Options of the HTTP API server, for [`serve_agent`]. By default, clients may only read.
 #[non_exhaustive]
@@ -141,15 +120,10 @@ impl fmt::Debug for Options {
 struct Api {
     agent: Agent,
     options: Arc<Options>,
-    streams: Arc<Semaphore>,
+    /// The places of streams and of other requests that may wait long. There are fewer than
+    /// connections, so that short requests always find one.
+    places: Arc<Semaphore>,
     shared: Arc<SharedStreams>,
-    /// Limits the number of concurrent long-poll requests that wait for a change in service
-    /// instances.
-    waits: Arc<Semaphore>,
-    /// Limits the number of concurrent HTTP requests that wait for a worker's reply on a topic.
-    requests: Arc<Semaphore>,
-    /// Limits the messages that wait for a journal.
-    receipts: Arc<Semaphore>,
     /// A shutdown signal: the channel's sender is dropped when the HTTP server stops.
     closed: watch::Receiver<()>,
 }
@@ -226,7 +200,8 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, mut options: Optio
         .merge(experiment::routes())
         .fallback(nothing)
         .method_not_allowed_fallback(wrong_method)
-        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX));
+        .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
+        .layer(middleware::from_fn_with_state(api.agent.budget().clone(), memory::within_budget));
     let finish = |router: Router<Api>| {
         router.layer(middleware::map_response(refusals::in_one_form)).with_state(api.clone())
     };
@@ -234,12 +209,12 @@ pub async fn serve_agent(listener: TcpListener, agent: Agent, mut options: Optio
         let Some(listener) = remote else { return };
         let with_token = middleware::from_extractor_with_state::<HasToken, _>(api.clone());
         let router = finish(router.clone().layer(with_token));
-        serve_within(LIMITS, listener, router, Arc::default()).await;
+        serve_within(Limits::default(), listener, router, Arc::default()).await;
     };
     let local = middleware::from_fn_with_state(Arc::clone(&proxied), guard::only_known_callers);
     let admitted = middleware::from_extractor_with_state::<Admitted, _>(api.clone());
     let local = finish(router.clone().layer(admitted).layer(local));
-    let serve_local = serve_within(LIMITS, listener, local, proxied);
+    let serve_local = serve_within(Limits::default(), listener, local, proxied);
     tokio::join!(serve_local, serve_remote, reader.record_events());
 }
 
@@ -253,7 +228,7 @@ pub async fn serve_health(listener: TcpListener, agent: Agent, has_seeds: bool, 
         .method_not_allowed_fallback(wrong_method)
         .layer(middleware::map_response(refusals::in_one_form))
         .with_state(api);
-    serve_within(LIMITS, listener, router, Arc::default()).await;
+    serve_within(Limits::default(), listener, router, Arc::default()).await;
 }
 
 /// Builds the router for `/healthz`, `/readyz` and `/metrics`, which process supervisors and
@@ -265,60 +240,22 @@ fn health() -> Router<Api> {
         .route("/metrics", get(read::metrics))
 }
 
-async fn serve_within(
-    limits: Limits,
-    listener: TcpListener,
-    router: Router,
-    proxied: Arc<[Origin]>,
-) {
-    let Limits { connections, request_within } = limits;
-    let handle =
-        |stream| serve_connection(stream, router.clone(), Arc::clone(&proxied), request_within);
-    accept(listener, connections, handle).await;
-}
-
-/// Serves the HTTP requests on one TCP connection.
-async fn serve_connection(
-    stream: TcpStream,
-    router: Router,
-    proxied: Arc<[Origin]>,
-    request_within: Duration,
-) {
-    // Answers are small, and should not wait for more data to fill a packet.
-    let _ = stream.set_nodelay(true);
-    let mut server = http1::Builder::new();
-    server.timer(TokioTimer::new()).header_read_timeout(request_within);
-    let routed = TowerToHyperService::new(router);
-    let hangup = hangup::Hangup::of(&stream);
-    let Ok(peer) = Ends::of(&stream).map(Peer::new) else { return };
-    // Corrects the address before the router reads it.
-    let service = service_fn(move |mut request: Request<Incoming>| {
-        if let Some(address) = guard::own_address(request.uri(), &proxied) {
-            *request.uri_mut() = address;
-        }
-        if let Some(hangup) = &hangup {
-            request.extensions_mut().insert(hangup.clone());
-        }
-        request.extensions_mut().insert(peer.clone());
-        routed.call(request).map_ok(|mut response| {
-            guard::restrict_use(response.headers_mut());
-            response
-        })
-    });
-    let served = server.serve_connection(TokioIo::new(stream), service);
-    if let Err(error) = served.with_upgrades().await {
-        tracing::debug!(%error, "an HTTP connection failed");
-    }
-}
-
 impl Api {
     fn new(agent: Agent, options: Options, closed: watch::Receiver<()>) -> Self {
-        let streams = Arc::new(Semaphore::new(streams::STREAMS_MAX));
-        let waits = Arc::new(Semaphore::new(WAITS_MAX));
-        let requests = Arc::new(Semaphore::new(requests::OPEN_MAX));
-        let receipts = Arc::new(Semaphore::new(write::RECEIPTS_MAX));
+        let places = Arc::new(Semaphore::new(clients_max()));
         let (options, shared) = (Arc::new(options), Arc::new(SharedStreams::new()));
-        Self { agent, options, streams, shared, waits, requests, receipts, closed }
+        Self { agent, options, places, shared, closed }
+    }
+
+    /// Reserves a place for a stream, or for a request that may wait long.
+    fn place(&self) -> Result<OwnedSemaphorePermit, Problem> {
+        Arc::clone(&self.places).try_acquire_owned().map_err(|_| {
+            let text = format!(
+                "{} streams and waiting requests are open: close some, or try again later",
+                clients_max()
+            );
+            Problem::new(StatusCode::TOO_MANY_REQUESTS, text)
+        })
     }
 
     /// Runs a task that outlives its request, until the server stops.
@@ -346,40 +283,4 @@ async fn no_more() -> Problem {
 
 async fn wrong_method() -> Problem {
     Problem::new(StatusCode::METHOD_NOT_ALLOWED, "/openapi.json lists each path's methods")
-}
-
-#[cfg(test)]
-mod tests {
-    use std::io::ErrorKind;
-    use std::net::Ipv4Addr;
-
-    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-    use tokio::task::JoinSet;
-
-    use super::*;
-
-    /// With a limit of two HTTP connections, a third must wait until two idle ones time out and are
-    /// closed.
-    #[tokio::test]
-    async fn silent_connections_time_out_and_free_their_slots() {
-        let limits = Limits { connections: 2, request_within: Duration::from_millis(300) };
-        let router = Router::new().route("/", get(|| async { "here" }));
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).await.unwrap();
-        let api = listener.local_addr().unwrap();
-        let mut task = JoinSet::new();
-        task.spawn(serve_within(limits, listener, router, Arc::default()));
-        let mut silent = TcpStream::connect(api).await.unwrap();
-        let _second = TcpStream::connect(api).await.unwrap();
-        let mut third = TcpStream::connect(api).await.unwrap();
-        third.write_all(b"GET / HTTP/1.1\r\nHost: localhost\r\n\r\n").await.unwrap();
-        let mut answer = [0; 12];
-        third.read_exact(&mut answer).await.unwrap();
-        assert_eq!(&answer, b"HTTP/1.1 200");
-        let closed = silent.try_read(&mut [0; 1]).map_err(|error| error.kind());
-        assert!(matches!(closed, Ok(0) | Err(ErrorKind::ConnectionReset)), "{closed:?}");
-        // Connections end with the server.
-        task.shutdown().await;
-        assert_eq!(silent.read(&mut [0; 1]).await.unwrap_or(0), 0);
-        assert!(third.read_to_end(&mut Vec::new()).await.is_ok());
-    }
 }

@@ -15,7 +15,6 @@ use spinglass_agent::ordered::GroupInfo;
 
 use super::auth::Authenticated;
 use super::sse::{self, SseEvent};
-use super::streams::stream_permit;
 use super::{Api, Problem};
 
 /// Lists the totally ordered multicast groups of which this agent is a member.
@@ -43,7 +42,7 @@ pub(super) async fn events(
     topic: Result<Path<String>, PathRejection>,
 ) -> Result<Response, Problem> {
     let (Path(topic), after) = (topic?, last_position(&headers)?);
-    let permit = stream_permit(&api.streams)?;
+    let permit = api.place()?;
     let reader = within_limit(api.agent.read_ordered(&topic, after)).await?;
     // A client that is cut off before its first message continues from here.
     let first = SseEvent::empty().with_id(&reader.start().to_string());

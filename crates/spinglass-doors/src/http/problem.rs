@@ -8,6 +8,7 @@ use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use spinglass::{Closed, TableError};
+use spinglass_agent::budget::OverBudget;
 use spinglass_agent::{Error, ErrorKind};
 
 /// The media type of an RFC 9457 problem details response.
@@ -61,6 +62,12 @@ impl From<Error> for Problem {
 
 impl From<Closed> for Problem {
     fn from(error: Closed) -> Self {
+        Error::from(error).into()
+    }
+}
+
+impl From<OverBudget> for Problem {
+    fn from(error: OverBudget) -> Self {
         Error::from(error).into()
     }
 }

@@ -4,7 +4,7 @@ use axum::Json;
 use axum::body::Bytes;
 use axum::extract::rejection::{BytesRejection, PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
-use axum::http::{HeaderMap, StatusCode};
+use axum::http::HeaderMap;
 use axum::response::{IntoResponse as _, Response};
 use serde::Deserialize;
 use serde_json::Value;
@@ -17,10 +17,6 @@ use super::items::parse_duration;
 use super::store::bad_request;
 use super::write::{HEADERS, draft};
 use super::{Api, Problem};
-
-/// Maximum number of concurrent HTTP requests that wait for a worker's reply, so that slow workers
-/// cannot tie up all connections.
-pub(super) const OPEN_MAX: usize = 40;
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -48,10 +44,7 @@ pub(super) async fn request(
     }
     let timeout = timeout.as_deref().map(parse_duration).transpose()?;
     let message = draft(body?, &given)?;
-    let _permit = api.requests.try_acquire().map_err(|_| {
-        let detail = format!("{OPEN_MAX} requests wait for replies already: try again later");
-        Problem::new(StatusCode::TOO_MANY_REQUESTS, detail)
-    })?;
+    let _place = api.place()?;
     if all {
         let replies = api.agent.request_all_within(&caller, &topic, message, timeout).await?;
         return Ok(Json(RepliesInfo::from(replies)).into_response());

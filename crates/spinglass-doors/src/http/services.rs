@@ -131,7 +131,7 @@ pub(super) async fn long_poll(
     within: Duration,
 ) -> Result<(String, String), Problem> {
     let mut seen = services.watch();
-    let (end, permit) = (Instant::now() + within, api.waits.try_acquire());
+    let (end, permit) = (Instant::now() + within, api.place());
     loop {
         let has_others = seen.borrow_and_update().has_others();
         let text = watched.encode(&api.agent, services).await?;

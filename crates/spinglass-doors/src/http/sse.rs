@@ -15,6 +15,7 @@ use tokio::time::timeout;
 
 use crate::listener::UNSENT_BYTES_MAX;
 
+pub(super) const MEDIA_TYPE: &str = "text/event-stream";
 /// The time without an event after which a comment is sent. It keeps proxies from closing the
 /// connection as dead: nginx waits 60 s.
 const COMMENT_AFTER: Duration = Duration::from_secs(15);
@@ -64,6 +65,11 @@ impl SseEvent {
         let id = if id.contains(['\n', '\r', '\0']) { "" } else { id };
         Self(format!("{}id: {id}\n", self.0))
     }
+
+    /// Encodes the event as a frame of its own.
+    pub(super) fn into_frame(self) -> Bytes {
+        (self.0 + "\n").into()
+    }
 }
 
 /// Batches the event `first` and any further events that are immediately ready into one response
@@ -89,7 +95,7 @@ pub(super) fn answer(events: impl Stream<Item = SseEvent> + Send + 'static) -> R
         Some((Ok::<_, Infallible>(bytes), events))
     });
     let headers = [
-        (header::CONTENT_TYPE, "text/event-stream"),
+        (header::CONTENT_TYPE, MEDIA_TYPE),
         (header::CACHE_CONTROL, "no-cache"),
         // Otherwise nginx collects events until its buffer is full.
         (header::HeaderName::from_static("x-accel-buffering"), "no"),

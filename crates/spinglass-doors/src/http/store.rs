@@ -10,10 +10,11 @@ use axum::extract::rejection::{BytesRejection, PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use axum::response::{IntoResponse as _, Response};
-use futures_util::{StreamExt as _, stream};
+use futures_util::{Stream, StreamExt as _, stream};
 use serde::Deserialize;
 use serde_json::json;
-use spinglass::{Entry, Position, Snapshot};
+use spinglass::{Entry, Position};
+use spinglass_agent::types::EntryInfo;
 use spinglass_agent::{Error, ErrorKind, kv};
 
 use super::auth::Authenticated;
@@ -75,14 +76,14 @@ pub(super) async fn list(
     if from.is_some() {
         return Err(bad_request("from= needs watch=true: a listing is always the current state"));
     }
-    let body = json_array(api.agent.snapshot(&prefix).await?);
+    let body = json_array(kv::batches(api.agent.snapshot(&prefix).await?, api.agent.budget())?);
     Ok(([(header::CONTENT_TYPE, "application/json")], body).into_response())
 }
 
 /// Streams a store snapshot as one JSON array, serializing each batch of entries only when the
 /// client is ready for it.
-fn json_array(snapshot: Snapshot) -> Body {
-    let elements = kv::batches(snapshot).enumerate().map(|(index, batch)| {
+fn json_array(batches: impl Stream<Item = Vec<EntryInfo>> + Send + 'static) -> Body {
+    let elements = batches.enumerate().map(|(index, batch)| {
         let mut json = serde_json::to_vec(&batch)?;
         // Each batch is an array: drop its brackets, and join it to the one before.
         json.pop();

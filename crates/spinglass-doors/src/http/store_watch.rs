@@ -7,12 +7,12 @@ use axum::http::{HeaderMap, HeaderName};
 use axum::response::Response;
 use futures_util::{StreamExt as _, stream};
 use serde_json::json;
-use spinglass::{OrderedError, Position, StoreError};
+use spinglass::Position;
+use spinglass_agent::ErrorKind;
 use spinglass_agent::kv::{Feed, Start, Update, UpdateKind};
 
 use super::sse::{self, SseEvent};
 use super::store::bad_request;
-use super::streams::stream_permit;
 use super::{Api, Problem};
 
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
@@ -28,13 +28,13 @@ pub(super) fn watch(
     headers: &HeaderMap,
 ) -> Result<Response, Problem> {
     let (start, known) = start(from, headers)?;
-    let (store, prefix, permit) =
-        (api.agent.store()?.clone(), prefix.to_owned(), stream_permit(&api.streams)?);
+    let (store, prefix, permit) = (api.agent.store()?.clone(), prefix.to_owned(), api.place()?);
+    let budget = api.agent.budget().clone();
     let events = stream::once(async move {
         // The feed reports the same error.
         let (start, id) =
             start.in_store(&store, known.as_deref()).await.unwrap_or((Start::Reset, None));
-        let state = (Feed::new(&store, &prefix, start), id, permit);
+        let state = (Feed::new(&store, &budget, &prefix, start), id, permit);
         stream::unfold(Some((state, start == Start::Current)), |state| async move {
             let ((mut feed, id, permit), begins_state) = state?;
             match feed.next().await {
@@ -43,7 +43,7 @@ pub(super) fn watch(
                     Some((event, Some(((feed, id, permit), false))))
                 }
                 // The agent is stopping. The client resumes at the next one.
-                Err(StoreError::Group(OrderedError::Closed)) => None,
+                Err(error) if error.kind() == ErrorKind::Closed => None,
                 Err(error) => {
                     let detail = json!({ "detail": error.to_string() }).to_string();
                     Some((SseEvent::of_kind("error", &detail).with_id(INCOMPLETE), None))

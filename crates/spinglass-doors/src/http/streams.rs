@@ -1,10 +1,7 @@
 //! Live updates by server-sent events. `web_socket` offers a topic's messages by WebSocket.
 //!
 //! A slow client delays no other: it reads from the publishers' histories at its own pace.
-//! At most [`STREAMS_MAX`] streams are open at a time, so that other requests find
-//! connections.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::rejection::{PathRejection, QueryRejection};
@@ -21,7 +18,7 @@ use spinglass_agent::history::EventStream;
 use spinglass_agent::journals::{Replay, within_limit};
 use spinglass_agent::json::{MessageJson, PublishTime, row_to_json};
 use spinglass_agent::topics::Subscriber;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::OwnedSemaphorePermit;
 
 use super::auth::{Authenticated, Identified};
 use super::items::parse_duration;
@@ -29,18 +26,8 @@ use super::journals::JournalStream;
 use super::sse::{self, SseEvent};
 use super::{Api, Problem};
 
-/// Maximum number of concurrent long-lived HTTP responses, such as event streams and WebSocket
-/// connections.
-pub(super) const STREAMS_MAX: usize = 48;
 /// Minimum interval between two server-sent events that report changes of the membership table.
 const CHANGES_EVERY: Duration = Duration::from_millis(500);
-
-/// Reserves one of the slots for long-lived HTTP responses, or fails with 429 if all are taken.
-pub(super) fn stream_permit(streams: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, Problem> {
-    let full = "too many streams are open: close some";
-    let permit = Arc::clone(streams).try_acquire_owned();
-    permit.map_err(|_| Problem::new(StatusCode::TOO_MANY_REQUESTS, full))
-}
 
 /// The sources of events for a client of `/v1/events`.
 struct Changes {
@@ -67,8 +54,7 @@ pub(super) async fn changes(
     let node = api.agent.node()?;
     let members = events::subscribe(&node);
     let history = api.agent.history().follow();
-    let state =
-        Changes { table: node.table(), members, history, _permit: stream_permit(&api.streams)? };
+    let state = Changes { table: node.table(), members, history, _permit: api.place()? };
     let frames = stream::unfold(state, |mut state| async move {
         loop {
             let frame = tokio::select! {
@@ -258,7 +244,7 @@ pub(super) async fn topic(
 ) -> Result<Response, Problem> {
     let (Path(topic), Query(options)) = (topic?, options?);
     let last_id = headers.get("last-event-id").map(|id| String::from_utf8_lossy(id.as_bytes()));
-    let (is_json, permit) = (options.json, stream_permit(&api.streams)?);
+    let (is_json, permit) = (options.json, api.place()?);
     let source = options.source(&api, &topic, last_id.as_deref(), caller).await?;
     if let Replay::Journal(reader) = source {
         let only = options.filter()?;

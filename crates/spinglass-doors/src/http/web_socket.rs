@@ -25,18 +25,20 @@ use hyper_util::rt::TokioIo;
 use serde_json::json;
 use spinglass::Event;
 use spinglass_agent::ErrorKind;
+use spinglass_agent::budget::{Budget, SMALL_BYTES};
 use spinglass_agent::topics::{self, Publisher};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::error::Error;
 use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
-use tokio_tungstenite::tungstenite::protocol::frame::coding::CloseCode;
+use tokio_tungstenite::tungstenite::protocol::frame::Frame;
+use tokio_tungstenite::tungstenite::protocol::frame::coding::{CloseCode, Data, OpCode};
 use tokio_tungstenite::tungstenite::protocol::{CloseFrame, Role, WebSocketConfig};
 use tokio_tungstenite::tungstenite::{Bytes, Message, Utf8Bytes};
 
 use super::auth::{Authenticated, Identified};
-use super::streams::{Missed, SubscribeOptions, TopicReader, as_json, stream_permit};
+use super::streams::{Missed, SubscribeOptions, TopicReader, as_json};
 use super::{Api, Problem};
 use crate::listener::UNSENT_BYTES_MAX;
 
@@ -83,17 +85,21 @@ pub(super) async fn web_socket(
     if let Ok(publisher) = &mut publisher {
         reader.subscription.suppress_echo(publisher);
     }
-    let permit = stream_permit(&api.streams)?;
+    let permit = api.place()?;
     let form = if options.json { Form::Json(topic) } else { Form::Plain };
     // For a client that loses the connection before its first message.
     let start = reader.id();
+    let budget = api.agent.budget().clone();
+    // A client that may not publish is refused at its first message.
+    let message_bytes_max = if publisher.is_ok() { MESSAGE_BYTES_MAX } else { SMALL_BYTES };
     let upgrade = hyper::upgrade::on(&mut request);
     let task = async move {
         let Ok(upgraded) = upgrade.await else { return };
         let config = WebSocketConfig::default()
             .write_buffer_size(UNSENT_BYTES_MAX)
-            .max_message_size(Some(MESSAGE_BYTES_MAX))
-            .max_frame_size(Some(MESSAGE_BYTES_MAX));
+            .read_buffer_size(UNSENT_BYTES_MAX)
+            .max_message_size(Some(message_bytes_max))
+            .max_frame_size(Some(message_bytes_max));
         let io = TokioIo::new(upgraded);
         let socket = WebSocketStream::from_raw_socket(io, Role::Server, Some(config)).await;
         let first = reader.is_inexact.then(|| Update::Missed(Missed::unknown()));
@@ -105,7 +111,7 @@ pub(super) async fn web_socket(
             Some((stream::iter(update), reader))
         });
         let events = stream::iter(first).chain(events.flatten());
-        let shared = Shared::new(TIMEOUTS);
+        let shared = Shared::new(TIMEOUTS, budget);
         serve_connection(socket, (events.boxed(), form), publisher, &shared).await;
         drop(permit);
     };
@@ -172,13 +178,14 @@ impl Form {
 #[derive(Debug)]
 struct Shared {
     timeouts: Timeouts,
+    budget: Budget,
     /// Bytes written since the client last sent something.
     unanswered_bytes: AtomicUsize,
 }
 
 impl Shared {
-    const fn new(timeouts: Timeouts) -> Self {
-        Self { timeouts, unanswered_bytes: AtomicUsize::new(0) }
+    const fn new(timeouts: Timeouts, budget: Budget) -> Self {
+        Self { timeouts, budget, unanswered_bytes: AtomicUsize::new(0) }
     }
 }
 
@@ -236,11 +243,15 @@ where
             },
             _ = pings.tick() => Message::Ping(Bytes::new()),
         };
+        let _charge = match shared.budget.charge_buffer(frame.len()) {
+            Ok(charge) => charge,
+            Err(refusal) => return Some(Closing(CloseCode::Again, refusal.to_string())),
+        };
         // Frames that wait share a write. The sink writes by itself when its buffer is full.
         let has_more = events.as_mut().peek().now_or_never().flatten().is_some();
         let write = async {
             shared.unanswered_bytes.fetch_add(frame.len(), Ordering::Relaxed);
-            sink.feed(frame).await?;
+            feed_in_parts(sink, frame).await?;
             if has_more { Ok(()) } else { sink.flush().await }
         };
         match timeout(shared.timeouts.silence_max, write).await {
@@ -249,6 +260,28 @@ where
             Err(_) => return Some(Closing(CloseCode::Away, "nothing was read for long".into())),
         }
     }
+}
+
+/// Feeds a large message as fragments, since the sink's buffer would keep the size of the largest.
+async fn feed_in_parts<S>(
+    sink: &mut SplitSink<WebSocketStream<S>, Message>,
+    message: Message,
+) -> Result<(), Error>
+where
+    S: AsyncRead + AsyncWrite + Unpin,
+{
+    if message.len() <= SMALL_BYTES {
+        return sink.feed(message).await;
+    }
+    let mut kind = if message.is_text() { Data::Text } else { Data::Binary };
+    let mut rest = message.into_data();
+    while !rest.is_empty() {
+        let part = rest.split_to(rest.len().min(SMALL_BYTES));
+        sink.feed(Message::Frame(Frame::message(part, OpCode::Data(kind), rest.is_empty())))
+            .await?;
+        kind = Data::Continue;
+    }
+    Ok(())
 }
 
 /// Maps an error in the client's WebSocket frames to a close code and reason [RFC 6455, section
@@ -279,6 +312,8 @@ where
             Ok(Some(Ok(Message::Binary(bytes)))) => bytes,
             Ok(Some(Ok(Message::Close(_))) | None) => return None,
             Ok(Some(Ok(_))) => continue,
+            // The refusal below gives the reason.
+            Ok(Some(Err(Error::Capacity(_)))) if publisher.is_err() => Bytes::new(),
             Ok(Some(Err(Error::Capacity(_)))) => {
                 let limit = format!("a message has {MESSAGE_BYTES_MAX} bytes at most");
                 return Some(Closing(CloseCode::Size, limit));
@@ -316,7 +351,7 @@ mod tests {
         ] {
             let (ours, mut theirs) = duplex(1 << 10);
             let socket = WebSocketStream::from_raw_socket(ours, Role::Server, None).await;
-            let shared = Shared::new(TIMEOUTS);
+            let shared = Shared::new(TIMEOUTS, Budget::default());
             let publisher = Err(Problem::new(StatusCode::FORBIDDEN, "nothing is changed here"));
             theirs.write_all(sent).await.unwrap();
             let mut output = Vec::new();
@@ -336,7 +371,7 @@ mod tests {
         let socket = WebSocketStream::from_raw_socket(ours, Role::Server, None).await;
         let ms = Duration::from_millis;
         let timeouts = Timeouts { ping_every: ms(20), silence_max: ms(200) };
-        let shared = Shared::new(timeouts);
+        let shared = Shared::new(timeouts, Budget::default());
         let publisher = Err(Problem::new(StatusCode::FORBIDDEN, "nothing is changed here"));
         let quiet = (stream::pending().boxed(), Form::Plain);
         let mut output = Vec::new();

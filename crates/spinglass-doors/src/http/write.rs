@@ -76,9 +76,6 @@ pub(super) async fn remove(
 /// HTTP headers describe only the request.
 pub(super) const HEADERS: &str = "spinglass-headers";
 
-/// The messages that may wait for a journal's receipt at once.
-pub(super) const RECEIPTS_MAX: usize = 100;
-
 /// Options for publishing a message.
 #[derive(Debug, Deserialize)]
 pub(super) struct PublishOptions {
@@ -145,11 +142,7 @@ pub(super) async fn publish(
     match ack {
         Some(Ack::Quorum) => {
             // Without a quorum these calls wait, and must leave connections to others.
-            let _permit = api.receipts.try_acquire().map_err(|_| {
-                let detail =
-                    format!("{RECEIPTS_MAX} messages wait for journals already: try again later");
-                Problem::new(StatusCode::TOO_MANY_REQUESTS, detail)
-            })?;
+            let _place = api.place()?;
             let receipt =
                 api.agent.publish_to_quorum(&caller, &topic, draft, id.as_deref()).await?;
             let body =

@@ -8,6 +8,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::BytesMut;
+use spinglass_agent::budget::{Budget, Charge};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Instant, Sleep, sleep};
 
@@ -103,6 +104,8 @@ fn malformed() -> io::Error {
 pub(super) struct Bounded<S> {
     inner: S,
     messages: Messages,
+    /// The memory of a long message that is still arriving.
+    charge: Charge,
     /// The time limit of a write that makes no progress.
     stuck: Option<Pin<Box<Sleep>>>,
     /// Whether writes have that limit.
@@ -114,14 +117,18 @@ impl<S> Bounded<S> {
     ///
     /// # Errors
     /// These bytes are not a client's messages.
-    pub(super) fn new(inner: S, read: &[u8]) -> io::Result<Self> {
+    pub(super) fn new(inner: S, read: &[u8], budget: &Budget) -> io::Result<Self> {
         let mut messages = Messages::default();
         messages.admit(read)?;
-        Ok(Self { inner, messages, stuck: None, has_timeout: true })
+        Ok(Self { inner, messages, charge: budget.account(), stuck: None, has_timeout: true })
     }
 
     pub(super) const fn set_write_timeout(&mut self, has_timeout: bool) {
         self.has_timeout = has_timeout;
+    }
+
+    fn update_charge(&mut self) -> io::Result<()> {
+        self.charge.resize_buffer(self.messages.bytes.capacity()).map_err(io::Error::other)
     }
 
     /// Applies the write timeout to `poll`: starts the timer if the write is pending, and clears it
@@ -156,7 +163,9 @@ impl<S: AsyncRead + Unpin> AsyncRead for Bounded<S> {
                 break;
             }
             self.messages.admit(read.filled())?;
+            self.update_charge()?;
         }
+        self.update_charge()?;
         Poll::Ready(Ok(()))
     }
 }
@@ -212,7 +221,7 @@ mod tests {
     #[tokio::test]
     async fn a_blocked_write_starts_the_timeout_only_if_that_is_on() {
         let (ours, _theirs) = tokio::io::duplex(1);
-        let mut socket = Bounded::new(ours, &[]).unwrap();
+        let mut socket = Bounded::new(ours, &[], &Budget::default()).unwrap();
         for has_timeout in [false, true] {
             socket.set_write_timeout(has_timeout);
             assert!(socket.write_all(b"ab").now_or_never().is_none());

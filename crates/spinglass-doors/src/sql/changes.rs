@@ -166,7 +166,8 @@ fn note(own: &mut Own, change: &Change) {
 
 #[cfg(test)]
 mod tests {
-    use super::super::quota::GlobalQuota;
+    use spinglass_agent::budget::Budget;
+
     use super::*;
 
     fn set(name: &str, value: i64) -> Vec<Change> {
@@ -175,7 +176,7 @@ mod tests {
 
     #[test]
     fn rollback_to_a_savepoint_discards_later_changes() {
-        let (share, mut changes) = (ClientQuota::of(&GlobalQuota::default()), Changes::default());
+        let (share, mut changes) = (ClientQuota::of(&Budget::default()), Changes::default());
         let value = |changes: &Changes, name: &str| changes.own().get(name).cloned();
         changes.add(set("a", 1), &share).unwrap();
         changes.save("outer", 3).unwrap();
@@ -197,7 +198,7 @@ mod tests {
 
     #[test]
     fn a_statement_over_the_memory_quota_adds_none_of_its_changes() {
-        let (share, mut changes) = (ClientQuota::of(&GlobalQuota::default()), Changes::default());
+        let (share, mut changes) = (ClientQuota::of(&Budget::default()), Changes::default());
         let notify = |bytes| Change::Notify { topic: "t".into(), payload: "x".repeat(bytes) };
         changes.add(vec![notify(9 << 20)], &share).unwrap();
         assert_eq!(

@@ -26,6 +26,7 @@ use super::session::{Client, Session};
 use super::settings::Settings;
 use super::{Access, Server};
 use crate::account::{Account, Ends, WHO_IS_ADMITTED};
+use crate::listener::{Admission, Full};
 
 /// How long a client may take to log in.
 const LOGIN_WITHIN: Duration = Duration::from_secs(10);
@@ -34,12 +35,25 @@ const LOGIN_WITHIN: Duration = Duration::from_secs(10);
 ///
 /// # Errors
 /// The connection broke.
-pub(super) async fn serve_connection(stream: TcpStream, server: Arc<Server>) -> io::Result<()> {
+pub(super) async fn serve_connection(
+    stream: TcpStream,
+    admission: Admission,
+    server: Arc<Server>,
+) -> io::Result<()> {
+    // A session has state, so it keeps its place however long it is idle.
+    let place = match admission {
+        Admission::Admitted(activity) => Ok(activity.busy()),
+        Admission::Refused(full) => Err(full),
+    };
     let (mailbox, mut notices) = mpsc::channel(WAITING_MAX);
-    let Ok(client) = timeout(LOGIN_WITHIN, come_in(stream, &server)).await else { return Ok(()) };
+    let Ok(client) = timeout(LOGIN_WITHIN, come_in(stream, place.as_ref().err(), &server)).await
+    else {
+        return Ok(());
+    };
     let Some((socket, client)) = client? else { return Ok(()) };
     let mut conversation = Conversation::new(socket, Session::new(server, client, mailbox));
     loop {
+        conversation.free_buffers();
         let message = tokio::select! {
             message = conversation.socket.next() => message,
             Some(notice) = notices.recv(), if conversation.may_notify() => {
@@ -60,7 +74,11 @@ pub(super) async fn serve_connection(stream: TcpStream, server: Arc<Server>) -> 
 }
 
 /// Negotiates TLS, sets limits and authenticates. `None` if the connection is already over.
-async fn come_in(stream: TcpStream, server: &Arc<Server>) -> io::Result<Option<(Socket, Client)>> {
+async fn come_in(
+    stream: TcpStream,
+    full: Option<&Full>,
+    server: &Arc<Server>,
+) -> io::Result<Option<(Socket, Client)>> {
     let is_afar = !stream.peer_addr()?.ip().is_loopback();
     let hangup = Hangup::of(&stream)?;
     let Access { users, tls } = server.access.borrow().clone();
@@ -75,7 +93,7 @@ async fn come_in(stream: TcpStream, server: &Arc<Server>) -> io::Result<Option<(
     let login = Login::new(users.as_ref(), certificate, &server.sessions);
     let in_the_clear = is_afar && !socket.is_secure();
     let parts = socket.into_parts();
-    let inner = Bounded::new(parts.io, &parts.read_buf)?;
+    let inner = Bounded::new(parts.io, &parts.read_buf, server.agent.budget())?;
     let mut bounded = FramedParts::new::<PgWireBackendMessage>(inner, parts.codec);
     bounded.write_buf = parts.write_buf;
     let mut socket = Framed::from_parts(bounded);
@@ -91,7 +109,9 @@ async fn come_in(stream: TcpStream, server: &Arc<Server>) -> io::Result<Option<(
             Message::Startup(startup) => Settings::at_login(&startup.parameters).err(),
             _ => None,
         };
-        let done = if in_the_clear {
+        let done = if let Some(full) = full {
+            Err(PgError::new("53300", &full.to_string()).into())
+        } else if in_the_clear {
             Err(PgError::new("28000", "from another machine this server speaks TLS only").into())
         } else if account == Some(Account::Other) {
             let text = format!("{WHO_IS_ADMITTED}: join that group, or start it with --sql-users");

@@ -4,6 +4,7 @@
 
 use std::io;
 
+use bytes::BytesMut;
 use futures_util::{SinkExt as _, stream};
 use pgwire::api::copy::send_copy_out_response;
 use pgwire::api::portal::Format;
@@ -15,13 +16,14 @@ use pgwire::messages::startup::ParameterStatus;
 use pgwire::messages::{PgWireBackendMessage as Reply, PgWireFrontendMessage as Message};
 use pgwire::tokio::server::{MaybeTls, PgWireMessageServerCodec};
 use rusqlite::types::Value as Cell;
+use spinglass_agent::budget::SMALL_BYTES;
 use tokio_util::codec::Framed;
 
 use super::bounded::Bounded;
 use super::copy;
 use super::error::{PgError, Remark};
 use super::lexer::{statements, tokens};
-use super::listen::Notice;
+use super::listen::{self, Notice};
 use super::portals::Rows;
 use super::session::{Answer, Session, Taken};
 use super::settings::Settings;
@@ -62,6 +64,17 @@ impl Conversation {
     pub(super) fn new(socket: Socket, session: Session) -> Self {
         let reported = session.settings().clone();
         Self { socket, session, skips: false, is_between: false, reported }
+    }
+
+    /// Frees the buffers that a long message has left behind.
+    pub(super) fn free_buffers(&mut self) {
+        let free = |buffer: &mut BytesMut| {
+            if buffer.is_empty() && buffer.try_reclaim(SMALL_BYTES) {
+                *buffer = BytesMut::new();
+            }
+        };
+        free(self.socket.read_buffer_mut());
+        free(self.socket.write_buffer_mut());
     }
 
     /// Whether the client may receive a notification now.
@@ -212,11 +225,20 @@ impl Conversation {
 
     /// Sends a notification, or a warning about missed ones.
     pub(super) async fn notify(&mut self, notice: Notice) -> io::Result<()> {
+        let mut charge = self.session.budget().account();
         let message = match notice {
             Notice::Message { topic, payload } => {
-                let (topic, payload) = (topic.replace('\0', ""), payload.replace('\0', ""));
-                let notification = NotificationResponse::new(self.session.pid(), topic, payload);
-                Reply::NotificationResponse(notification)
+                let (topic, text) = (topic.replace('\0', ""), listen::text(&payload));
+                match charge.resize_buffer(payload.len() + text.len()) {
+                    Ok(()) => {
+                        let pid = self.session.pid();
+                        Reply::NotificationResponse(NotificationResponse::new(pid, topic, text))
+                    }
+                    Err(refusal) => {
+                        Remark::Warning(format!("a message of {topic} is left out: {refusal}"))
+                            .into()
+                    }
+                }
             }
             Notice::Missed { topic, what, publisher } => {
                 Remark::Warning(format!("{what} of {topic} did not get here from {publisher}"))

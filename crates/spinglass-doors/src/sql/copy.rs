@@ -12,14 +12,14 @@ pub(super) fn lines(
     outcome: Outcome,
     form: &Form,
 ) -> impl Iterator<Item = CopyData> + Send + 'static {
-    let Outcome { columns, rows, capacity, .. } = outcome;
+    let Outcome { columns, rows, charge, .. } = outcome;
     let form = form.clone();
     let header = form.header.then(|| {
         let names = columns.iter().map(|(name, _)| Some(name.clone()));
         line(names, &form)
     });
     let rows = rows.into_iter().map(move |row| {
-        let _until_the_last = &capacity;
+        let _until_the_last = &charge;
         let cells = row.iter().zip(&columns).map(|(cell, (_, of))| text_of(cell, of));
         line(cells, &form)
     });

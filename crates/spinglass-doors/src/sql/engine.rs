@@ -4,8 +4,8 @@
 //! an idle client costs no connection. A connection has no data but the catalogue; it can only
 //! read, and only for as long as the statement may take.
 //!
-//! Rows that wait to be sent count towards a limit for all clients together. Rows of cursors have a
-//! limit of their own, since a client may keep a cursor open for as long as it likes.
+//! Rows that wait to be sent or fetched are charged to the agent's budget for clients. Cursors
+//! may take only a part of it, since a client may keep one open for as long as it likes.
 //!
 //! Invariants: at most [`STATEMENTS_MAX`] statements run at a time, and others wait; none exceeds
 //! its time, [`RESULT_BYTES_MAX`] or the limits set here for SQLite. If no one waits for a
@@ -26,9 +26,9 @@ use rusqlite::hooks::{AuthAction, AuthContext, Authorization};
 use rusqlite::limits::Limit;
 use rusqlite::types::Value as Cell;
 use rusqlite::{Connection, InterruptHandle, Statement, params_from_iter};
+use spinglass_agent::budget::{Budget, Charge};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::spawn_blocking;
-use tokio::time::timeout;
 
 use super::changes::{Change, Own};
 use super::error::{PgError, Remark};
@@ -41,7 +41,7 @@ use super::statement::no_parameter;
 use super::translate::{translated, without_distinct_on};
 use super::types::{Clock, Moment, Zone, seen, typed};
 use super::vtab::{self, Desk, Run};
-use super::{catalogue, functions, infer};
+use super::{catalogue, functions, infer, portals};
 pub(super) use columns::Columns;
 pub(super) use vtab::Configured;
 
@@ -49,15 +49,8 @@ pub(super) use vtab::Configured;
 const STATEMENTS_MAX: usize = 4;
 /// Maximum total size of one SQL statement's result rows, in bytes.
 const RESULT_BYTES_MAX: usize = 16 << 20;
-/// Maximum number of bytes in result rows that wait to be sent, across all clients.
-/// `KEPT_BYTES_MAX` is the limit for cursors.
-const SENT_BYTES_MAX: usize = 48 << 20;
+/// Maximum size of the rows of all cursors.
 const KEPT_BYTES_MAX: usize = 32 << 20;
-/// The bytes per semaphore permit when result rows are counted against `SENT_BYTES_MAX` and
-/// `KEPT_BYTES_MAX`.
-const PIECE_BYTES: usize = 1024;
-/// How long a statement waits for result memory, which is freed as other clients read their rows.
-const MEMORY_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum depth of nested parentheses.
 const NESTING_MAX: usize = 100;
 /// Maximum number of attempts to run one statement. An attempt that fails on an unknown column or
@@ -123,15 +116,22 @@ pub(super) struct Outcome {
     pub(super) changes: Vec<Change>,
     /// Settings that the statement changes.
     pub(super) configured: Vec<Configured>,
-    /// The semaphore permit that reserves memory for the result rows until they are dropped.
-    pub(super) capacity: Option<OwnedSemaphorePermit>,
+    /// The memory of the rows, until they are dropped.
+    pub(super) charge: Option<RowsCharge>,
+}
+
+/// The part of the budget that a result takes, and for a cursor its part of [`KEPT_BYTES_MAX`].
+#[derive(Debug)]
+pub(super) struct RowsCharge {
+    _charge: Charge,
+    _kept: Option<OwnedSemaphorePermit>,
 }
 
 impl Outcome {
-    /// The memory that the result rows occupy, in units of `PIECE_BYTES`, rounded up.
-    fn pieces(&self) -> u32 {
-        let bytes: usize = self.rows.iter().flatten().map(bytes_of).sum();
-        u32::try_from(bytes.div_ceil(PIECE_BYTES)).unwrap_or(u32::MAX)
+    /// The memory that the result rows occupy.
+    fn bytes(&self) -> usize {
+        let cells: usize = self.rows.iter().flatten().map(bytes_of).sum();
+        cells + self.rows.len() * size_of::<Vec<Cell>>()
     }
 }
 
@@ -144,8 +144,8 @@ pub(super) struct Engine {
     /// Whether SQLite connections are pooled for reuse by later statements.
     is_pooled: bool,
     capacity: Arc<Semaphore>,
-    sent: Arc<Semaphore>,
     kept: Arc<Semaphore>,
+    budget: Budget,
 }
 
 /// Interrupts a statement when dropped, unless it has ended.
@@ -160,11 +160,10 @@ impl Drop for Interrupt {
 }
 
 impl Engine {
-    pub(super) fn new(live: Arc<Live>) -> Self {
-        let capacity = |pieces| Arc::new(Semaphore::new(pieces));
-        let (sent, kept) = (SENT_BYTES_MAX / PIECE_BYTES, KEPT_BYTES_MAX / PIECE_BYTES);
-        let (capacity, sent, kept) = (capacity(STATEMENTS_MAX), capacity(sent), capacity(kept));
-        Self { live, idle: Mutex::default(), is_pooled: true, capacity, sent, kept }
+    pub(super) fn new(live: Arc<Live>, budget: Budget) -> Self {
+        let capacity = Arc::new(Semaphore::new(STATEMENTS_MAX));
+        let kept = Arc::new(Semaphore::new(KEPT_BYTES_MAX));
+        Self { live, idle: Mutex::default(), is_pooled: true, capacity, kept, budget }
     }
 
     /// Disables pooling, so that each SQLite connection is closed after its statement and an idle
@@ -182,25 +181,28 @@ impl Engine {
     /// Runs a statement whose rows are sent immediately.
     pub(super) async fn run(&self, job: Job) -> Result<Outcome, PgError> {
         let mut outcome = self.execute(job).await?;
-        let capacity = Arc::clone(&self.sent).acquire_many_owned(outcome.pieces());
-        let full = || PgError::new("53200", "other clients do not take their rows: try again");
-        outcome.capacity =
-            Some(timeout(MEMORY_TIMEOUT, capacity).await.map_err(|_| full())?.map_err(|_| full())?);
+        let charge = self.budget.charge_buffer(outcome.bytes())?;
+        outcome.charge = Some(RowsCharge { _charge: charge, _kept: None });
         Ok(outcome)
     }
 
     /// Runs a statement whose rows the client fetches later.
     pub(super) async fn run_to_keep(&self, job: Job) -> Result<Outcome, PgError> {
         let mut outcome = self.execute(job).await?;
-        let capacity = Arc::clone(&self.kept).try_acquire_many_owned(outcome.pieces());
-        outcome.capacity = Some(capacity.map_err(|_| {
-            PgError::new("53200", "cursors hold too many rows")
-                .with_hint("CLOSE some, or add LIMIT")
-        })?);
+        let bytes = outcome.bytes();
+        let permits = u32::try_from(bytes).unwrap_or(u32::MAX);
+        let kept = Arc::clone(&self.kept).try_acquire_many_owned(permits).map_err(|_| {
+            let text = format!("cursors hold more than {} MiB of rows", KEPT_BYTES_MAX >> 20);
+            PgError::new("53200", &text).with_hint("CLOSE some, or add LIMIT")
+        })?;
+        outcome.charge =
+            Some(RowsCharge { _charge: self.budget.charge(bytes)?, _kept: Some(kept) });
         Ok(outcome)
     }
 
     async fn execute(&self, job: Job) -> Result<Outcome, PgError> {
+        // The statement may wait for others.
+        let _tokens = self.budget.charge_buffer(portals::bytes_of(&job.statement))?;
         let permit = Arc::clone(&self.capacity).acquire_owned().await;
         let permit = permit.map_err(|_| PgError::gone())?;
         let idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner).pop();

@@ -5,6 +5,7 @@ use pgwire::error::{ErrorInfo, PgWireError};
 use pgwire::messages::PgWireBackendMessage;
 use pgwire::messages::response::NoticeResponse;
 use rusqlite::ffi::ErrorCode;
+use spinglass_agent::budget::OverBudget;
 use spinglass_agent::{Error, ErrorKind};
 
 use super::catalogue::type_name;
@@ -104,6 +105,12 @@ pub(super) enum Remark {
     Warning(String),
     /// An informational message of severity `NOTICE`.
     Notice(String),
+}
+
+impl From<OverBudget> for PgError {
+    fn from(error: OverBudget) -> Self {
+        Self::new("53200", &error.to_string())
+    }
 }
 
 impl From<Remark> for PgWireBackendMessage {

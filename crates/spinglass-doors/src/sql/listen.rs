@@ -12,14 +12,14 @@ use super::error::PgError;
 /// Maximum number of topics that a session listens to.
 pub(super) const TOPICS_MAX: usize = 64;
 /// Maximum number of notifications that wait for a client. More wait in the subscription's own
-/// queue, and then in their publishers' histories.
-pub(super) const WAITING_MAX: usize = 256;
+/// queue, which counts their bytes, and then in their publishers' histories.
+pub(super) const WAITING_MAX: usize = 2;
 
 /// An asynchronous notification for a client that has run `LISTEN`.
 #[derive(Debug)]
 pub(super) enum Notice {
     /// A message published on a topic that the client listens to.
-    Message { topic: String, payload: String },
+    Message { topic: String, payload: Bytes },
     /// Messages of a topic that were lost, or that the client was too slow to read.
     Missed { topic: String, what: String, publisher: String },
 }
@@ -64,7 +64,7 @@ impl Listener {
     fn of_event(&self, event: &Event) -> Option<Notice> {
         if let Event::Message(message) = event {
             let topic = self.topic_of(&message.stream);
-            return Some(Notice::Message { topic, payload: text(&message.payload) });
+            return Some(Notice::Message { topic, payload: message.payload.clone() });
         }
         let loss = self.subscription.loss(event)?;
         Some(Notice::Missed {
@@ -76,7 +76,7 @@ impl Listener {
 }
 
 /// A payload as text. Bytes that are not UTF-8 are written in PostgreSQL's format for bytes.
-fn text(payload: &Bytes) -> String {
+pub(super) fn text(payload: &Bytes) -> String {
     match std::str::from_utf8(payload) {
         Ok(text) if !text.contains('\0') => text.to_owned(),
         _ => {

@@ -107,8 +107,8 @@ impl Users {
     /// The file can't be read, or is malformed; the error names the line.
     pub fn load(path: &Path) -> Result<Self, UsersError> {
         let shown = path.display().to_string();
-        let text =
-            std::fs::read_to_string(path).map_err(|error| UsersError::Unreadable(shown, error))?;
+        let text = spinglass::internal::read_text(path)
+            .map_err(|error| UsersError::Unreadable(shown, error))?;
         Self::parse(&text, path)
     }
 

@@ -59,15 +59,12 @@ use tokio::task::JoinSet;
 use tokio_rustls::TlsAcceptor;
 
 use crate::Claims;
-use crate::listener::accept;
+use crate::listener::{accept, clients_max};
 use engine::Engine;
 use live::Live;
 use login::Sessions;
 pub use login::{Users, verifier};
-use quota::GlobalQuota;
 
-/// Maximum number of clients at a time; further ones wait to be accepted.
-const CLIENTS_MAX: usize = 200;
 /// Maximum number of a statement's parameters.
 const PARAMETERS_MAX: usize = 1000;
 /// The error for a user who tries to change something but may only read.
@@ -118,7 +115,6 @@ struct Server {
     access: watch::Receiver<Access>,
     is_open: bool,
     sessions: Sessions,
-    quota: GlobalQuota,
 }
 
 impl fmt::Debug for Server {
@@ -144,21 +140,20 @@ pub async fn serve_agent(
     is_open: bool,
 ) {
     let live = Arc::new(Live::new(agent.clone(), Handle::current()));
-    let engine = Engine::new(Arc::clone(&live));
+    let engine = Engine::new(Arc::clone(&live), agent.budget().clone());
     let seen_by = Arc::clone(&live);
     // Loads the tables early, so that even the first client gets all columns and their types.
     let first = Arc::clone(&live);
     let _preload = tokio::task::spawn_blocking(move || first.shapes());
-    let (sessions, quota) = (Sessions::default(), GlobalQuota::default());
-    let server = Server { agent, live, engine, access, is_open, sessions, quota };
+    let server = Server { agent, live, engine, access, is_open, sessions: Sessions::default() };
     let server = Arc::new(server);
     // This task ends with the server.
     let mut tasks = JoinSet::new();
     tasks.spawn(seen_by.record_events());
-    accept(listener, CLIENTS_MAX, |stream| {
+    accept(listener, clients_max(), |stream, admission| {
         let server = Arc::clone(&server);
         async move {
-            if let Err(error) = connection::serve_connection(stream, server).await {
+            if let Err(error) = connection::serve_connection(stream, admission, server).await {
                 tracing::debug!(%error, "an SQL connection failed");
             }
         }

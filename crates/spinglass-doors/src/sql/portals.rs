@@ -7,9 +7,8 @@ use std::mem::size_of;
 use pgwire::api::Type;
 use pgwire::api::portal::Format;
 use rusqlite::types::Value as Cell;
-use tokio::sync::OwnedSemaphorePermit;
 
-use super::engine::Outcome;
+use super::engine::{Outcome, RowsCharge};
 use super::error::PgError;
 use super::lexer::Token;
 use super::quota::Reservation;
@@ -71,13 +70,13 @@ pub(super) struct Rows {
     pub(super) rows: std::vec::IntoIter<Vec<Cell>>,
     /// The command tag for the `CommandComplete` message, such as `SELECT`.
     pub(super) tag: &'static str,
-    capacity: Option<OwnedSemaphorePermit>,
+    charge: Option<RowsCharge>,
 }
 
 impl Rows {
     pub(super) fn new(outcome: Outcome, tag: &'static str) -> Self {
-        let Outcome { columns, rows, capacity, .. } = outcome;
-        Self { columns, rows: rows.into_iter(), tag, capacity }
+        let Outcome { columns, rows, charge, .. } = outcome;
+        Self { columns, rows: rows.into_iter(), tag, charge }
     }
 
     /// Rearranges the rows to match the columns described to the client earlier, since `*` may
@@ -105,7 +104,7 @@ impl Rows {
     pub(super) fn next(&mut self) -> Option<Vec<Cell>> {
         let row = self.rows.next();
         if row.is_none() {
-            self.capacity = None;
+            (self.rows, self.charge) = (Vec::new().into_iter(), None);
         }
         row
     }

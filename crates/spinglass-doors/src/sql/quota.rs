@@ -4,56 +4,43 @@
 
 use std::sync::Arc;
 
+use spinglass_agent::budget::{Budget, Charge};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::error::PgError;
 
 /// The memory that one client may hold in prepared statements, parameters and uncommitted changes.
-/// `ALL_BYTES_MAX` limits all clients together.
 const CLIENT_BYTES_MAX: usize = 16 << 20;
-const ALL_BYTES_MAX: usize = 48 << 20;
 /// The granularity of the memory quotas, in bytes. Each reservation takes at least this much.
 const PIECE_BYTES: usize = 512;
 
-/// The memory quota that all SQL clients share for prepared statements, parameters and uncommitted
-/// changes.
-#[derive(Debug, Clone)]
-pub(super) struct GlobalQuota(Arc<Semaphore>);
-
-/// One SQL client's memory quota. Its reservations also count against the global quota.
+/// One SQL client's memory quota. Its reservations are also charged to the agent's budget.
 #[derive(Debug)]
 pub(super) struct ClientQuota {
     own: Arc<Semaphore>,
-    all: GlobalQuota,
+    budget: Budget,
 }
 
 /// Reserved memory, which is free again when this is dropped.
 #[derive(Debug)]
 pub(super) struct Reservation {
     _own: OwnedSemaphorePermit,
-    _all: OwnedSemaphorePermit,
-}
-
-impl Default for GlobalQuota {
-    fn default() -> Self {
-        Self(Arc::new(Semaphore::new(ALL_BYTES_MAX / PIECE_BYTES)))
-    }
+    _charge: Charge,
 }
 
 impl ClientQuota {
-    pub(super) fn of(all: &GlobalQuota) -> Self {
+    pub(super) fn of(budget: &Budget) -> Self {
         let own = Arc::new(Semaphore::new(CLIENT_BYTES_MAX / PIECE_BYTES));
-        Self { own, all: all.clone() }
+        Self { own, budget: budget.clone() }
     }
 
-    /// Reserves `bytes` from both this SQL client's memory quota and the global one.
+    /// Reserves `bytes` from both this SQL client's memory quota and the budget.
     ///
     /// # Errors
     /// The client, or all clients together, have reached the limit.
     pub(super) fn hold(&self, bytes: usize) -> Result<Reservation, PgError> {
         let pieces = u32::try_from(bytes / PIECE_BYTES + 1).unwrap_or(u32::MAX);
-        let take = |from: &Arc<Semaphore>| Arc::clone(from).try_acquire_many_owned(pieces);
-        let own = take(&self.own).map_err(|_| {
+        let own = Arc::clone(&self.own).try_acquire_many_owned(pieces).map_err(|_| {
             let text = format!(
                 "this client's prepared statements, parameters and transaction take more than {} \
                  MiB",
@@ -61,10 +48,7 @@ impl ClientQuota {
             );
             PgError::new("53200", &text).with_hint("DEALLOCATE ALL, or COMMIT more often")
         })?;
-        let all = take(&self.all.0).map_err(|_| {
-            PgError::new("53200", "clients hold too many prepared statements: try again later")
-        })?;
-        Ok(Reservation { _own: own, _all: all })
+        Ok(Reservation { _own: own, _charge: self.budget.charge(pieces as usize * PIECE_BYTES)? })
     }
 }
 
@@ -74,19 +58,19 @@ mod tests {
 
     #[test]
     fn dropping_a_reservation_frees_its_quota() {
-        let quota = GlobalQuota::default();
+        let quota = Budget::new(4 * CLIENT_BYTES_MAX);
         let share = ClientQuota::of(&quota);
         let half = CLIENT_BYTES_MAX / 2;
         let held = share.hold(half).unwrap();
         assert_eq!(share.hold(half).unwrap_err().code, "53200");
         drop(held);
         let _whole = share.hold(CLIENT_BYTES_MAX - PIECE_BYTES).unwrap();
-        let others: Vec<_> =
-            (1..ALL_BYTES_MAX / CLIENT_BYTES_MAX).map(|_| ClientQuota::of(&quota)).collect();
+        let others: Vec<_> = (1..3).map(|_| ClientQuota::of(&quota)).collect();
         let _theirs: Vec<_> = others
             .iter()
             .map(|share| share.hold(CLIENT_BYTES_MAX - PIECE_BYTES).unwrap())
             .collect();
-        assert!(ClientQuota::of(&quota).hold(0).is_err(), "all together have a bound, too");
+        let refusal = ClientQuota::of(&quota).hold(half + (1 << 20)).unwrap_err();
+        assert_eq!(refusal.code, "53200", "all together have a bound, too");
     }
 }

@@ -78,8 +78,9 @@ impl From<PgError> for QueryError {
 
 impl Reader {
     pub(crate) fn new(agent: Agent) -> Self {
+        let budget = agent.budget().clone();
         let live = Arc::new(Live::new(agent, Handle::current()).passive());
-        Self { engine: Engine::new(Arc::clone(&live)).without_pool(), live }
+        Self { engine: Engine::new(Arc::clone(&live), budget).without_pool(), live }
     }
 
     /// Records membership events in the SQL table `events` until the node shuts down.

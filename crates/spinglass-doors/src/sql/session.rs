@@ -15,6 +15,7 @@ use pgwire::api::{ConnectionHandle, Type};
 use pgwire::messages::response::TransactionStatus as Status;
 use rusqlite::types::Value as Cell;
 use spinglass::{Name, TableError};
+use spinglass_agent::budget::Budget;
 use spinglass_agent::{Caller, Permission};
 use tokio::task::AbortHandle;
 
@@ -80,10 +81,14 @@ pub(super) enum Taken {
 }
 
 impl Session {
+    pub(super) fn budget(&self) -> &Budget {
+        self.server.agent.budget()
+    }
+
     pub(super) fn new(server: Arc<Server>, client: Client, mailbox: listen::Mailbox) -> Self {
         let Client { pid, cancels, hangup, caller, settings, faults } = client;
         Self {
-            share: ClientQuota::of(&server.quota),
+            share: ClientQuota::of(server.agent.budget()),
             server,
             pid,
             cancels,

@@ -78,6 +78,10 @@ impl Buffer {
         self.bytes
     }
 
+    pub(super) fn memory(&self) -> usize {
+        self.bytes + self.events.len() * size_of::<Entry>()
+    }
+
     /// The time of publishing of the first message that has one, in Unix milliseconds.
     pub(super) fn oldest_ms(&self) -> Option<u64> {
         self.events.iter().find_map(|entry| Some(entry.item.delivery.stamp()?.unix_ms()))

@@ -24,6 +24,9 @@ pub(crate) struct Named {
     pub(crate) name: Option<Name>,
 }
 
+/// The memory that a queued event takes beside its payload.
+pub(super) const EVENT_BYTES: usize = size_of::<Named>();
+
 /// The size of the deliveries that are held back. A batch counts as one event.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct Usage {
@@ -40,6 +43,10 @@ impl Usage {
     pub(crate) fn remove(&mut self, delivery: &Delivery) {
         self.events -= 1;
         self.bytes -= delivery.bytes();
+    }
+
+    pub(crate) const fn memory(self) -> usize {
+        self.bytes + self.events * EVENT_BYTES
     }
 
     pub(crate) const fn exceeds(self, limits: Limits) -> bool {

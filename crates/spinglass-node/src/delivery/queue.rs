@@ -12,13 +12,14 @@ use spinglass_core::internal::START_MARGIN;
 use spinglass_core::{Gap, MemberId, Message, Pattern, Rating, Start, StreamId};
 use tokio::sync::{Notify, mpsc};
 
+use crate::budget::{Budget, Charge};
 use crate::delivery::buffer::Buffer;
 use crate::delivery::catch_up::{Arrival, CatchUp, Out};
 use crate::delivery::counter_header::{
     self, AFTER_DIRECT_HEADER, JOB_HEADER, JOURNAL_HEADER, PRESUMED_HEADER,
 };
 use crate::delivery::event::Event;
-use crate::delivery::item::{Delivery, Named};
+use crate::delivery::item::{Delivery, EVENT_BYTES, Named};
 use crate::delivery::living::LivingGateways;
 use crate::delivery::names::Name;
 use crate::delivery::options::{Recovery, Wanted};
@@ -129,13 +130,33 @@ struct State {
     /// The numbers of the messages that they have matched, until those reach the buffer.
     hidden: BTreeSet<(StreamId, u64)>,
     repeats: Repeats,
+    /// The part of a budget that the buffer and the catch-up take, if a client reads the queue.
+    charge: Option<Charge>,
     reader: Option<Waker>,
     closed: bool,
+}
+
+impl State {
+    /// Lowers a queue's own limits to its share of the budget.
+    fn limits(&self, own: Limits) -> Limits {
+        let Some(charge) = &self.charge else { return own };
+        let share = charge.budget().queue_share();
+        Limits { events: own.events.min(share / EVENT_BYTES), bytes: own.bytes.min(share) }
+    }
+
+    fn update_charge(&mut self) {
+        if let Some(charge) = &mut self.charge {
+            let held = self.catch_up.as_ref().map_or(0, |it| it.held_memory());
+            charge.force(self.buffer.memory() + held);
+        }
+    }
 }
 
 /// The last two stages, and the number of messages that they have dropped.
 pub(crate) struct Stages<'a> {
     queue: &'a Queue,
+    /// The buffer's limits. The sequencer keeps the queue's own, since order depends on them.
+    limits: Limits,
     sequencer: Option<&'a mut Sequencer>,
     buffer: &'a mut Buffer,
     hidden: &'a mut BTreeSet<(StreamId, u64)>,
@@ -208,16 +229,29 @@ impl Queue {
         act: impl FnOnce(Option<&mut CatchUp>, &mut Stages<'_>) -> T,
     ) -> Option<(T, u64)> {
         let mut state = self.lock();
+        let limits = state.limits(self.limits);
         let State { catch_up, sequencer, buffer, hidden, repeats, closed: false, .. } = &mut *state
         else {
             return None;
         };
         let is_lossless = catch_up.as_ref().is_some_and(|it| !it.is_partial());
+        if let Some(catch_up) = catch_up {
+            catch_up.set_limits(limits);
+        }
         let sequencer = sequencer.as_deref_mut();
-        let mut stages =
-            Stages { queue: self, sequencer, buffer, hidden, repeats, is_lossless, dropped: 0 };
+        let mut stages = Stages {
+            queue: self,
+            limits,
+            sequencer,
+            buffer,
+            hidden,
+            repeats,
+            is_lossless,
+            dropped: 0,
+        };
         let result = (act(catch_up.as_deref_mut(), &mut stages), stages.dropped);
         let unread = catch_up.as_mut().map(|it| it.take_unread()).unwrap_or_default();
+        state.update_charge();
         let reader = state.reader.take();
         drop(state);
         for (publisher, activity) in unread {
@@ -270,7 +304,7 @@ impl Queue {
             && age > self.began.elapsed().saturating_add(self.since().max(EARLY_MARGIN));
         let changed = self.change(|mut catch_up, stages| {
             // Decided once, so that a subscription falls behind only between packets.
-            let is_queue_full = stages.buffer.is_full(self.limits);
+            let is_queue_full = stages.buffer.is_full(stages.limits);
             let arrival = Arrival { now: Instant::now(), age, is_queue_full };
             for delivery in events.map(Into::into) {
                 let item = Named { delivery, name: name.cloned() };
@@ -287,7 +321,7 @@ impl Queue {
     /// Whether the buffer has room for events from a history; `None` if the queue is closed.
     pub(crate) fn has_room(&self) -> Option<bool> {
         let state = self.lock();
-        (!state.closed).then(|| !state.buffer.is_full(self.limits))
+        (!state.closed).then(|| !state.buffer.is_full(state.limits(self.limits)))
     }
 
     /// Describes the messages that are ready for the subscriber, if the oldest shows a delay.
@@ -381,6 +415,16 @@ impl Queue {
         self.wanted.own
     }
 
+    pub(super) fn charge_to(&self, budget: &Budget) {
+        let mut state = self.lock();
+        state.charge = Some(budget.account());
+        state.update_charge();
+    }
+
+    pub(crate) fn budget(&self) -> Option<Budget> {
+        self.lock().charge.as_ref().map(|charge| charge.budget().clone())
+    }
+
     pub(super) fn hide_own(&self, filter: MessageFilter) {
         self.lock().filters.push(filter);
     }
@@ -439,6 +483,7 @@ impl Queue {
         let mut state = self.lock();
         let is_paced = state.catch_up.is_some() && !self.wanted.conflates();
         if state.buffer.take(events, if is_paced { TAKE_BYTES } else { usize::MAX }) {
+            state.update_charge();
             if state.catch_up.as_ref().is_some_and(|it| it.behind() > 0) {
                 self.changed.notify_waiters();
             }
@@ -487,7 +532,7 @@ impl Stages<'_> {
 
     /// Puts an event into the buffer. Events that were held back may fill it `times` over.
     fn admit(&mut self, mut item: Named, times: usize) {
-        let Queue { limits, wanted, link, .. } = self.queue;
+        let (Queue { wanted, link, .. }, limits) = (self.queue, self.limits);
         if !self.repeats.admit(&mut item.delivery, wanted) {
             return;
         }
@@ -591,6 +636,25 @@ mod tests {
             [message(1, 0, 60), message(2, 0, 1), lagged(1, 2, 120, 0), fits, lagged(1, 0, 0, 3)];
         assert_eq!(read(&queue), expected);
         assert_eq!(read(&queue), []);
+    }
+
+    #[test]
+    fn unread_queues_share_half_of_a_budget_and_a_new_one_still_gets_messages() {
+        let budget = Budget::new(64 << 20);
+        let limits = Limits { events: 1 << 20, bytes: 64 << 20 };
+        let queues = [(); 10].map(|()| Queue::new(limits, Wanted::live()));
+        for queue in &queues {
+            queue.charge_to(&budget);
+            for at in 0..2000 {
+                queue.extend([message(1, at, 16 << 10)].into_iter());
+            }
+        }
+        assert!((30 << 20..33 << 20).contains(&budget.used()), "{}", budget.used());
+        assert!(matches!(read(&queues[0])[..], [Event::Message(_), .., Event::Lagged(_)]));
+        assert!(matches!(read(&queues[9])[..], [Event::Message(_), .., Event::Lagged(_)]));
+        assert!(budget.used() < 17 << 20);
+        drop(queues);
+        assert_eq!(budget.used(), 0);
     }
 
     #[test]

@@ -8,6 +8,7 @@ use std::task::{Context, Poll};
 use futures_core::Stream;
 use spinglass_core::Message;
 
+use crate::budget::Budget;
 use crate::delivery::event::Event;
 use crate::delivery::item::{Delivery, Named};
 use crate::delivery::names::Name;
@@ -40,6 +41,12 @@ impl ReadProgress {
 }
 
 impl Subscription {
+    /// Counts the unread events against a budget, and queues fewer when that is short.
+    #[doc(hidden)]
+    pub fn charge_to(&self, budget: &Budget) {
+        self.queue.charge_to(budget);
+    }
+
     #[doc(hidden)]
     pub fn read_progress(&self) -> ReadProgress {
         ReadProgress(SharedQueue::clone(&self.queue))

@@ -15,6 +15,7 @@ use spinglass_core::{Incarnation, MemberId};
 use tokio::sync::Notify;
 
 use super::Service;
+use super::allowance::{Allowance, Held};
 use super::lease::{CALL_PATIENCE, Lease};
 use super::pages::{DISK_PATIENCE, Route};
 use super::wire::{Call, Clock, Cursor, POSITIONS_MAX, Page, Read as ReadPage, parse_answer};
@@ -305,10 +306,13 @@ impl Reader<'_> {
     ) -> Result<bool, Stop> {
         let (service, publisher, mut fetching) =
             (self.service, self.publisher, FuturesOrdered::new());
+        let (mut allowance, mut page_bytes) = (Allowance::of(self.queue), 0);
         while let Some(next) = pages.front().cloned() {
             self.reach(pass, next.start, goal)?;
-            self.queue.room().await.ok_or(Abandoned)?;
+            let held = Held { open: pass.open_bytes(), ahead: fetching.len() * page_bytes };
+            allowance.wait_for_room(self.queue, held).await.ok_or(Abandoned)?;
             let share = WINDOW_MAX / self.change(|it, _| it.behind())?.max(1);
+            let share = share.min(allowance.window());
             for page in pages.iter().take(self.window.min(share).max(1)).skip(fetching.len()) {
                 fetching.push_back(service.fetch(publisher, self.route, self.read_of(page)));
             }
@@ -320,6 +324,7 @@ impl Reader<'_> {
                     self.refetch(&next).await?
                 }
             };
+            page_bytes = page.bytes();
             let is_slow = began.elapsed() > PAGE_TIME;
             self.window =
                 if is_slow { self.window / 2 } else { self.window + 1 }.clamp(1, WINDOW_MAX);

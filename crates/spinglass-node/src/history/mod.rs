@@ -1,6 +1,7 @@
 //! The calls by which a subscription that is [behind](crate::delivery::catch_up) reads a
 //! publisher's [history](crate::history_log). `docs/internals/history.md` has the protocol.
 
+mod allowance;
 mod client;
 mod lease;
 pub mod own;

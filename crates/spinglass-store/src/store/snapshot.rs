@@ -46,6 +46,12 @@ pub struct Snapshot {
 #[error("invalid backup: {0}")]
 pub struct InvalidSnapshot(String);
 
+impl InvalidSnapshot {
+    fn of_json(error: &serde_json::Error) -> Self {
+        Self(error.to_string().replace(char::is_control, " "))
+    }
+}
+
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields, expecting = "the JSON object that `spinglass kv export` writes")]
 struct Document {
@@ -163,14 +169,32 @@ impl Snapshot {
         to.write_all(b"\n]}\n")
     }
 
+    /// Checks that `head` can be the beginning of a longer document, so that another kind of file
+    /// need not be read to its end.
+    ///
+    /// # Errors
+    /// It cannot.
+    #[doc(hidden)]
+    pub fn check_beginning(head: &[u8]) -> Result<(), InvalidSnapshot> {
+        // The last character may be incomplete.
+        let without_last = |cut: usize| text_of(&head[..head.len().saturating_sub(cut)]);
+        let text =
+            (0..4).find_map(|cut| without_last(cut).ok()).map_or_else(|| without_last(0), Ok);
+        let text = text.map_err(|error| InvalidSnapshot(error.to_string()))?;
+        match serde_json::from_str::<Document>(&text) {
+            Err(error) if !error.is_eof() => Err(InvalidSnapshot::of_json(&error)),
+            _ => Ok(()),
+        }
+    }
+
     /// Parses and validates a JSON snapshot written by [`write_json`](Self::write_json).
     ///
     /// # Errors
     /// The document is incomplete or invalid, or would not fit the store.
     pub fn from_json(json: &[u8]) -> Result<Self, InvalidSnapshot> {
         let json = text_of(json).map_err(|error| InvalidSnapshot(error.to_string()))?;
-        let Document { format, version, revision, prefix, keys } = serde_json::from_str(&json)
-            .map_err(|error| InvalidSnapshot(error.to_string().replace(char::is_control, " ")))?;
+        let Document { format, version, revision, prefix, keys } =
+            serde_json::from_str(&json).map_err(|error| InvalidSnapshot::of_json(&error))?;
         if (format.as_str(), version) != (FORMAT, VERSION) {
             return Err(InvalidSnapshot(format!(
                 "this agent reads the format {FORMAT:?} in version {VERSION}, not {format:?} in \
@@ -231,6 +255,9 @@ mod tests {
             let mut json = Vec::new();
             snapshot.write_json(&mut json).unwrap();
             prop_assert!(Snapshot::from_json(&json[..json.len() - 3]).is_err());
+            for end in 0..json.len() {
+                prop_assert_eq!(Snapshot::check_beginning(&json[..end]), Ok(()), "{}", end);
+            }
             prop_assert_eq!(Snapshot::from_json(&json), Ok(snapshot));
         }
     }

@@ -29,9 +29,6 @@ pub struct Item {
     pub(super) record: Arc<Record>,
 }
 
-/// Identifies an item by its topic, key and publisher.
-pub(super) type ItemId = (Arc<str>, Arc<str>, MemberId);
-
 impl Item {
     /// The name of the topic on which the item was published.
     #[must_use]
@@ -75,8 +72,9 @@ impl Item {
         UNIX_EPOCH + Duration::from_millis(self.record.header.expires_ms)
     }
 
-    pub(super) fn id(&self) -> ItemId {
-        (Arc::clone(&self.topic), Arc::clone(&self.record.key), self.publisher.id)
+    /// Identifies an item by its topic, key and publisher.
+    pub(super) fn id(&self) -> (&str, &str, MemberId) {
+        (&self.topic, &self.record.key, self.publisher.id)
     }
 }
 

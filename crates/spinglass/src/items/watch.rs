@@ -1,6 +1,7 @@
 //! Reading the index: snapshots, and watches that follow its changes.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::cmp::Ordering;
+use std::collections::{BTreeSet, VecDeque};
 use std::fmt;
 use std::sync::Arc;
 use std::time::{Duration, UNIX_EPOCH};
@@ -13,7 +14,7 @@ use tokio::sync::broadcast::error::RecvError;
 use super::condition::Condition;
 use super::discovery::Reach;
 use super::follow::Lease;
-use super::item::{Change, ItemId};
+use super::item::Change;
 use super::replica::{Now, TICK_MS};
 use super::service::{Service, State};
 use super::{Answer, Item, ItemError, access};
@@ -22,6 +23,8 @@ use spinglass_node::env::{self, Instant, timeout_at};
 const POLL_INTERVAL: Duration = Duration::from_millis(TICK_MS);
 /// How long a new watch waits for its initial fetch before it reports its items as incomplete.
 const SYNC_TIMEOUT: Duration = Duration::from_secs(10);
+/// A watch without events keeps room for this many.
+const KEPT_EVENTS: usize = 64;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Progress {
@@ -119,12 +122,35 @@ pub enum ItemEvent {
     },
 }
 
+/// An item that equals all of its versions.
+struct ById(Item);
+
+impl Ord for ById {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.0.id().cmp(&other.0.id())
+    }
+}
+
+impl PartialOrd for ById {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl PartialEq for ById {
+    fn eq(&self, other: &Self) -> bool {
+        self.0.id() == other.0.id()
+    }
+}
+
+impl Eq for ById {}
+
 /// The changes of the items that match a condition. A slow reader skips intermediate versions, but
 /// its events always add up to the present state.
 pub struct ItemWatch {
     reader: Reader,
     changes: Receiver<Change>,
-    reported: BTreeMap<ItemId, Item>,
+    reported: BTreeSet<ById>,
     events: VecDeque<ItemEvent>,
     complete: Option<bool>,
     sync_deadline: Instant,
@@ -136,7 +162,7 @@ impl ItemWatch {
         Self {
             changes: reader.service.changes.subscribe(),
             reader,
-            reported: BTreeMap::new(),
+            reported: BTreeSet::new(),
             events: VecDeque::new(),
             complete: None,
             sync_deadline: Instant::now() + SYNC_TIMEOUT,
@@ -152,7 +178,9 @@ impl ItemWatch {
         loop {
             if let Some(event) = self.events.pop_front() {
                 return Ok(event);
-            } else if self.poll_at <= Instant::now() {
+            }
+            self.events.shrink_to(KEPT_EVENTS);
+            if self.poll_at <= Instant::now() {
                 self.poll_progress()?;
                 continue;
             } else if self.complete.is_none() {
@@ -165,7 +193,7 @@ impl ItemWatch {
                     if is_live && self.reader.reads(item.topic()) && self.reader.matches(&item) {
                         self.report(item);
                     } else {
-                        self.events.extend(self.reported.remove(&item.id()).map(ItemEvent::Left));
+                        self.forget(item);
                     }
                 }
                 Some(Err(RecvError::Lagged(_))) => self.catch_up()?,
@@ -195,19 +223,34 @@ impl ItemWatch {
         self.changes = changes;
         let mut gone = std::mem::take(&mut self.reported);
         for item in answer.items {
-            self.reported.extend(gone.remove_entry(&item.id()));
+            self.reported.extend(gone.take(&ById(item.clone())));
             self.report(item);
         }
-        self.events.extend(gone.into_values().map(ItemEvent::Left));
+        self.events.extend(gone.into_iter().map(|it| ItemEvent::Left(it.0)));
         Ok(())
     }
 
     fn report(&mut self, item: Item) {
-        match self.reported.insert(item.id(), item.clone()) {
+        match self.reported.replace(ById(item.clone())) {
             None => self.events.push_back(ItemEvent::Entered(item)),
-            Some(old) if old.record.rank() == item.record.rank() => (),
+            Some(ById(old)) if old.record.rank() == item.record.rank() => (),
             Some(_) => self.events.push_back(ItemEvent::Changed(item)),
         }
+    }
+
+    fn forget(&mut self, item: Item) {
+        if let Some(ById(reported)) = self.reported.take(&ById(item)) {
+            self.events.push_back(ItemEvent::Left(reported));
+        }
+    }
+
+    /// The memory of the watch. The items themselves are shared with the node's index.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn memory(&self) -> usize {
+        // The nodes of a tree that is filled in order stay half empty.
+        self.reported.len() * 2 * size_of::<ById>()
+            + self.events.capacity() * size_of::<ItemEvent>()
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use serde_json::json;
-use spinglass::{Entry, KeyChange, Position, STORE_BYTES_MAX, Snapshot};
+use spinglass::{Entry, InvalidSnapshot, KeyChange, Position, STORE_BYTES_MAX, Snapshot};
 use spinglass_agent::types::{EntryInfo, ValueInfo};
 
 use super::{client, display};
@@ -19,6 +19,8 @@ use crate::socket::protocol::{Hex, KeyValue, StoreRequest};
 /// The maximum input size of `kv import`: a full store in which every byte is escaped, with room
 /// for indentation.
 const IMPORT_BYTES_MAX: usize = 8 * STORE_BYTES_MAX;
+/// This much of the input is checked before the rest is read.
+const HEAD_BYTES: u64 = 1 << 20;
 
 /// Exports the keys under `prefix`. Writes nothing unless the whole snapshot has arrived.
 pub(super) async fn export(prefix: &str, displaced: bool, client: &Client) -> Result<()> {
@@ -79,10 +81,14 @@ fn read(file: Option<&Path>) -> Result<Snapshot> {
         None => Box::new(io::stdin().lock()),
     };
     let mut json = Vec::new();
-    input.take(IMPORT_BYTES_MAX as u64 + 1).read_to_end(&mut json)?;
+    let invalid = |error: InvalidSnapshot| Code::Invalid.with(error.to_string());
+    let mut input = input.take(IMPORT_BYTES_MAX as u64 + 1);
+    input.by_ref().take(HEAD_BYTES).read_to_end(&mut json)?;
+    Snapshot::check_beginning(&json).map_err(invalid)?;
+    input.read_to_end(&mut json)?;
     let limit = IMPORT_BYTES_MAX >> 20;
     ensure!(json.len() <= IMPORT_BYTES_MAX, "it is larger than any export ({limit} MiB)");
-    Ok(Snapshot::from_json(&json).map_err(|error| Code::Invalid.with(error.to_string()))?)
+    Ok(Snapshot::from_json(&json).map_err(invalid)?)
 }
 
 fn encode(KeyChange { key, value, lasts: ttl, .. }: KeyChange) -> KeyValue {

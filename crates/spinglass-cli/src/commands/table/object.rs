@@ -36,7 +36,9 @@ pub(super) async fn put(client: &Client, name: &str, file: &Path, format: Format
         "{} has {size} bytes, the limit is {OBJECT_BYTES_MAX}: split it",
         file.display()
     );
-    let bytes = fs::read(file).with_context(unreadable)?;
+    // A pipe or a device has no size.
+    let bytes =
+        spinglass_crypto::read_file(file, OBJECT_BYTES_MAX as u64).with_context(unreadable)?;
     let request = Request::PutObject { name: name.into(), bytes: Hex::of(&bytes) };
     let Answer::Put(object) = client.call(&request).await? else { return Err(unexpected()) };
     let moved = Moved { object, bytes: bytes.len(), file: file.display().to_string() };

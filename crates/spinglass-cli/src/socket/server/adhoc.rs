@@ -6,13 +6,14 @@ use anyhow::{Context as _, Result, bail, ensure};
 use bytes::Bytes;
 use serde_json::Map;
 use spinglass::adhoc::{AdHoc, Event, Gap, Message, Source, Subscription, check_topic};
+use spinglass_doors::clients_max;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::mpsc;
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 
-use super::streams::{STREAMS_MAX, accept_messages, reply, send_deliveries};
+use super::streams::{accept_messages, reply, send_deliveries};
 use crate::socket::delivery::{Delivery, DeliveryKind};
 use crate::socket::progress::Progress;
 use crate::socket::protocol::{Answer, Request};
@@ -29,11 +30,11 @@ pub(crate) async fn run(node: AdHoc, listener: UnixListener) {
         let accepted = listener.accept().await;
         while served.try_join_next().is_some() {}
         match accepted {
-            Ok((stream, _)) if served.len() < 2 * STREAMS_MAX => {
+            Ok((stream, _)) if served.len() < 2 * clients_max() => {
                 served.spawn(serve(
                     node.clone(),
                     BufReader::new(stream),
-                    served.len() < STREAMS_MAX,
+                    served.len() < clients_max(),
                 ));
             }
             _ => sleep(ACCEPT_BACKOFF).await,
@@ -74,7 +75,7 @@ async fn answer(
 ) -> Result<Option<Subscription>> {
     let (mut line, mut subscription) = (String::new(), None);
     timeout(REQUEST_WITHIN, connection.take(REQUEST_BYTES_MAX).read_line(&mut line)).await??;
-    ensure!(has_capacity, "{STREAMS_MAX} commands go through this node: end some");
+    ensure!(has_capacity, "{} commands go through this node: end some", clients_max());
     let answer =
         match serde_json::from_str(&line).context("the request is malformed, or too long")? {
             Request::Counters => Answer::Counters(

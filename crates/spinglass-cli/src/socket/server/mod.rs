@@ -16,15 +16,18 @@ mod store;
 pub(crate) mod streams;
 
 use std::convert::Infallible;
+use std::io::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use rustix::io::Errno;
 use spinglass::internal::member_names;
 use spinglass::{Alarm, NewFunction, Node};
+use spinglass_agent::budget::{Charge, SMALL_BYTES};
 use spinglass_agent::internal::names_of;
 use spinglass_agent::{Agent, Caller};
+use spinglass_doors::clients_max;
 use spinglass_doors::http::counters;
 use spinglass_mqtt::Broker;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
@@ -43,9 +46,6 @@ use super::protocol::{Answer, Request};
 use crate::daemon::events::EventSource;
 use crate::join::synchronize;
 use crate::values::object_name;
-
-/// The maximum number of CLI connections that the agent serves concurrently; further ones wait.
-const CONNECTIONS_MAX: usize = 64;
 
 /// The pause after a connection could not be accepted.
 const ACCEPT_BACKOFF: Duration = Duration::from_millis(100);
@@ -91,7 +91,7 @@ impl Server {
 
     /// Serves CLI requests on the agent's socket until a client asks the agent to leave the fleet.
     pub(crate) async fn run(&self) -> Result<()> {
-        let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX));
+        let permits = Arc::new(Semaphore::new(clients_max()));
         let streams = Streams::default();
         let (leave, mut asked_to_leave) = mpsc::channel(1);
         let (mut is_short, mut alarm_until) = (false, Instant::now());
@@ -124,7 +124,10 @@ impl Server {
                     continue;
                 }
             };
-            let permit = Arc::clone(&permits).acquire_owned().await?;
+            let Ok(permit) = Arc::clone(&permits).try_acquire_owned() else {
+                refuse_at_once(stream);
+                continue;
+            };
             let (node, leave) = (Arc::clone(&self.node), leave.clone());
             let (agent, streams, datagram) = (self.agent.clone(), streams.clone(), self.datagram);
             while answered.try_join_next().is_some() {}
@@ -185,6 +188,13 @@ impl Server {
     }
 }
 
+/// Tells a client past the limit why. A new socket's buffer has room for that.
+fn refuse_at_once(stream: UnixStream) {
+    let line =
+        serde_json::to_string(&Answer::Error(streams::too_many())).unwrap_or_default() + "\n";
+    let _gone = stream.into_std().and_then(|mut it| it.write_all(line.as_bytes()));
+}
+
 /// Serves one [`Session`] over an in-process socket pair, for a command that runs its own node.
 /// Returns the client's end.
 pub(crate) fn serve_in_process(agent: &Agent, request: Request) -> Result<BufReader<UnixStream>> {
@@ -214,12 +224,15 @@ async fn serve(
 ) -> After {
     let mut stream = BufReader::new(stream);
     loop {
-        let mut line = String::new();
-        let read = (&mut stream).take(LINE_BYTES_MAX).read_line(&mut line).await;
-        if !matches!(read, Ok(bytes) if bytes > 0) {
-            return After::Nothing;
-        }
-        let request = serde_json::from_str::<Request>(&line);
+        let mut charge = agent.budget().account();
+        let request = match read_line(&mut stream, &mut charge).await {
+            Ok(line) if line.is_empty() => return After::Nothing,
+            Ok(line) => serde_json::from_slice::<Request>(&line),
+            Err(error) => {
+                let _gone = reply(&mut stream, &Answer::Error(error.to_string())).await;
+                return After::Nothing;
+            }
+        };
         if let Ok(Request::Publish(_) | Request::Journal(JournalRequest::Publish { .. })) = request
         {
             synchronize(node).await;
@@ -287,6 +300,22 @@ async fn serve(
         if written.is_err() {
             return After::Nothing;
         }
+    }
+}
+
+/// Reads a request, and charges it as it grows. Empty at the end of the connection.
+async fn read_line(stream: &mut BufReader<UnixStream>, charge: &mut Charge) -> Result<Vec<u8>> {
+    let mut line = Vec::new();
+    loop {
+        let read = (&mut *stream).take(SMALL_BYTES as u64).read_until(b'\n', &mut line).await?;
+        if read == 0 || line.ends_with(b"\n") {
+            return Ok(line);
+        }
+        ensure!(
+            (line.len() as u64) < LINE_BYTES_MAX,
+            "a request has at most {LINE_BYTES_MAX} bytes"
+        );
+        charge.resize_buffer(line.len())?;
     }
 }
 

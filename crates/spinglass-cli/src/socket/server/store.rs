@@ -9,19 +9,18 @@ use rustix::io::Errno;
 use rustix::net::SendFlags;
 use spinglass::internal::store_details;
 use spinglass::{
-    Availability, KeyChange, Node, OrderedError, Position, STORE_BYTES_MAX, Snapshot, Store,
-    StoreError, StoreRole, Survivors,
+    Availability, KeyChange, Node, Position, STORE_BYTES_MAX, Snapshot, Store, StoreRole, Survivors,
 };
 use spinglass_agent::internal::keepers;
 use spinglass_agent::kv::{self, Feed, Start};
 use spinglass_agent::types::EntryInfo;
-use spinglass_agent::{Agent, Caller};
+use spinglass_agent::{Agent, Caller, Error, ErrorKind};
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::UnixStream;
 use tokio::sync::OwnedSemaphorePermit;
 use tokio::time::timeout;
 
-use super::streams::{Streams, reply};
+use super::streams::{self, Streams, reply};
 use super::{items, journal, lock, ordered, requests};
 use crate::socket::protocol::{
     Answer, KeyValue, Request, StoreRequest, StoreStatus, SurvivorsInfo, WatchRequest,
@@ -47,7 +46,8 @@ pub(crate) async fn answer(agent: &Agent, request: StoreRequest) -> Result<Answe
             Answer::Entries(entry.map(|entry| EntryInfo::new(key, &entry)).into_iter().collect())
         }
         StoreRequest::List { prefix } => {
-            Answer::Entries(kv::batches(agent.snapshot(&prefix).await?).concat().await)
+            let batches = kv::batches(agent.snapshot(&prefix).await?, agent.budget())?;
+            Answer::Entries(batches.concat().await)
         }
         StoreRequest::Set { key, value, expected, ttl } => {
             let (expected, ttl) = (expected.map(Position), ttl.map(Duration::from_secs));
@@ -117,8 +117,7 @@ impl Session {
     pub(crate) async fn run(self, mut client: Client) -> Result<()> {
         let Self { request, agent, permit } = self;
         if permit.is_none() {
-            let full = "too many commands go through this agent: end some";
-            return reply(&mut client, &Answer::Error(full.into())).await;
+            return reply(&mut client, &Answer::Error(streams::too_many())).await;
         }
         match request {
             Request::Call(call) => requests::call(&agent, call, client).await,
@@ -134,7 +133,7 @@ impl Session {
             Request::Snapshot { prefix, displaced } => {
                 send_snapshot(&agent, &prefix, displaced, client).await
             }
-            Request::WatchFrom(request) => watch(agent.store()?, &request, client).await,
+            Request::WatchFrom(request) => watch(&agent, &request, client).await,
             Request::QueryItems { selection, within } => {
                 items::query(&agent, selection, within, client).await
             }
@@ -158,12 +157,12 @@ async fn send_snapshot(
     } else {
         agent.snapshot(prefix).await.map_err(Into::into)
     };
-    let snapshot = match snapshot {
-        Ok(snapshot) => snapshot,
+    let begun = snapshot.and_then(|it| Ok((it.revision.0, kv::batches(it, agent.budget())?)));
+    let (revision, batches) = match begun {
+        Ok(begun) => begun,
         Err(error) => return reply(&mut client, &Answer::Error(error.to_string())).await,
     };
-    let revision = snapshot.revision.0;
-    let mut batches = pin!(kv::batches(snapshot));
+    let mut batches = pin!(batches);
     while let Some(batch) = batches.next().await {
         reply(&mut client, &Answer::Entries(batch)).await?;
     }
@@ -180,7 +179,8 @@ fn displaced_keys(store: &Store, prefix: &str) -> Result<Snapshot> {
 }
 
 /// Serves a resumable watch on store keys: sends `Begun`, the store's id, and then each update.
-async fn watch(store: &Store, request: &WatchRequest, mut client: Client) -> Result<()> {
+async fn watch(agent: &Agent, request: &WatchRequest, mut client: Client) -> Result<()> {
+    let store = agent.store()?;
     reply(&mut client, &Answer::Begun).await?;
     let start = match request.after {
         _ if request.reset => Start::Reset,
@@ -191,7 +191,7 @@ async fn watch(store: &Store, request: &WatchRequest, mut client: Client) -> Res
     let Some((start, id)) = wait_reporting_outage(store, start, &mut client).await? else {
         return Ok(());
     };
-    let mut feed = Feed::new(store, &request.prefix, start);
+    let mut feed = Feed::new(store, agent.budget(), &request.prefix, start);
     reply(&mut client, &Answer::Watching(id)).await?;
     let mut lines = Vec::new();
     while let Some(update) = wait_reporting_outage(store, feed.next(), &mut client).await? {
@@ -210,7 +210,7 @@ async fn watch(store: &Store, request: &WatchRequest, mut client: Client) -> Res
 /// Returns `None` if the watch has ended, after sending any error.
 async fn wait_reporting_outage<T>(
     store: &Store,
-    call: impl Future<Output = Result<T, StoreError>>,
+    call: impl Future<Output = Result<T, Error>>,
     client: &mut Client,
 ) -> Result<Option<T>> {
     let (mut call, mut was_unavailable) = (pin!(call), false);
@@ -222,7 +222,7 @@ async fn wait_reporting_outage<T>(
         match result {
             Ok(Ok(value)) => return Ok(Some(value)),
             // The agent is stopping. The client resumes at the next one.
-            Ok(Err(StoreError::Group(OrderedError::Closed))) => return Ok(None),
+            Ok(Err(error)) if error.kind() == ErrorKind::Closed => return Ok(None),
             Ok(Err(error)) => {
                 return reply(client, &Answer::Error(error.to_string())).await.map(|()| None);
             }

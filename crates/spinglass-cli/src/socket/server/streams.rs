@@ -26,6 +26,7 @@ use spinglass::{Draft, Durability, Group, Keep, MESSAGE_BYTES_MAX, Node, Row};
 use spinglass_agent::internal::with_own_jobs;
 use spinglass_agent::topics::Publisher;
 use spinglass_agent::{Agent, Caller, Error, ErrorKind};
+use spinglass_doors::clients_max;
 use tokio::io::{
     AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter,
 };
@@ -40,9 +41,6 @@ use crate::socket::endpoint::{unexpected, write_line};
 use crate::socket::protocol::{AgentInfo, Answer, Hex, Request};
 use crate::socket::subscription::Deliveries;
 
-/// The maximum number of long-lived client streams on the agent's socket, well above what users and
-/// scripts normally keep open.
-pub(crate) const STREAMS_MAX: usize = 128;
 /// Maximum number of messages that the agent accepts before it acknowledges them.
 pub(crate) const UNACKNOWLEDGED_MAX: u64 = 64;
 /// How often a stream that waits for its jobs checks that its client is still there.
@@ -176,19 +174,22 @@ enum Kind {
     Published { publisher: Publisher, headers: Row, confirms: bool, jobs: Option<Group> },
 }
 
+/// The refusal of a client past the limit.
+pub(super) fn too_many() -> String {
+    format!("{} commands go through this agent: end some", clients_max())
+}
+
 impl Default for Streams {
     fn default() -> Self {
-        Self(Arc::new(Semaphore::new(STREAMS_MAX)))
+        Self(Arc::new(Semaphore::new(clients_max())))
     }
 }
 
 impl Streams {
-    /// Validates a subscribe or publish request and sets up its stream. Fails if `STREAMS_MAX`
+    /// Validates a subscribe or publish request and sets up its stream. Fails if too many
     /// streams are open.
     pub(crate) fn begin(&self, request: &Request, agent: &Agent) -> Result<Stream> {
-        let permit = self.permit().ok_or_else(|| {
-            Code::Exhausted.with(format!("{STREAMS_MAX} commands go through this agent: end some"))
-        })?;
+        let permit = self.permit().ok_or_else(|| Code::Exhausted.with(too_many()))?;
         let kind = match request {
             Request::Subscribe(options) | Request::SubscribeFrom(options) => Kind::Subscribed {
                 deliveries: options.subscribe(agent)?,
@@ -206,7 +207,7 @@ impl Streams {
         Ok(Stream { kind, _permit: permit })
     }
 
-    /// Tries to reserve a slot for a long-lived client stream; `None` if `STREAMS_MAX` are open.
+    /// Tries to reserve a slot for a long-lived client stream; `None` if all are taken.
     pub(crate) fn permit(&self) -> Option<OwnedSemaphorePermit> {
         Arc::clone(&self.0).try_acquire_owned().ok()
     }
@@ -223,7 +224,7 @@ impl Streams {
             address: node.local_addr().to_string(),
             development: node.is_development(),
             members: node.member_count(),
-            streams: STREAMS_MAX - self.0.available_permits(),
+            streams: clients_max() - self.0.available_permits(),
             datagram,
         })
     }

@@ -169,7 +169,7 @@ impl CatchUp {
     ) -> Self {
         Self {
             topics,
-            limits: Limits { events: limits.events, bytes: limits.bytes / 2 },
+            limits,
             began: Instant::now(),
             floor: Moment(0).before(reach),
             begins_in_past: resumed.is_some(),
@@ -460,11 +460,21 @@ impl CatchUp {
         }
     }
 
+    /// Sets the limits of the subscription's queue. Half as many bytes may be held back.
+    pub(crate) const fn set_limits(&mut self, limits: Limits) {
+        self.limits = limits;
+    }
+
+    pub(crate) const fn held_memory(&self) -> usize {
+        self.held.memory()
+    }
+
     /// Holds an event back, in place of the publisher's oldest ones if too many are.
     fn hold(&mut self, id: MemberId, item: Named, published: Moment) {
         self.held.add(&item.delivery);
         self.fall_behind(id).held.push_back((item, published));
-        while self.held.exceeds(self.limits)
+        let limits = Limits { bytes: self.limits.bytes / 2, ..self.limits };
+        while self.held.exceeds(limits)
             && let Some((oldest, _)) = self.fall_behind(id).held.pop_front()
         {
             self.held.remove(&oldest.delivery);

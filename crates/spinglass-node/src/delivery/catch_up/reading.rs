@@ -74,6 +74,8 @@ struct OpenMessage {
     /// The record in which it starts.
     index: Index,
     next_packet: u64,
+    /// The size of the runs that it has been in so far.
+    bytes: usize,
 }
 
 /// A stream lacks records from before the pass.
@@ -81,6 +83,11 @@ struct OpenMessage {
 pub(crate) struct Rewind;
 
 impl Pass {
+    /// An upper bound on the bytes of the messages that are partly read.
+    pub(crate) fn open_bytes(&self) -> usize {
+        self.open.values().map(|open| open.bytes).sum()
+    }
+
     pub(crate) fn new(publisher: MemberId, read: Range<Index>, floor: Index) -> Self {
         let (is_final, open) = (read.start <= floor, BTreeMap::new());
         Self { publisher, read, is_final, reports_forgotten: false, stale_until: 0, open }
@@ -294,7 +301,7 @@ impl CatchUp {
                 emit(Event::Gap(gap).into());
             }
         }
-        let OpenMessage { mut assembler, index: began, .. } = continued.unwrap_or_default();
+        let OpenMessage { mut assembler, index: began, bytes, .. } = continued.unwrap_or_default();
         // A client's position stays in force for all messages that start in its packet.
         let floor = if position.is_resumed { 0 } else { position.next };
         let pushed = assembler.push_recorded(stream, run, |assembled| {
@@ -316,8 +323,9 @@ impl CatchUp {
         position.read_until = position.read_until.max(end);
         position.passed = Passed::Read(index);
         if let Some(first) = open {
-            let index = if first.0 < run.first { began } else { index };
-            pass.open.insert(source, OpenMessage { assembler, index, next_packet: end });
+            let (index, before) = if first.0 < run.first { (began, bytes) } else { (index, 0) };
+            let bytes = before + run.content.len();
+            pass.open.insert(source, OpenMessage { assembler, index, next_packet: end, bytes });
         }
         Ok(())
     }

@@ -138,13 +138,15 @@ impl Keys {
     /// Watches the keys, and now and then resumes from a revision as a client that reconnects.
     async fn watch(self: Rc<Self>, member: Rc<Member>) {
         let store = member.agent().store().expect("each member has a store").clone();
-        let (mut feed, mut is_snapshot) = (Feed::new(&store, PREFIX, Start::Current), true);
+        let budget = member.agent().budget().clone();
+        let (mut feed, mut is_snapshot) =
+            (Feed::new(&store, &budget, PREFIX, Start::Current), true);
         self.watched.borrow_mut().insert(member.number, Revisions::default());
         loop {
             // While a fleet forms, a store without writes may give way to another.
             let Ok(update) = feed.next().await else {
                 env::sleep(Duration::from_secs(1)).await;
-                (feed, is_snapshot) = (Feed::new(&store, PREFIX, Start::Current), true);
+                (feed, is_snapshot) = (Feed::new(&store, &budget, PREFIX, Start::Current), true);
                 continue;
             };
             match update.kind {
@@ -166,7 +168,7 @@ impl Keys {
             let Some(revision) = update.resume else { continue };
             is_snapshot = false;
             if chance(0.05) {
-                feed = Feed::new(&store, PREFIX, Start::After(Position(revision)));
+                feed = Feed::new(&store, &budget, PREFIX, Start::After(Position(revision)));
             }
         }
     }

@@ -1,0 +1,25 @@
+//! No crowd of clients ends an agent, or locks others out without an error.
+
+use super::run_python;
+
+fn run_crowds(names: &[&str]) {
+    run_python("with_crowds.py", &[&[env!("CARGO_BIN_EXE_spinglass")], names].concat());
+}
+
+#[test]
+fn every_listener_serves_a_thousand_clients_and_lets_no_further_one_wait() {
+    run_crowds(&[
+        "every_listener_serves_a_thousand_and_refuses_past_its_limit",
+        "idle_http_connections_make_room",
+    ]);
+}
+
+#[test]
+fn unread_answers_stay_within_the_budget() {
+    run_crowds(&["unread_sql_answers", "unread_item_watches"]);
+}
+
+#[test]
+fn unread_subscriptions_and_unfinished_requests_stay_within_the_budget() {
+    run_crowds(&["unread_subscriptions", "unread_long_messages", "unfinished_requests"]);
+}

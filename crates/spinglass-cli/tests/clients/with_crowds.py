@@ -1,0 +1,196 @@
+"""Crowds of clients that do not read, or do not finish their requests, at an agent with 1 GiB.
+
+The arguments are the program and the names of the crowds to run.
+"""
+
+import contextlib
+import http.client
+import json
+import re
+import resource
+import socket
+import struct
+import subprocess
+import sys
+import tempfile
+import urllib.parse
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[4] / "tests/testbed"))
+from waiting import HANG_LIMIT, wait
+
+PROGRAM = sys.argv[1]
+TOKEN = "a-token-of-the-test"
+CLIENTS = 1000
+OVER_BUDGET = b"256 MiB of memory for clients"
+LOGIN = b"\0\3\0\0user\0ada\0\0"
+ROWS = (
+    "WITH RECURSIVE r(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM r WHERE n < 60) "
+    "SELECT hex(zeroblob(30000)) FROM r"
+)
+
+
+class Agent:
+    def __init__(self, stack):
+        self.stack = stack
+        folder = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+        (folder / "token").write_text(TOKEN)
+        self.socket = str(folder / "socket")
+        words = ["prlimit", f"--data={1 << 30}", "--nofile=1024:", PROGRAM, "agent", "--json"]
+        words += ["--socket", self.socket, "--data-dir", folder / "data"]
+        words += ["--http-token", folder / "token"]
+        words += [f"--{door}=127.0.0.1:0" for door in ["bind", "http", "sql", "dns"]]
+        self.process = stack.enter_context(subprocess.Popen(words, stdout=subprocess.PIPE))
+        stack.callback(self.process.kill)
+        self.started = json.loads(self.process.stdout.readline())
+        self.clients = []
+        stack.callback(self.close_clients)
+
+    def port(self, door):
+        return int(self.started[door].rsplit(":", 1)[1])
+
+    def run(self, *words, given=b""):
+        words = [PROGRAM, *words, "--socket", self.socket]
+        subprocess.run(words, input=given, timeout=HANG_LIMIT, check=True, capture_output=True)
+
+    def call(self, method, path, body=None):
+        client = http.client.HTTPConnection("127.0.0.1", self.port("http"), timeout=HANG_LIMIT)
+        with contextlib.closing(client):
+            client.request(method, path, body, {"Authorization": f"Bearer {TOKEN}"})
+            response = client.getresponse()
+            return response.status, response.read()
+
+    def connect(self, door, first):
+        """Opens a connection that takes in little, and sends `first`."""
+        client = socket.socket(socket.AF_UNIX if door == "socket" else socket.AF_INET)
+        self.clients.append(client)
+        client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        client.connect(self.socket if door == "socket" else ("127.0.0.1", self.port(door)))
+        client.settimeout(HANG_LIMIT)
+        # The agent may refuse before it has read all.
+        with contextlib.suppress(ConnectionError):
+            client.sendall(first)
+        return client
+
+    def close_clients(self):
+        while self.clients:
+            self.clients.pop().close()
+
+    def peak_mib(self):
+        status = Path(f"/proc/{self.process.pid}/status").read_text()
+        return int(re.search(r"VmHWM:\s+(\d+)", status)[1]) >> 10
+
+
+def head(path, method="GET", more=""):
+    lines = f"{method} {path} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {TOKEN}\r\n"
+    return f"{lines}{more}\r\n".encode()
+
+
+def sql_message(kind, body):
+    return kind + struct.pack(">I", len(body) + 4) + body
+
+
+def read_until(client, *marks):
+    """Reads no more than it takes to find one of the marks, and returns that one."""
+    seen = b""
+    while not any(mark in seen for mark in marks):
+        part = client.recv(1024)
+        assert part, seen[-300:]
+        seen += part
+    return next(mark for mark in marks if mark in seen)
+
+
+def has_begun(client):
+    """Whether more than a response's head has arrived."""
+    client.settimeout(0)
+    with contextlib.suppress(BlockingIOError):
+        return b"data: " in client.recv(2048, socket.MSG_PEEK)
+    return False
+
+
+def log_in(agent):
+    client = agent.connect("sql", sql_message(b"", LOGIN))
+    return client, read_until(client, b"Z\0\0\0\5I", b"53300")
+
+
+def every_listener_serves_a_thousand_and_refuses_past_its_limit(agent):
+    for _ in range(1024):
+        read_until(agent.connect("http", head("/v1/topics/news")), b"200 OK")
+    read_until(agent.connect("http", head("/v1/topics/news")), b"1024 streams")
+    assert agent.call("GET", "/healthz")[0] == 200
+    assert [log_in(agent)[1] for _ in range(1025)].index(b"53300") == 1024
+    question = struct.pack(">7H", 32, 7, 0, 1, 0, 0, 0) + b"\4none\x09spinglass\0\0\1\0\1"
+    for _ in range(CLIENTS):
+        read_until(agent.connect("dns", question), b"spinglass")
+    for _ in range(1024):
+        read_until(agent.connect("socket", b'{"request":"alarms"}\n'), b"alarms")
+    read_until(agent.connect("socket", b""), b"1024 commands")
+
+
+def idle_http_connections_make_room(agent):
+    for _ in range(1400):
+        read_until(agent.connect("http", head("/healthz")), b"200 OK", b"1280 connections")
+    wait(lambda: agent.call("GET", "/healthz")[0] == 200)
+
+
+def unread_sql_answers(agent):
+    path = "/v1/sql?" + urllib.parse.urlencode({"sql": ROWS})
+    assert agent.call("GET", path)[0] == 200
+    answers = {read_until(agent.connect("http", head(path)), b"200 OK", OVER_BUDGET) for _ in range(150)}
+    assert answers == {b"200 OK", OVER_BUDGET}
+    for _ in range(150):
+        client, _ = log_in(agent)
+        client.sendall(sql_message(b"Q", ROWS.encode() + b"\0"))
+        read_until(client, b"hex", OVER_BUDGET)
+    assert agent.call("GET", "/v1/sql?sql=SELECT+1")[0] == 200
+    agent.close_clients()
+    wait(lambda: agent.call("GET", path)[0] == 200)
+
+
+def unread_item_watches(agent):
+    items = "".join(f'{{"id":{number}}}\n' for number in range(10_000)).encode()
+    for topic in range(10):
+        agent.run("item", "put", f"i/{topic}", "--key=id", "--ttl=1h", given=items)
+    watch = head("/v1/items?topic=i%2F%23&watch=true")
+    answers = {read_until(agent.connect("http", watch), b"entered", OVER_BUDGET) for _ in range(60)}
+    assert answers == {b"entered", OVER_BUDGET}
+
+
+def unread_subscriptions(agent):
+    """Each has its own copy of what it reads from the history."""
+    agent.run("send", "news", given=(b"x" * 50_000 + b"\n") * 400)
+    clients = [agent.connect("http", head("/v1/topics/news?since=1h")) for _ in range(CLIENTS)]
+    wait(lambda: sum(has_begun(it) for it in clients) >= 500)
+    agent.close_clients()
+    agent.run("recv", "news", "--since=1h", "--count=400")
+
+
+def unread_long_messages(agent):
+    agent.run("send", "news", given=(b"x" * 8_000_000 + b"\n") * 3)
+    clients = [agent.connect("http", head("/v1/topics/news?since=1h")) for _ in range(CLIENTS)]
+    # Whichever clients the budget has room for get their first message.
+    wait(lambda: sum(has_begun(it) for it in clients) >= 5)
+    agent.close_clients()
+    agent.run("recv", "news", "--since=1h", "--count=3")
+
+
+def unfinished_requests(agent):
+    most = bytes(1_000_000)
+    for _ in range(CLIENTS):
+        agent.connect("http", head("/v1/kv/a", "PUT", "Content-Length: 1000001\r\n") + most)
+    read_until(agent.connect("http", head("/v1/kv/a", "PUT", "Content-Length: 1000001\r\n")), OVER_BUDGET)
+    for _ in range(CLIENTS):
+        client, _ = log_in(agent)
+        with contextlib.suppress(ConnectionError):
+            client.sendall(sql_message(b"Q", most + b"x")[:-1])
+    assert agent.call("PUT", "/v1/kv/a", b"small")[0] == 200
+
+
+_, files = resource.getrlimit(resource.RLIMIT_NOFILE)
+resource.setrlimit(resource.RLIMIT_NOFILE, (min(files, 65_536), files))
+for name in sys.argv[2:]:
+    with contextlib.ExitStack() as resources:
+        crowded = Agent(resources)
+        globals()[name](crowded)
+        wait(lambda agent=crowded: agent.call("GET", "/healthz")[0] == 200)
+        print(f"{name}: at most {crowded.peak_mib()} MiB")

@@ -1,0 +1,182 @@
+//! The one budget for the memory that an agent holds on behalf of its clients.
+//!
+//! Whatever waits for a client is charged: answers, snapshots, cursors, unread messages and
+//! incomplete requests. Four thresholds keep one kind of use from starving the others:
+//!
+//! | up to | admits |
+//! |---|---|
+//! | half | queues of subscriptions, which can leave messages to the histories |
+//! | three quarters | pages that subscriptions fetch from the histories |
+//! | seven eighths | large charges |
+//! | all | small charges |
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+
+/// A quarter of the 1 GiB in which an agent must fit. The rest is for its own data, the buffers of
+/// its connections, and the work in progress.
+const BYTES_MAX: usize = 256 << 20;
+/// The size of a small charge. Each connection may also buffer this much without one.
+pub const SMALL_BYTES: usize = 64 << 10;
+
+/// The memory that all clients share. Clones share it.
+#[derive(Debug, Clone)]
+pub struct Budget {
+    used: Arc<AtomicUsize>,
+    bytes_max: usize,
+}
+
+/// A part of a budget, which is free again when this is dropped.
+#[derive(Debug)]
+pub struct Charge {
+    budget: Budget,
+    bytes: usize,
+}
+
+/// The budget has no room for a charge.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error(
+    "the agent's {} MiB of memory for clients are in use: ask for less, close clients that do not \
+     read, or try again later",
+    bytes_max >> 20
+)]
+pub struct OverBudget {
+    bytes_max: usize,
+}
+
+impl Default for Budget {
+    fn default() -> Self {
+        Self::new(BYTES_MAX)
+    }
+}
+
+impl Budget {
+    /// Creates a budget of this size.
+    #[must_use]
+    pub fn new(bytes_max: usize) -> Self {
+        Self { used: Arc::default(), bytes_max }
+    }
+
+    /// The sum of all charges.
+    #[must_use]
+    pub fn used(&self) -> usize {
+        self.used.load(Ordering::Relaxed)
+    }
+
+    /// Returns a charge of nothing, which may grow.
+    #[must_use]
+    pub fn account(&self) -> Charge {
+        Charge { budget: self.clone(), bytes: 0 }
+    }
+
+    /// Charges `bytes`. It never waits, since a caller that waited would hold them uncharged.
+    ///
+    /// # Errors
+    /// They do not fit.
+    pub fn charge(&self, bytes: usize) -> Result<Charge, OverBudget> {
+        let mut charge = self.account();
+        charge.resize(bytes)?;
+        Ok(charge)
+    }
+
+    /// Charges a connection's buffer, as [`Charge::resize_buffer`] does.
+    ///
+    /// # Errors
+    /// It is large, and does not fit.
+    pub fn charge_buffer(&self, bytes: usize) -> Result<Charge, OverBudget> {
+        let mut charge = self.account();
+        charge.resize_buffer(bytes)?;
+        Ok(charge)
+    }
+
+    /// How many bytes a queue may hold now: as many as are left for all queues. This dynamic
+    /// threshold (Choudhury and Hahne, 1998) gives a lone slow reader much, and leaves room for the
+    /// next one.
+    pub(crate) fn queue_share(&self) -> usize {
+        (self.bytes_max / 2).saturating_sub(self.used()).max(SMALL_BYTES)
+    }
+}
+
+impl Charge {
+    /// Changes the charge to `bytes`.
+    ///
+    /// # Errors
+    /// It would grow, and does not fit. It then stays as it was.
+    pub fn resize(&mut self, bytes: usize) -> Result<(), OverBudget> {
+        let bytes_max = self.budget.bytes_max;
+        self.resize_within(bytes, if bytes <= SMALL_BYTES { bytes_max } else { bytes_max / 8 * 7 })
+    }
+
+    /// Like [`resize`](Self::resize), but leaves room for readers to finish their long messages.
+    pub(crate) fn resize_read(&mut self, bytes: usize) -> Result<(), OverBudget> {
+        self.resize_within(bytes, self.budget.bytes_max / 4 * 3)
+    }
+
+    fn resize_within(&mut self, bytes: usize, limit: usize) -> Result<(), OverBudget> {
+        let Budget { used, bytes_max } = &self.budget;
+        if bytes <= self.bytes {
+            self.force(bytes);
+            return Ok(());
+        }
+        let grown = |used: usize| used.checked_add(bytes - self.bytes).filter(|it| *it <= limit);
+        used.try_update(Ordering::Relaxed, Ordering::Relaxed, grown)
+            .map_err(|_| OverBudget { bytes_max: *bytes_max })?;
+        self.bytes = bytes;
+        Ok(())
+    }
+
+    /// Like [`resize`](Self::resize), for the one buffer of a connection, which is free while it is
+    /// small. Ordinary calls then work however full the budget is.
+    ///
+    /// # Errors
+    /// As `resize`.
+    pub fn resize_buffer(&mut self, bytes: usize) -> Result<(), OverBudget> {
+        self.resize(if bytes > SMALL_BYTES { bytes } else { 0 })
+    }
+
+    /// Gives all of the charge back.
+    pub fn release(&mut self) {
+        self.force(0);
+    }
+
+    /// Changes the charge to `bytes`, for a holder that bounds itself.
+    pub(crate) fn force(&mut self, bytes: usize) {
+        if bytes > self.bytes {
+            self.budget.used.fetch_add(bytes - self.bytes, Ordering::Relaxed);
+        } else if bytes < self.bytes {
+            self.budget.used.fetch_sub(self.bytes - bytes, Ordering::Relaxed);
+        }
+        self.bytes = bytes;
+    }
+
+    pub(crate) const fn budget(&self) -> &Budget {
+        &self.budget
+    }
+}
+
+impl Drop for Charge {
+    fn drop(&mut self) {
+        self.release();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn large_charges_leave_room_for_small_ones_and_all_is_given_back() {
+        let budget = Budget::new(8 << 20);
+        let mut large = budget.charge(7 << 20).unwrap();
+        let refusal = budget.charge(SMALL_BYTES + 1).unwrap_err();
+        assert!(refusal.to_string().contains("8 MiB"), "{refusal}");
+        assert!(large.resize((7 << 20) + 1).is_err());
+        let small = Vec::from_iter(std::iter::from_fn(|| budget.charge(SMALL_BYTES).ok()));
+        assert_eq!((small.len(), budget.used()), (16, 8 << 20));
+        large.resize(1).unwrap();
+        drop(small);
+        assert_eq!(budget.used(), 1);
+        drop(large);
+        assert_eq!(budget.used(), 0);
+    }
+}
