@@ -100,8 +100,10 @@ pub(crate) struct Fetch {
     /// matter.
     pub(crate) age_ms: Option<u64>,
     pub(crate) levels: Levels,
+    /// Further ranges that the caller lacks, in rising order. They fill the rest of the page.
+    pub(crate) later_holes: Vec<Range<u64>>,
 }
-codec!(Fetch { run, from, until, age_ms, levels });
+codec!(Fetch { run, from, until, age_ms, levels; later_holes });
 
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct Page {
@@ -113,7 +115,7 @@ pub(crate) struct Page {
     /// that the same publisher sent before it restarted.
     pub(crate) positions: Vec<Position>,
     /// The first consecutive message batches of the requested range that the answering agent holds,
-    /// each with its age in milliseconds.
+    /// each with its age in milliseconds. If they reach its end, those of the later holes follow.
     pub(crate) batches: Vec<(u64, Bytes)>,
     /// Whether the responding agent is itself still waiting for messages of the requested stream,
     /// from multicast or from its own catch-up request.

@@ -2,6 +2,7 @@
 //! behind a flag, and a list or a text behind its length.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -136,6 +137,17 @@ impl<A: Codec, B: Codec> Codec for (A, B) {
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
         Ok((A::read(reader)?, B::read(reader)?))
+    }
+}
+
+impl<T: Codec> Codec for Range<T> {
+    fn encode(&self, out: &mut Vec<u8>) {
+        self.start.encode(out);
+        self.end.encode(out);
+    }
+
+    fn read(reader: &mut Reader<'_>) -> Result<Self, Malformed> {
+        Ok(T::read(reader)?..T::read(reader)?)
     }
 }
 

@@ -105,7 +105,9 @@ impl State {
                 if let Some(holder) = holders.get(hole.asked) {
                     let (from, until, levels) =
                         (hole.range.start, hole.range.end, self.routing.levels().clone());
-                    calls.push((*holder, Fetch { run, from, until, age_ms: None, levels }));
+                    let later_holes = Vec::new();
+                    let fetch = Fetch { run, from, until, age_ms: None, levels, later_holes };
+                    calls.push((*holder, fetch));
                     (backfill.current, backfill.is_running) = (Some(hole), true);
                 } else {
                     hole.is_searched = true;

@@ -7,10 +7,16 @@
 //!
 //! The agents behind a link miss the same messages. So one of each region fetches them across it,
 //! and the others ask that one before any other agent.
+//!
+//! After an outage the multicast repairs scattered batches. A fetch names all holes between them,
+//! since a round trip for each would leave the link idle.
+
+use std::ops::Range;
 
 use super::State;
 use super::streams::Stream;
 use crate::protocol::calls::{Call, Fetch, Page, Position};
+use crate::protocol::levels::Levels;
 use crate::protocol::wire::{AgentId, RunId};
 
 /// The grace period in ticks before fetching messages that a heartbeat shows to be missing. They
@@ -24,6 +30,8 @@ const HOLDERS_MAX: usize = 4;
 /// region, while that agent has not yet received them.
 const POLL_TICKS: u64 = 3;
 const FETCHES_MAX: usize = 4;
+/// The most holes that a fetch names after its first. So many small batches about fill a page.
+const LATER_HOLES_MAX: usize = 1024;
 /// The number of ticks without progress after which the broker stops fetching a reachable agent's
 /// missed messages. It exceeds a connection's maximum backoff.
 pub(super) const PATIENCE_TICKS: u64 = 450;
@@ -70,6 +78,28 @@ impl Attempts {
 impl Stream {
     pub(super) fn expects_more(&self) -> bool {
         self.is_behind() && self.attempts.failures == 0
+    }
+
+    /// The ranges from the first pending batch to the last that no batch with `levels` covers.
+    fn later_holes(&self, levels: &Levels) -> Vec<Range<u64>> {
+        let mut holes: Vec<Range<u64>> = Vec::new();
+        let Some(mut next) = self.first_pending() else { return holes };
+        for pending in self.pending.values() {
+            let batch = &pending.batch;
+            // An excerpt that lacks a level will be dropped when its turn comes.
+            let missing_until = if batch.levels.covers(levels) { batch.first } else { batch.end };
+            if next < missing_until {
+                if let Some(last) = holes.last_mut().filter(|it| it.end == next) {
+                    last.end = missing_until;
+                } else if holes.len() < LATER_HOLES_MAX {
+                    holes.push(next..missing_until);
+                } else {
+                    break;
+                }
+            }
+            next = next.max(batch.end);
+        }
+        holes
     }
 }
 
@@ -180,6 +210,7 @@ impl State {
             until: stream.first_pending().unwrap_or(stream.end),
             age_ms: stream.next.is_none().then(|| self.owed_age_ms() + AGE_MARGIN_MS),
             levels: self.routing.levels().clone(),
+            later_holes: stream.later_holes(self.routing.levels()),
         })
     }
 
@@ -263,6 +294,8 @@ impl State {
         let (is_origin, is_running) = (holder == run.0, !self.is_orphaned(run));
         // Another agent may have fewer rights than the one that published a message.
         batches.retain(|it| it.batch.run == run && (is_origin || it.is_allowed));
+        // Only the first hole decides what is given up, or the pending batches would be skipped.
+        let later: Vec<_> = batches.extract_if(.., |it| it.batch.first >= until).collect();
         let available = batches.first().map_or_else(|| held.min(until), |it| it.batch.first);
         let stream = self.inbound.streams.get_mut(&run)?;
         let next =
@@ -301,7 +334,9 @@ impl State {
         if next >= page.start {
             self.skip_to(run, available);
         }
-        batches.into_iter().for_each(|pending| self.add_pending(pending));
+        for pending in batches.into_iter().chain(later) {
+            self.add_pending(pending);
+        }
         Some(())
     }
 

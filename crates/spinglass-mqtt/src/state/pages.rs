@@ -104,9 +104,9 @@ impl State {
         self.cache.add_reread(batches);
     }
 
-    /// Answers a fetch with consecutive batches.
+    /// Answers a fetch with batches in rising order.
     pub(crate) fn page(&mut self, fetch: &Fetch) -> Page {
-        let Fetch { run, from, until, age_ms, ref levels } = *fetch;
+        let Fetch { run, from, until, age_ms, ref levels, .. } = *fetch;
         let mut positions = self.positions();
         positions.retain(|it| ((run.0, 0)..run).contains(&it.run));
         for position in &mut positions {
@@ -135,24 +135,31 @@ impl State {
         }
     }
 
-    /// The first consecutive batches in a range, each with its age. They end at a hole, so that the
-    /// caller can try another agent for it.
+    /// The first consecutive batches in a range and then in the caller's later holes, each with its
+    /// age. They end where this agent lacks one, so that the caller can try another agent for it.
     fn excerpts(&self, fetch: &Fetch, range: Range<u64>) -> Vec<(u64, Bytes)> {
         let (run, levels) = (fetch.run, &fetch.levels);
+        let first = self.cache.next_covered((run, range.start), levels);
+        let Some(mut next) = first.filter(|it| *it < range.end) else { return Vec::new() };
         let (mut excerpter, mut excerpts) = (Excerpter::new(levels.clone()), Vec::new());
         let (mut page_bytes, mut read_bytes) = (0, 0);
-        let mut next = self.cache.next_covered((run, range.start), levels).unwrap_or(range.end);
-        while next < range.end
-            && page_bytes < PAGE_BYTES
-            && read_bytes < READ_BYTES
-            && let Some(batch) = self.cache.covering((run, next), levels)
-        {
-            excerpter.push(&Source::new(batch), |excerpt| {
-                page_bytes += excerpt.bytes.len();
-                excerpts.push(excerpt);
-            });
-            read_bytes += batch.bytes.len();
-            next = batch.end;
+        for hole in std::iter::once(&range).chain(&fetch.later_holes) {
+            next = next.max(hole.start);
+            while next < hole.end
+                && page_bytes < PAGE_BYTES
+                && read_bytes < READ_BYTES
+                && let Some(batch) = self.cache.covering((run, next), levels)
+            {
+                excerpter.push(&Source::new(batch), |excerpt| {
+                    page_bytes += excerpt.bytes.len();
+                    excerpts.push(excerpt);
+                });
+                read_bytes += batch.bytes.len();
+                next = batch.end;
+            }
+            if next < hole.end {
+                break;
+            }
         }
         excerpts.extend(excerpter.flush());
         excerpts.into_iter().map(|it| (self.clock.age(it.published_ms), it.bytes)).collect()

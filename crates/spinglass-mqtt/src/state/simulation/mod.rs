@@ -3,6 +3,7 @@
 
 mod failover;
 mod history;
+mod holes;
 mod regions;
 mod roaming;
 mod sessions;

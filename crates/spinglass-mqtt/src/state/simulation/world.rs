@@ -82,6 +82,8 @@ pub(super) struct Machine {
     inbox: BTreeMap<usize, VecDeque<(u64, Bytes)>>,
     /// The bytes of the batches that it has got, by multicast or by a fetch.
     pub(super) received_bytes: usize,
+    /// The fetches that it has made, each of which takes a round trip.
+    pub(super) fetches: usize,
 }
 
 /// A node's history, which outlasts its broker.
@@ -152,6 +154,8 @@ pub(super) struct World {
     /// How long the simulated multicast keeps an undelivered batch for retransmission before
     /// dropping it.
     pub(super) repair_ms: u64,
+    /// The share of batches that the multicast loses for good.
+    pub(super) loss_percent: u64,
     pub(super) machines: Vec<Machine>,
     /// The topics of the wills that brokers have forwarded to non-MQTT subscribers.
     pub(super) forwarded: Vec<String>,
@@ -182,6 +186,7 @@ impl World {
             rng: Prng::new(seed),
             ms: 0,
             repair_ms: 4_000,
+            loss_percent: 0,
             machines,
             forwarded: Vec::new(),
             version: 0,
@@ -262,6 +267,9 @@ impl World {
             batches.retain(|(sent_ms, _)| self.ms < sent_ms + self.repair_ms);
             if is_connected && self.rng.below(3) > 0 {
                 for (_, batch) in std::mem::take(batches) {
+                    if self.loss_percent > 0 && self.rng.below(100) < self.loss_percent {
+                        continue;
+                    }
                     self.machines[at].received_bytes += batch.len();
                     process.state.receive_batch(from as AgentId, &batch, &|_| true);
                 }
@@ -325,6 +333,7 @@ impl World {
         agent: AgentId,
         fetch: &Fetch,
     ) -> Option<Page> {
+        self.machines[at].fetches += 1;
         let side = self.machines[at].side;
         let Machine { process, history, side: its_side, .. } = &mut self.machines[agent as usize];
         let holder = match process {
