@@ -10,6 +10,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use spinglass_core::{
@@ -88,6 +89,10 @@ impl Numbering {
 /// A publisher's run, and one of its first levels.
 type Key = (MemberId, Incarnation, u64);
 
+const fn keys_of(publisher: MemberId) -> RangeInclusive<Key> {
+    (publisher, Incarnation(0), 0)..=(publisher, Incarnation(u64::MAX), u64::MAX)
+}
+
 /// Puts one subscription's messages into their publishers' order.
 #[derive(Debug)]
 pub(crate) struct Sequencer {
@@ -145,6 +150,9 @@ impl Sequencer {
         let Some((stream, name)) = stream.zip(item.name.as_ref()) else { return out(item) };
         let (key, topic) =
             ((stream.sender, stream.incarnation, level_of(name.text())), stream.topic);
+        if !self.waiting.is_empty() {
+            self.release_other_incarnations(key, out);
+        }
         if self.levels.len() >= LEVELS_MAX + self.waiting.len() {
             self.levels.retain(|_, level| !level.runs.is_empty());
         }
@@ -162,6 +170,19 @@ impl Sequencer {
             level.pass(topic, item, out);
         }
         self.release(key, |held, _| held.exceeds(limits), out);
+    }
+
+    /// Passes on what the publisher's other incarnations hold back in a level. Their numbers say
+    /// nothing about this one's messages, which would overtake them even on their own topic.
+    fn release_other_incarnations(&mut self, own: Key, out: &mut impl FnMut(Named)) {
+        let (publisher, incarnation, level) = own;
+        let (first, last) = keys_of(publisher).into_inner();
+        let earlier = self.waiting.range(first..(publisher, incarnation, 0));
+        let later = self.waiting.range((publisher, incarnation, u64::MAX)..=last);
+        let others = earlier.chain(later).filter(|key| key.1 != incarnation && key.2 == level);
+        for key in others.copied().collect::<Vec<_>>() {
+            self.release(key, |_, _| true, out);
+        }
     }
 
     /// Passes on a level's runs while they are next in order or `is_due`.
@@ -199,9 +220,8 @@ impl Sequencer {
         age: Duration,
         out: &mut impl FnMut(Named),
     ) {
-        let all = (publisher, Incarnation(0), 0)..=(publisher, Incarnation(u64::MAX), u64::MAX);
         let now = Instant::now();
-        for key in self.waiting.range(all).copied().collect::<Vec<_>>() {
+        for key in self.waiting.range(keys_of(publisher)).copied().collect::<Vec<_>>() {
             self.release(key, |_, run| now.since(run.arrived) >= age, out);
         }
     }
@@ -309,6 +329,21 @@ mod tests {
         assert_eq!(got.len(), 4);
         sequencer.release_older(publisher, Duration::ZERO, &mut record(&mut got));
         assert_eq!(got, [1, 2, 3, 4, 6, 7]);
+    }
+
+    /// A resumed subscription lacks the first numbers, and direct records have no numbers at all.
+    #[test]
+    fn a_message_of_another_incarnation_does_not_overtake_those_that_wait() {
+        let (mut sequencer, mut got) = (Sequencer::new(), Vec::new());
+        let mut messages = published(&[0, 1, 0, 1, 0]);
+        let (mut last, _) = messages.pop().unwrap();
+        if let Delivery::One(Event::Message(message)) = &mut last.delivery {
+            message.stream.incarnation = Incarnation(7);
+        }
+        for message in messages.into_iter().skip(1).chain([(last, None)]) {
+            sequencer.push(message, ROOMY, &mut record(&mut got));
+        }
+        assert_eq!(got, [1, 2, 3, 4]);
     }
 
     #[test]

@@ -3,7 +3,7 @@
 //! Many messages cost one wake of the task, which takes all that are there at once. The queue is
 //! short: messages that wait for the pace do so in the core's send queue.
 
-use std::collections::VecDeque;
+use std::collections::{HashSet, VecDeque};
 use std::fmt;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::num::NonZeroU32;
@@ -475,6 +475,13 @@ impl Inbox {
         if !messages.is_empty() {
             self.space.notify_waiters();
         }
+    }
+
+    /// The topics with messages that wait here, or are parked.
+    pub(crate) fn topics(&self) -> HashSet<TopicId> {
+        let State { messages, urgent, parked, .. } = &*self.lock();
+        let queued = messages.messages.iter().chain(&urgent.messages).map(|(topic, _)| topic);
+        queued.chain(parked).copied().collect()
     }
 
     /// Returns the current end position of the queues, for a later check with `has_passed`.

@@ -3,12 +3,14 @@
 //! A layer that only needs topics and occasional calls to the core, as the store and items do, runs
 //! as a task of its own. One that must act in the same turn as the core implements [`Layer`].
 
+use std::collections::{HashSet, VecDeque};
 use std::fmt;
 use std::task::Context;
 
-use spinglass_core::{Driver, Instant, Now};
+use spinglass_core::{Draft, Driver, Instant, Now, TopicId};
 use tokio::sync::watch;
 
+use super::inbox::Inbox;
 use super::status::NodeStatus;
 
 /// A protocol above the core that runs in every iteration of the event loop.
@@ -35,6 +37,20 @@ pub struct Turn<'a> {
     /// Whether a subscription has begun since the last event-loop iteration; the membership table
     /// shows it only later.
     pub has_subscribed: bool,
+    pub(crate) inbox: &'a Inbox,
+    /// The messages that have left the inbox, and for which the core has no room yet.
+    pub(crate) taken: &'a VecDeque<(TopicId, Draft)>,
+}
+
+impl Turn<'_> {
+    /// The topics with messages that were published, and are not yet sent or in the history.
+    #[must_use]
+    pub fn unsent_topics(&self) -> HashSet<TopicId> {
+        let mut topics = self.inbox.topics();
+        topics.extend(self.taken.iter().map(|(topic, _)| *topic));
+        topics.extend(self.driver.node().unsent_topics());
+        topics
+    }
 }
 
 /// When the event loop must run a protocol layer again.

@@ -419,7 +419,8 @@ impl Task {
         self.router(now).release_topics();
         let (driver, status) = (&mut self.driver, &self.node_status);
         let has_subscribed = std::mem::take(&mut self.has_subscribed);
-        self.layers.turn(layer::Turn { driver, now, status, has_subscribed });
+        let (inbox, taken) = (&self.exchange.inbox, &self.messages);
+        self.layers.turn(layer::Turn { driver, now, status, has_subscribed, inbox, taken });
         // The layers' callers on this thread run before the next turn.
         self.owes_yield |= ready.layers;
         self.prober.turn(&mut self.driver, &mut self.host, &self.exchange.alarms, now);
