@@ -305,7 +305,8 @@ impl ItemFeed {
     /// Waits for the next update about the watched items. Cancel-safe.
     ///
     /// # Errors
-    /// The watch has ended: the agent is shutting down, or has no room for the pattern or the items.
+    /// The watch has ended: the agent is shutting down, or has no room for the pattern or its
+    /// items.
     pub async fn next(&mut self) -> Result<ItemUpdate> {
         loop {
             let event = self.watch.next().await?;

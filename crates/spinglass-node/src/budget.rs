@@ -1,7 +1,7 @@
 //! The one budget for the memory that an agent holds on behalf of its clients.
 //!
-//! Whatever waits for a client is charged: answers, snapshots, cursors, unread messages and
-//! incomplete requests. Four thresholds keep one kind of use from starving the others:
+//! Front ends charge answers, snapshots, cursors, unread messages and incomplete requests to it.
+//! Four thresholds keep one kind of use from starving the others:
 //!
 //! | up to | admits |
 //! |---|---|

@@ -11,6 +11,7 @@ fn every_listener_serves_a_thousand_clients_and_lets_no_further_one_wait() {
     run_crowds(&[
         "every_listener_serves_a_thousand_and_refuses_past_its_limit",
         "idle_http_connections_make_room",
+        "a_thousand_subscribers_that_read_get_all_of_a_backlog",
     ]);
 }
 

@@ -8,6 +8,7 @@ import http.client
 import json
 import re
 import resource
+import selectors
 import socket
 import struct
 import subprocess
@@ -60,11 +61,11 @@ class Agent:
             response = client.getresponse()
             return response.status, response.read()
 
-    def connect(self, door, first):
+    def connect(self, door, first, takes_in=4096):
         """Opens a connection that takes in little, and sends `first`."""
         client = socket.socket(socket.AF_UNIX if door == "socket" else socket.AF_INET)
         self.clients.append(client)
-        client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        client.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, takes_in)
         client.connect(self.socket if door == "socket" else ("127.0.0.1", self.port(door)))
         client.settimeout(HANG_LIMIT)
         # The agent may refuse before it has read all.
@@ -160,9 +161,27 @@ def unread_subscriptions(agent):
     """Each has its own copy of what it reads from the history."""
     agent.run("send", "news", given=(b"x" * 50_000 + b"\n") * 400)
     clients = [agent.connect("http", head("/v1/topics/news?since=1h")) for _ in range(CLIENTS)]
-    wait(lambda: sum(has_begun(it) for it in clients) >= 500)
+    wait(lambda: sum(has_begun(it) for it in clients) >= 200)
     agent.close_clients()
     agent.run("recv", "news", "--since=1h", "--count=400")
+
+
+def a_thousand_subscribers_that_read_get_all_of_a_backlog(agent):
+    agent.run("send", "news", given=(b"x" * 1000 + b"\n") * 299 + b"the end\n")
+    with selectors.DefaultSelector() as selector:
+        for _ in range(CLIENTS):
+            client = agent.connect("http", head("/v1/topics/news?since=1h"), takes_in=1 << 16)
+            selector.register(client, selectors.EVENT_READ, bytearray())
+        while selector.get_map():
+            ready = selector.select(HANG_LIMIT)
+            assert ready, f"{len(selector.get_map())} clients wait"
+            for key, _ in ready:
+                part = key.fileobj.recv(1 << 20)
+                assert part, key.data[-300:]
+                key.data.extend(part)
+                if b"the end" in key.data[-len(part) - 7 :]:
+                    assert key.data.count(b"data: ") == 300
+                    selector.unregister(key.fileobj)
 
 
 def unread_long_messages(agent):

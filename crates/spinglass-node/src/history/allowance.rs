@@ -41,22 +41,26 @@ impl Allowance {
     /// closed.
     pub(super) async fn wait_for_room(&mut self, queue: &Queue, held: Held) -> Option<()> {
         let Some(charge) = &mut self.0 else { return queue.room().await };
-        // A client that does not read must not keep memory for a page that it has not asked for.
-        if !queue.has_room()? {
-            charge.force(held.open + held.ahead);
-            queue.room().await?;
-        }
         // A long message is charged whole, or all readers could get stuck halfway through one.
         let is_long = held.open > PAGE_BYTES;
-        let open = if is_long { held.open.max(MESSAGE_BYTES_MAX) } else { held.open };
-        let needed = open + held.ahead + PAGE_BYTES;
-        let resize = if is_long { Charge::resize } else { Charge::resize_read };
-        while resize(charge, needed).is_err() {
+        if !is_long {
+            // Readers that kept a page's worth while they wait could wait for each other.
+            charge.force(held.open + held.ahead);
+        }
+        queue.room().await?;
+        loop {
+            let granted = if is_long {
+                charge.resize(held.open.max(MESSAGE_BYTES_MAX + PAGE_BYTES))
+            } else {
+                charge.resize_read(held.open + held.ahead + PAGE_BYTES)
+            };
+            if granted.is_ok() {
+                return Some(());
+            }
             if queue.is_closed() {
                 return None;
             }
             env::sleep(RETRY_INTERVAL).await;
         }
-        Some(())
     }
 }
