@@ -54,6 +54,10 @@ impl Agent {
     /// # Errors
     /// The store is unavailable.
     pub async fn list_journals(&self) -> Result<Vec<JournalInfo>> {
+        // A request that waits for the store would create one as soon as the fleet allows that.
+        if self.store()?.report().id.is_none() && !self.store_exists()? {
+            return Ok(Vec::new());
+        }
         let journals = self.with_quorum(self.journals()?.list()).await?;
         Ok(journals.into_iter().map(JournalInfo::from).collect())
     }
