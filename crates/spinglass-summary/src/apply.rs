@@ -55,11 +55,12 @@ pub(crate) fn call<'a>(
                     let has_third = arguments.len() > 2;
                     let has_second = arguments.len() > 1;
                     let second = has_second.then_some(&*second);
-                    let (first, third) = (dialect.as_text(&first), has_third.then_some(&*third));
+                    let (first, third) =
+                        (dialect.as_text(arguments.first(), &first), has_third.then_some(&*third));
                     text(scalar, &first, second, third, dialect, meter)?
                 }
                 Scalar::Length | Scalar::StartsWith => {
-                    plain(scalar, &dialect.as_text(&first), &second)
+                    plain(scalar, &dialect.as_text(arguments.first(), &first), &second)
                 }
                 Scalar::Round if arguments.len() == 1 && dialect == Dialect::Postgres => {
                     Number::of(&first).map_or(Value::Null, |it| float(libm::rint(it.to_float())))

@@ -21,12 +21,18 @@ pub(crate) enum Dialect {
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Operand<'a> {
     pub(crate) value: &'a Value,
+    /// The expression that has the value, if it is a single one.
+    pub(crate) expr: Option<&'a Expr>,
     pub(crate) is_literal: bool,
 }
 
 impl<'a> Operand<'a> {
-    pub(crate) const fn new(expr: &Expr, value: &'a Value) -> Self {
-        Self { value, is_literal: matches!(expr, Expr::Literal(_)) }
+    pub(crate) const fn new(expr: &'a Expr, value: &'a Value) -> Self {
+        Self { value, expr: Some(expr), is_literal: matches!(expr, Expr::Literal(_)) }
+    }
+
+    pub(crate) const fn calculated(value: &'a Value) -> Self {
+        Self { value, expr: None, is_literal: false }
     }
 
     /// Whether this is a literal such as `'1.10'` beside a number. It asks for its characters,
@@ -71,16 +77,24 @@ impl Dialect {
         }
     }
 
-    /// Returns a value as functions of texts see it.
-    pub(crate) fn as_text(self, value: &Value) -> Cow<'_, Value> {
-        match (self, value) {
-            (Self::Postgres, Value::Int(int)) => Cow::Owned(Value::text(&format!("{int}"))),
-            (Self::Postgres, Value::Bool(truth)) => Cow::Owned(Value::text(&format!("{truth}"))),
-            (Self::Postgres, Value::Float(float)) => {
-                Cow::Owned(Value::text(&format!("{}", float.get())))
-            }
-            _ => Cow::Borrowed(value),
+    /// Returns the value of `expr` as functions of texts see it. Without `expr`, it is the result
+    /// of a calculation.
+    pub(crate) fn as_text<'a>(self, expr: Option<&Expr>, value: &'a Value) -> Cow<'a, Value> {
+        if self == Self::Sqlite {
+            return Cow::Borrowed(value);
         }
+        let is_attribute = matches!(expr, Some(Expr::Column(_)));
+        let text = match (value, value.spelled()) {
+            (Value::Int(int), _) => format!("{int}"),
+            (Value::Bool(truth), _) => format!("{truth}"),
+            // An SQL client gets an attribute such as `True` as a boolean.
+            (_, Some(Value::Bool(truth))) if is_attribute => format!("{truth}"),
+            // An attribute keeps the characters that were typed, such as those of `2.0`.
+            (Value::Float(_), _) if is_attribute => format!("{value}"),
+            (Value::Float(float), _) => format!("{}", float.get()),
+            _ => return Cow::Borrowed(value),
+        };
+        Cow::Owned(Value::text(&text))
     }
 }
 

@@ -131,7 +131,7 @@ impl Expr {
                         Dialect::Postgres => cast_strictly(value, *to),
                     });
                 }
-                let text = cast_to_text(&frame.dialect.as_text(value));
+                let text = cast_to_text(&frame.dialect.as_text(Some(operand), value));
                 let Some(text) = text else { return made(Value::Null) };
                 meter.compose(text.len())?;
                 made(Value::text(&text))
@@ -226,7 +226,7 @@ fn chain(
         binary(Operand::new(first, left), *operator, second, frame, meter)
     })?;
     for (operator, next) in rest {
-        left = binary(Operand { value: &left, is_literal: false }, *operator, next, frame, meter)?;
+        left = binary(Operand::calculated(&left), *operator, next, frame, meter)?;
     }
     Ok(left)
 }
@@ -242,8 +242,9 @@ fn binary(
         Operator::Compare(comparison) => {
             Ok(holds(left, comparison, right, frame, meter)?.map_or(Value::Null, Value::Bool))
         }
-        Operator::Join => right.with(frame, meter, |right, meter| {
-            join(&frame.dialect.as_text(left.value), &frame.dialect.as_text(right), meter)
+        Operator::Join => right.with(frame, meter, |value, meter| {
+            let left = frame.dialect.as_text(left.expr, left.value);
+            join(&left, &frame.dialect.as_text(Some(right), value), meter)
         }),
         _ => right.with(frame, meter, |right, _| Ok(calculate(operator, left.value, right))),
     }
@@ -334,8 +335,8 @@ fn is_like(
 ) -> Result<Option<bool>, EvalError> {
     let [text, pattern] = parts;
     meter.step(1)?;
-    text.with(frame, meter, |text, meter| {
-        let text = frame.dialect.as_text(text);
+    text.with(frame, meter, |value, meter| {
+        let text = frame.dialect.as_text(Some(text), value);
         pattern.with(frame, meter, |pattern, meter| match (&*text, pattern) {
             (Value::Text(text), Value::Text(pattern)) => {
                 like::matches(text, pattern, escape, frame.dialect, meter).map(Some)

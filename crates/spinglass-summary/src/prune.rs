@@ -226,7 +226,7 @@ impl Knowledge {
             return Outcomes::UNKNOWN;
         };
         let can_be = |wanted: bool| {
-            set.iter().any(|item| match &*self.dialect.as_text(item) {
+            set.iter().any(|item| match &*self.dialect.as_text(Some(column), item) {
                 Value::Text(text) => test(text, literal).is_none_or(|is| is == wanted),
                 _ => false,
             })
@@ -324,10 +324,9 @@ impl Known {
             && !matches!(literal, Value::List(_))
             && !may_differ
         {
-            let literal = Operand { value: literal, is_literal: true };
+            let literal = Operand { value: literal, expr: None, is_literal: true };
             let holds = |value| {
-                dialect.holds(Operand { value, is_literal: false }, comparison, literal)
-                    == Some(true)
+                dialect.holds(Operand::calculated(value), comparison, literal) == Some(true)
             };
             if !set.iter().any(holds) {
                 return false;

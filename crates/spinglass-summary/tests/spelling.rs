@@ -63,7 +63,9 @@ fn no_summary_rules_out_a_zone_whose_host_matches() {
             queries.push(test.replace('L', literal));
         }
     }
-    queries.extend(["x", "NOT x", "x LIKE '4%'", "CONTAINS(x, 40)"].map(String::from));
+    queries.extend(
+        ["x", "NOT x", "x LIKE '4%'", "x LIKE 'false'", "CONTAINS(x, 40)"].map(String::from),
+    );
     let parse = |it: &String| Query::parse(&format!("SELECT x FROM hosts WHERE {it}")).unwrap();
     let queries: Vec<Query> = queries.iter().map(parse).collect();
     let mut ruled_out = 0;

@@ -220,8 +220,9 @@ def fill(peer):
 def compare_spellings(front_ends):
     """Columns that no type of PostgreSQL holds: numbers that keep their characters."""
     columns = {
-        "twice": ["1.10", "1.9", "1.1"],
+        "twice": ["1.10", "1.9", "1.1", "2.0"],
         "once": ["1.10", "1.20", "2.5"],
+        "level": ["2.0", "0.50", "3"],
         "zip": ["1234", "5", "6"],
         "flag": ["True", "false", "TRUE"],
     }
@@ -235,10 +236,18 @@ def compare_spellings(front_ends):
         assert len(rows) == len(front_ends), condition
         return {" ".join(sorted(row[0] for row in it)) for it in rows.values()}
 
-    wait(lambda: found("twice + once + zip > 0 AND flag IS NOT NULL") == {"h0 h1 h2"})
+    wait(lambda: found("twice > 0") == {"h0 h1 h2 h3"})
+    wait(lambda: found("level + once + zip > 0 AND flag IS NOT NULL") == {"h0 h1 h2"})
     for condition, expected in [
         ("twice = '1.10'", "h0"),
-        ("twice <> '1.10'", "h1 h2"),
+        ("twice <> '1.10'", "h1 h2 h3"),
+        ("twice > '1.1'", "h1 h3"),
+        ("twice BETWEEN '1' AND '1.1'", "h0 h2"),
+        ("twice = '2' AND twice LIKE '2.0'", "h3"),
+        ("'v' || level = 'v2.0' AND CAST(level AS TEXT) = '2.0'", "h0"),
+        ("TRIM(level) IN ('0.50', '3')", "h1 h2"),
+        ("flag LIKE 'true' AND SUBSTR(flag, 1, 3) = 'tru'", "h0 h2"),
+        ("flag || 'x' = 'falsex'", "h1"),
         ("twice IN ('1.10', '1.9')", "h0 h1"),
         ("twice = 1.1", "h0 h2"),
         ("once = '1.10'", "h0"),
@@ -258,7 +267,9 @@ def compare_spellings(front_ends):
         assert found(condition) == {expected}, (condition, found(condition))
     sql = "SELECT id FROM hosts WHERE twice > 0 ORDER BY twice, id"
     for name, rows in answers(sql, front_ends).items():
-        assert rows == [["h2"], ["h0"], ["h1"]], name
+        assert rows == [["h2"], ["h0"], ["h1"], ["h3"]], name
+    joined = "SELECT COALESCE(level, 'none') || '' FROM hosts WHERE id = 'h1'"
+    assert AGENTS[0].sql.execute(joined).fetchall() == [("0.50",)]
 
 
 def main():

@@ -381,6 +381,15 @@ impl Typer<'_> {
         if outside.iter().any(|(_, token)| is_truth(token)) {
             return Some(Type::BOOL);
         }
+        // Arrays and JSON values are joined too, and keep their type.
+        if let Some((at, _)) = outside.iter().rev().find(|(_, it)| it.is_operator("||")) {
+            let sides = [inner.of(expression.get(..*at)?), inner.of(expression.get(at + 1..)?)];
+            let is_plain =
+                |of: &Type| is_number(of) || [Type::TEXT, Type::BOOL, Type::VARCHAR].contains(of);
+            if sides.iter().all(|of| of.as_ref().is_some_and(is_plain)) {
+                return Some(Type::TEXT);
+            }
+        }
         if let Some(of) = inner.reckoned(expression, &outside) {
             return of;
         }

@@ -26,18 +26,27 @@ pub(super) const NUMBER_COLLATION: &str = "numbers";
 
 /// The function that gives a number its characters back. It takes the cell and its column's name.
 pub(super) const AS_TYPED: &str = "pg_as_typed";
+/// The same for a number that is read as a text, where `2.0` keeps its fraction too.
+pub(super) const AS_TYPED_TEXT: &str = "pg_as_typed_text";
 
 pub(super) fn load(connection: &Connection, desk: &Arc<Desk>) -> Result<()> {
-    let desk = Arc::clone(desk);
-    connection.create_scalar_function(AS_TYPED, 2, FunctionFlags::SQLITE_UTF8, move |context| {
-        let (mut cell, column): (Cell, String) = (context.get(0)?, context.get(1)?);
-        desk.run().spellings.restore(&column, &mut cell);
-        Ok(cell)
-    })?;
+    for name in [AS_TYPED, AS_TYPED_TEXT] {
+        let desk = Arc::clone(desk);
+        connection.create_scalar_function(name, 2, FunctionFlags::SQLITE_UTF8, move |context| {
+            let (mut cell, column): (Cell, String) = (context.get(0)?, context.get(1)?);
+            let spellings = &desk.run().spellings;
+            spellings.restore(&column, &mut cell);
+            if name == AS_TYPED_TEXT && spellings.0.contains_key(&column) {
+                to_text(&mut cell);
+            }
+            Ok(cell)
+        })?;
+    }
     connection.create_collation(NUMBER_COLLATION, by_value)?;
     connection.create_collation(COLUMN_COLLATION, |one, other| {
-        by_value(one, other)
-            .then_with(|| (is_spelled_number(one), one).cmp(&(is_spelled_number(other), other)))
+        // The usual spellings of a number, such as `2` and `2.0`, are equal.
+        let spelling = |text: &str| is_spelled_number(text).then(|| text.to_owned());
+        by_value(one, other).then_with(|| spelling(one).cmp(&spelling(other)))
     })
 }
 

@@ -259,6 +259,14 @@ impl<'a> Place<'a> {
         self.bound().or_else(|| self.listed())
     }
 
+    /// Whether this value is compared by `<`, `BETWEEN` or their like.
+    pub(super) fn is_ordered(&self) -> bool {
+        let orders = |it: &Token| ["<", "<=", ">", ">="].iter().any(|sign| it.is_operator(sign));
+        self.before(1).is_some_and(orders)
+            || self.after(0).is_some_and(orders)
+            || self.bound().is_some()
+    }
+
     /// The type of `x` in `x BETWEEN $1 AND $2`.
     fn bound(&self) -> Option<Type> {
         let (statement, at) = (self.context.statement, self.from);

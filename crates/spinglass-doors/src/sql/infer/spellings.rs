@@ -6,13 +6,13 @@ use std::ops::Range;
 use pgwire::api::Type;
 
 use super::super::lexer::{Kind, Token, quoted};
-use super::super::numerals::{AS_TYPED, is_spelled_number, number};
+use super::super::numerals::{AS_TYPED, AS_TYPED_TEXT, is_spelled_number, number};
 use super::context::{Context, Place};
 use super::insertions::Insertions;
 use super::{Columns, is_arithmetic};
 
 /// Functions whose first argument is a text.
-const OF_TEXTS: [&str; 17] = [
+const OF_TEXTS: [&str; 18] = [
     "btrim",
     "char_length",
     "concat",
@@ -29,6 +29,7 @@ const OF_TEXTS: [&str; 17] = [
     "starts_with",
     "substr",
     "substring",
+    "trim",
     "upper",
 ];
 
@@ -40,7 +41,12 @@ pub(super) fn with_spellings(statement: &[Token], columns: &Columns<'_>) -> Vec<
         let Some(column) = column_at(statement, at) else { continue };
         let Some(of) = columns(&token.bare()) else { continue };
         let place = context.place_of(column.clone());
-        if of == Type::BOOL && is_first_argument(place, &["length", "lower", "upper"]) {
+        // `concat` has letters for truth values.
+        if of == Type::BOOL
+            && is_read_as_text(place)
+            && !place.is_cast()
+            && !is_first_argument(place, &["concat"])
+        {
             insertions.end(column.end, as_text());
         }
         if of != Type::FLOAT8 && of != Type::INT8 {
@@ -60,7 +66,8 @@ pub(super) fn with_spellings(statement: &[Token], columns: &Columns<'_>) -> Vec<
         if is_text {
             end.extend(as_text());
         }
-        insertions.begin(column.start, [Token::word(AS_TYPED), Token::new(Kind::Open, "(")]);
+        let function = if is_text { AS_TYPED_TEXT } else { AS_TYPED };
+        insertions.begin(column.start, [Token::word(function), Token::new(Kind::Open, "(")]);
         insertions.end(column.end, end);
         // With a collation, a text is not converted to the column's type.
         for at in spelled {
@@ -177,8 +184,8 @@ mod tests {
     #[test]
     fn a_column_gets_its_characters_only_where_they_are_read() {
         for (from, to) in [
-            ("v || 'x'", "typed (v, 'v') :: text || 'x'"),
-            ("(v) NOT LIKE '1%'", "(typed (v, 'v') :: text) NOT LIKE '1%'"),
+            ("v || 'x'", "typed_text (v, 'v') :: text || 'x'"),
+            ("(v) NOT LIKE '1%'", "(typed_text (v, 'v') :: text) NOT LIKE '1%'"),
             ("'1.10' = v", "'1.10' COLLATE binary = typed (v, 'v')"),
             ("zip = '01234'", "typed (zip, 'zip') = '01234' COLLATE binary"),
         ] {

@@ -34,6 +34,8 @@ pub(in super::super) fn with_typed_texts(
         if is_value && place.is_whole() && place.compared() == Some(Type::VARCHAR) {
             let collation = match token.kind {
                 Kind::Number => NUMBER_COLLATION,
+                // No spelling of a number is above another.
+                _ if place.is_ordered() => NUMBER_COLLATION,
                 _ => COLUMN_COLLATION,
             };
             typed.extend([token.clone(), Token::word("COLLATE"), Token::word(collation)]);
