@@ -16,6 +16,11 @@ fn every_listener_serves_a_thousand_clients_and_lets_no_further_one_wait() {
 }
 
 #[test]
+fn a_subscriber_that_does_not_read_holds_up_no_other_reader_of_its_history() {
+    run_crowds(&["one_that_does_not_read_holds_up_no_other"]);
+}
+
+#[test]
 fn unread_answers_stay_within_the_budget() {
     run_crowds(&["unread_sql_answers", "unread_item_watches"]);
 }

@@ -14,6 +14,7 @@ import struct
 import subprocess
 import sys
 import tempfile
+import time
 import urllib.parse
 from pathlib import Path
 
@@ -172,16 +173,25 @@ def a_thousand_subscribers_that_read_get_all_of_a_backlog(agent):
         for _ in range(CLIENTS):
             client = agent.connect("http", head("/v1/topics/news?since=1h"), takes_in=1 << 16)
             selector.register(client, selectors.EVENT_READ, bytearray())
+        # A stream that is stuck still sends comments.
+        end = time.monotonic() + HANG_LIMIT
         while selector.get_map():
-            ready = selector.select(HANG_LIMIT)
-            assert ready, f"{len(selector.get_map())} clients wait"
-            for key, _ in ready:
+            assert time.monotonic() < end, f"{len(selector.get_map())} clients wait"
+            for key, _ in selector.select(1):
                 part = key.fileobj.recv(1 << 20)
                 assert part, key.data[-300:]
                 key.data.extend(part)
                 if b"the end" in key.data[-len(part) - 7 :]:
                     assert key.data.count(b"data: ") == 300
                     selector.unregister(key.fileobj)
+
+
+def one_that_does_not_read_holds_up_no_other(agent):
+    """Readers of one history share their fetches, and this backlog exceeds a queue."""
+    agent.run("send", "news", given=(b"x" * 50_000 + b"\n") * 1600)
+    read_until(agent.connect("http", head("/v1/topics/news?since=1h")), b"xxx")
+    wait(lambda: any(it["bytes"] < 20e6 for it in json.loads(agent.call("GET", "/v1/lag")[1])["readers"]))
+    agent.run("recv", "news", "--since=1h", "--count=1600")
 
 
 def unread_long_messages(agent):

@@ -7,8 +7,6 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures_util::StreamExt as _;
-use futures_util::stream::FuturesOrdered;
 use spinglass_core::multicast::HistoryKind;
 use spinglass_core::rules::Action;
 use spinglass_core::{Incarnation, MemberId};
@@ -18,6 +16,7 @@ use super::Service;
 use super::allowance::{Allowance, Held};
 use super::lease::{CALL_PATIENCE, Lease};
 use super::pages::{DISK_PATIENCE, Route};
+use super::prefetch::Prefetch;
 use super::wire::{Call, Clock, Cursor, POSITIONS_MAX, Page, Read as ReadPage, parse_answer};
 use crate::alarms::Alarm;
 use crate::connection::{CallError, Priority};
@@ -304,23 +303,22 @@ impl Reader<'_> {
         goal: Index,
         reading: &Reading,
     ) -> Result<bool, Stop> {
-        let (service, publisher, mut fetching) =
-            (self.service, self.publisher, FuturesOrdered::new());
+        let (service, publisher, mut fetching) = (self.service, self.publisher, Prefetch::new());
         let (mut allowance, mut page_bytes) = (Allowance::of(self.queue), 0);
         while let Some(next) = pages.front().cloned() {
             self.reach(pass, next.start, goal)?;
             let held = Held { open: pass.open_bytes(), ahead: fetching.len() * page_bytes };
-            allowance.wait_for_room(self.queue, held).await.ok_or(Abandoned)?;
+            fetching.during(allowance.wait_for_room(self.queue, held)).await.ok_or(Abandoned)?;
             let share = WINDOW_MAX / self.change(|it, _| it.behind())?.max(1);
             let share = share.min(allowance.window());
             for page in pages.iter().take(self.window.min(share).max(1)).skip(fetching.len()) {
-                fetching.push_back(service.fetch(publisher, self.route, self.read_of(page)));
+                fetching.push(service.fetch(publisher, self.route, self.read_of(page)));
             }
             let began = Instant::now();
             let page = match fetching.next().await {
                 Some(Ok(page)) => page,
                 _ => {
-                    (fetching, self.window) = (FuturesOrdered::new(), 1);
+                    (fetching, self.window) = (Prefetch::new(), 1);
                     self.refetch(&next).await?
                 }
             };

@@ -6,6 +6,7 @@ mod client;
 mod lease;
 pub mod own;
 mod pages;
+mod prefetch;
 mod server;
 mod wire;
 
