@@ -688,7 +688,8 @@ mod tests {
             ("unnest($1::int[])", Some(Type::INT4)),
             ("generate_series(at, now(), '1 day')", Some(Type::TIMESTAMPTZ)),
             ("id !~~ 'x'", Some(Type::BOOL)),
-            ("id || 'x'", None),
+            ("id || 'x'", Some(Type::TEXT)),
+            ("unknown || 'x'", None),
             ("-1", Some(Type::INT8)),
         ] {
             assert_eq!(
