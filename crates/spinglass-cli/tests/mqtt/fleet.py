@@ -1,5 +1,6 @@
 """Several agents as one broker: takeover, shared subscriptions, native clients and rules."""
 
+import itertools
 import json
 import os
 import signal
@@ -261,6 +262,34 @@ def other_clients_read_past_mqtt_messages_and_journals_keep_them():
         b.agent.run("send --ack quorum till/0 first")
         publisher.publish_all(("till/1", str(number)) for number in range(30))
         wait(lambda: json.loads(b.agent.run("journal --json"))[0]["next_offset"], 32)
+
+
+def each_topic_stays_in_order_across_an_outage_of_its_only_subscriber():
+    """The broker multicasts until the subscriber counts as down, and then only records."""
+
+    def publish(count):
+        for number in range(len(sent), len(sent) + count):
+            sent.append((f"home/{number % 3}", f"{number:0100}"))
+            publisher.publish(*sent[-1], qos=0)
+        publisher.ping()
+
+    with Network() as network:
+        a, b = (network.add().start(f"{ANONYMOUS} --region /{it}") for it in ("eu", "us"))
+        wait_for_fleet(a, b)
+        publisher, sent, received = a.connect(), [], b.recv("--since 5m home/#")
+        publish(30)
+        wait(lambda: len(received()), 30)
+        b.cut()
+        wait(lambda: publish(10) or a.agents_heard(), 1, pause=0.02)
+        publish(300)
+        # A subscription that resumes has not seen the first messages of the level.
+        b.stop().heal()
+        b.start()
+        wait(lambda: len(received()), len(sent))
+        found = [(it["topic"], it["text"]) for it in received()]
+        for topic in ("home/0", "home/1", "home/2"):
+            own = [int(text) for name, text in found if name == topic]
+            equal([pair for pair in itertools.pairwise(own) if pair[1] != pair[0] + 3], [])
 
 
 def native_subscribers_receive_any_number_of_topics():

@@ -91,6 +91,7 @@ cases! {
         a_reload_ends_only_denied_subscriptions_and_removed_users
         a_tls_listener_refuses_plain_clients
         each_group_gets_each_message_once
+        each_topic_stays_in_order_across_an_outage_of_its_only_subscriber
         five_hundred_filters_match_both_kinds_of_messages
         fleet_rules_narrow_a_users_rights
         mqtt_messages_reach_native_clients
