@@ -292,6 +292,25 @@ def each_topic_stays_in_order_across_an_outage_of_its_only_subscriber():
             equal([pair for pair in itertools.pairwise(own) if pair[1] != pair[0] + 3], [])
 
 
+def a_topic_stays_in_order_when_its_only_subscriber_leaves_during_a_backlog():
+    """Messages that are only recorded must not overtake those that wait for the slow link."""
+    with Network() as network:
+        a, b = (network.add().start(f"{ANONYMOUS} --region /{it}") for it in ("eu", "us"))
+        wait_for_fleet(a, b)
+        run(f"tc -n {a.name} qdisc add dev lan root tbf rate 4mbit burst 32k latency 200ms")
+        publisher, first, count = a.connect(), Path(f"{b.name}.lines"), 20_000
+        publisher.publish("home/door", "0")
+        with first.open("w") as output:
+            b.spawn(b.agent.command("recv --since 5m --count 3000 home/door"), stdout=output)
+        wait(lambda: first.stat().st_size > 0)
+        burst = (p.publish(publisher.version, "home/door", f"{n:01000}") for n in range(1, count))
+        publisher.send(b"".join(burst))
+        received = a.recv("--since 5m home/door")
+        wait(lambda: len(received()), count)
+        numbers = [int(it["text"]) for it in received()]
+        equal([pair for pair in itertools.pairwise(numbers) if pair[1] != pair[0] + 1], [])
+
+
 def native_subscribers_receive_any_number_of_topics():
     with Network() as network:
         a, b = (network.add().start(f"{ANONYMOUS} --region /{it}") for it in ("eu", "us"))

@@ -90,6 +90,7 @@ cases! {
         a_message_that_is_too_large_for_a_client_is_passed_on_or_counted
         a_reload_ends_only_denied_subscriptions_and_removed_users
         a_tls_listener_refuses_plain_clients
+        a_topic_stays_in_order_when_its_only_subscriber_leaves_during_a_backlog
         each_group_gets_each_message_once
         each_topic_stays_in_order_across_an_outage_of_its_only_subscriber
         five_hundred_filters_match_both_kinds_of_messages
