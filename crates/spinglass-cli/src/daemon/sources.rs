@@ -103,8 +103,11 @@ async fn attributes(path: &Path) -> Result<Vec<(String, Value)>> {
         execute(path).await?
     } else if path.extension().is_some_and(|extension| extension == "json") {
         read(path).await?
-    } else {
+    } else if path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b".")) {
+        // Editors and git keep hidden files of their own beside the user's.
         return Ok(Vec::new());
+    } else {
+        bail!("it is skipped: chmod +x a program, or end the name of an object with .json");
     };
     let members: Members = serde_json::from_str(&text).context("it gives no JSON object")?;
     let attribute = |(name, json): (String, Box<RawValue>)| -> Result<(String, Value)> {
@@ -160,7 +163,8 @@ mod tests {
         put(&folder, "4", "#!/bin/sh\nexit 3\n", 0o755);
         put(&folder, "5.json", "{}", 0o666);
         put(&folder, "6.json", r#"{"a": {"b": 1}}"#, 0o644);
-        put(&folder, "README", "nothing of it is an attribute", 0o644);
+        put(&folder, ".gitkeep", "", 0o644);
+        put(&folder, "forgotten.sh", "#!/bin/sh\necho '{\"rack\": 8}'\n", 0o644);
         put(&folder, "7", "#!/bin/sh\nyes\n", 0o755);
         let (values, errors) = scan(&folder).await;
         let list = Value::list([Value::Int(1), Value::text("a")]);
@@ -172,7 +176,8 @@ mod tests {
         assert!(fault("5.json").contains("chmod go-w"), "{errors:?}");
         assert!(fault("6.json").contains("a value is"), "{errors:?}");
         assert!(fault("7").contains("more than 64 KiB"), "{errors:?}");
-        assert_eq!(errors.len(), 5);
+        assert!(fault("forgotten.sh").contains("chmod +x"), "{errors:?}");
+        assert_eq!(errors.len(), 6);
         std::fs::remove_dir_all(&folder).unwrap();
         assert!(scan(&folder).await.1.len() == 1, "a folder that is not there is reported");
     }
