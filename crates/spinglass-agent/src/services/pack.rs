@@ -247,7 +247,9 @@ impl Member {
         loop {
             match self.key.read().await {
                 Ok((lease, holder)) if holder == self.key.own => {
-                    self.demote(lease.revision()).await;
+                    // The lease may be nearly over, and nobody must take it during the demotion.
+                    let renewal = self.key.write(holder, lease.revision());
+                    let _ = tokio::join!(renewal, self.demote(lease.revision()));
                     return;
                 }
                 Ok(_) => return,

@@ -26,6 +26,8 @@ struct Journal {
     /// For each partition or role, the machine that last started to serve it and the term in which
     /// it did.
     terms: BTreeMap<String, (usize, u64)>,
+    /// The term with which `demote` ran last.
+    demoted_term: u64,
     /// The status, such as `hung` or `done`, logged by each run of the handler that should run once
     /// per event.
     runs: Vec<String>,
@@ -54,6 +56,8 @@ impl Journal {
                 let before = journal.terms.insert(words[1].into(), (machine, term));
                 let rises = before.is_none_or(|it| it.0 == machine || it.1 < term);
                 assert!(rises, "the term does not rise at {line}in\n{text}");
+            } else if words[1] == "primary" {
+                journal.demoted_term = words[3].parse().expect("a numeric term");
             }
         }
         journal
@@ -264,15 +268,14 @@ fn wait_for_new_terms(fleet: &Fleet, before: &Journal, machines: &[usize]) {
     });
 }
 
-/// Runs a scenario in which `kill` ends the primary's agent, which restarts before the other
-/// machines can take over.
-fn restart_at_once(test: &str, kill: impl FnOnce(&Fleet, &Process)) {
-    let Some(fleet) = Fleet::new(test, 3) else { return };
+#[test]
+fn a_service_role_never_has_two_holders_when_one_crashes_and_restarts_at_once() {
+    let Some(fleet) = Fleet::new("restart", 3) else { return };
     let _teardown = Teardown(&fleet, 3);
     let mut agents = start(&fleet);
     start_handler(&fleet);
     let term = Journal::read(&fleet).terms["primary"].1;
-    kill(&fleet, &agents[VICTIM - 1]);
+    agents[VICTIM - 1].signal(Signal::KILL);
     restart(&fleet, &mut agents[VICTIM - 1]);
     wait_for("a primary is elected", || Journal::read(&fleet).terms["primary"].1 > term);
     wait_until_handled(&fleet);
@@ -280,16 +283,30 @@ fn restart_at_once(test: &str, kill: impl FnOnce(&Fleet, &Process)) {
 }
 
 #[test]
-fn a_service_role_never_has_two_holders_when_one_crashes_and_restarts_at_once() {
-    restart_at_once("restart", |_, agent| agent.signal(Signal::KILL));
-}
-
-#[test]
 fn a_service_role_never_has_two_holders_when_one_dies_with_its_watchdogs_and_restarts() {
-    restart_at_once("all", |fleet, _| {
-        fleet.namespace(VICTIM).signal_all(Signal::STOP);
-        fleet.namespace(VICTIM).signal_all(Signal::KILL);
+    let Some(fleet) = Fleet::new("all", 3) else { return };
+    let _teardown = Teardown(&fleet, 3);
+    let mut agents = start(&fleet);
+    start_handler(&fleet);
+    fleet.namespace(VICTIM).signal_all(Signal::STOP);
+    fleet.namespace(VICTIM).signal_all(Signal::KILL);
+    // The store now needs the victim, so nobody takes over however long its restart takes.
+    plug(&fleet, 2, 1);
+    restart(&fleet, &mut agents[VICTIM - 1]);
+    wait_for("the victim is demoted", || Journal::read(&fleet).primary().is_none());
+    let (demoted, mut renewed) = (Journal::read(&fleet).demoted_term, 0);
+    wait_for("the lease is written", || {
+        let entry = serde_json::from_str(&fleet.says(1, "kv get --json &pack/ledger"));
+        let entry: serde_json::Value = entry.unwrap_or_default();
+        renewed = entry["revision"].as_u64().unwrap_or_default();
+        renewed > demoted
     });
+    plug(&fleet, 2, 0);
+    wait_for("a primary is elected", || Journal::read(&fleet).primary().is_some());
+    let term = Journal::read(&fleet).terms["primary"].1;
+    assert!(term > renewed, "the lease was not renewed for the time of the demotion");
+    wait_until_handled(&fleet);
+    wait_until_back(&fleet);
 }
 
 #[test]
