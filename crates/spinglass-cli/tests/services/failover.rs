@@ -268,12 +268,28 @@ fn wait_for_new_terms(fleet: &Fleet, before: &Journal, machines: &[usize]) {
     });
 }
 
+/// On a busy machine, the victim may have lost its lease since the start.
+fn make_victim_primary(fleet: &Fleet) {
+    let is_primary = || Journal::read(fleet).primary() == Some(VICTIM);
+    if is_primary() {
+        return;
+    }
+    for machine in [1, 2] {
+        fleet.says(machine, "service drain ledger");
+    }
+    wait_for("the victim is the primary", is_primary);
+    for machine in [1, 2] {
+        fleet.says(machine, "service undrain ledger");
+    }
+}
+
 #[test]
 fn a_service_role_never_has_two_holders_when_one_crashes_and_restarts_at_once() {
     let Some(fleet) = Fleet::new("restart", 3) else { return };
     let _teardown = Teardown(&fleet, 3);
     let mut agents = start(&fleet);
     start_handler(&fleet);
+    make_victim_primary(&fleet);
     let term = Journal::read(&fleet).terms["primary"].1;
     agents[VICTIM - 1].signal(Signal::KILL);
     restart(&fleet, &mut agents[VICTIM - 1]);
@@ -288,6 +304,7 @@ fn a_service_role_never_has_two_holders_when_one_dies_with_its_watchdogs_and_res
     let _teardown = Teardown(&fleet, 3);
     let mut agents = start(&fleet);
     start_handler(&fleet);
+    make_victim_primary(&fleet);
     fleet.namespace(VICTIM).signal_all(Signal::STOP);
     fleet.namespace(VICTIM).signal_all(Signal::KILL);
     // The store now needs the victim, so nobody takes over however long its restart takes.
