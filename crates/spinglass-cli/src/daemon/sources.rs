@@ -107,7 +107,7 @@ async fn attributes(path: &Path) -> Result<Vec<(String, Value)>> {
         // Editors and git keep hidden files of their own beside the user's.
         return Ok(Vec::new());
     } else {
-        bail!("it is skipped: chmod +x a program, or end the name of an object with .json");
+        bail!("it is skipped: chmod +x to run it, or end its name with .json to read it");
     };
     let members: Members = serde_json::from_str(&text).context("it gives no JSON object")?;
     let attribute = |(name, json): (String, Box<RawValue>)| -> Result<(String, Value)> {
