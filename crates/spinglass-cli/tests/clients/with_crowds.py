@@ -190,7 +190,12 @@ def one_that_does_not_read_holds_up_no_other(agent):
     """Readers of one history share their fetches, and this backlog exceeds a queue."""
     agent.run("send", "news", given=(b"x" * 50_000 + b"\n") * 1600)
     read_until(agent.connect("http", head("/v1/topics/news?since=1h")), b"xxx")
-    wait(lambda: any(it["bytes"] < 20e6 for it in json.loads(agent.call("GET", "/v1/lag")[1])["readers"]))
+
+    def has_filled_its_queue():
+        readers = json.loads(agent.call("GET", "/v1/lag")[1])["readers"]
+        return any(reader["bytes"] < 20e6 for reader in readers)
+
+    wait(has_filled_its_queue)
     agent.run("recv", "news", "--since=1h", "--count=1600")
 
 

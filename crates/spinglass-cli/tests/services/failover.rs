@@ -311,7 +311,9 @@ fn a_service_role_never_has_two_holders_when_one_dies_with_its_watchdogs_and_res
     plug(&fleet, 2, 1);
     restart(&fleet, &mut agents[VICTIM - 1]);
     wait_for("the victim is demoted", || Journal::read(&fleet).primary().is_none());
-    let (demoted, mut renewed) = (Journal::read(&fleet).demoted_term, 0);
+    // Without a renewal, the next write is the one that begins the next term.
+    let demoted = Journal::read(&fleet).demoted_term;
+    let mut renewed = 0;
     wait_for("the lease is written", || {
         let entry = serde_json::from_str(&fleet.says(1, "kv get --json &pack/ledger"));
         let entry: serde_json::Value = entry.unwrap_or_default();
