@@ -122,6 +122,23 @@ async fn a_late_member_gets_the_state_and_the_group_survives_the_loss_of_its_lea
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_state_machine_that_is_attached_late_misses_nothing() {
+    let nodes = nodes(2).await;
+    let groups = founded(&nodes[..1]).await;
+    let words = Replicated::join(&groups[0], Words::default()).await.unwrap();
+    patiently(words.call("in-the-snapshot")).await.unwrap();
+    let learner = nodes[1].group("trades").ordered(Founders::none()).follow();
+    let learner = patiently(learner).await.unwrap();
+    patiently(words.call("in-the-backlog")).await.unwrap();
+    let position = words.group().status().position;
+    wait_until("delivery goes on without a state", async || learner.status().position >= position)
+        .await;
+
+    let late = Replicated::join(&learner, Words::default()).await.unwrap();
+    assert_eq!(late.read(Words::clone), words.read(Words::clone));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_group_of_two_continues_after_either_node_has_closed() {
     for (closing, has_handle) in [(0, true), (1, true), (0, false), (1, false)] {
         let mut nodes = nodes(2).await;

@@ -12,6 +12,7 @@
 
 mod application;
 mod applied_log;
+mod attachment;
 mod builder;
 mod calls;
 mod control;
@@ -164,10 +165,8 @@ pub enum OrderedError {
     /// This node is in the group already.
     #[error("this node is in the group already: use its handle, which can be cloned")]
     Joined,
-    /// The group was read or published to before its state machine was attached.
-    #[error(
-        "the group is in use without a state: call `Replicated::join` within a second after `join`"
-    )]
+    /// The group was in use before its state machine was attached.
+    #[error("the group is in use without a state: call `Replicated::join` right after `join`")]
     Started,
     /// Recovery does not apply: the group still has a quorum, or this member has not joined one.
     #[error("there is nothing to recover here: the group works, or this member has not joined one")]

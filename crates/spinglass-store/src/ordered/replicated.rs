@@ -63,11 +63,12 @@ impl<T> Clone for Replicated<T> {
 }
 
 impl<T: StateMachine> Replicated<T> {
-    /// Attaches a local replica of the state machine; call it within a second of joining the group.
+    /// Attaches a local replica of the state machine; call it right after joining the group.
     /// `initial` must be equal at all founding members. Later ones receive the current state.
     ///
     /// # Errors
-    /// The group was read or published to before, or this member has left it.
+    /// The group was read or published to before, or has long gone on without a state here. Or this
+    /// member has left it.
     pub async fn join(ordered: &Ordered, initial: T) -> Result<Self, OrderedError> {
         let state = Arc::new(RwLock::new(initial));
         ordered.attach(Box::new(Machine(Arc::clone(&state)))).await?;

@@ -29,9 +29,8 @@ impl SnapshotWriter {
     pub(super) fn begin(
         &mut self,
         (at, position): (Index, Position),
-        application: Option<&mut (dyn Application + 'static)>,
+        application: &mut dyn Application,
     ) -> Option<Saved> {
-        let Some(application) = application else { return Some((at, None)) };
         let has_capacity = self.0.len() < THREADS_MAX;
         let snapshot: Snapshot = match has_capacity.then(|| application.snapshot()).flatten() {
             Some(snapshot) => snapshot,
@@ -97,7 +96,7 @@ mod tests {
     async fn snapshots_are_saved_in_the_background_up_to_the_thread_limit() {
         let (goes, waits): (Vec<_>, Vec<_>) = (0..=THREADS_MAX).map(|_| channel()).unzip();
         let (mut saving, mut slow) = (SnapshotWriter::default(), Slow(waits));
-        let mut begin = |at| saving.begin((Index(at), Position(at)), Some(&mut slow));
+        let mut begin = |at| saving.begin((Index(at), Position(at)), &mut slow);
         let saved = |at| (Index(at), EncodedSnapshot::new(Position(at), b"state"));
         assert_eq!([begin(1), begin(2), begin(3)], [None, None, Some(saved(3))]);
         goes.iter().for_each(|go| go.send(()).unwrap());

@@ -18,6 +18,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use super::application::{
     Answer, Application, OrderedEvent, OrderedMessage, OrderedView, Stateless, fetch,
 };
+use super::attachment::Attachment;
 use super::builder::is_wide;
 use super::calls::Calls;
 use super::control::ControlMessage;
@@ -43,8 +44,7 @@ use spinglass_node::delivery::subscription::Subscription;
 use spinglass_node::env::{self, Instant, Sleep};
 use spinglass_node::pubsub::topic::TopicHandle;
 
-/// How long after joining an ordered group the application may attach a state machine. After that,
-/// delivery starts without one.
+/// How long the first delivery waits for a state machine or a reader.
 const ATTACH_TIME: Duration = Duration::from_secs(1);
 /// How long a departing member waits for the group to process its leave request before it stops
 /// anyway.
@@ -161,7 +161,7 @@ pub(super) struct Task {
     /// The commands from handles to process in the current event-loop iteration.
     called: Vec<Command>,
     status: watch::Sender<OrderedStatus>,
-    application: Option<Box<dyn Application>>,
+    attachment: Attachment,
     readers: Readers,
     /// A delivery held until a state machine is attached, with its deadline. A persistent group has
     /// no deadline, since it must not lose its state.
@@ -229,7 +229,7 @@ impl Task {
             urgent,
             called: Vec::new(),
             status,
-            application,
+            attachment: Attachment::new(application),
             readers: Readers::default(),
             held: None,
             disk,
@@ -499,11 +499,7 @@ impl Task {
             }
             Command::Read(reader) => self.engine.read(reader),
             Command::Attach(application, answer) => {
-                let is_free = self.application.is_none();
-                if is_free {
-                    self.application = Some(application);
-                }
-                let _ = answer.send(is_free);
+                let _ = answer.send(self.attachment.attach(application));
             }
             Command::Subscribe(answer) => {
                 self.read_only();
@@ -548,7 +544,7 @@ impl Task {
     /// Installs a no-op state machine if none has been attached, so that delivery can proceed.
     fn read_only(&mut self) {
         let is_strict = self.disk.is_some();
-        self.application.get_or_insert_with(|| Box::new(Stateless { is_strict }));
+        self.attachment.settle(Stateless { is_strict });
     }
 
     /// Passes all pending messages, snapshots and membership changes to the application. Returns
@@ -569,7 +565,7 @@ impl Task {
                 step,
                 Step::Messages { .. } | Step::Save(..) | Step::Store(_) | Step::Load(..)
             );
-            if needs_one && self.application.is_none() {
+            if needs_one && self.attachment.is_awaited() {
                 if until.is_none_or(|until| now < until) {
                     self.held = Some((step, until));
                     let join = |status: &mut OrderedStatus| {
@@ -578,7 +574,7 @@ impl Task {
                     self.status.send_if_modified(join);
                     return true;
                 }
-                self.read_only();
+                self.attachment.stop_waiting();
             }
             if !self.take_step(now, step) {
                 return false;
@@ -590,7 +586,7 @@ impl Task {
         if let Step::View(_, generation) = step {
             self.report_other_group(generation);
         }
-        let application = self.application.as_deref_mut();
+        let application = self.attachment.application();
         match step {
             Step::Messages { after, from, own, messages } => {
                 self.position = after;
@@ -599,7 +595,7 @@ impl Task {
             Step::LeftOut(packets) => self.pending.refuse(packets, &OrderedError::LeftOut),
             Step::View(view, generation) => {
                 let view = OrderedView { position: self.position, ..view };
-                application.into_iter().for_each(|it| it.view(&view));
+                application.view(&view);
                 self.members.retain(|member, _| view.members.contains(member));
                 self.status.send_modify(|status| {
                     (status.is_member, status.view) = (true, view.clone());
@@ -618,12 +614,11 @@ impl Task {
                 }
             }
             Step::Store(record) => {
-                let state = application.map(Application::save).unwrap_or_default();
+                let state = application.save();
                 self.engine.begin_file(record, &state);
             }
             Step::Load(position, state) => {
-                let is_valid = application.is_some_and(|it| it.load(position, &state));
-                if is_valid {
+                if application.load(position, &state) {
                     if position != self.position && self.has_begun {
                         self.readers.dispatch(OrderedEvent::Skipped { until: position });
                         self.has_skipped = true;
@@ -635,7 +630,7 @@ impl Task {
                 }
             }
             Step::Paused(is_paused) => {
-                application.into_iter().for_each(|it| it.paused(is_paused));
+                application.paused(is_paused);
                 self.status.send_modify(|status| status.is_paused = is_paused);
                 let event = if is_paused { OrderedEvent::Paused } else { OrderedEvent::Resumed };
                 self.readers.dispatch(event);
@@ -677,15 +672,15 @@ impl Task {
     /// Delivers committed messages to the state machine and subscribers. If this member sent them,
     /// `own` is the first one's sequence number.
     fn take_messages(&mut self, from: MemberId, own: Option<u64>, messages: Vec<Bytes>) {
-        if self.application.as_deref().is_some_and(Application::reads) {
+        let application = self.attachment.application();
+        if application.reads() {
             fetch(messages.iter());
         }
         let mut events = Vec::with_capacity(messages.len());
         for (payload, offset) in messages.into_iter().zip(0..) {
             self.position = self.position.next();
             let message = OrderedMessage { position: self.position, from, payload };
-            let application = self.application.as_deref_mut();
-            let answer = application.and_then(|it| it.message(&message, own.is_some()));
+            let answer = application.message(&message, own.is_some());
             if let Some(first) = own {
                 self.pending.answer(first + offset, Ok((self.position, answer)));
             }
