@@ -28,6 +28,8 @@ pub(super) struct Driver {
     /// The Tokio runtime to spawn tasks on, so that threads outside it can also report changes.
     runtime: Option<Handle>,
     state: Mutex<State>,
+    /// Signals each update of `state`.
+    updates: watch::Sender<()>,
     /// The registry state that the state file currently holds. Locked while the file is written.
     on_disk: Arc<tokio::sync::Mutex<Snapshot>>,
 }
@@ -58,7 +60,12 @@ impl Driver {
     ) -> Arc<Self> {
         let state = Mutex::new(State { reconciler, ..State::default() });
         let (started, runtime) = (Instant::now(), Handle::try_current().ok());
-        Arc::new(Self { context, file, started, runtime, state, on_disk: Arc::default() })
+        let (updates, on_disk) = Default::default();
+        Arc::new(Self { context, file, started, runtime, state, updates, on_disk })
+    }
+
+    pub(super) fn watch(&self) -> watch::Receiver<()> {
+        self.updates.subscribe()
     }
 
     pub(super) fn now(&self) -> Duration {
@@ -78,6 +85,7 @@ impl Driver {
         if !state.is_closed {
             self.step(state);
         }
+        self.updates.send_replace(());
         result
     }
 

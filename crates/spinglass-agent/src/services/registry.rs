@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use spinglass::env::{Instant, sleep};
+use spinglass::env::{Instant, sleep_until};
 use spinglass::{Health, Node, PartitionError, Partitions, Service, ServiceError, Services, Store};
 
 use super::check::Kind;
@@ -20,7 +20,6 @@ use super::reconciler::{Instance, Key, Reconciler, Scan, Target};
 const CHECK_TIMEOUT: Duration = Duration::from_secs(8);
 /// How long a command waits in total for its change to become visible.
 const VISIBLE_TIMEOUT: Duration = Duration::from_secs(14);
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// A cheaply cloneable handle for registering, draining and removing this agent's local services.
 #[derive(Debug, Clone)]
@@ -232,12 +231,23 @@ impl Registry {
     /// then saves it to disk.
     async fn commit(&self, keys: &[Key], check_timeout: Duration) -> Result<(), RegistryError> {
         let started = Instant::now();
+        let (mut catalogue, mut updates) = (self.services().watch(), self.0.watch());
         for key in keys {
-            while !self.is_visible(key, started.elapsed() < check_timeout)? {
+            loop {
+                let needs_check = started.elapsed() < check_timeout;
+                if self.is_visible(key, needs_check)? {
+                    break;
+                }
                 if started.elapsed() >= VISIBLE_TIMEOUT {
                     return Err(RegistryError::NotVisible);
                 }
-                sleep(POLL_INTERVAL).await;
+                let limit = if needs_check { check_timeout } else { VISIBLE_TIMEOUT };
+                tokio::select! {
+                    biased;
+                    changed = catalogue.changed() => changed.or(Err(ServiceError::Closed))?,
+                    Ok(()) = updates.changed() => (),
+                    () = sleep_until(started + limit) => (),
+                }
             }
         }
         let unsaved = |error| format!("the change is made, but not saved yet, since {error}");

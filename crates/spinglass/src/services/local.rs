@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use spinglass_core::table::{Name, SetError, Value};
-use spinglass_core::{Driver, Now};
+use spinglass_core::{Driver, Node, Now};
 use tokio::sync::oneshot;
 
 use super::Shared;
@@ -69,11 +69,9 @@ impl Offer {
     /// # Errors
     /// The node is gone.
     pub async fn name(&self) -> Result<String, ServiceError> {
-        let own =
-            self.shared.inspect(|node| (node.table().region().clone(), node.table().own_next()));
-        let (region, row) = own.await.ok_or(ServiceError::Closed)?;
-        let agent = row.get("id").and_then(Value::as_text).unwrap_or_default();
-        Ok(instance_name(&region, agent, self.key.1))
+        let own = self.shared.inspect(|node| (node.table().region().clone(), own_name(node)));
+        let (region, agent) = own.await.ok_or(ServiceError::Closed)?;
+        Ok(instance_name(&region, &agent, self.key.1))
     }
 
     /// Publishes the service's health. The reason may be empty.
@@ -147,6 +145,11 @@ impl Drop for Offer {
     }
 }
 
+/// The name of this node's agent.
+pub(super) fn own_name(node: &Node) -> String {
+    node.table().own_next().get("id").and_then(Value::as_text).unwrap_or_default().into()
+}
+
 fn lock(offered: &Offered) -> std::sync::MutexGuard<'_, BTreeMap<Key, Service>> {
     offered.lock().unwrap_or_else(PoisonError::into_inner)
 }
@@ -160,13 +163,17 @@ fn write_attribute(
 ) -> oneshot::Receiver<Result<(), ServiceError>> {
     let text = written(all.values());
     let (answer, result) = oneshot::channel();
+    let own_text = shared.services.own_text.clone();
     let set = move |driver: &mut Driver, now: Now| {
         let is_taken = is_first && driver.node().table().own_next().get(ATTRIBUTE).is_some();
         let set = if is_taken {
             Err(ServiceError::Taken)
         } else {
-            put(driver, now, text).map_err(ServiceError::from)
+            put(driver, now, text.clone()).map_err(ServiceError::from)
         };
+        if set.is_ok() {
+            own_text.send_replace(Some(text));
+        }
         drop(answer.send(set));
     };
     // A node that is gone drops the answer.

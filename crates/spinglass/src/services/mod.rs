@@ -22,10 +22,11 @@ use spinglass_core::table::{SetError, ZonePath};
 use tokio::sync::watch;
 
 pub use self::catalogue::Catalogue;
+use self::catalogue::grouped;
 use self::fallback::Fallback;
 pub use self::instance::{Contact, Instance, Instances, Lookup};
 pub use self::local::Offer;
-use self::local::Offered;
+use self::local::{Offered, own_name};
 use self::policy::Policies;
 pub use self::policy::{PolicyInForce, ServicePolicy, weighed};
 use self::remote::{RemoteQuery, RemoteServices};
@@ -48,6 +49,9 @@ pub const SERVICES_MAX: usize = 160;
 #[derive(Debug, Default)]
 struct State {
     own: Offered,
+    /// The service list that this node has last put into its row, if any. A changed row is issued
+    /// only a few times per round, and the node's own catalogue need not wait for that.
+    own_text: watch::Sender<Option<String>>,
     /// A watch on the region's service catalogue, created on first use.
     seen: OnceLock<watch::Receiver<Arc<Catalogue>>>,
     remote: RemoteServices,
@@ -228,9 +232,14 @@ impl Services {
         let Some(region) = seen.region.as_ref().filter(|_| seen.has_others) else {
             return Ok(seen);
         };
-        let services = remote::everywhere(&self.table(), region).await?;
+        let mut all = remote::everywhere(&self.table(), region).await?;
+        // The catalogue is ahead of this agent's row.
+        let own = self.shared.inspect(own_name).await.ok_or(TableError::Closed)?;
+        let is_own = |it: &Instance| it.zone == *region && *it.agent == own;
+        all.retain(|it| !is_own(it));
+        all.extend(seen.iter().flat_map(|(_, near)| near.iter()).filter(|it| is_own(it)).cloned());
         Ok(Arc::new(Catalogue {
-            services,
+            services: grouped(all.into_iter()),
             region: Some(region.clone()),
             has_others: true,
             ..Catalogue::default()

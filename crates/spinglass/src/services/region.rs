@@ -17,10 +17,10 @@ use super::instance::{Contact, Instance};
 use super::{SERVICES_ATTRIBUTE as ATTRIBUTE, Services};
 use crate::table::{Table, path_of};
 use spinglass_node::env::{sleep, timeout};
-use spinglass_node::error::TableError;
+use spinglass_node::error::{Closed, TableError};
 
-/// The minimum interval between refreshes of the service catalogue: in a large region, some table
-/// row is always changing.
+/// The minimum interval between refreshes for the rows of others: in a large region, some row is
+/// always changing.
 const CHECK_EVERY: Duration = Duration::from_millis(100);
 /// The time between two checks for machines that do not answer, while there are services.
 const DOUBT_EVERY: Duration = Duration::from_millis(500);
@@ -41,10 +41,19 @@ struct Advertised {
     instances: Vec<Arc<Instance>>,
 }
 
+/// Where an agent's service list comes from.
+#[derive(Debug, Clone, Copy)]
+enum Source<'a> {
+    Own(&'a str),
+    /// The attribute in its row.
+    Row(&'a Value),
+}
+
 #[derive(Debug)]
 struct Region {
     services: Services,
     table: Table,
+    own_text: watch::Receiver<Option<String>>,
     agents: BTreeMap<MemberId, Advertised>,
     catalogue: Arc<Catalogue>,
     /// Whether any agent's service list, stored outside its table row, is still being fetched.
@@ -54,7 +63,8 @@ struct Region {
 /// Keeps the region's service catalogue up to date until the node stops.
 pub(super) async fn keep(services: Services, updates: watch::Sender<Arc<Catalogue>>) {
     let (table, agents, catalogue) = (services.table(), BTreeMap::new(), Arc::default());
-    let mut region = Region { services, table, agents, catalogue, is_fetching: false };
+    let own_text = services.shared.services.own_text.subscribe();
+    let mut region = Region { services, table, own_text, agents, catalogue, is_fetching: false };
     // An agent whose seeds do not answer serves what it has.
     let _ = timeout(JOIN_WITHIN, region.join()).await;
     // That wait may have ended within a refresh.
@@ -63,18 +73,34 @@ pub(super) async fn keep(services: Services, updates: watch::Sender<Arc<Catalogu
         if !Arc::ptr_eq(&updates.borrow(), &region.catalogue) {
             updates.send_replace(Arc::clone(&region.catalogue));
         }
-        if !region.is_fetching {
-            tokio::select! {
-                biased;
-                changed = region.table.changed() => if changed.is_err() { return },
-                () = sleep(DOUBT_EVERY), if !region.agents.is_empty() => (),
-            }
+        if region.changed().await.is_err() {
+            return;
         }
-        sleep(CHECK_EVERY).await;
     }
 }
 
 impl Region {
+    /// Waits until the next refresh is due.
+    async fn changed(&mut self) -> Result<(), Closed> {
+        let Self { table, own_text, agents, is_fetching, .. } = self;
+        let others = async {
+            if !*is_fetching {
+                tokio::select! {
+                    biased;
+                    changed = table.changed() => changed?,
+                    () = sleep(DOUBT_EVERY), if !agents.is_empty() => (),
+                }
+            }
+            sleep(CHECK_EVERY).await;
+            Ok(())
+        };
+        tokio::select! {
+            biased;
+            Ok(()) = own_text.changed() => Ok(()),
+            result = others => result,
+        }
+    }
+
     /// Waits until the other agents' table rows have arrived. Otherwise a restarting agent would
     /// give its proxy an empty instance list.
     async fn join(&mut self) -> Result<(), TableError> {
@@ -93,8 +119,10 @@ impl Region {
 
     /// Reads the region's rows, and makes a new catalogue if services or policies have changed.
     async fn refresh(&mut self) -> Result<(), TableError> {
-        let see = |it: &Node| (path_of(it), it.doubted(), it.silent(), it.table().policies());
-        let (path, doubted, silent, policy_rows) = self.table.inspect(see).await?;
+        let own_text = self.own_text.borrow_and_update().clone();
+        let see =
+            |it: &Node| (it.id(), path_of(it), it.doubted(), it.silent(), it.table().policies());
+        let (own, path, doubted, silent, policy_rows) = self.table.inspect(see).await?;
         let Some((region, rows)) = path.last() else { return Ok(()) };
         let has_others = path.iter().rev().skip(1).any(|(_, rows)| rows.len() > 1);
         let shared = Arc::clone(&self.services.shared);
@@ -105,8 +133,12 @@ impl Region {
         let (mut present, with_attributes) = (BTreeMap::new(), policies.has_any());
         self.is_fetching = false;
         for row in rows {
-            let advertised = row.attributes().get(ATTRIBUTE).zip(row.contacts().first());
-            let Some((value, address)) = advertised else { continue };
+            let source = match own_text.as_deref().filter(|_| row.member() == own) {
+                Some("") => None,
+                Some(text) => Some(Source::Own(text)),
+                None => row.attributes().get(ATTRIBUTE).map(Source::Row),
+            };
+            let Some((source, address)) = source.zip(row.contacts().first()) else { continue };
             let contact = match row.key() {
                 key if silent.contains(&key) => Contact::Silent,
                 key if doubted.contains(&key) => Contact::Doubtful,
@@ -122,7 +154,7 @@ impl Region {
                 attributes: with_attributes.then(|| Arc::new(row.attributes().clone())),
             };
             present.insert(row.member(), row.version().incarnation);
-            is_changed |= self.read(row, value, location).await;
+            is_changed |= self.read(row, source, location).await;
         }
         is_changed |= self.agents.len() != present.len() || self.catalogue.incarnations != present;
         if is_changed {
@@ -137,16 +169,22 @@ impl Region {
     }
 
     /// Reads an agent's services. Returns whether they have changed.
-    async fn read(&mut self, row: &TableRow, value: &Value, location: Location) -> bool {
+    async fn read(&mut self, row: &TableRow, source: Source<'_>, location: Location) -> bool {
         let advertised = self.agents.entry(row.member()).or_default();
-        if advertised.value != *value {
-            match text_now(&self.table, value).await {
-                Some(text) => {
-                    (advertised.value, advertised.text, advertised.location) =
-                        (value.clone(), text, None);
-                }
-                None => self.is_fetching = true,
+        match source {
+            Source::Own(text) if advertised.text != text => {
+                (advertised.text, advertised.location) = (text.into(), None);
             }
+            Source::Row(value) if advertised.value != *value => {
+                match text_now(&self.table, value).await {
+                    Some(text) => {
+                        (advertised.value, advertised.text, advertised.location) =
+                            (value.clone(), text, None);
+                    }
+                    None => self.is_fetching = true,
+                }
+            }
+            Source::Own(_) | Source::Row(_) => (),
         }
         if advertised.location.as_ref() == Some(&location) {
             return false;

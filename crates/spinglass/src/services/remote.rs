@@ -12,7 +12,7 @@ use tokio::sync::Semaphore;
 
 use super::SERVICES_ATTRIBUTE as ATTRIBUTE;
 use super::catalogue::{grouped, of_host};
-use super::instance::{Instance, Instances, Lookup};
+use super::instance::{Instance, Lookup};
 use crate::table::Table;
 use spinglass_node::env::Instant;
 use spinglass_node::error::TableError;
@@ -142,11 +142,11 @@ pub(super) async fn ask(
     found
 }
 
-/// The services of all regions, by name.
+/// The service instances of all regions.
 pub(super) async fn everywhere(
     table: &Table,
     region: &ZonePath,
-) -> Result<BTreeMap<String, Instances>, TableError> {
+) -> Result<Vec<Arc<Instance>>, TableError> {
     let sql =
         format!("SELECT id, zone, contacts, {ATTRIBUTE} FROM hosts WHERE {ATTRIBUTE} IS NOT NULL");
     let hosts = table.look_up(&ZonePath::root(), &sql, WITHIN).await?;
@@ -154,7 +154,7 @@ pub(super) async fn everywhere(
     for host in &hosts.rows {
         all.extend(of_host(table, host, region).await);
     }
-    Ok(grouped(all.into_iter()))
+    Ok(all)
 }
 
 #[cfg(test)]
