@@ -35,13 +35,34 @@ impl Format {
     /// # Errors
     /// Standard output can't be written.
     pub fn print<R: Serialize>(self, report: &R, text: impl FnOnce(&R) -> String) -> Result<()> {
-        let line = match self {
-            // Text from others must not control the terminal.
-            Self::Text if io::stdout().is_terminal() => plain_lines(&text(report)).into_owned(),
+        let lines = match self {
             Self::Text => text(report),
             Self::Json => serde_json::to_string(report)? + "\n",
         };
-        write(line.as_bytes())
+        self.write(&lines)
+    }
+
+    /// Prints many reports in one write.
+    ///
+    /// # Errors
+    /// Standard output can't be written.
+    pub fn print_all<R: Serialize>(self, reports: &[R], text: impl Fn(&R) -> String) -> Result<()> {
+        let mut lines = String::new();
+        for report in reports {
+            lines += &match self {
+                Self::Text => text(report),
+                Self::Json => serde_json::to_string(report)? + "\n",
+            };
+        }
+        self.write(&lines)
+    }
+
+    fn write(self, lines: &str) -> Result<()> {
+        // Text from others must not control the terminal.
+        if self == Self::Text && io::stdout().is_terminal() {
+            return write(plain_lines(lines).as_bytes());
+        }
+        write(lines.as_bytes())
     }
 
     /// Creates a progress bar on standard error, which is hidden in JSON mode and without a

@@ -8,9 +8,10 @@
 use std::sync::LazyLock;
 
 use anyhow::{Result, ensure};
-use regex_lite::{Captures, Regex, RegexBuilder};
+use regex::{Captures, Regex};
 
 use crate::address::Address;
+use crate::ascii;
 
 const PLACEHOLDER: &str = "<ADDRESS>";
 /// Takes in a port or punctuation too, so that the real address has a reading whatever follows it.
@@ -23,7 +24,7 @@ static TOKEN: LazyLock<Regex> = LazyLock::new(|| {
     let structure = r"\(\?P?<[^>]+>|\(\?[a-zA-Z-]*[:)]|\{[\d\s,]*\}|[()|*+?]";
     let class = r"\[\^?\]?(?:\[:\^?[a-z]+:\]|\\.|[^\]])*\]";
     let escape = r"\\(?:[bxuU]\{[^}]*\}|x..|u.{4}|U.{8}|.)";
-    Regex::new(&format!("(?s){structure}|(?P<atom>{class}|{escape}|.)")).expect("it is valid")
+    ascii::regex(&format!("(?s){structure}|(?P<atom>{class}|{escape}|.)")).expect("it is valid")
 });
 
 /// The expression finds the address at more than one place.
@@ -52,7 +53,7 @@ impl Expression {
         let is_lazy = [".*?", ".+?"].iter().any(|lazy| text.contains(lazy));
         ensure!(!is_lazy, "lazy repetition hides ambiguous lines: use .* or .+");
         // Unbalanced parentheses could escape the anchors.
-        Regex::new(text)?;
+        ascii::regex(text)?;
         let whole = text.replace(PLACEHOLDER, ADDRESS);
         let beginning =
             TOKEN.replace_all(&whole, |token: &Captures<'_>| match token.name("atom") {
@@ -93,12 +94,12 @@ struct Forms {
 impl Forms {
     fn new(text: &str) -> Result<Self> {
         let anchored = format!("^(?:{text})$");
-        let lazy = RegexBuilder::new(&anchored).swap_greed(true).build()?;
-        Ok(Self { greedy: Regex::new(&anchored)?, lazy })
+        let lazy = ascii::builder(&anchored).swap_greed(true).build()?;
+        Ok(Self { greedy: ascii::regex(&anchored)?, lazy })
     }
 
     fn captures<'a>(&self, message: &'a str) -> Result<Option<Captures<'a>>, Ambiguous> {
-        let Some(greedy) = self.greedy.captures(message) else { return Ok(None) };
+        let Some(greedy) = ascii::captures(&self.greedy, message) else { return Ok(None) };
         let start = |groups: &Captures<'_>| groups.name("address").map(|it| it.start());
         if self.lazy.captures(message).is_none_or(|lazy| start(&lazy) != start(&greedy)) {
             return Err(Ambiguous);

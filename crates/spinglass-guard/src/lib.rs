@@ -10,6 +10,7 @@
 
 #[doc(hidden)]
 pub mod address;
+mod ascii;
 #[doc(hidden)]
 pub mod config;
 mod detector;

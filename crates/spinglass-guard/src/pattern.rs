@@ -8,10 +8,11 @@ use std::collections::VecDeque;
 use std::fmt;
 
 use anyhow::{Context as _, Result, bail};
-use regex_lite::Regex;
+use regex::Regex;
 use serde::de::IgnoredAny;
 
 use crate::address::Address;
+use crate::ascii;
 use crate::expression::{Ambiguous, Expression, Found};
 use crate::prefix::{self, Program, Reading, Record};
 use crate::verdict::FAILURES_MAX;
@@ -133,7 +134,7 @@ impl Pattern {
         };
         // `journalctl -o with-unit` writes the unit in place of the program.
         let unit = format!(r"{}(@[\w.:-]*)?\.service", name.replace("sshd", "sshd?"));
-        let program = Some(Regex::new(&format!("^({program}|{unit})$"))?);
+        let program = Some(ascii::regex(&format!("^({program}|{unit})$"))?);
         Ok(Self { program, cut_bytes, is_custom: false, ..Self::own(expressions)? })
     }
 

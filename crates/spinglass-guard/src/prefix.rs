@@ -3,11 +3,12 @@
 //! A line does not say where its prefix ends: a word after the timestamp may be a host name, or the
 //! message's first word. So each plausible end is returned, and the pattern decides.
 
-use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-use regex_lite::Regex;
+use regex::Regex;
 use serde_json::Value;
+
+use crate::ascii;
 
 /// Half the length at which Docker splits messages. A shorter line is another program's.
 const PART_BYTES_MIN: usize = 8 << 10;
@@ -29,7 +30,7 @@ static TIME: LazyLock<Regex> = LazyLock::new(|| {
     let classic = r"[A-Z][a-z]{2} [ \d]?\d \d\d:\d\d:\d\d(?:\.\d+)?";
     let unix = r"\d{10}\.\d{6}";
     let time = format!(r"{numeric}|{full}|{classic}|[A-Z][a-z]{{2}} {classic} \d{{4}}|{unix}");
-    expression(&format!(r"^\[?({time})\]?:? +(?:std(?:out|err) F )?"))
+    expression(&format!(r"^\[?(?:{time})\]?:? +(?:std(?:out|err) F )?"))
 });
 
 /// Matches syslog and journald timestamps, which a host name follows. It excludes those of
@@ -55,7 +56,7 @@ static RFC_5424: LazyLock<Regex> = LazyLock::new(|| {
 /// Matches the tag that syslog and journald put before a message: a program name and an optional
 /// process id.
 static TAG: LazyLock<Regex> =
-    LazyLock::new(|| expression(r"^([\w./-]+(?:@[\w.:-]*)?)(\[\d+\])?: "));
+    LazyLock::new(|| expression(r"^[\w./-]+(?:@[\w.:-]*)?(?:\[\d+\])?: "));
 
 /// Matches the log level that an application writes after the timestamp or the process id.
 static LEVEL: LazyLock<Regex> = LazyLock::new(|| {
@@ -64,7 +65,7 @@ static LEVEL: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 fn expression(text: &str) -> Regex {
-    Regex::new(text).expect("a valid expression")
+    ascii::regex(text).expect("a valid expression")
 }
 
 /// One plausible split of a log line into timestamp, program and message.
@@ -90,7 +91,7 @@ impl<'a> Reading<'a> {
     }
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Program<'a> {
     pub(crate) name: &'a str,
     /// Whether a process id follows the program name. Without one, the word and colon may be part
@@ -146,7 +147,8 @@ pub(crate) fn is_continued(line: &str) -> bool {
 
 /// Returns every plausible split of a log line into prefix and message.
 pub(crate) fn readings(line: &str) -> Vec<Reading<'_>> {
-    let mut readings = vec![Reading::new(None, None, line)];
+    let mut readings = Vec::with_capacity(16);
+    readings.push(Reading::new(None, None, line));
     let source = SOURCE.find(line).map_or("", |found| found.as_str());
     let mut rest = &line[source.len()..];
     add(&mut readings, None, None, rest);
@@ -156,20 +158,21 @@ pub(crate) fn readings(line: &str) -> Vec<Reading<'_>> {
     // A container runtime's timestamp may precede the program's own. The first one counts.
     let mut timestamp = None;
     for _ in 0..2 {
-        let Some(found) = TIME.captures(rest) else { break };
-        timestamp = timestamp.or_else(|| found.get(1).map(|it| it.as_str()));
-        rest = &rest[found[0].len()..];
-        if let Some(header) = RFC_5424.captures(rest) {
+        let Some(time) = leading_time(rest) else { break };
+        timestamp = timestamp.or(Some(time.timestamp));
+        rest = &rest[time.whole.len()..];
+        if let Some(header) = ascii::captures(&RFC_5424, rest) {
             let name = header.get(1).map_or("", |it| it.as_str());
             // The version at the start proves that these words are a header.
             let has_process = &header[2] != "-" || source.ends_with(">1 ");
             let program = Some(Program { name, has_process });
             add(&mut readings, timestamp, program, &rest[header[0].len()..]);
         }
-        for message in [rest, after(&LEVEL, rest)] {
-            add(&mut readings, timestamp, None, message);
+        add(&mut readings, timestamp, None, rest);
+        if let Some(level) = LEVEL.find(rest) {
+            add(&mut readings, timestamp, None, &rest[level.end()..]);
         }
-        if SYSLOG_TIME.is_match(&found[0]) {
+        if SYSLOG_TIME.is_match(time.whole) {
             add_after_host(&mut readings, timestamp, rest);
         }
         // Docker's syslog and journald drivers wrap the line of a container in their own header.
@@ -177,20 +180,54 @@ pub(crate) fn readings(line: &str) -> Vec<Reading<'_>> {
         rest = tagged.map_or(rest, |it| it.message);
     }
     // Behind any prefix, the program may have written a time and a level of its own.
-    for reading in readings.clone() {
-        let time = TIME.captures(reading.message);
-        let timestamp = reading.timestamp.or_else(|| Some(time.as_ref()?.get(1)?.as_str()));
-        let rest = &reading.message[time.map_or(0, |it| it[0].len())..];
+    remove_repeats(&mut readings);
+    for at in 0..readings.len() {
+        let reading = readings[at];
+        let time = leading_time(reading.message);
+        let timestamp = reading.timestamp.or(time.map(|it| it.timestamp));
+        let rest = &reading.message[time.map_or(0, |it| it.whole.len())..];
         for message in [rest, after(&LEVEL, rest)] {
             if message.len() < reading.message.len() {
                 readings.push(Reading { timestamp, message, ..reading });
             }
         }
     }
-    // Each reading costs a match of the whole line.
-    let mut seen = BTreeSet::new();
-    readings.retain(|it| seen.insert((it.message.len(), it.timestamp, it.program, it.is_guess)));
+    remove_repeats(&mut readings);
     readings
+}
+
+/// Each reading costs several matches, and there are only a few.
+fn remove_repeats(readings: &mut Vec<Reading<'_>>) {
+    let mut at = 0;
+    while let Some(&reading) = readings.get(at) {
+        let is_same = |it: &Reading<'_>| {
+            it.message.len() == reading.message.len()
+                && it.timestamp == reading.timestamp
+                && it.program == reading.program
+                && it.is_guess == reading.is_guess
+        };
+        if readings[..at].iter().any(is_same) {
+            readings.remove(at);
+        } else {
+            at += 1;
+        }
+    }
+}
+
+#[derive(Clone, Copy)]
+struct LeadingTime<'a> {
+    timestamp: &'a str,
+    /// The timestamp with its brackets, and all up to the next word.
+    whole: &'a str,
+}
+
+/// Cuts the timestamp out by hand, since a capture group costs more than the rest of a line's work.
+fn leading_time(text: &str) -> Option<LeadingTime<'_>> {
+    let whole = TIME.find(text)?.as_str();
+    let marked = whole.trim_end_matches(' ');
+    let unmarked = marked.strip_suffix(" stdout F").or_else(|| marked.strip_suffix(" stderr F"));
+    let timestamp = unmarked.unwrap_or(marked).trim_matches(['[', ']', ':', ' ']);
+    Some(LeadingTime { timestamp, whole })
 }
 
 /// Appends to `readings` the interpretations of `message`: unchanged, and with its leading program
@@ -202,11 +239,13 @@ fn add<'a>(
     message: &'a str,
 ) {
     readings.push(Reading::new(timestamp, program, message));
-    if let Some(tag) = TAG.captures(message).filter(|_| program.is_none()) {
-        let name = tag.get(1).map_or("", |it| it.as_str());
-        let program = Some(Program { name, has_process: tag.get(2).is_some() });
-        let message = &message[tag[0].len()..];
-        readings.push(Reading::new(timestamp, program, message));
+    if program.is_none()
+        && let Some(tag) = TAG.find(message)
+    {
+        let tagged = &message[..tag.end() - ": ".len()];
+        let name = tagged.split('[').next().unwrap_or(tagged);
+        let program = Some(Program { name, has_process: name.len() < tagged.len() });
+        readings.push(Reading::new(timestamp, program, &message[tag.end()..]));
     }
 }
 

@@ -132,6 +132,14 @@ struct Explanation {
     complete: bool,
 }
 
+/// A line of `guard test`.
+#[derive(Debug, Serialize)]
+struct Tested {
+    address: String,
+    allowed: bool,
+    failures: usize,
+}
+
 #[derive(Debug, Serialize)]
 struct Order {
     order: OrderKind,
@@ -263,6 +271,7 @@ async fn test(name: &str, settings: &Settings, format: Format) -> Result<Verdict
     let mut input = tokio::io::stdin().chain(&b"\n"[..]);
     let (mut lines, mut buffer, mut has_match) = (Lines::default(), vec![0; READ_BYTES], false);
     while let bytes @ 1.. = while_read(async { Ok(input.read(&mut buffer).await?) }).await? {
+        let mut rows = Vec::new();
         for line in lines.push(&buffer[..bytes]) {
             let found = line.and_then(|line| pattern.find(&line));
             if let Err(reason) = found {
@@ -270,11 +279,12 @@ async fn test(name: &str, settings: &Settings, format: Format) -> Result<Verdict
             }
             let Ok(Some(found)) = found else { continue };
             let (address, allowed) = (found.address.to_string(), rule.allows(found.address));
-            let row = json!({ "address": address, "failures": found.count, "allowed": allowed });
-            let note = if allowed { " (allowed)" } else { "" };
-            format.print(&row, |_| format!("{address} {}{note}\n", found.count))?;
-            has_match = true;
+            rows.push(Tested { address, allowed, failures: found.count });
         }
+        format.print_all(&rows, |Tested { address, allowed, failures }| {
+            format!("{address} {failures}{}\n", if *allowed { " (allowed)" } else { "" })
+        })?;
+        has_match |= !rows.is_empty();
     }
     ensure!(has_match, Code::NotFound.with("no line matches the rule's pattern"));
     Ok(Verdict::Good)
