@@ -17,6 +17,8 @@ pub(crate) const RECEIPTS_MAX: usize = 1 << 16;
 /// A leader answers a call for receipts, or for a page, after this time even if it has none.
 pub(crate) const RECEIPTS_HOLD: Duration = Duration::from_millis(500);
 pub(crate) const READ_HOLD: Duration = Duration::from_secs(2);
+/// The size of the largest page that a reader can ask for.
+pub(crate) const PAGE_BYTES: usize = 1 << 20;
 pub(crate) const BYTES_MIN: u64 = 1 << 20;
 pub(crate) const AGE_MIN: Duration = Duration::from_secs(10);
 

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::PathBuf;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
 use serde::de::DeserializeOwned;
 use spinglass_core::rules::Action;
 use spinglass_core::{MESSAGE_BYTES_MAX, MemberId, Pattern};
+use spinglass_node::budget::Budget;
 use spinglass_node::connection::{self, Priority, UNRESTRICTED};
 use spinglass_node::delivery::topics::id_of;
 use spinglass_node::env::{self, Instant};
@@ -69,6 +70,7 @@ pub(crate) struct Link {
     is_holder: AtomicBool,
     closed: watch::Sender<bool>,
     sought: Mutex<BTreeMap<Id, Instant>>,
+    budget: OnceLock<Budget>,
 }
 
 impl Link {
@@ -79,7 +81,16 @@ impl Link {
     ) -> Self {
         let (own, closed) = (node.shared().id().0, watch::Sender::new(false));
         let (is_holder, sought) = (AtomicBool::new(false), Mutex::default());
-        Self { node, own, directory, local, is_holder, closed, sought }
+        Self { node, own, directory, local, is_holder, closed, sought, budget: OnceLock::new() }
+    }
+
+    pub(crate) fn charge_to(&self, budget: &Budget) {
+        self.budget.get_or_init(|| budget.clone());
+    }
+
+    /// The budget for the pages of this member's readers, if it is an agent.
+    pub(crate) fn budget(&self) -> Option<&Budget> {
+        self.budget.get()
     }
 
     pub(crate) fn accept_local_calls(&self) {

@@ -65,8 +65,8 @@ pub(crate) enum LeaderCall {
     Receipts { session: [u8; 8], after: ReceiptCursor },
     /// The first offset that is at most this old; without an age, the next one.
     Locate(Option<Duration>),
-    /// The offset after a page, then its entries.
-    Read { from: Offset, filter: String, reader: Option<Reader> },
+    /// The offset after a page, then its entries. The page ends with the entry that reaches `bytes`.
+    Read { from: Offset, bytes: usize, filter: String, reader: Option<Reader> },
     /// The offset at which the reader continues. A new name begins at `from`.
     Open { reader: Reader, filter: String, from: Offset },
     /// Nothing. Without a token, it applies to whichever reader has the name.

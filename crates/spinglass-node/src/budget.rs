@@ -6,12 +6,14 @@
 //! | up to | admits |
 //! |---|---|
 //! | half | queues of subscriptions, which can leave messages to the histories |
-//! | three quarters | pages that subscriptions fetch from the histories |
+//! | three quarters | pages that readers fetch from histories and journals |
 //! | seven eighths | large charges |
 //! | all | small charges |
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+
+use bytes::Bytes;
 
 /// A quarter of the 1 GiB in which an agent must fit. The rest is for its own data, the buffers of
 /// its connections, and the work in progress.
@@ -92,7 +94,8 @@ impl Budget {
     /// How many bytes a queue may hold now: as many as are left for all queues. This dynamic
     /// threshold (Choudhury and Hahne, 1998) gives a lone slow reader much, and leaves room for the
     /// next one.
-    pub(crate) fn queue_share(&self) -> usize {
+    #[must_use]
+    pub fn queue_share(&self) -> usize {
         (self.bytes_max / 2).saturating_sub(self.used()).max(SMALL_BYTES)
     }
 }
@@ -108,7 +111,10 @@ impl Charge {
     }
 
     /// Like [`resize`](Self::resize), but leaves room for readers to finish their long messages.
-    pub(crate) fn resize_read(&mut self, bytes: usize) -> Result<(), OverBudget> {
+    ///
+    /// # Errors
+    /// As `resize`.
+    pub fn resize_read(&mut self, bytes: usize) -> Result<(), OverBudget> {
         self.resize_within(bytes, self.budget.bytes_max / 4 * 3)
     }
 
@@ -140,7 +146,7 @@ impl Charge {
     }
 
     /// Changes the charge to `bytes`, for a holder that bounds itself.
-    pub(crate) fn force(&mut self, bytes: usize) {
+    pub fn force(&mut self, bytes: usize) {
         if bytes > self.bytes {
             self.budget.used.fetch_add(bytes - self.bytes, Ordering::Relaxed);
         } else if bytes < self.bytes {
@@ -149,8 +155,25 @@ impl Charge {
         self.bytes = bytes;
     }
 
+    /// Returns `bytes`, which keep this charge until their last slice is dropped.
+    #[must_use]
+    pub fn attach(self, bytes: Bytes) -> Bytes {
+        Bytes::from_owner(Charged { bytes, _charge: self })
+    }
+
     pub(crate) const fn budget(&self) -> &Budget {
         &self.budget
+    }
+}
+
+struct Charged {
+    bytes: Bytes,
+    _charge: Charge,
+}
+
+impl AsRef<[u8]> for Charged {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
     }
 }
 

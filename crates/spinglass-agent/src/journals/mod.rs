@@ -37,7 +37,9 @@ impl Agent {
     /// The agent has no store, or is shutting down.
     pub fn journals(&self) -> Result<Journals> {
         self.store()?;
-        Ok(self.node()?.journals())
+        let journals = self.node()?.journals();
+        journals.charge_to(self.budget());
+        Ok(journals)
     }
 
     /// Awaits a call that needs the store.

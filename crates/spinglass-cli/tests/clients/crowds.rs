@@ -29,3 +29,13 @@ fn unread_answers_stay_within_the_budget() {
 fn unread_subscriptions_and_unfinished_requests_stay_within_the_budget() {
     run_crowds(&["unread_subscriptions", "unread_long_messages", "unfinished_requests"]);
 }
+
+#[test]
+fn readers_of_journals_stay_within_the_budget() {
+    run_crowds(&["unread_journals", "unread_long_journal_messages"]);
+}
+
+#[test]
+fn unfinished_messages_and_unread_values_stay_within_the_budget() {
+    run_crowds(&["unfinished_web_socket_messages", "unfinished_messages", "unread_values"]);
+}

@@ -220,6 +220,48 @@ def unfinished_requests(agent):
     assert agent.call("PUT", "/v1/kv/a", b"small")[0] == 200
 
 
+def unread_journals(agent):
+    agent.run("send", "sales", "--ack=quorum", given=(b"x" * 1000 + b"\n") * 10_000)
+    clients = [agent.connect("http", head("/v1/topics/sales?from=1")) for _ in range(CLIENTS)]
+    wait(lambda: all(has_begun(it) for it in clients))
+    agent.run("recv", "sales", "--from=1", "--count=10000")
+
+
+def unread_long_journal_messages(agent):
+    agent.run("send", "scans", "--ack=quorum", given=(b"x" * 4_000_000 + b"\n") * 3)
+    clients = [agent.connect("http", head("/v1/topics/scans?from=1")) for _ in range(CLIENTS // 2)]
+    wait(lambda: sum(has_begun(it) for it in clients) >= 3)
+    agent.close_clients()
+    agent.run("recv", "scans", "--from=1", "--count=3")
+
+
+def unfinished_web_socket_messages(agent):
+    upgrade = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Key: a2V5\r\n"
+    for _ in range(CLIENTS):
+        client = agent.connect("http", head("/v1/topics/news/ws", more=upgrade))
+        read_until(client, b"\r\n\r\n")
+        client.sendall(struct.pack(">BBQI", 0x82, 0xFF, 1 << 20, 0))
+    read_until(client, OVER_BUDGET)
+
+
+def unfinished_messages(agent):
+    for _ in range(80):
+        client = agent.connect("socket", b'{"request":"publish","topic":"news"}\n')
+        read_until(client, b"begun")
+        client.settimeout(0.1)
+        # Those for which the budget has no room are not read.
+        with contextlib.suppress(TimeoutError):
+            client.sendall(struct.pack(">I", 16_000_000) + bytes(15_999_999))
+    agent.run("send", "news", "small")
+
+
+def unread_values(agent):
+    agent.run("kv", "set", "large", given=b"x" * 1_000_000)
+    get = b'{"request":"store","store":"get","key":"large"}\n'
+    answers = {read_until(agent.connect("socket", get), b"entries", OVER_BUDGET) for _ in range(240)}
+    assert answers == {b"entries", OVER_BUDGET}
+
+
 _, files = resource.getrlimit(resource.RLIMIT_NOFILE)
 resource.setrlimit(resource.RLIMIT_NOFILE, (min(files, 65_536), files))
 for name in sys.argv[2:]:

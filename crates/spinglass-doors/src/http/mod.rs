@@ -44,6 +44,7 @@ mod store_metrics;
 mod store_watch;
 mod streams;
 mod web_socket;
+mod web_socket_input;
 mod write;
 
 use std::fmt;

@@ -25,7 +25,7 @@ use hyper_util::rt::TokioIo;
 use serde_json::json;
 use spinglass::Event;
 use spinglass_agent::ErrorKind;
-use spinglass_agent::budget::{Budget, SMALL_BYTES};
+use spinglass_agent::budget::{Budget, OverBudget, SMALL_BYTES};
 use spinglass_agent::topics::{self, Publisher};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::time::{MissedTickBehavior, interval, timeout};
@@ -39,6 +39,7 @@ use tokio_tungstenite::tungstenite::{Bytes, Message, Utf8Bytes};
 
 use super::auth::{Authenticated, Identified};
 use super::streams::{Missed, SubscribeOptions, TopicReader, as_json};
+use super::web_socket_input::Metered;
 use super::{Api, Problem};
 use crate::listener::UNSENT_BYTES_MAX;
 
@@ -100,7 +101,7 @@ pub(super) async fn web_socket(
             .read_buffer_size(UNSENT_BYTES_MAX)
             .max_message_size(Some(message_bytes_max))
             .max_frame_size(Some(message_bytes_max));
-        let io = TokioIo::new(upgraded);
+        let io = Metered::new(TokioIo::new(upgraded), message_bytes_max, budget.account());
         let socket = WebSocketStream::from_raw_socket(io, Role::Server, Some(config)).await;
         let first = reader.is_inexact.then(|| Update::Missed(Missed::unknown()));
         let events = stream::unfold(reader, async |mut reader| {
@@ -290,6 +291,10 @@ fn broken(error: &Error) -> Option<Closing> {
     match error {
         Error::Utf8(_) => Some(Closing(CloseCode::Invalid, "a text is not valid UTF-8".into())),
         Error::Protocol(error) => Some(Closing(CloseCode::Protocol, error.to_string())),
+        Error::Io(error) => {
+            let refusal = error.get_ref()?.downcast_ref::<OverBudget>()?;
+            Some(Closing(CloseCode::Again, refusal.to_string()))
+        }
         _ => None,
     }
 }

@@ -7,6 +7,7 @@ use bytes::Bytes;
 use spinglass_node::env::{self, Scoped};
 use tokio::sync::{mpsc, watch};
 
+use super::allowance::Allowance;
 use super::events::{JournalEvent, parse_page};
 use super::remote::Remote;
 use crate::entry::Offset;
@@ -212,6 +213,8 @@ impl JournalReader {
         if let Some(error) = &self.error {
             return Err(error.clone());
         }
+        // A reader at the journal's end keeps no memory of its last page.
+        self.events = Vec::new().into_iter();
         let page = self.pages.recv().await.unwrap_or(Err(JournalError::Closed));
         let Page { events, next } = page.inspect_err(|error| self.error = Some(error.clone()))?;
         if let Some(position) = &self.acknowledger.0 {
@@ -252,8 +255,11 @@ async fn fetch(
     pages: mpsc::Sender<Result<Page, JournalError>>,
     is_stalled: watch::Sender<bool>,
 ) {
+    let mut retry = None;
     loop {
-        let read = LeaderCall::Read { from, filter: filter.clone(), reader: reader.clone() };
+        let allowance = retry.take().unwrap_or_else(|| Allowance::new(remote.link().budget()));
+        let (bytes, filter, reader) = (allowance.bytes(), filter.clone(), reader.clone());
+        let read = LeaderCall::Read { from, bytes, filter, reader };
         let mut call = std::pin::pin!(remote.exchange(read, Bytes::new()));
         let answer = match env::timeout(STALLED_AFTER, &mut call).await {
             Some(answer) => answer,
@@ -263,6 +269,16 @@ async fn fetch(
                 is_stalled.send_replace(false);
                 answer
             }
+        };
+        let answer = match answer {
+            Ok((next, entries)) => match allowance.admit(entries).await {
+                Ok(entries) => Ok((next, entries)),
+                Err(again) => {
+                    retry = Some(again);
+                    continue;
+                }
+            },
+            Err(error) => Err(error),
         };
         let page = answer.and_then(|(next, entries)| {
             let mut events = Vec::new();

@@ -17,7 +17,7 @@ use super::remote::Remote;
 use super::{JournalStart, Journals};
 use crate::entry::{Entries, Entry, Offset};
 use crate::error::{JournalError, Malformed, put};
-use crate::limits::JournalLimits;
+use crate::limits::{JournalLimits, PAGE_BYTES};
 use crate::log::Lsn;
 use crate::log::frame::{Frame, Kind};
 use crate::status::{CursorStatus, JournalStatus};
@@ -98,7 +98,8 @@ impl JournalExport {
             }
             Stage::Pages if self.next < self.end => {
                 let filter = self.remote.descriptor().pattern();
-                let read = LeaderCall::Read { from: self.next, filter, reader: None };
+                let read =
+                    LeaderCall::Read { from: self.next, bytes: PAGE_BYTES, filter, reader: None };
                 let (next, entries) = self.remote.exchange(read, Bytes::new()).await?;
                 self.next = next;
                 Ok(Some(self.frame(Kind::Import, &entries)))

@@ -6,6 +6,7 @@ use anyhow::{Context as _, Result, bail, ensure};
 use bytes::Bytes;
 use serde_json::Map;
 use spinglass::adhoc::{AdHoc, Event, Gap, Message, Source, Subscription, check_topic};
+use spinglass_agent::budget::Budget;
 use spinglass_doors::clients_max;
 use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader};
 use tokio::net::{UnixListener, UnixStream};
@@ -95,7 +96,7 @@ async fn answer(
                 let topic = publication.topic.as_str();
                 check_topic(topic)?;
                 reply(connection, &Answer::Begun).await?;
-                accept_messages(connection, None, |payload| async move {
+                accept_messages(connection, None, &Budget::default(), |payload| async move {
                     Ok(node.publish(topic, payload).await?)
                 })
                 .await?;

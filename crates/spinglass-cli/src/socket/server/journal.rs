@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 use futures_util::FutureExt as _;
 use spinglass::{
     Acknowledger, Draft, Filter, Journal, JournalError, JournalEvent, JournalReader, JournalStart,
-    MESSAGE_BYTES_MAX, Receipt, Row,
+    Receipt, Row,
 };
+use spinglass_agent::budget::Budget;
 use spinglass_agent::journals::{Replay, within_limit};
 use spinglass_agent::{Agent, Caller, Error, ErrorKind};
 use tokio::io::{
@@ -17,6 +18,7 @@ use tokio::io::{
 use tokio::net::UnixStream;
 use tokio::sync::mpsc;
 
+use super::charged::read_message;
 use super::store::until_closed;
 use super::streams::{BATCH_BYTES, Publication};
 use crate::error::Failure;
@@ -106,7 +108,7 @@ async fn publish(
     let (input, output) = client.get_mut().split();
     let (receipts, awaited) = mpsc::unbounded_channel();
     let input = BufReader::with_capacity(BATCH_BYTES, input);
-    let taken = take_messages(&journal, topic, &headers, input, receipts);
+    let taken = take_messages(&journal, topic, &headers, input, agent.budget(), receipts);
     // The messages before a refused one still get their receipts.
     let (taken, ()) = tokio::try_join!(taken.map(Ok), send_receipts(awaited, output))?;
     agent.confirm_jobs().await?;
@@ -118,6 +120,7 @@ async fn take_messages(
     topic: &str,
     headers: &Row,
     mut input: BufReader<impl AsyncRead + Unpin>,
+    budget: &Budget,
     receipts: mpsc::UnboundedSender<Receipt>,
 ) -> Result<()> {
     // The read fails after the last message.
@@ -125,10 +128,8 @@ async fn take_messages(
         let mut id = vec![0; id_bytes.into()];
         input.read_exact(&mut id).await?;
         let length = input.read_u32().await? as usize;
-        ensure!(length <= MESSAGE_BYTES_MAX, "a message has at most {MESSAGE_BYTES_MAX} bytes");
-        let mut payload = vec![0; length];
-        input.read_exact(&mut payload).await?;
-        let draft = Draft { headers: headers.clone(), payload: payload.into() };
+        let (payload, _charge) = read_message(&mut input, length, budget).await?;
+        let draft = Draft { headers: headers.clone(), payload };
         let receipt = match str::from_utf8(&id)? {
             "" => journal.publish(topic, draft).await,
             id => journal.publish_with_id(topic, id, draft).await,
@@ -263,9 +264,9 @@ async fn send_events(
     reader: &mut JournalReader,
     output: impl AsyncWrite + Unpin,
 ) -> Result<()> {
-    let (mut output, mut events, mut bytes) = (BufWriter::new(output), Vec::new(), Vec::new());
-    let mut previous = None;
+    let (mut output, mut previous) = (BufWriter::new(output), None);
     loop {
+        let (mut events, mut bytes) = (Vec::new(), Vec::new());
         let result = reader.next_batch(&mut events).await;
         if let Some(only) = &only {
             events.retain(
@@ -275,7 +276,8 @@ async fn send_events(
         {
             let node = agent.node()?;
             let mut names = JournalNames::new(filter, &node);
-            for delivery in events.drain(..).filter_map(|it| Delivery::of_journal(it, &mut names)) {
+            for delivery in events.into_iter().filter_map(|it| Delivery::of_journal(it, &mut names))
+            {
                 delivery_codec::encode(&delivery, previous.as_ref(), &mut bytes)?;
                 bytes.extend_from_slice(&delivery.payload);
                 previous = Some(delivery);
@@ -288,7 +290,10 @@ async fn send_events(
         }
         output.write_all(&bytes).await?;
         output.flush().await?;
-        bytes.clear();
+        if let Some(previous) = &mut previous {
+            // Until here its payload has kept the page's charge, which covers the copy.
+            previous.payload = bytes::Bytes::new();
+        }
         if result.is_err() {
             return Ok(output.shutdown().await?);
         }

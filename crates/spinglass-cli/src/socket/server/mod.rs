@@ -2,6 +2,7 @@
 //! user can open the socket, so every client is [`Caller::owner`].
 
 pub(crate) mod adhoc;
+mod charged;
 mod directives;
 mod guard;
 mod items;
@@ -20,17 +21,17 @@ use std::io::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use rustix::io::Errno;
 use spinglass::internal::member_names;
 use spinglass::{Alarm, NewFunction, Node};
-use spinglass_agent::budget::{Charge, SMALL_BYTES};
+use spinglass_agent::budget::Charge;
 use spinglass_agent::internal::names_of;
 use spinglass_agent::{Agent, Caller};
 use spinglass_doors::clients_max;
 use spinglass_doors::http::counters;
 use spinglass_mqtt::Broker;
-use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::io::{AsyncReadExt as _, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::task::JoinSet;
@@ -39,7 +40,6 @@ use tokio::time::Instant;
 use self::proxy_alarm::ProxyAlarm;
 use self::store::Session;
 use self::streams::{Stream, Streams, reply};
-use super::endpoint::LINE_BYTES_MAX;
 use super::journal::JournalRequest;
 use super::protocol::UNKNOWN_REQUEST;
 use super::protocol::{Answer, Request};
@@ -153,8 +153,11 @@ impl Server {
                             async move { drop((connection.read_u8().await, alarm)) },
                         ));
                     }
-                    After::Session(session, connection) => {
-                        drop(tokio::spawn(async move { drop(session.run(*connection).await) }));
+                    After::Session(session, charge, connection) => {
+                        drop(tokio::spawn(async move {
+                            drop(session.run(*connection).await);
+                            drop(charge);
+                        }));
                     }
                 }
             });
@@ -210,7 +213,8 @@ enum After {
     Nothing,
     Leave(Box<BufReader<UnixStream>>),
     Stream(Stream, Box<BufReader<UnixStream>>),
-    Session(Session, Box<BufReader<UnixStream>>),
+    /// The charge is that of its request.
+    Session(Session, Charge, Box<BufReader<UnixStream>>),
     Events(EventSource, OwnedSemaphorePermit, Box<BufReader<UnixStream>>),
 }
 
@@ -225,7 +229,7 @@ async fn serve(
     let mut stream = BufReader::new(stream);
     loop {
         let mut charge = agent.budget().account();
-        let request = match read_line(&mut stream, &mut charge).await {
+        let request = match charged::read_line(&mut stream, &mut charge).await {
             Ok(line) if line.is_empty() => return After::Nothing,
             Ok(line) => serde_json::from_slice::<Request>(&line),
             Err(error) => {
@@ -263,7 +267,7 @@ async fn serve(
             | Request::Read { .. }),
         ) = request
         {
-            return After::Session(Session::new(request, agent, streams), Box::new(stream));
+            return After::Session(Session::new(request, agent, streams), charge, Box::new(stream));
         }
         if let Ok(Request::Guard) = request {
             drop(tokio::spawn(guard::serve(agent.clone(), stream)));
@@ -292,30 +296,14 @@ async fn serve(
             },
             Err(error) => Answer::Error(format!("{UNKNOWN_REQUEST}: {error}")),
         };
-        let Ok(text) = serde_json::to_string(&answer) else { return After::Nothing };
-        let written = stream.get_mut().write_all((text + "\n").as_bytes()).await;
+        drop(charge);
+        let written = charged::write_answer(&mut stream, answer, agent.budget()).await;
         if leaves {
             return After::Leave(Box::new(stream));
         }
         if written.is_err() {
             return After::Nothing;
         }
-    }
-}
-
-/// Reads a request, and charges it as it grows. Empty at the end of the connection.
-async fn read_line(stream: &mut BufReader<UnixStream>, charge: &mut Charge) -> Result<Vec<u8>> {
-    let mut line = Vec::new();
-    loop {
-        let read = (&mut *stream).take(SMALL_BYTES as u64).read_until(b'\n', &mut line).await?;
-        if read == 0 || line.ends_with(b"\n") {
-            return Ok(line);
-        }
-        ensure!(
-            (line.len() as u64) < LINE_BYTES_MAX,
-            "a request has at most {LINE_BYTES_MAX} bytes"
-        );
-        charge.resize_buffer(line.len())?;
     }
 }
 

@@ -7,15 +7,17 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use anyhow::{Context as _, Result};
 use spinglass::Draft;
 use spinglass::rpc::{Job, Worker};
+use spinglass_agent::budget::Budget;
 use spinglass_agent::json::row_to_json;
 use spinglass_agent::{Agent, Caller, Error, ErrorKind};
-use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, BufReader, ReadHalf, WriteHalf, split};
+use tokio::io::{AsyncReadExt as _, BufReader, ReadHalf, WriteHalf, split};
 use tokio::net::UnixStream;
 use tokio::sync::Notify;
 
+use super::charged::{read_line, write_answer};
 use super::streams::reply;
 use crate::error::Failure;
-use crate::socket::endpoint::{LINE_BYTES_MAX, write_line};
+use crate::socket::endpoint::write_line;
 use crate::socket::protocol::{Answer, Hex};
 use crate::socket::requests::{Call, JobInfo, Offer, Outcome, Report};
 
@@ -29,7 +31,7 @@ pub(super) async fn call(agent: &Agent, call: Call, mut client: Client) -> Resul
         _ = client.read_u8() => return Ok(()),
     };
     match result {
-        Ok(answer) => reply(&mut client, &answer).await,
+        Ok(answer) => write_answer(&mut client, answer, agent.budget()).await,
         Err(error) => fail(client, error).await,
     }
 }
@@ -98,7 +100,7 @@ pub(super) async fn serve(agent: &Agent, offer: Offer, mut client: Client) -> Re
     // Both run at once, or a large job and a large reply would block each other.
     tokio::select! {
         biased;
-        result = running.read_reports(reports) => result,
+        result = running.read_reports(reports, agent.budget()) => result,
         never = send => never,
     }
 }
@@ -150,11 +152,12 @@ impl Running {
         write_line(&mut out, &Answer::Done).await
     }
 
-    async fn read_reports(&self, reports: ReadHalf<Client>) -> Result<()> {
+    async fn read_reports(&self, reports: ReadHalf<Client>, budget: &Budget) -> Result<()> {
         let mut reports = BufReader::new(reports);
         loop {
-            let mut line = Vec::new();
-            if (&mut reports).take(LINE_BYTES_MAX).read_until(b'\n', &mut line).await? == 0 {
+            let mut charge = budget.account();
+            let line = read_line(&mut reports, &mut charge).await?;
+            if line.is_empty() {
                 return Ok(());
             }
             let Report::Ended { ticket, outcome } = serde_json::from_slice(&line)? else {

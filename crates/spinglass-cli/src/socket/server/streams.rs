@@ -18,22 +18,24 @@ use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result};
 use bytes::Bytes;
 use futures_util::future::{Fuse, FusedFuture as _, FutureExt as _, maybe_done};
 use serde::{Deserialize, Serialize};
-use spinglass::{Draft, Durability, Group, Keep, MESSAGE_BYTES_MAX, Node, Row};
+use spinglass::{Draft, Durability, Group, Keep, Node, Row};
+use spinglass_agent::budget::Budget;
 use spinglass_agent::internal::with_own_jobs;
 use spinglass_agent::topics::Publisher;
 use spinglass_agent::{Agent, Caller, Error, ErrorKind};
 use spinglass_doors::clients_max;
 use tokio::io::{
-    AsyncBufReadExt as _, AsyncRead, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter,
+    AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader, BufWriter,
 };
 use tokio::net::UnixStream;
 use tokio::net::unix::OwnedWriteHalf;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
+use super::charged::read_message;
 use crate::error::Code;
 use crate::socket::delivery::Delivery;
 use crate::socket::delivery_codec;
@@ -163,6 +165,7 @@ pub(crate) struct Streams(Arc<Semaphore>);
 #[derive(Debug)]
 pub(crate) struct Stream {
     kind: Kind,
+    budget: Budget,
     _permit: OwnedSemaphorePermit,
 }
 
@@ -204,7 +207,7 @@ impl Streams {
             }
             _ => return Err(unexpected()),
         };
-        Ok(Stream { kind, _permit: permit })
+        Ok(Stream { kind, budget: agent.budget().clone(), _permit: permit })
     }
 
     /// Tries to reserve a slot for a long-lived client stream; `None` if all are taken.
@@ -242,7 +245,8 @@ impl Stream {
             }
             Kind::Published { publisher, headers, confirms, jobs } => {
                 reply(&mut connection, &Answer::Begun).await?;
-                let ended = publish(&mut connection, &publisher, &headers, confirms).await;
+                let ended =
+                    publish(&mut connection, &publisher, &headers, confirms, &self.budget).await;
                 let refused = |error| Answer::Error(format!("{error:#}"));
                 let jobs = jobs.filter(|_| ended.is_ok());
                 reply(&mut connection, &ended.map_or_else(refused, |()| Answer::Done)).await?;
@@ -318,6 +322,7 @@ async fn write_batches(
 pub(crate) async fn accept_messages<F: Future<Output = Result<()>>>(
     connection: &mut BufReader<UnixStream>,
     flushing: Option<&Publisher>,
+    budget: &Budget,
     publish: impl Fn(Bytes) -> F,
 ) -> Result<()> {
     let mut connection = BufReader::with_capacity(BATCH_BYTES, connection);
@@ -342,7 +347,9 @@ pub(crate) async fn accept_messages<F: Future<Output = Result<()>>>(
             }
             _ = connection.fill_buf() => (),
         }
-        let Some(payload) = read_message(&mut connection).await? else { return Ok(()) };
+        // The read fails after the last message.
+        let Ok(length) = connection.read_u32().await else { return Ok(()) };
+        let (payload, _charge) = read_message(&mut connection, length as usize, budget).await?;
         let mut publishing = pin!(maybe_done(publish(payload)));
         if publishing.as_mut().now_or_never().is_none() && acknowledged < taken {
             // Earlier messages leave during the wait. After a crash, the client would repeat them.
@@ -371,20 +378,6 @@ pub(crate) async fn accept_messages<F: Future<Output = Result<()>>>(
     }
 }
 
-/// Reads one length-prefixed message. Returns `None` at the end of the input.
-async fn read_message(input: &mut BufReader<impl AsyncRead + Unpin>) -> Result<Option<Bytes>> {
-    let Ok(length) = input.read_u32().await.map(|length| length as usize) else { return Ok(None) };
-    ensure!(length <= MESSAGE_BYTES_MAX, "a message has at most {MESSAGE_BYTES_MAX} bytes");
-    if let Some(payload) = input.buffer().get(..length).map(Bytes::copy_from_slice) {
-        input.consume(length);
-        return Ok(Some(payload));
-    }
-    let mut payload = Vec::with_capacity(length.min(BATCH_BYTES));
-    let read = input.take(length as u64).read_to_end(&mut payload).await?;
-    ensure!(read == length, "the last message was cut off");
-    Ok(Some(payload.into()))
-}
-
 /// Publishes the messages from `connection` through `publisher`, then waits until they are sent
 /// and synced.
 async fn publish(
@@ -392,9 +385,10 @@ async fn publish(
     publisher: &Publisher,
     headers: &Row,
     confirms: bool,
+    budget: &Budget,
 ) -> Result<()> {
     let draft = |payload| Draft { headers: headers.clone(), payload };
-    accept_messages(connection, confirms.then_some(publisher), |payload| async move {
+    accept_messages(connection, confirms.then_some(publisher), budget, |payload| async move {
         Ok(publisher.publish(draft(payload)).await?)
     })
     .await?;
@@ -423,7 +417,9 @@ mod tests {
             Ok(())
         };
         let mut agent = BufReader::new(agent);
-        assert!(accept_messages(&mut agent, None, publish).now_or_never().is_none());
+        assert!(
+            accept_messages(&mut agent, None, &Budget::default(), publish).now_or_never().is_none()
+        );
         drop(agent);
         let mut answers = String::new();
         client.read_to_string(&mut answers).await.unwrap();

@@ -20,7 +20,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use spinglass_node::env::{self, Instant, Scoped};
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, Semaphore, watch};
 
 use self::tail::Tail;
 use super::alarms::Trouble;
@@ -55,6 +55,8 @@ pub(super) struct Leader {
     clock: Mutex<(u64, Instant)>,
     /// For some offsets, a place before which the log has only earlier ones.
     hints: Mutex<BTreeMap<Offset, Lsn>>,
+    /// Bounds the pages that are being cut.
+    page_turns: Semaphore,
     /// The holders that have asked to be released.
     leavers: Mutex<BTreeSet<Id>>,
     has_leaver: Notify,
@@ -80,6 +82,7 @@ impl Leader {
             confirmed: watch::Sender::new(()),
             clock: Mutex::new((date_ms, Instant::now())),
             hints: Mutex::default(),
+            page_turns: Semaphore::new(pages::PAGES_AT_ONCE),
             leavers: Mutex::default(),
             has_leaver: Notify::new(),
             repairing: tokio::sync::Mutex::new(()),

@@ -7,12 +7,12 @@ use spinglass_core::Pattern;
 use super::Leader;
 use crate::entry::{Entries, Entry, Offset};
 use crate::error::{JournalError, put};
-use crate::limits::millis;
+use crate::limits::{PAGE_BYTES, millis};
 use crate::link::{Rights, lock};
 use crate::log::{Lsn, frame};
 use crate::wire::Failure;
 
-const PAGE_BYTES: usize = 1 << 20;
+pub(super) const PAGES_AT_ONCE: usize = 4;
 const HINTS_MAX: usize = 4096;
 
 /// The entries that one reader gets.
@@ -37,6 +37,15 @@ pub(super) struct Page {
     /// The offset after the page.
     pub(super) next: Offset,
     pub(super) entries: Vec<u8>,
+    /// The page takes no entry once it has this size.
+    bytes: usize,
+}
+
+/// How much of a frame a page has taken.
+enum Taken {
+    /// All, up to this offset if the frame has any.
+    Whole(Option<Offset>),
+    Part,
 }
 
 impl Page {
@@ -47,12 +56,15 @@ impl Page {
         }
     }
 
-    /// Adds the selected entries of a frame. Returns the offset after the frame, if it has any.
-    fn add(&mut self, content: &[u8], selection: &Selection) -> Result<Option<Offset>, Failure> {
+    /// Adds the selected entries of a frame.
+    fn add(&mut self, content: &[u8], selection: &Selection) -> Result<Taken, Failure> {
         let (mut is_selected, mut end) = (false, None);
         // The time and the stream of the next message, unless the page has them.
         let (mut time, mut stream): (&[u8], &[u8]) = (&[], &[]);
         for parsed in Entries::new(content) {
+            if self.entries.len() >= self.bytes {
+                return Ok(Taken::Part);
+            }
             let parsed = parsed?;
             let offsets = parsed.entry.offsets().unwrap_or_default();
             end = end.max((!offsets.is_empty()).then_some(offsets.end));
@@ -79,15 +91,20 @@ impl Page {
                 Entry::Message { .. } | Entry::Gap { .. } | Entry::Repeat { .. } => (),
             }
         }
-        Ok(end)
+        Ok(Taken::Whole(end))
     }
 }
 
 impl Leader {
     /// The committed entries from an offset on. The page is empty only at the journal's end, or if
     /// the selection has left all out.
-    pub(super) async fn page(&self, from: Offset, selection: &Selection) -> Result<Page, Failure> {
-        let mut page = Page { next: from, entries: Vec::new() };
+    pub(super) async fn page(
+        &self,
+        from: Offset,
+        bytes: usize,
+        selection: &Selection,
+    ) -> Result<Page, Failure> {
+        let mut page = Page { next: from, entries: Vec::new(), bytes };
         let (mut lsn, commit, end) = {
             let tail = self.tail();
             let segments = tail.segments();
@@ -98,13 +115,19 @@ impl Leader {
             (segment.start.max(hint), tail.commit(), tail.committed_offset())
         };
         while page.next == from && lsn < commit {
-            let part =
-                self.read_frames(lsn, commit, PAGE_BYTES).await.ok_or(Failure::Unavailable)?;
-            page.entries.reserve(part.len());
+            let part = self.read_frames(lsn, commit, bytes).await.ok_or(Failure::Unavailable)?;
+            page.entries.reserve(part.len().min(bytes));
             let mut reached = None;
-            for (_, frame) in frame::frames(&part, lsn)? {
-                if frame.has_entries() {
-                    reached = reached.max(page.add(frame.content, selection)?);
+            for (start, frame) in frame::frames(&part, lsn)? {
+                if !frame.has_entries() {
+                    continue;
+                }
+                match page.add(frame.content, selection)? {
+                    Taken::Whole(end) => reached = reached.max(end),
+                    Taken::Part => {
+                        self.add_hint(page.next, start);
+                        return Ok(page);
+                    }
                 }
             }
             lsn += part.len() as u64;

@@ -12,7 +12,9 @@ use super::tail::Tail;
 use crate::descriptor::level_of;
 use crate::entry::{Entries, Entry, Id, Offset};
 use crate::error::JournalError;
-use crate::limits::{AGE_MIN, BYTES_MIN, CURSORS_MAX, NAME_BYTES_MAX, READ_HOLD, RECEIPTS_HOLD};
+use crate::limits::{
+    AGE_MIN, BYTES_MIN, CURSORS_MAX, NAME_BYTES_MAX, PAGE_BYTES, READ_HOLD, RECEIPTS_HOLD,
+};
 use crate::link::{PATIENCE, Rights};
 use crate::log::frame::Kind;
 use crate::state::{Change, Cursor};
@@ -48,7 +50,7 @@ impl Leader {
                 self.commit(barrier).await?;
                 Ok(wire::answer(&self.tail().committed_offset(), &[]))
             }
-            LeaderCall::Read { from, filter, reader } => {
+            LeaderCall::Read { from, bytes, filter, reader } => {
                 let selection = Selection::new(&filter, rights)?;
                 if let Some(reader) = &reader {
                     on_read(&mut self.tail(), reader, from)?;
@@ -57,7 +59,9 @@ impl Leader {
                 if env::timeout(READ_HOLD, has_more).await.is_none() {
                     return Ok(wire::answer(&from, &[]));
                 }
-                let page = self.page(from, &selection).await?;
+                // One commit wakes all readers, and each gets a copy.
+                let _turn = self.page_turns.acquire().await;
+                let page = self.page(from, bytes.clamp(1, PAGE_BYTES), &selection).await?;
                 Ok(wire::answer(&page.next, &page.entries))
             }
             LeaderCall::Open { reader, filter, from } => {
