@@ -98,10 +98,13 @@ struct Outside {
     sent: Vec<(Destinations, Vec<u8>)>,
     events: Vec<Event>,
     lacks_offload: bool,
+    /// The most datagrams in one send.
+    longest_run: usize,
 }
 
 impl Host for Outside {
     fn transmit(&mut self, transmit: &Transmit, segments: &[u8]) -> ControlFlow<()> {
+        self.longest_run = self.longest_run.max(segments.len().div_ceil(transmit.segment_bytes));
         for segment in segments.chunks(transmit.segment_bytes) {
             self.sent.push((transmit.to.clone(), segment.to_vec()));
         }

@@ -45,7 +45,7 @@ impl Node {
         loop {
             buffer.clear();
             let made = if let Some(envelope) = self.next_control(now.monotonic) {
-                self.write_control(envelope, now.monotonic, buffer)
+                self.write_controls(envelope, segments_max, now.monotonic, buffer)
             } else if let Some(run) = self.outbox.first_run() {
                 self.write_run(run, segments_max.max(1), now.monotonic, buffer)
             } else if let Some(due) = self.next_due(now.monotonic) {
@@ -134,6 +134,11 @@ impl Node {
             Due::SendDirect(to) => match windows!(self).pop_direct(to)? {
                 Unicast::Frame(_, frame) => {
                     self.post_direct(to, frame, true, now);
+                    // All that the path takes now leave in one offloaded send.
+                    for _ in 1..segments_max {
+                        let Some(frame) = windows!(self).pop_due_frame(to, now) else { break };
+                        self.post_direct(to, frame, true, now);
+                    }
                     None
                 }
                 Unicast::Pieces => self.write_pieces(to, segments_max, now, buffer),
@@ -154,6 +159,35 @@ impl Node {
         let datagrams = bytes.div_ceil(transmit.segment_bytes.max(1)) as u64;
         self.stats.datagrams_sent += datagrams * copies;
         self.stats.bytes_sent += bytes as u64 * copies;
+    }
+
+    /// Writes a control message. If it is plain frames, so are those behind it for the same member
+    /// that can share its offloaded send: they have its size, or the last one less.
+    fn write_controls(
+        &mut self,
+        envelope: Envelope,
+        segments_max: usize,
+        now: Instant,
+        buffer: &mut Vec<u8>,
+    ) -> Option<Transmit> {
+        let first = envelope.plain_frames().map(|(to, frames)| (to, frames.len()));
+        let transmit = self.write_control(envelope, now, buffer)?;
+        let size = buffer.len();
+        // A datagram that is longer has introduced this member, as the next ones may have to.
+        let Some((to, frames_max)) = first.filter(|(_, bytes)| bytes + OVERHEAD_BYTES == size)
+        else {
+            return Some(transmit);
+        };
+        let bytes_max = size * segments_max.min(RUN_BYTES_MAX / size);
+        while buffer.len() < bytes_max
+            && buffer.len().is_multiple_of(size)
+            && let Some(frames) = self.outbox.pop_plain_frames(to, frames_max)
+        {
+            let begun = self.link.begin(false, buffer);
+            buffer.put(&frames);
+            self.link.seal(&begun, buffer, &mut *self.crypto);
+        }
+        Some(transmit)
     }
 
     /// Writes a control message as a datagram, or first this member's certificate chain if the

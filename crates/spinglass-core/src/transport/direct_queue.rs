@@ -108,6 +108,10 @@ impl DirectQueue {
         self.entries.is_empty()
     }
 
+    pub(super) fn begins_with_frame(&self) -> bool {
+        matches!(self.entries.front(), Some((Unicast::Frame(..), _)))
+    }
+
     pub(super) fn has_pieces(&self) -> bool {
         self.entries.iter().any(|(entry, _)| matches!(entry, Unicast::Pieces))
     }

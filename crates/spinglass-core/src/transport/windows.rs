@@ -307,6 +307,18 @@ impl Windows {
         self.windows.get_mut(&to)?.directs.pop()
     }
 
+    /// Takes the next direct datagram for `to`, if that is what its path sends now.
+    pub(crate) fn pop_due_frame(&mut self, to: SocketAddr, now: Instant) -> Option<Vec<u8>> {
+        let window = self.windows.get_mut(&to)?;
+        if !window.directs.begins_with_frame() || !matches!(window.poll(now), Step::SendDirect) {
+            return None;
+        }
+        match window.directs.pop()? {
+            Unicast::Frame(_, frame) => Some(frame),
+            Unicast::Pieces => None,
+        }
+    }
+
     pub(crate) fn flow(&self, to: SocketAddr, flow: &FlowId) -> Option<&Flow> {
         self.get(to)?.queue.flow(flow)
     }

@@ -40,6 +40,19 @@ pub(crate) struct Envelope {
     pub(crate) content: Content,
 }
 
+impl Envelope {
+    /// The destination and the frames, if the datagram needs nothing but these and the usual seal.
+    pub(crate) fn plain_frames(&self) -> Option<(SocketAddr, &[u8])> {
+        match self {
+            Self {
+                route: Route { to: Some(to), port: None, epoch: None },
+                content: Content::Frames { bytes, asks: false },
+            } => Some((*to, bytes)),
+            _ => None,
+        }
+    }
+}
+
 /// The destination address, port and encryption key epoch of a control message.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Route {
@@ -240,6 +253,19 @@ impl Outbox {
     /// The next control message to send.
     pub(crate) fn pop_control(&mut self) -> Option<Envelope> {
         self.control.pop_front()
+    }
+
+    /// The next control message, if it is at most `bytes_max` of plain frames for `to`.
+    pub(crate) fn pop_plain_frames(&mut self, to: SocketAddr, bytes_max: usize) -> Option<Vec<u8>> {
+        let fits = |envelope: &mut Envelope| {
+            envelope
+                .plain_frames()
+                .is_some_and(|(it, frames)| it == to && frames.len() <= bytes_max)
+        };
+        let Content::Frames { bytes, .. } = self.control.pop_front_if(fits)?.content else {
+            return None;
+        };
+        Some(bytes)
     }
 
     /// Queues a range of packets for sending, merging it with the last queued range if the two are

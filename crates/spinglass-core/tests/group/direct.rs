@@ -34,3 +34,26 @@ fn a_direct_datagram_is_accepted_only_unchanged_and_by_its_recipient() {
         assert_eq!(received, is_accepted.then(|| (ids[0], payload.clone())));
     }
 }
+
+#[test]
+fn direct_datagrams_of_one_size_share_an_offloaded_send_and_arrive_in_order() {
+    let mut group = Group::new(3, &Config::lan(), 0);
+    group.run(Duration::from_secs(3));
+    let (now, sender) = (group.now(), &mut group.nodes[0].0);
+    let bytes = sender.node().unsigned_bytes_max();
+    // A run ends at another member, before a longer datagram, and after a shorter one.
+    let sizes = [(1, bytes), (1, bytes), (1, bytes), (2, bytes), (1, bytes - 1), (1, bytes)];
+    let mut sent = [Vec::new(), Vec::new(), Vec::new()];
+    for (number, (to, size)) in sizes.into_iter().enumerate() {
+        let payload = vec![number as u8; size];
+        sender.send_unsigned(now, address(to), false, &payload);
+        sent[to].push(payload);
+    }
+    group.nodes[0].1.longest_run = 0;
+    group.run(Duration::from_millis(50));
+    assert!(group.nodes[0].1.longest_run >= 2);
+    for to in [1, 2] {
+        let received = std::iter::from_fn(|| group.nodes[to].0.node_mut().poll_unsigned());
+        assert_eq!(Vec::from_iter(received.map(|(_, payload)| payload)), sent[to]);
+    }
+}

@@ -120,12 +120,17 @@ impl Client {
 
     /// Returns a tagged datagram for a member if the connection to it is open. Otherwise the next
     /// poll begins to open one.
-    pub(super) fn tag(&mut self, to: MemberId, payload: Bytes, now: Instant) -> Option<Vec<u8>> {
+    pub(super) fn tag(
+        &mut self,
+        to: MemberId,
+        payloads: &[Bytes],
+        now: Instant,
+    ) -> Option<Vec<Vec<u8>>> {
         self.sweep(now);
         let peer = self.peers.entry(to).or_default();
         peer.used = now;
         if let State::Open(session) = &peer.state {
-            return Some(session.tag(payload));
+            return Some(session.tag(payloads));
         }
         peer.needs_key = true;
         self.active.insert(to);

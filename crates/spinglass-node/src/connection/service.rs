@@ -90,10 +90,10 @@ impl Connections {
         result
     }
 
-    /// Authenticates one datagram for a member by their session key. Returns `None` until that is
+    /// Authenticates datagrams for a member by their session key. Returns `None` until that is
     /// agreed on.
-    pub fn tag(&self, to: MemberId, payload: Bytes, now: Instant) -> Option<Vec<u8>> {
-        let tagged = self.lock().endpoint.client.tag(to, payload, now);
+    pub fn tag(&self, to: MemberId, payloads: &[Bytes], now: Instant) -> Option<Vec<Vec<u8>>> {
+        let tagged = self.lock().endpoint.client.tag(to, payloads, now);
         if tagged.is_none() {
             self.change(|_, _| ());
         }

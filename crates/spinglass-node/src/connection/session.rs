@@ -135,8 +135,12 @@ impl Session {
         self.lanes.iter().map(|lane| lane.channel.silence()).max().unwrap_or_default()
     }
 
-    pub(super) fn tag(&self, payload: Bytes) -> Vec<u8> {
-        Tagged { connection: self.connection, payload }.authenticate(&self.key)
+    pub(super) fn tag(&self, payloads: &[Bytes]) -> Vec<Vec<u8>> {
+        let connection = self.connection;
+        let encode = |payload: &Bytes| Tagged { connection, payload: payload.clone() }.encode();
+        let mut datagrams = Vec::from_iter(payloads.iter().map(encode));
+        self.key.append_tags(&mut datagrams);
+        datagrams
     }
 
     pub(super) const fn key(&self) -> &SessionKey {

@@ -357,10 +357,10 @@ fn a_tagged_datagram_is_taken_only_unaltered_and_a_restart_renews_the_key() {
     let mut world = World::new(1, LAN);
     let tag = |world: &mut World| {
         let (to, now) = (world.members[SERVER].id, world.now);
-        let tagged = world.members[CLIENT].endpoint.client.tag(to, "payload".into(), now);
+        let tagged = world.members[CLIENT].endpoint.client.tag(to, &["payload".into()], now);
         world.step(CLIENT, None);
         world.run(MS(1));
-        tagged
+        tagged?.pop()
     };
     let deliver = |world: &mut World, datagram: &[u8]| {
         world.step(SERVER, Some(&Bytes::copy_from_slice(datagram)));

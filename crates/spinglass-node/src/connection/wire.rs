@@ -5,7 +5,7 @@ use bytes::Bytes;
 use spinglass_core::MemberId;
 use spinglass_core::crypto::{Domain, PublicKey, Signature};
 use spinglass_core::wire::{Malformed, Put as _, Reader};
-use spinglass_crypto::{SESSION_TAG_BYTES, SessionKey, SigningKey};
+use spinglass_crypto::{SESSION_TAG_BYTES, SigningKey};
 
 use super::Priority;
 use super::channel::{Packet, SHARED_BITMAP_BYTES};
@@ -114,14 +114,13 @@ pub(super) struct Tagged {
 }
 
 impl Tagged {
-    fn encode(&self) -> Vec<u8> {
-        [&[TAGGED][..], &self.connection.to_le_bytes(), &self.payload].concat()
-    }
-
-    pub(super) fn authenticate(&self, key: &SessionKey) -> Vec<u8> {
-        let mut datagram = self.encode();
-        key.append_tags(std::slice::from_mut(&mut datagram));
-        datagram
+    /// Returns the datagram without its tag, and with room for that.
+    pub(super) fn encode(&self) -> Vec<u8> {
+        let mut out = Vec::with_capacity(PREFIX_BYTES + self.payload.len() + SESSION_TAG_BYTES);
+        out.put_u8(TAGGED);
+        out.put_u64(self.connection);
+        out.put(&self.payload);
+        out
     }
 }
 

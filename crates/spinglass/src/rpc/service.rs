@@ -277,7 +277,9 @@ impl Service {
         if is_asking {
             driver.measure_zones(now);
         }
-        out.iter().for_each(|(to, packet)| send(shared, driver, *to, packet, now));
+        for run in out.chunk_by(|(to, a), (other, b)| to == other && a.kind == b.kind) {
+            send(shared, driver, run, now);
+        }
         due
     }
 }
@@ -319,14 +321,21 @@ pub(crate) fn start(node: &mut Starting) -> Result<Arc<Shared>, StartError> {
     Ok(shared)
 }
 
-/// Sends a packet with a tag if it can, which costs a hundredth of a signature. Packets outside a
-/// channel are too rare to be worth a handshake.
-fn send(shared: &Shared, driver: &mut Driver, (to, address): Remote, packet: &Packet, now: Now) {
-    let bytes = Bytes::from(packet.encode());
-    let may_tag = matches!(packet.kind, Kind::ToServer | Kind::ToClient);
-    match may_tag.then(|| shared.connections.tag(to, bytes.clone(), now.monotonic)).flatten() {
-        Some(tagged) => driver.send_tagged(now, address, &tagged),
-        None => driver.send_direct(now, to, address, &bytes),
+/// Sends packets of one kind to one member, with tags if it can. A tag costs a hundredth of a
+/// signature. Packets outside a channel are too rare to be worth a handshake.
+fn send(shared: &Shared, driver: &mut Driver, run: &[(Remote, Packet)], now: Now) {
+    let Some(((to, address), first)) = run.first() else { return };
+    let packets = Vec::from_iter(run.iter().map(|(_, packet)| Bytes::from(packet.encode())));
+    if matches!(first.kind, Kind::ToServer | Kind::ToClient)
+        && let Some(tagged) = shared.connections.tag(*to, &packets, now.monotonic)
+    {
+        for datagram in tagged {
+            driver.send_tagged(now, *address, &datagram);
+        }
+    } else {
+        for packet in packets {
+            driver.send_direct(now, *to, *address, &packet);
+        }
     }
 }
 

@@ -62,11 +62,12 @@ pub(super) struct Packet {
 
 impl Packet {
     pub(super) fn encode(&self) -> Vec<u8> {
-        let mut out = Vec::with_capacity(256);
+        let connection::Packet { number, echo, next, received, segment } = &self.body;
+        let segment_bytes = segment.as_ref().map_or(0, |(_, bytes)| bytes.len());
+        let mut out = Vec::with_capacity(HEADER_BYTES_MAX + segment_bytes);
         out.put_u8(self.kind as u8);
         out.put_u64(self.connection);
         out.put_u64(self.token);
-        let connection::Packet { number, echo, next, received, segment } = &self.body;
         let received = received.iter().rfold(0, |bits, byte| bits << 8 | u128::from(*byte));
         for value in [*number, *echo, *next, received as u64, (received >> 64) as u64] {
             out.put_varint(value);
@@ -88,7 +89,7 @@ impl Packet {
                 number: reader.varint()?,
                 echo: reader.varint()?,
                 next: reader.varint()?,
-                received: [reader.varint()?, reader.varint()?].map(u64::to_le_bytes).concat(),
+                received: bitmap(reader.varint()?, reader.varint()?),
                 segment: match reader.is_empty() {
                     true => None,
                     false => Some((reader.varint()?, bytes.slice_ref(reader.rest()))),
@@ -96,6 +97,13 @@ impl Packet {
             },
         })
     }
+}
+
+/// Returns the bytes up to the last set bit, since the channel visits each segment that they cover.
+fn bitmap(low: u64, high: u64) -> Vec<u8> {
+    let bits = u128::from(high) << 64 | u128::from(low);
+    let length = (u128::BITS - bits.leading_zeros()).div_ceil(8) as usize;
+    bits.to_le_bytes()[..length].to_vec()
 }
 
 /// A request, or a published message for a queue group.
