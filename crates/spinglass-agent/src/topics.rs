@@ -149,6 +149,21 @@ impl Publisher {
         }
     }
 
+    /// Publishes and confirms a message of a client that sends no other meanwhile. So none is
+    /// awaited: it shares its signature with those that other clients have queued by then.
+    ///
+    /// # Errors
+    /// As [`publish`](Self::publish) and [`confirm`](Self::confirm).
+    pub async fn publish_now(
+        &self,
+        message: impl Into<Draft>,
+        durability: Durability,
+    ) -> Result<()> {
+        self.publish(message).await?;
+        self.topic.hurry();
+        self.confirm(durability).await
+    }
+
     /// Waits until the topic's queued messages are sent, and safe in the history. A lossy publisher
     /// does not wait for the disk.
     ///

@@ -154,11 +154,10 @@ pub(super) async fn publish(
     }
     let publisher = api.agent.publisher(&caller, &topic)?;
     let publisher = publisher.keep(keep.map(Keep::Last)).for_all(for_all).lossy(lossy);
-    publisher.publish(draft).await?;
     if ack.is_some() {
-        publisher.confirm(Durability::Synced).await?;
+        publisher.publish_now(draft, Durability::Synced).await?;
         return Ok(Json(json!({ "topic": topic })).into_response());
     }
-    publisher.confirm(Durability::Written).await?;
+    publisher.publish_now(draft, Durability::Written).await?;
     Ok(StatusCode::ACCEPTED.into_response())
 }

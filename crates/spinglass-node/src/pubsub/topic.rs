@@ -5,7 +5,7 @@ use std::panic::RefUnwindSafe;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use spinglass_core::rules::Action;
-use spinglass_core::{Denied, Draft, Keep, MemberId, Rating, Start, TopicId};
+use spinglass_core::{Denied, Draft, Driver, Keep, MemberId, Rating, Start, TopicId};
 use tokio::sync::oneshot;
 
 use crate::delivery::names::Name;
@@ -175,6 +175,11 @@ impl TopicHandle {
     pub async fn confirm(&self, durability: Durability) -> Result<(), SyncError> {
         flush_topic(&self.shared.inbox, self.topic).await.ok_or(SyncError::Closed)?;
         self.shared.history.confirm(durability).await.map_err(SyncError::Disk)
+    }
+
+    /// Sends the queued messages without waiting for further ones to share their signature.
+    pub fn hurry(&self) {
+        self.shared.act_detached(Driver::on_answered);
     }
 
     /// Sets whether subscribers get gaps where this member would have to wait for them.

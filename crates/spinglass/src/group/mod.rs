@@ -122,6 +122,12 @@ impl Group {
         self.topic.flush().await
     }
 
+    /// Sends the queued messages without waiting for further ones to share their signature.
+    #[doc(hidden)]
+    pub fn hurry(&self) {
+        self.topic.hurry();
+    }
+
     /// Waits until the messages that were published on this topic are sent, and safe in this
     /// member's history. Their jobs for queue groups are then synced. A member without a state
     /// file has no lasting history, so it only sends.

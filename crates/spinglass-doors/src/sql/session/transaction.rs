@@ -193,8 +193,7 @@ impl Session {
                 Change::Unlisten(topic) => self.unlisten(topic.as_deref()),
                 Change::Notify { topic, payload } => {
                     let publisher = agent.publisher(&self.caller, &topic)?;
-                    publisher.publish(payload).await?;
-                    publisher.confirm(spinglass::Durability::Written).await?;
+                    publisher.publish_now(payload, spinglass::Durability::Written).await?;
                 }
             }
         }
