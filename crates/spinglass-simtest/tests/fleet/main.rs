@@ -27,6 +27,7 @@ mod queues;
 mod remote_site;
 mod run;
 mod scenarios;
+mod soak;
 mod workloads;
 mod world;
 
