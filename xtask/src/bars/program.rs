@@ -48,7 +48,9 @@ impl Build {
             Self::Dist => cargo(&["build", "--profile", "dist", "--bins"]),
             // The testbed has the link emulator.
             Self::Release => {
-                cargo(&["build", "--release", "-p", "spinglass-cli", "-p", "spinglass-testbed"])
+                let mut command = cargo(&["build", "--release", "-p", "spinglass-cli"]);
+                command.args(["-p", "spinglass-python", "-p", "spinglass-testbed"]);
+                command
             }
             Self::Tests => Profile::Dev.programs(),
         };
@@ -159,7 +161,8 @@ pub(super) fn test_command(
     options: &[&str],
     settings: &[&str],
 ) -> Result<Command> {
-    let mut command = profile.cargo(&["test", "--quiet", "--package", package, "--test", "all"]);
+    let target = if package == "spinglass-simtest" { "fleet" } else { "all" };
+    let mut command = profile.cargo(&["test", "--quiet", "--package", package, "--test", target]);
     command.args([filter, "--"]).args(options);
     for setting in settings {
         let (variable, value) = setting.split_once('=').context("a setting is VARIABLE=VALUE")?;

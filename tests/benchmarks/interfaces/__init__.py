@@ -1,0 +1,1 @@
+"""The benchmark of each feature through each of its interfaces."""
